@@ -7,13 +7,13 @@
 
 bool service_is_companion(const struct service *service)
 {
-    return *str_or_empty(service->spec.network_of) != '\0';
+    return *spec_beside(&service->spec) != '\0';
 }
 
 bool companion_is_with(const struct service *companion, const struct service *host)
 {
     const struct spec *spec = &companion->spec;
-    if (!str_equal(spec->network_of, host->name))
+    if (!str_equal(spec_beside(spec), host->name))
         return false;
     if (!*str_or_empty(spec->network_stack))
         return companion->stack_id == host->stack_id;
@@ -21,14 +21,14 @@ bool companion_is_with(const struct service *companion, const struct service *ho
      * (node/auth/shared_access.c). */
     bool named = *str_or_empty(host->spec.container_name) || spec_is_solo(&host->spec);
     return str_equal(spec->network_stack, host->stack) && (named || spec_is_solo(spec)) &&
-           !host->spec.options.network_host && !service_is_companion(host);
+           !host->spec.options.network_host && !*str_or_empty(host->spec.network_of);
 }
 
 static const struct service_tasks *find_host(const struct lookup *lookup,
                                              const struct service *service)
 {
     if (!*str_or_empty(service->spec.network_stack))
-        return lookup_service(lookup, service, service->spec.network_of);
+        return lookup_service(lookup, service, spec_beside(&service->spec));
     for (size_t i = 0; i < lookup->view->services_n; i++)
         if (companion_is_with(service, lookup->services[i].service))
             return &lookup->services[i];
@@ -71,11 +71,11 @@ static int compare_id(const void *key, const void *element)
 bool companion_stays(const struct lookup *lookup, const struct task *task)
 {
     const struct view *view = lookup->view;
-    if (task->network_task == 0)
+    const int64_t id = task_beside(task);
+    if (id == 0)
         return true;
-    const struct task *host = view->tasks_n ? bsearch(&task->network_task, view->tasks,
-                                                      view->tasks_n, sizeof(*host), compare_id)
-                                            : NULL;
+    const struct task *host =
+        view->tasks_n ? bsearch(&id, view->tasks, view->tasks_n, sizeof(*host), compare_id) : NULL;
     return host && host->desired == DESIRED_RUN;
 }
 
@@ -98,13 +98,15 @@ void companion_waits_for(const struct lookup *lookup, const struct service *serv
                          char *out, size_t size)
 {
     const char *stack = spec_network_stack(&service->spec, str_or_empty(service->stack));
-    const char *name = str_or_empty(service->spec.network_of);
+    const char *name = spec_beside(&service->spec);
+    const char *what = *str_or_empty(service->spec.partner) ? "namespace" : "network";
     size_t place;
     if (!mode_is_global(service->spec.mode))
-        snprintf(out, size, "%.24s.%.24s.%" PRId64 ", whose network it shares, to run", stack, name,
-                 slot);
+        snprintf(out, size, "%.24s.%.24s.%" PRId64 ", whose %s it shares, to run", stack, name,
+                 slot, what);
     else
-        snprintf(out, size, "%.24s.%.24s on %.20s, whose network it shares, to run", stack, name,
+        snprintf(out, size, "%.24s.%.24s on %.20s, whose %s it shares, to run", stack, name,
                  lookup_node(lookup, slot, &place) ? str_or_empty(lookup->view->nodes[place].name)
-                                                   : "its node");
+                                                   : "its node",
+                 what);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * companion - services whose tasks are in the network of another service's (spec.network_of,
- * "network_mode: service:" of Compose).
+ * "network_mode: service:" of Compose), or only in its PID or IPC namespace (spec.partner).
  *
  * The task in slot n of a companion is beside the task in slot n of the other one, its host: on its
  * node, from when that one runs until it is to end. It never leaves its node by itself; where its
@@ -17,7 +17,7 @@
 /* True when @service is one. */
 bool service_is_companion(const struct service *service);
 
-/* True when @companion is in the network of @host. */
+/* True when @companion runs beside @host. */
 bool companion_is_with(const struct service *companion, const struct service *host);
 
 /* The task that one in @slot of @service, a companion, is to be beside: it has started, the
@@ -31,7 +31,8 @@ bool companion_stays(const struct lookup *lookup, const struct task *task);
 
 /* True when @task is beside a host that a newer one is about to replace, and the newer one gets a
  * companion of its own meanwhile: it may need that to become healthy. Not so where the two
- * companions would write to the same data, unless their service starts first anyway. */
+ * companions would write to the same data, unless their service starts first anyway, or where they
+ * have networks, and so ports and addresses, of their own. */
 bool companion_is_behind(const struct planner *planner, const struct service *service,
                          const struct task *task);
 

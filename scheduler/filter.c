@@ -66,7 +66,7 @@ void demand_init(struct demand *demand, const struct lookup *lookup, const struc
     if (spec->mode == MODE_GLOBAL)
         return;
     demand->max_per_node = has_node_port(spec) ? 1 : spec->max_per_node;
-    if (service_is_companion(service))
+    if (*str_or_empty(spec->network_of))
         demand->max_per_node = 0; /* that of its host counts */
     seek_homes(demand, lookup, spec);
     for (size_t i = 0; i < lookup->companions_n; i++) {

@@ -106,7 +106,7 @@ void lookup_init(struct lookup *lookup, const struct view *view)
     for (size_t i = 0; i < view->services_n; i++) {
         lookup->services[i].service = &view->services[i];
         lookup->by_name[i] = &lookup->services[i];
-        if (*str_or_empty(view->services[i].spec.network_of)) {
+        if (*spec_beside(&view->services[i].spec)) {
             LIST_ADD(lookup->companions) = &view->services[i];
         }
     }

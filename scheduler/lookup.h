@@ -35,7 +35,7 @@ struct lookup {
     const struct revision **revisions;
     struct volume_home *volumes;
     struct tenants *tenants;           /* filled as it is asked (colocation.h) */
-    const struct service **companions; /* services with a spec.network_of */
+    const struct service **companions; /* services with a spec_beside() */
     size_t companions_n;
     const struct task **tasks;   /* memory of all service_tasks.tasks */
     const struct job_run **runs; /* by service, then by id */

@@ -148,7 +148,7 @@ struct step {
     int64_t revision;
     enum rollout_state rollout;
     int64_t job_id;       /* STEP_CREATE: the run it is of */
-    int64_t network_task; /* STEP_CREATE: whose network it is in; 0: its own */
+    int64_t network_task; /* STEP_CREATE: the task that it runs beside; 0: none */
     enum job_state job_state;
     int64_t scheduled_ms;
     struct change_copy copy;

@@ -368,7 +368,9 @@ static void judge(struct slots *slots, struct slot *slot, const struct node *nod
     } else if (task->state == TASK_ENDED) {
         vacate(slots, slot, "it exited");
     } else if (!companion_stays(&slots->planner->lookup, task)) {
-        vacate(slots, slot, "the task whose network it shares is stopping");
+        vacate(slots, slot,
+               task->network_task ? "the task whose network it shares is stopping"
+                                  : "the task whose namespace it shares is stopping");
     } else if (replication_evicts(&slots->planner->lookup, slots_service(slots), task, reason,
                                   sizeof(reason))) {
         vacate(slots, slot, reason);

@@ -31,7 +31,7 @@ static bool follows_volumes(const struct service *service)
            !spec_is_solo(&service->spec);
 }
 
-/* A companion's volumes bind the service whose network it shares. */
+/* A companion's volumes bind the service that it runs beside. */
 static size_t host_of(const struct lookup *lookup, size_t at)
 {
     const struct service *service = &lookup->view->services[at];

@@ -59,6 +59,8 @@ static const char *check_service(const struct spec *spec)
         return "a single-instance service cannot be autoscaled";
     if (*str_or_empty(spec->network_of))
         return "a service that shares another one's network cannot be autoscaled";
+    if (*str_or_empty(spec->partner))
+        return "a service that shares another one's PID or IPC namespace cannot be autoscaled";
     if (has_static_address(spec))
         return "a service with a static IP or MAC address cannot be autoscaled";
     if (spec->autoscale.requests_milli > 0 && !has_site(spec))

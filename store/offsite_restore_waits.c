@@ -52,7 +52,7 @@ static void exempt(struct store *store, struct names *names, const char *stack, 
     LIST_ADD(names->list) = steal(&title);
     for (size_t i = 0; i < spec->depends_on_n; i++)
         exempt(store, names, stack, spec->depends_on[i].service);
-    exempt(store, names, spec_network_stack(spec, stack), spec->network_of);
+    exempt(store, names, spec_network_stack(spec, stack), spec_beside(spec));
 }
 
 static void read_loader(struct store *store, struct restore_waits *waits, struct wait *wait)

@@ -73,16 +73,38 @@ static int check_network_of(const struct spec *spec, struct err *err)
     return 0;
 }
 
+/* The partner decides where its tasks run. */
+static int check_partner(const struct spec *spec, struct err *err)
+{
+    const bool pid = str_equal(spec->pid_of, SPEC_PARTNER_TASK);
+    if (!*str_or_empty(spec->partner))
+        return 0;
+    if (!pid && !str_equal(spec->ipc_of, SPEC_PARTNER_TASK))
+        return err_set(err, ERR_INVALID, "partner: requires a shared PID or IPC namespace");
+    const char *other = *str_or_empty(spec->network_of) ? "network_mode: service:NAME"
+                        : spec_is_solo(spec)            ? "docker run"
+                        : mode_is_job(spec->mode)       ? "a job"
+                        : spec->single                  ? "x-wherry: single"
+                        : spec->stateful.on             ? "x-wherry: stateful"
+                        : spec->max_per_node > 0        ? "max_replicas_per_node"
+                                                        : NULL;
+    return other ? err_set(err, ERR_INVALID, "%s: service:%.63s cannot be combined with %s",
+                           pid ? "pid" : "ipc", spec->partner, other)
+                 : 0;
+}
+
 static int check_joined(const struct spec *spec, const char *key, const char *of, const char *mode,
                         struct err *err)
 {
     if (!*str_or_empty(of))
         return 0;
-    bool valid = str_equal(of, SPEC_NETWORK_TASK) ? *str_or_empty(spec->network_of) != '\0'
-                                                  : spec_is_solo(spec);
+    bool valid = str_equal(of, SPEC_NETWORK_TASK)   ? *str_or_empty(spec->network_of) != '\0'
+                 : str_equal(of, SPEC_PARTNER_TASK) ? *str_or_empty(spec->partner) != '\0'
+                                                    : spec_is_solo(spec);
     if (!valid || *str_or_empty(mode))
         return err_set(err, ERR_INVALID,
-                       "%s: only the namespace of the service in network_mode can be shared", key);
+                       "%s: only a namespace of the service that it runs beside can be shared",
+                       key);
     if (options_have_userns(&spec->options))
         return err_set(err, ERR_INVALID, "userns_mode: auto cannot be combined with a shared %s",
                        key);
@@ -107,6 +129,8 @@ int options_validate(const struct spec *spec, struct err *err)
         rv = check_joined(spec, "pid", spec->pid_of, spec->options.pid, err);
     if (rv == 0)
         rv = check_joined(spec, "ipc", spec->ipc_of, spec->options.ipc, err);
+    if (rv == 0)
+        rv = check_partner(spec, err);
     return rv == 0 ? check_network_of(spec, err) : rv;
 }
 

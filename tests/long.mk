@@ -10,7 +10,8 @@ LONG_cluster = $(call scripts,fault/kills fault/nemesis fault/power fault/disk f
 LONG_storage = $(call scripts,e2e/volumes/storage_random e2e/volumes/storage e2e/volumes/identity)
 LONG_apps = $(wildcard tests/e2e/apps/*.sh) tests/e2e/services/real_app.sh
 LONG_churn = $(call scripts,e2e/cluster/churn)
-LONG_services = $(call scripts,fault/single fault/reboots fault/daemon_kills e2e/security/ways_out e2e/web/notify)
+LONG_services = $(call scripts,fault/single fault/reboots fault/daemon_kills e2e/security/ways_out e2e/web/notify \
+  e2e/compose/partners_long)
 LONG_images = $(call scripts,fault/image_power fault/registry e2e/builds/build_long \
   e2e/builds/dockerfile)
 LONG_ingress = $(call scripts,fault/certificates fault/sites e2e/ingress/ingress_load \

@@ -5,6 +5,7 @@
 #include "base/container/device_request.h"
 #include "cli/compose/keys/compose_autoscale.h"
 #include "cli/compose/keys/compose_mac.h"
+#include "cli/compose/keys/compose_partner.h"
 #include "cli/compose/keys/compose_stateful.h"
 
 enum {
@@ -357,6 +358,7 @@ void compose_check(struct reader *r)
     }
     compose_settle_stateful(r);
     compose_settle_autoscale(r);
+    compose_settle_partners(r);
     for (size_t i = 0; i < r->project.services_n && r->errs->n == 0; i++)
         if (r->project.services[i].spec.sidecar)
             settle_sidecar(r, i);

@@ -152,6 +152,7 @@ struct compose_draft {
     const struct yaml *key; /* its name */
     const struct yaml *image, *restart, *restart_policy, *scale, *replicas, *max_per_node;
     const struct yaml *networks, *network_mode, *container_name, *parallelism;
+    const struct yaml *pid_of, *ipc_of; /* values that name a service (compose_partner.h) */
     const struct yaml *probe;
     const struct yaml *build;
     bool build_always; /* pull_policy: build */

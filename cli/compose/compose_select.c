@@ -8,7 +8,8 @@
 /* Mark the service @name and, depth first, those it needs. False when there is none. */
 static bool choose(struct reader *r, const char *name, bool named, bool *chosen)
 {
-    static const char *const keys[] = {"depends_on", "links", "volumes_from", "network_mode"};
+    static const char *const keys[] = {"depends_on",   "links", "volumes_from",
+                                       "network_mode", "pid",   "ipc"};
     size_t at = 0;
     while (at < r->services->n && !str_equal(r->services->pairs[at].key->text, name))
         at++;

@@ -183,7 +183,7 @@ static bool must_stay(const struct spec *spec)
         if (spec->ports[i].mode == PORT_HOST)
             return true;
     return spec->mode != MODE_REPLICATED || spec->single || spec->no_rebalance ||
-           *str_or_empty(spec->network_of);
+           *spec_beside(spec);
 }
 
 /* Release 0.9.0 keeps a VOLUME in the container, and a later one would stop the task to copy it. An

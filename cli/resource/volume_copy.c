@@ -310,7 +310,7 @@ struct names {
     size_t n;
 };
 
-/* Enter @name unless its service is stopped already, and the one whose network it shares: where the
+/* Enter @name unless its service is stopped already, and the one that it runs beside: where the
  * volume goes both go. */
 static int note_running(struct cli *cli, char *name, struct names *running, struct err *err)
 {
@@ -324,7 +324,7 @@ static int note_running(struct cli *cli, char *name, struct names *running, stru
     if (!service.stopped) {
         ARRAY_ADD(running->list, running->n) = str_copy(name);
     }
-    const char *host = str_or_empty(service.spec.network_of);
+    const char *host = spec_beside(&service.spec);
     cleanup_free char *full =
         *host ? str_printf("%s.%s", spec_network_stack(&service.spec, service.stack), host) : NULL;
     record_release(&service_info_type, &service);

@@ -8,6 +8,7 @@
 #include "node/api/compose_conflict.h"
 #include "node/api/default_network.h"
 #include "node/api/ipv6_note.h"
+#include "node/api/joined_namespaces.h"
 #include "node/api/network_container.h"
 #include "node/api/path_survey.h"
 #include "node/api/portcheck.h"
@@ -422,6 +423,11 @@ static bool isolate(struct api_call *c, const void *request, struct deploy_reque
     struct err err = {0};
     record_copy(&deploy_request_type, request, ret);
     cluster_network_leave_out(c->daemon->store, ret, ret_warning);
+    cleanup_free char *unjoined = joined_namespaces_leave_out(c->daemon->store, &c->caller, ret);
+    if (unjoined) {
+        cleanup_free char *first = *ret_warning;
+        *ret_warning = str_printf("%s%s%s", str_or_empty(first), first ? "; " : "", unjoined);
+    }
     default_network_add(c->daemon->store, ret);
     if (isolation_apply(c->daemon->store, &c->caller, ret, &err) == 0 &&
         network_container_resolve(c->daemon->store, &c->caller, ret, &err) == 0 &&

@@ -30,10 +30,12 @@ static char *find_rule(struct store *store, const struct caller *caller, const c
 
 static const char *refused_key(const struct deploy_request *request, const struct spec *spec)
 {
-    for (size_t i = 0; spec->network_of && i < request->services_n; i++)
-        if (str_equal(request->services[i].name, spec->network_of) &&
+    for (size_t i = 0; *spec_beside(spec) && i < request->services_n; i++)
+        if (str_equal(request->services[i].name, spec_beside(spec)) &&
             options_have_vm(&request->services[i].spec.options))
-            return "network_mode";
+            return *str_or_empty(spec->network_of) ? "network_mode"
+                   : *str_or_empty(spec->pid_of)   ? "pid"
+                                                   : "ipc";
     return options_refused_in_vm(spec);
 }
 

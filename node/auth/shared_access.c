@@ -107,7 +107,7 @@ static bool shares_network(const struct service *service, const struct spec *spe
     if (user->joined && str_equal(service->name, user->owner) &&
         str_equal(service->stack, user->stack))
         return true;
-    return *str_or_empty(spec->network_of) && str_equal(spec->network_of, user->owner) &&
+    return *spec_beside(spec) && str_equal(spec_beside(spec), user->owner) &&
            str_equal(spec_network_stack(spec, service->stack), user->stack) &&
            !(spec_is_solo(spec) && *str_or_empty(spec->network_stack)); /* pinned to one task */
 }
@@ -129,12 +129,13 @@ static int check_network(struct store *store, const char *stack, const char *ser
         return 0;
     for (size_t i = 0; i < n && rv == 0; i++)
         if (guards(store, &services[i], shares_network, &user))
-            rv = err_set(err, ERR_DENIED,
-                         "service %.40s shares its network namespace with %.40s, which has access "
-                         "to the host: this requires the admin role",
-                         service,
-                         str_equal(services[i].stack, stack) ? services[i].name
-                                                             : "another stack's service");
+            rv = err_set(
+                err, ERR_DENIED,
+                "service %.40s shares %s namespace with %.40s, which has access "
+                "to the host: this requires the admin role",
+                service,
+                str_equal(services[i].spec.partner, service) ? "its PID or IPC" : "its network",
+                str_equal(services[i].stack, stack) ? services[i].name : "another stack's service");
     record_free_list(&service_type, services, n);
     return rv;
 }

@@ -82,19 +82,30 @@ void agent_free(struct agent *a)
     free(a);
 }
 
+static const struct agent *find_agent(const struct agent *a, int64_t task_id)
+{
+    const struct agent *other = task_id ? reconcile_agents(a->daemon->task->reconcile) : NULL;
+    while (other && other->task_id != task_id)
+        other = other->next;
+    return other;
+}
+
 const struct agent *agent_host(const struct agent *a)
 {
-    const struct agent *other = reconcile_agents(a->daemon->task->reconcile);
-    while (other && other->task_id != a->task.network_task)
-        other = other->next;
-    return a->task.network_task ? other : NULL;
+    return find_agent(a, a->task.network_task);
+}
+
+static bool joins_processes(const struct agent *a)
+{
+    return *str_or_empty(a->spec.pid_of) || *str_or_empty(a->spec.ipc_of);
 }
 
 void agent_wake_companions(const struct agent *a)
 {
     for (const struct agent *other = reconcile_agents(a->daemon->task->reconcile); other;
          other = other->next)
-        if (other->task.network_task == a->task_id && other->phase == AGENT_CREATE)
+        if (task_beside(&other->task) == a->task_id &&
+            (other->phase == AGENT_CREATE || joins_processes(other)))
             reconcile_wake(a->daemon->task->reconcile);
 }
 
@@ -604,16 +615,43 @@ static bool has_lease(const struct agent *a)
     return left > spec_lease_ms(&a->spec) / 2;
 }
 
-/* One that shares a network begins when the other runs there. The other may keep exiting until
- * then, but a process namespace can only be joined while it runs. */
-static bool has_network(const struct agent *a)
+/* A companion begins when the other task runs here. That may keep exiting until then, but its PID
+ * and IPC namespaces can only be joined while it runs. */
+static bool has_host(const struct agent *a)
 {
-    const struct agent *host = agent_host(a);
+    const struct agent *host = find_agent(a, task_beside(&a->task));
     if (!host || !host->has_netns)
-        return a->task.network_task == 0;
-    bool joins = *str_or_empty(a->spec.pid_of) || *str_or_empty(a->spec.ipc_of);
-    bool started = host->phase == AGENT_RUN || (host->phase == AGENT_DELAY && !joins);
+        return task_beside(&a->task) == 0;
+    bool started = host->phase == AGENT_RUN || (host->phase == AGENT_DELAY && !joins_processes(a));
     return (started && host->step == 0) || spec_is_solo(&a->spec);
+}
+
+static bool waits_for_host(struct agent *a)
+{
+    if (has_host(a))
+        return false;
+    agent_say(a, TASK_WAITING, REASON_WAITING_FOR_NETWORK,
+              a->task.network_task ? "waits for the task whose network it shares"
+                                   : "waits for the task whose namespace it shares");
+    return true;
+}
+
+/* Each run of the other task has a new IPC namespace, and this one would stay alone in the old one.
+ * A task in its PID namespace was killed with it. One that might not come back is left running. */
+static void follow_ipc_namespace(struct agent *a)
+{
+    const struct spec *spec = &a->spec;
+    if (!*str_or_empty(spec->ipc_of) || *str_or_empty(spec->pid_of) || spec_is_solo(spec) ||
+        spec->restart.condition == RESTART_NONE || spec->restart.max_attempts > 0)
+        return;
+    const struct agent *host = find_agent(a, task_beside(&a->task));
+    if (host && a->host_run == 0)
+        a->host_run = host->run;
+    if (!host || host->run == a->host_run || !has_host(a) || a->ailing)
+        return;
+    a->ailing = true;
+    a->ailment_reason = REASON_STOPPING;
+    str_fill(a->ailment, sizeof(a->ailment), "the task whose IPC namespace it shares restarted");
 }
 
 /* Begin the job that this phase asks for. */
@@ -628,12 +666,7 @@ static void step_work(struct agent *a, int64_t now)
         agent_run_fetch(a);
         break;
     case AGENT_CREATE:
-        if (!has_network(a)) {
-            agent_say(a, TASK_WAITING, REASON_WAITING_FOR_NETWORK,
-                      "waits for the task whose network it shares");
-            break;
-        }
-        if (volume_gate_holds(a))
+        if (waits_for_host(a) || volume_gate_holds(a))
             break;
         agent_say(a, TASK_CREATING, REASON_NONE, "");
         slot_gate_reset(a);
@@ -658,6 +691,8 @@ static void step_work(struct agent *a, int64_t now)
         }
         if (agent_steps_wait(a) || sleep_holds_start(a))
             break;
+        if (joins_processes(a) && !spec_is_solo(&a->spec) && waits_for_host(a))
+            break;
         /* Or it would start with the old content, and get its signal before it can handle one. */
         if (sleep_is_hidden(a) && a->files_due && now >= a->files_ms) {
             agent_run_files(a);
@@ -676,11 +711,14 @@ static void step_work(struct agent *a, int64_t now)
         a->run += !sleep_is_hidden(a) && !a->run_goes_on;
         a->run_goes_on = false;
         a->started_ms = 0;
+        a->host_run = 0;
+        follow_ipc_namespace(a);
         a->deadline_ms = a->spec.single ? agent_lease_until_ms(a) : 0;
         agent_say(a, TASK_STARTING, REASON_NONE, "");
         agent_run_start(a);
         break;
     case AGENT_RUN:
+        follow_ipc_namespace(a);
         if (a->ailing) {
             agent_say(a, TASK_RUNNING, a->ailment_reason, a->ailment);
             begin_stop(a, AGENT_ANEW);

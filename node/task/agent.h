@@ -68,6 +68,7 @@ struct agent {
     int64_t step;               /* the init container that runs, or ran last (agent_steps.h) */
     bool run_goes_on;           /* the next start belongs to the same run */
     bool skips_shared;          /* another task runs the steps that are not per replica */
+    int64_t host_run;           /* of the task whose IPC namespace it joined; 0: not known */
     int64_t first_run;          /* of a single container since its last start; 0: not known */
     int64_t attempts;           /* restarts since it last ran long enough */
     struct agent_job *fetching; /* a pull that may be cancelled, agent_jobs.c's */
@@ -179,7 +180,7 @@ int64_t agent_backoff_ms(const struct agent *a, int64_t first, int64_t times, in
 /* Something before the start failed with @err: wait, then begin again with the image. */
 void agent_retry_later(struct agent *a, const struct err *err);
 
-/* Let the tasks that share the network of @a start. */
+/* Let the tasks that run beside @a start. */
 void agent_wake_companions(const struct agent *a);
 
 /* --- agent_jobs.c: the blocking parts ----------------------------------------------------------

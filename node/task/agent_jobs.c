@@ -53,6 +53,7 @@ struct agent_job {
     char id[24];
     char *netns;
     bool shares; /* … which is another task's */
+    int64_t partner_task;
     char *run_dir;
     char *quota_group;
     struct spec spec;
@@ -184,6 +185,7 @@ static struct agent_job *new_job(struct agent *a, void (*done)(struct agent_job 
     memcpy(job->id, a->id, sizeof(job->id));
     job->netns = str_copy(a->netns);
     job->shares = a->task.network_task != 0;
+    job->partner_task = a->task.partner_task;
     job->run_dir = str_copy(a->daemon->run_dir);
     job->quota_group = quota_group_of(a);
     job->run = a->run;
@@ -503,6 +505,7 @@ static struct container_of parts_of(const struct agent_job *job, char *const *pa
                                  .node_address = job->node_address,
                                  .facts = &job->facts,
                                  .netns = job->netns,
+                                 .partner_task = job->partner_task,
                                  .mount_sources = paths,
                                  .volumes = job->volumes,
                                  .file_sources = files,

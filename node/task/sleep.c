@@ -101,10 +101,10 @@ static void reset_filter(struct sleeper *s)
         sleeper_drop_watch(s);
 }
 
-static bool shares_network(const struct agent *a)
+static bool has_companion(const struct agent *a)
 {
     const struct agent *other = reconcile_agents(a->daemon->task->reconcile);
-    while (other && (other->task.network_task != a->task_id || other->phase == AGENT_GONE))
+    while (other && (task_beside(&other->task) != a->task_id || other->phase == AGENT_GONE))
         other = other->next;
     return other != NULL;
 }
@@ -140,7 +140,7 @@ static void step_awake(struct sleeper *s, int64_t now)
         s->cpu_ms = 0;
     } else if (!is_well(a)) {
         stay_awake(s, AWAKE_NOT_WELL, 0);
-    } else if (shares_network(a)) {
+    } else if (has_companion(a)) {
         stay_awake(s, AWAKE_SHARED_NETWORK, ATTEMPT_AGAIN_MS);
     } else if (!traffic_watch_is_whole(s->watch)) {
         sleeper_drop_watch(s);
@@ -287,7 +287,7 @@ static void step_frozen(struct sleeper *s, bool ending, int64_t now)
         wake_frozen(s);
     else if (!s->watch && !s->wanted_ms)
         sleeper_run_watch(s);
-    else if (!a->spec.sleep.after_ms || is_filter_outdated(s) || shares_network(a) ||
+    else if (!a->spec.sleep.after_ms || is_filter_outdated(s) || has_companion(a) ||
              s->mode != a->spec.sleep.mode)
         sleeper_want(s);
     else if (s->due_ms && now >= s->due_ms && !s->wanted_ms)
@@ -384,7 +384,7 @@ static void step_hidden(struct sleeper *s, bool ending, int64_t now)
     } else if (s->state == SLEEPER_STARTING) {
         if (a->phase == AGENT_RUN && now >= s->due_ms)
             sleeper_run_ports(s);
-    } else if (a->spec.sleep.mode != SLEEP_STOP || is_filter_outdated(s) || shares_network(a)) {
+    } else if (a->spec.sleep.mode != SLEEP_STOP || is_filter_outdated(s) || has_companion(a)) {
         sleeper_want(s);
     }
 }

@@ -19,7 +19,7 @@ static const struct {
     [AWAKE_UNIX_SOCKET] = {"it listens on a Unix socket in a shared mount, and only the network "
                            "can wake it",
                            "to let it sleep, connect over TCP and stop sharing the socket"},
-    [AWAKE_SHARED_NETWORK] = {"another task shares its network", ""},
+    [AWAKE_SHARED_NETWORK] = {"another task shares its network, PID or IPC namespace", ""},
     [AWAKE_FAILED] = {"its node failed to put it to sleep", "see the log of that node's daemon"},
 };
 

@@ -145,8 +145,10 @@ static char **env_files_of(const struct container_of *from, size_t *ret_n)
 }
 
 /* A network namespace is named after the container that owns it. */
-static char *joined_container(const struct container_of *from, char *of)
+static char *joined_container(const struct container_of *from, char *of, char *partner)
 {
+    if (str_equal(of, SPEC_PARTNER_TASK))
+        return partner;
     return str_equal(of, SPEC_NETWORK_TASK) && from->netns ? basename(from->netns) : of;
 }
 
@@ -156,6 +158,8 @@ void task_container(const struct container_of *from, struct container_spec *ret_
     cleanup_buf struct buf resolv_conf = BUF_INIT, hosts = BUF_INIT;
     put_resolv_conf(&resolv_conf, &s->options);
     put_hosts(&hosts, from);
+    cleanup_free char *partner =
+        from->partner_task ? str_printf("t%" PRId64, from->partner_task) : NULL;
     struct container_spec view = {
         .id = (char *)(uintptr_t)from->id,
         .image = (char *)(uintptr_t)(from->image ? from->image : container_image(s)),
@@ -183,8 +187,8 @@ void task_container(const struct container_of *from, struct container_spec *ret_
         .labels = s->labels,
         .labels_n = s->labels_n,
         .options = s->options,
-        .pid_of = joined_container(from, s->pid_of),
-        .ipc_of = joined_container(from, s->ipc_of),
+        .pid_of = joined_container(from, s->pid_of, partner),
+        .ipc_of = joined_container(from, s->ipc_of, partner),
     };
     if (!str_equal(s->options.uts, "host")) /* else it has the machine's */
         view.hostname = (char *)(uintptr_t)from->hostname;

@@ -24,6 +24,7 @@ struct container_of {
     const char *address;        /* the task's in its first network; NULL: it has none */
     const char *node_address;   /* what "host-gateway" means; NULL: nothing */
     const char *netns;          /* path of its network namespace */
+    int64_t partner_task;       /* as in its row */
     const char *resolv_conf;    /* NULL: what asks our resolver */
     char *const *mount_sources; /* each mount's folder here; NULL: the spec's; "": left out */
     char *const *file_sources;  /* of each config, then of each secret: its file here */

@@ -55,26 +55,28 @@ static int visit(const struct graph *graph, struct vertex *vertex, struct err *e
     return 0;
 }
 
-/* Whose network a service shares: one of the stack's that has its own, and tasks in the same slots.
- */
-static int check_network_of(const struct graph *graph, const struct vertex *vertex, struct err *err)
+/* The service that one runs beside is in the stack, is placed by itself, and has the same slots. */
+static int check_beside(const struct graph *graph, const struct vertex *vertex, struct err *err)
 {
-    const char *name = str_or_empty(vertex->spec->network_of);
-    if (!*name || *str_or_empty(vertex->spec->network_stack))
+    const char *name = spec_beside(vertex->spec);
+    const bool network = *str_or_empty(vertex->spec->network_of);
+    if (!*name || (network && *str_or_empty(vertex->spec->network_stack)))
         return 0;
     const struct vertex *host = find(graph, name);
     const char *why = !host            ? "which is not in the stack"
                       : host == vertex ? "which is the service itself"
                       : *str_or_empty(host->spec->network_of)
                           ? "which itself shares another service's network"
+                      : *str_or_empty(host->spec->partner)
+                          ? "which itself shares another service's PID or IPC namespace"
                       : mode_is_job(host->spec->mode) ? "which is a job"
-                      : host->spec->options.network_host
+                      : network && host->spec->options.network_host
                           ? "which uses the host network; use network_mode: host instead"
                       : host->spec->mode != vertex->spec->mode ? "but only one of the two is global"
                                                                : NULL;
     if (why)
-        return err_set(err, ERR_INVALID, "service %s.%s shares the network of %.63s, %s",
-                       graph->stack, vertex->name, name, why);
+        return err_set(err, ERR_INVALID, "service %s.%s shares %s of %.63s, %s", graph->stack,
+                       vertex->name, network ? "the network" : "a namespace", name, why);
     return 0;
 }
 
@@ -93,7 +95,7 @@ int depends_validate(const char *stack, const struct service *services, size_t n
     for (size_t i = 0; i < graph.n; i++) {
         int rv = vertices[i].seen == DONE ? 0 : visit(&graph, &vertices[i], err);
         if (rv == 0)
-            rv = check_network_of(&graph, &vertices[i], err);
+            rv = check_beside(&graph, &vertices[i], err);
         if (rv < 0)
             return rv;
     }

@@ -127,12 +127,13 @@ static int move_task(struct apply *apply, struct task *task, const struct change
         return err_set(
             err, ERR_INVALID,
             "cannot move task %s: it belongs to a global service, which runs on every node", title);
-    if (task->network_task != 0 && change->node_id != 0)
+    if (task_beside(task) != 0 && change->node_id != 0)
         return err_set(err, ERR_INVALID,
-                       "task %s shares the network of %s.%s.%" PRId64
+                       "task %s shares %s of %s.%s.%" PRId64
                        " and must run on the same node; move that task instead",
-                       title, spec_network_stack(&service.spec, task->stack),
-                       str_or_empty(service.spec.network_of), task->slot);
+                       title, task->network_task ? "the network" : "a namespace",
+                       spec_network_stack(&service.spec, task->stack), spec_beside(&service.spec),
+                       task->slot);
     if (change->node_id == task->node_id)
         return err_set(err, ERR_INVALID, "task %s is already on that node", title);
     if (change->node_id > 0) {

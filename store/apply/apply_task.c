@@ -94,24 +94,23 @@ static int check_run(struct apply *apply, const struct service *service, int64_t
     return 0;
 }
 
-/* The task beside whose network it is made runs there, in the same slot of the right service. */
+/* The task that it is to run beside is there, in the same slot of the right service. */
 static int check_host(struct apply *apply, const struct service *service,
                       const struct change_task_create *change, struct err *err)
 {
-    const char *name = str_or_empty(service->spec.network_of);
+    const char *name = spec_beside(&service->spec);
     cleanup_of(task) struct task host = {0};
     if (!*name && change->network_task == 0)
         return 0;
     if (store_get(apply->store, TABLE_TASK, change->network_task, &host) < 0)
         return err_set(err, ERR_CONFLICT,
-                       "task %" PRId64 ", whose network it shares, no longer exists",
+                       "task %" PRId64 ", which it is to run beside, no longer exists",
                        change->network_task);
     bool fits = str_equal(host.stack, spec_network_stack(&service->spec, service->stack)) &&
                 str_equal(host.service, name) && host.slot == change->slot &&
                 host.node_id == change->node_id && host.desired == DESIRED_RUN;
     if (!fits)
-        return err_set(err, ERR_CONFLICT, "cannot share the network of task %" PRId64 "",
-                       change->network_task);
+        return err_set(err, ERR_CONFLICT, "cannot run beside task %" PRId64, change->network_task);
     return 0;
 }
 
@@ -205,7 +204,8 @@ static int place(struct apply *apply, const struct service *service, const struc
                         .desired = change->hold ? DESIRED_READY : DESIRED_RUN,
                         .stopped = slot_is_stopped(service, change->slot),
                         .job_id = change->job_id,
-                        .network_task = change->network_task,
+                        .network_task = *str_or_empty(spec->partner) ? 0 : change->network_task,
+                        .partner_task = *str_or_empty(spec->partner) ? change->network_task : 0,
                         .addresses = mem_alloc(spec->networks_n, sizeof(struct task_address)),
                         .created_ms = apply->now_ms,
                         .state_ms = apply->now_ms};

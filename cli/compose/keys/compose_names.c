@@ -119,6 +119,7 @@ static void rename_service(struct reader *r, const struct compose_draft *draft)
     for (size_t i = 0; i < r->project.services_n; i++) {
         struct spec *spec = &r->project.services[i].spec;
         replace(&spec->network_of, written, service->name);
+        replace(&spec->partner, written, service->name);
         for (size_t k = 0; k < spec->depends_on_n; k++)
             replace(&spec->depends_on[k].service, written, service->name);
     }

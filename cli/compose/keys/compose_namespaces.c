@@ -11,6 +11,11 @@ struct mode {
     const char *why;
 };
 
+static bool names_other(const char *text)
+{
+    return str_starts(text, "service:") || str_starts(text, "container:");
+}
+
 /* @modes ends with one whose text is NULL: its why is for all other texts. */
 static void read_mode(struct reader *r, const struct yaml *value, const struct mode *modes,
                       char **ret)
@@ -26,51 +31,56 @@ static void read_mode(struct reader *r, const struct yaml *value, const struct m
     if (mode->meant) {
         free(*ret);
         *ret = str_copy(mode->meant);
-    } else if (str_starts(text, "service:") || str_starts(text, "container:")) {
-        compose_warn(r, value,
-                     "'%.64s' is ignored: the other task may be on a different node, unless "
-                     "network_mode has the same value",
-                     text);
+    } else if (names_other(text)) {
+        compose_warn(r, value, "'%.64s' is ignored: only pid and ipc can be shared", text);
     } else {
         compose_error(r, value, "'%.64s' %s", text, mode->why);
     }
 }
 
-/* Only network_mode keeps two tasks on one node, so only that task's namespaces can be joined. */
+/* False if @value names no other container. With the same value as network_mode, which may name
+ * one of another stack, this sets *@ret_of. Any other is kept in *@ret_later. */
 static bool read_joined(struct reader *r, const struct yaml *value,
-                        const struct compose_draft *draft, char **ret)
+                        const struct compose_draft *draft, char **ret_of,
+                        const struct yaml **ret_later)
 {
+    cleanup_free char *text = value->kind == YAML_SCALAR ? compose_text(r, value) : NULL;
+    if (!text || !names_other(text))
+        return value->kind == YAML_SCALAR && !text; /* which was reported */
     const struct yaml *network = draft->node ? yaml_get(draft->node, "network_mode") : NULL;
-    if (!network || network->kind != YAML_SCALAR || value->kind != YAML_SCALAR)
-        return false;
-    cleanup_free char *mode = compose_text(r, network), *text = compose_text(r, value);
-    if (!text || !str_equal(text, mode) ||
-        !(str_starts(text, "service:") || str_starts(text, "container:")))
-        return false;
+    cleanup_free char *mode =
+        network && network->kind == YAML_SCALAR ? compose_text(r, network) : NULL;
+    if (!str_equal(text, mode)) {
+        *ret_later = value;
+        return true;
+    }
     struct spec *spec = &draft->service->spec;
     if (str_starts(text, "container:") && !spec->network_of) /* until the name is looked up */
         spec->network_of = str_copy(text + strlen("container:"));
-    *ret = str_copy(SPEC_NETWORK_TASK);
+    *ret_of = str_copy(SPEC_NETWORK_TASK);
     return true;
 }
 
 void compose_read_pid(struct reader *r, const struct yaml *value, void *object)
 {
-    static const struct mode modes[] = {{"host", "host", NULL}, {NULL, NULL, "must be host"}};
-    const struct compose_draft *draft = object;
-    if (!read_joined(r, value, draft, &draft->service->spec.pid_of))
+    static const struct mode modes[] = {
+        {"host", "host", NULL}, {NULL, NULL, "must be host, service:NAME or container:NAME"}};
+    struct compose_draft *draft = object;
+    if (!read_joined(r, value, draft, &draft->service->spec.pid_of, &draft->pid_of))
         read_mode(r, value, modes, &compose_options_of(object)->pid);
 }
 
 void compose_read_ipc(struct reader *r, const struct yaml *value, void *object)
 {
     static const struct mode modes[] = {
-        {"host", "host", NULL},         {"private", "private", NULL},
+        {"host", "host", NULL},
+        {"private", "private", NULL},
         {"shareable", "private", NULL}, /* every private one can be shared */
-        {"none", "private", NULL},      {NULL, NULL, "must be private, shareable or host"},
+        {"none", "private", NULL},
+        {NULL, NULL, "must be private, shareable, host, service:NAME or container:NAME"},
     };
-    const struct compose_draft *draft = object;
-    if (!read_joined(r, value, draft, &draft->service->spec.ipc_of))
+    struct compose_draft *draft = object;
+    if (!read_joined(r, value, draft, &draft->service->spec.ipc_of, &draft->ipc_of))
         read_mode(r, value, modes, &compose_options_of(object)->ipc);
     if (value->kind == YAML_SCALAR && str_equal(value->text, "none"))
         compose_warn(r, value, "'none' is treated as private: the container has /dev/shm");

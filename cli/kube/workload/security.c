@@ -128,8 +128,6 @@ static void translate_namespaces(struct kube_container *c)
         kube_put_text(k, c->service, "userns_mode", kube_get(k, pod->spec, "hostUsers"), "auto");
     if (kube_bool(k, pod->spec, "hostPID", false))
         kube_put_text(k, c->service, "pid", kube_get(k, pod->spec, "hostPID"), "host");
-    else if (kube_bool(k, shared, "", false) && c->role == ROLE_SIDECAR && pod->host_network)
-        kube_error(k, shared, "is not supported together with hostNetwork");
     else if (kube_bool(k, shared, "", false) && c->role == ROLE_SIDECAR)
         kube_put_text(k, c->service, "pid", shared, kube_printf(k, "service:%s", pod->name));
 }

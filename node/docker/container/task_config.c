@@ -182,8 +182,14 @@ void docker_task_show(struct daemon *d, const struct docker_container *c,
         return;
     if (image)
         show_image(image, docker_get(container, "Config"));
-    if (c->task.network_task == 0)
+    if (task_beside(&c->task) == 0)
         return;
-    docker_id(d, "container", c->task.network_task, id);
-    put(docker_get(container, "HostConfig"), "NetworkMode", json_sprintf("container:%s", id));
+    json_t *host = docker_get(container, "HostConfig");
+    docker_id(d, "container", task_beside(&c->task), id);
+    if (c->task.network_task != 0)
+        put(host, "NetworkMode", json_sprintf("container:%s", id));
+    if (*str_or_empty(c->spec.pid_of))
+        put(host, "PidMode", json_sprintf("container:%s", id));
+    if (*str_or_empty(c->spec.ipc_of))
+        put(host, "IpcMode", json_sprintf("container:%s", id));
 }

@@ -31,6 +31,9 @@ if [ "$old" -lt 9 ]; then # sites came with feature level 9
 else
     test_case "features of the previous release work in a mixed cluster" wait_for 20 "the deploy" use
 fi
+joined=$(compose joined <<<'services: {a: {image: demo/web:1, scale: 0}, b: {image: demo/web:1, scale: 0, pid: "service:a"}}')
+warns_of_pid() { local out && out=$(WHERRY=$next w 1 deploy -d -f "$joined" 2>&1) && grep "version 0.10 on all nodes" <<<"$out"; }
+test_case "pid: service:NAME is still ignored with a warning" wait_for 20 "the deploy" warns_of_pid
 level_stays() { for _ in 1 2 3 4 5; do everywhere $old || return 1; done; }
 test_case "the level stays while one does not know it" level_stays
 

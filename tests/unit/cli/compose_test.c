@@ -183,6 +183,12 @@ static void networks_come_as_list_or_map(void **state)
         {"network_mode: container:vpn", "\"network_stack\": \"*\""},
         {"network_mode: container:vpn\n    pid: container:vpn", "\"pid_of\": \"network\""},
         {"ipc: container:vpn\n    network_mode: container:vpn", "\"ipc_of\": \"network\""},
+        {"services: {a: {image: i}, w: {image: i, pid: 'service:a'}}", "\"partner\": \"a\""},
+        {"services: {a: {image: i, container_name: c}, w: {image: i, ipc: 'container:c'}}",
+         "\"ipc_of\": \"partner\""},
+        {"services: {a: {image: i, container_name: c}, "
+         "w: {image: i, network_mode: 'service:a', pid: 'container:c'}}",
+         "\"pid_of\": \"network\""},
         {"container_name: other", "\"aliases\": [\"other\"]"},
         {"container_name: web", "\"aliases\": []"},
     };

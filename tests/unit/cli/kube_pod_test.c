@@ -191,6 +191,8 @@ static void the_containers_context_overrides_the_pods(void **state)
         {POD("hostPID: true,", ""), "web/pid", "host"},
         {POD("hostIPC: true,", ""), "web/ipc", "host"},
         {POD("hostUsers: false,", ""), "web/userns_mode", "auto"},
+        {POD("shareProcessNamespace: true, hostNetwork: true,", AND("d", "")), "web_d/pid",
+         "service:web"},
         {POD("shareProcessNamespace: true,", AND("d", "")), "web_d/pid", "service:web"},
     };
     check_values(cases, ARRAY_SIZE(cases));

@@ -41,6 +41,8 @@ static const struct way_out ways_out[] = {
      "PID namespace"},
     {"spec.ipc_of", "{'network_of': 'vpn', 'network_stack': 'other', 'ipc_of': 'network'}",
      "IPC namespace"},
+    {"spec.partner", "{'partner': 'idle', 'pid_of': 'partner'}", "PID namespace"},
+    {"spec.partner", "{'partner': 'idle', 'ipc_of': 'partner'}", "IPC namespace"},
     {"options.uts", OPTIONS("'uts': 'host'"), "uts: host"},
     {"options.cgroup", OPTIONS("'cgroup': 'host'"), "cgroup: host"},
     {"ulimit.name", OPTIONS("'ulimits': [{'name': 'rtprio'}]"), "ulimits"},
@@ -124,7 +126,7 @@ static const char *const stack_twins[] = {
 
 /* Fields that lead out only through another object. The named test covers them. */
 static const char indirect[] =
-    "spec.image spec.network_of spec.partner content.source " /* ..._through_what_it_shares */
+    "spec.image spec.network_of content.source " /* ..._through_what_it_shares */
     "pre_start.image "
     "route_rules.auth route_rules.page route.certificate "
     "deploy_volume.files "
@@ -656,6 +658,15 @@ static void a_privileged_sidecar_guards_the_service_whose_network_it_joins(void 
                      ERR_DENIED);
 }
 
+static void a_service_in_the_pid_namespace_of_another_guards_that(void **state)
+{
+    struct world *w = *state;
+    struct err err;
+    deploy_json(w, SERVICE("shop", "debug", "'partner': 'idle', 'pid_of': 'partner'"));
+    assert_int_equal(may_enter(w, &scoped, "shop", "idle", &err), ERR_DENIED);
+    assert_int_equal(may_enter(w, &scoped, "shop", "debug", &err), ERR_DENIED);
+}
+
 static void a_rollback_brings_no_privileged_sidecar_back(void **state)
 {
 #define POD(image, side)                                                                           \
@@ -763,6 +774,7 @@ int main(void)
         TEST(a_volume_gets_no_type_while_another_service_mounts_it),
         TEST(a_privileged_revision_guards_its_volume_until_it_cannot_run),
         TEST(a_privileged_sidecar_guards_the_service_whose_network_it_joins),
+        TEST(a_service_in_the_pid_namespace_of_another_guards_that),
         TEST(a_rollback_brings_no_privileged_sidecar_back),
         TEST(a_scoped_token_cannot_ask_another_stacks_service),
         TEST(a_privileged_site_guards_its_auth_service),

@@ -22,7 +22,7 @@ static void assert_together(struct world *w, int64_t replicas)
     for (int64_t slot = 1; slot <= replicas; slot++) {
         const struct task *host = running(w, &w->services[0], slot);
         const struct task *task = running(w, &w->services[1], slot);
-        assert_int_equal(task->network_task, host->id);
+        assert_int_equal(task_beside(task), host->id);
         assert_int_equal(task->node_id, host->node_id);
     }
 }
@@ -39,6 +39,23 @@ static void it_is_placed_beside_what_runs(void **state)
     world_settle(w);
     assert_together(w, 2);
     assert_waits(w, &w->services[1], 3, "waits for app.vpn.3, whose network it shares, to run");
+    world_free(w);
+}
+
+static void one_with_its_own_network_follows_too(void **state)
+{
+    (void)state;
+    struct world *w = world_new();
+    for (int i = 0; i < 3; i++)
+        world_node(w, 4000, 1000);
+    world_service(w, "db", MODE_REPLICATED, 2);
+    world_service(w, "debug", MODE_REPLICATED, 2)->spec.partner = S("db");
+    assert_waits(w, &w->services[1], 1, "waits for app.db.1, whose namespace it shares, to run");
+    world_settle(w);
+    assert_together(w, 2);
+    w->nodes[running(w, &w->services[0], 2)->node_id - 1].status = NODE_DOWN;
+    world_settle(w);
+    assert_together(w, 2);
     world_free(w);
 }
 
@@ -228,6 +245,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_is_placed_beside_what_runs),
+        cmocka_unit_test(one_with_its_own_network_follows_too),
         cmocka_unit_test(a_lost_node_takes_both),
         cmocka_unit_test(it_follows_when_the_other_is_replaced_or_moved),
         cmocka_unit_test(a_new_host_gets_its_own_unless_both_would_write),

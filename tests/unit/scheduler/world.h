@@ -266,15 +266,15 @@ static inline void check_slot(struct world *w, const struct task *task, bool bes
 static inline void check_host(struct world *w, const struct service *service,
                               const struct task *task)
 {
-    if (!service->spec.network_of) {
-        assert_int_equal(task->network_task, 0);
+    if (!*spec_beside(&service->spec)) {
+        assert_int_equal(task_beside(task), 0);
         return;
     }
-    const struct task *host = find_task(w, task->network_task);
+    const struct task *host = find_task(w, task_beside(task));
     check(host);
     const struct service *its = find_service(w, host->service_id);
     check(its);
-    assert_string_equal(its->name, service->spec.network_of);
+    assert_string_equal(its->name, spec_beside(&service->spec));
     assert_int_equal(host->slot, task->slot);
     assert_int_equal(host->node_id, task->node_id);
     assert_int_equal(host->desired, DESIRED_RUN);
@@ -297,7 +297,8 @@ static inline void apply_create(struct world *w, const struct step *step)
                           .revision = service->revision,
                           .desired = step->hold ? DESIRED_READY : DESIRED_RUN,
                           .job_id = step->job_id,
-                          .network_task = step->network_task,
+                          .network_task = service->spec.partner ? 0 : step->network_task,
+                          .partner_task = service->spec.partner ? step->network_task : 0,
                           .created_ms = w->now_ms,
                           .state_ms = w->now_ms};
     for (size_t i = 0; i + 1 < w->tasks_n; i++)
