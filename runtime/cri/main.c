@@ -16,6 +16,7 @@
 #include "runtime/cri/methods.h"
 #include "runtime/cri/options.h"
 #include "runtime/cri/pod/pods.h"
+#include "runtime/cri/stats/history.h"
 #include "runtime/cri/stream/streams.h"
 #include "runtime/runtime.h"
 
@@ -44,6 +45,7 @@ static int open_parts(struct cri *cri, struct err *err)
         .oci_runtimes = (const char *const *)options->runtime_classes,
         .plain_http = (const char *const *)options->insecure_registries,
     };
+    cri->history = cri_history_new();
     int rv = runtime_open(&config, &cri->rt, err);
     if (rv == 0)
         rv = cri_images_open(cri, err);
@@ -59,6 +61,7 @@ static void close_parts(struct cri *cri)
 {
     cri_streams_close(cri);
     cri_pods_close(cri);
+    cri_history_free(cri->history);
     runtime_close(cri->rt);
 }
 

@@ -10,6 +10,7 @@
 #include "runtime/cri/image/images.h"
 #include "runtime/cri/pod/sandbox.h"
 #include "runtime/cri/service/status.h"
+#include "runtime/cri/stats/stats.h"
 #include "runtime/cri/stream/streams.h"
 
 /* The name in api.proto, the handler, and its lane (grpc/call.h). */
@@ -40,6 +41,10 @@
     RUNTIME(PortForward, cri_port_forward, QUICK)                                                  \
                                                                                                    \
     /* statistics */                                                                               \
+    RUNTIME(ContainerStats, cri_container_stats, SLOW)                                             \
+    RUNTIME(ListContainerStats, cri_list_container_stats, SLOW)                                    \
+    RUNTIME(PodSandboxStats, cri_pod_sandbox_stats, SLOW)                                          \
+    RUNTIME(ListPodSandboxStats, cri_list_pod_sandbox_stats, SLOW)                                 \
                                                                                                    \
     /* images */                                                                                   \
     IMAGE(ListImages, cri_list_images, QUICK)                                                      \

@@ -10,6 +10,7 @@
 
 #include <stddef.h>
 
+struct cri_history;
 struct cri_pods;
 struct cri_streams;
 struct runtime;
@@ -39,6 +40,7 @@ struct cri {
     struct runtime *rt;
     struct cri_pods *pods;       /* pod/ */
     struct cri_streams *streams; /* stream/ */
+    struct cri_history *history; /* stats/ */
 };
 
 #endif

@@ -144,7 +144,12 @@ static void exit_unstarted(struct container_entry *entry, int code, const char *
 
 void status_fail_start(struct container_entry *entry, const char *message)
 {
-    exit_unstarted(entry, EXIT_START_ERROR, "StartError", message);
+    struct container_state state;
+    if (container_state(entry->sandbox->pods->rt, entry->container.core_id, &state, NULL) == 0 &&
+        state.oom_killed)
+        exit_unstarted(entry, state.exit_code, "OOMKilled", message);
+    else
+        exit_unstarted(entry, EXIT_START_ERROR, "StartError", message);
 }
 
 void status_abandon(struct container_entry *entry)

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * stats - the CRI's statistics of containers and pods. Handlers as in common/call.h.
+ *
+ * The lists have what is running or ready. Counters are read from the cgroups at each call; what
+ * takes longer or needs an earlier reading is in history.h.
+ */
+#ifndef WHERRY_RUNTIME_CRI_STATS_STATS_H
+#define WHERRY_RUNTIME_CRI_STATS_STATS_H
+
+#include "runtime/cri/common/call.h"
+
+/* One that is not running has only its attributes and its writable layer. */
+int cri_container_stats(struct cri_call *call, const CRI(ContainerStatsRequest) * request,
+                        CRI(ContainerStatsResponse) * response, struct err *err);
+
+int cri_list_container_stats(struct cri_call *call, const CRI(ListContainerStatsRequest) * request,
+                             CRI(ListContainerStatsResponse) * response, struct err *err);
+
+/* ERR_CONFLICT if the sandbox is not ready. One in the host's network has no network usage. */
+int cri_pod_sandbox_stats(struct cri_call *call, const CRI(PodSandboxStatsRequest) * request,
+                          CRI(PodSandboxStatsResponse) * response, struct err *err);
+
+int cri_list_pod_sandbox_stats(struct cri_call *call,
+                               const CRI(ListPodSandboxStatsRequest) * request,
+                               CRI(ListPodSandboxStatsResponse) * response, struct err *err);
+
+#endif
