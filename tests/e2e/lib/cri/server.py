@@ -134,8 +134,6 @@ def every_call_answers_empty_odd_and_malformed_requests():
     for name, method in METHODS.items():
         if name in UNIMPLEMENTED:
             continue
-        if code_of(server.raw, path_of(name), b"\xff") == "UNIMPLEMENTED":
-            continue
         for garbage in b"\xff", b"\x0a\x05abc", b"\x0b" * 100000:
             fails("INVALID_ARGUMENT", "malformed", server.raw, path_of(name), garbage)
         requests = [{}] + [filled(method.input_type, text, number, depth) for depth in (1, 2, 9)
