@@ -11,7 +11,7 @@
 #include <limits.h>
 #include <unistd.h>
 
-void container_config_complete(struct arena *arena, CRI(ContainerConfig) * config)
+void container_config_complete(struct arena *arena, CRI(ContainerConfig) *config)
 {
     config->metadata = CRI_OR_EMPTY(arena, config->metadata);
     config->image = CRI_OR_EMPTY(arena, config->image);
@@ -124,7 +124,7 @@ static void set_hostname(const struct spec_draft *d, const struct cri_sandbox *s
 }
 
 /* A guest's kernel does not see what was set in the sandbox's namespaces. */
-static void pass_sysctls(const struct spec_draft *d, const CRI(LinuxPodSandboxConfig) * config)
+static void pass_sysctls(const struct spec_draft *d, const CRI(LinuxPodSandboxConfig) *config)
 {
     struct container_options *options = &d->spec->options;
     options->sysctls = arena_alloc(d->arena, (config->n_sysctls + 1) * sizeof(*options->sysctls));

@@ -17,7 +17,7 @@ struct oci_runtime;
 /* One translation. */
 struct spec_draft {
     struct arena *arena;
-    const CRI(ContainerConfig) * config; /* complete */
+    const CRI(ContainerConfig) *config; /* complete */
     const struct oci_runtime *oci;
     bool isolated;
     bool may_be_privileged;       /* its sandbox says so */
@@ -26,7 +26,7 @@ struct spec_draft {
 };
 
 /* Give @config its metadata, image, resources and security context, where they are missing. */
-void container_config_complete(struct arena *arena, CRI(ContainerConfig) * config);
+void container_config_complete(struct arena *arena, CRI(ContainerConfig) *config);
 
 /* Fill in all of the zeroed @draft->spec for the new @entry, except its label. Blocking. */
 int container_config_translate(const struct spec_draft *draft, const struct container_entry *entry,
@@ -43,13 +43,13 @@ int container_config_mounts(const struct spec_draft *draft, const char *resolv_c
                             struct err *err);
 
 /* resources.c: set the limits of @spec. Pure. */
-void container_config_resources(struct arena *arena, const CRI(LinuxContainerResources) * resources,
+void container_config_resources(struct arena *arena, const CRI(LinuxContainerResources) *resources,
                                 struct container_spec *spec);
 
 /* resources.c: change @resources, which is in @arena, by the fields of @change that are set.
  * Returns those as bits of enum container_update_field. Pure. */
 unsigned container_config_merge_resources(struct arena *arena,
-                                          CRI(LinuxContainerResources) * resources,
-                                          const CRI(LinuxContainerResources) * change);
+                                          CRI(LinuxContainerResources) *resources,
+                                          const CRI(LinuxContainerResources) *change);
 
 #endif

@@ -66,7 +66,7 @@ static int find_image(struct cri *cri, struct container_entry *entry, struct err
 }
 
 static int create(struct cri_call *call, struct container_entry *entry,
-                  const CRI(ContainerConfig) * config, struct err *err)
+                  const CRI(ContainerConfig) *config, struct err *err)
 {
     const struct cri_sandbox *sandbox = entry->container.sandbox;
     struct container_spec spec = {0};
@@ -90,8 +90,8 @@ static int create(struct cri_call *call, struct container_entry *entry,
     return rv;
 }
 
-int cri_create_container(struct cri_call *call, const CRI(CreateContainerRequest) * request,
-                         CRI(CreateContainerResponse) * response, struct err *err)
+int cri_create_container(struct cri_call *call, const CRI(CreateContainerRequest) *request,
+                         CRI(CreateContainerResponse) *response, struct err *err)
 {
     cleanup_sandbox struct cri_sandbox *sandbox = NULL;
     CRI(ContainerConfig) *config = CRI_OR_EMPTY(call->arena, request->config);
@@ -117,8 +117,8 @@ int cri_create_container(struct cri_call *call, const CRI(CreateContainerRequest
     return 0;
 }
 
-int cri_start_container(struct cri_call *call, const CRI(StartContainerRequest) * request,
-                        CRI(StartContainerResponse) * response, struct err *err)
+int cri_start_container(struct cri_call *call, const CRI(StartContainerRequest) *request,
+                        CRI(StartContainerResponse) *response, struct err *err)
 {
     (void)response;
     cleanup_container struct cri_container *container = NULL;

@@ -62,8 +62,8 @@ static int find_if_present(struct cri_call *call, const char *id,
     return rv == ERR_NOTFOUND ? 0 : rv;
 }
 
-int cri_remove_container(struct cri_call *call, const CRI(RemoveContainerRequest) * request,
-                         CRI(RemoveContainerResponse) * response, struct err *err)
+int cri_remove_container(struct cri_call *call, const CRI(RemoveContainerRequest) *request,
+                         CRI(RemoveContainerResponse) *response, struct err *err)
 {
     (void)response;
     cleanup_container struct cri_container *container = NULL;
@@ -104,8 +104,8 @@ static bool runs_after(struct container_entry *entry, int64_t ms)
     return false;
 }
 
-int cri_stop_container(struct cri_call *call, const CRI(StopContainerRequest) * request,
-                       CRI(StopContainerResponse) * response, struct err *err)
+int cri_stop_container(struct cri_call *call, const CRI(StopContainerRequest) *request,
+                       CRI(StopContainerResponse) *response, struct err *err)
 {
     (void)response;
     cleanup_container struct cri_container *container = NULL;
@@ -131,7 +131,7 @@ int cri_stop_container(struct cri_call *call, const CRI(StopContainerRequest) * 
 
 /* --- changes ---------------------------------------------------------------------------------- */
 
-static void swap_resources(struct container_entry *entry, CRI(LinuxContainerResources) * resources,
+static void swap_resources(struct container_entry *entry, CRI(LinuxContainerResources) *resources,
                            struct arena *arena)
 {
     SCOPED_LOCK(&entry->sandbox->pods->lock);
@@ -142,9 +142,8 @@ static void swap_resources(struct container_entry *entry, CRI(LinuxContainerReso
 }
 
 int cri_update_container_resources(struct cri_call *call,
-                                   const CRI(UpdateContainerResourcesRequest) * request,
-                                   CRI(UpdateContainerResourcesResponse) * response,
-                                   struct err *err)
+                                   const CRI(UpdateContainerResourcesRequest) *request,
+                                   CRI(UpdateContainerResourcesResponse) *response, struct err *err)
 {
     (void)response;
     cleanup_container struct cri_container *container = NULL;
@@ -166,8 +165,8 @@ int cri_update_container_resources(struct cri_call *call,
     return cri_record_save_status(entry, true, err);
 }
 
-int cri_reopen_container_log(struct cri_call *call, const CRI(ReopenContainerLogRequest) * request,
-                             CRI(ReopenContainerLogResponse) * response, struct err *err)
+int cri_reopen_container_log(struct cri_call *call, const CRI(ReopenContainerLogRequest) *request,
+                             CRI(ReopenContainerLogResponse) *response, struct err *err)
 {
     (void)response;
     cleanup_container struct cri_container *container = NULL;

@@ -12,28 +12,28 @@
 struct container_entry;
 
 /* create.c */
-int cri_create_container(struct cri_call *call, const CRI(CreateContainerRequest) * request,
-                         CRI(CreateContainerResponse) * response, struct err *err);
-int cri_start_container(struct cri_call *call, const CRI(StartContainerRequest) * request,
-                        CRI(StartContainerResponse) * response, struct err *err);
+int cri_create_container(struct cri_call *call, const CRI(CreateContainerRequest) *request,
+                         CRI(CreateContainerResponse) *response, struct err *err);
+int cri_start_container(struct cri_call *call, const CRI(StartContainerRequest) *request,
+                        CRI(StartContainerResponse) *response, struct err *err);
 
 /* lifecycle.c */
-int cri_stop_container(struct cri_call *call, const CRI(StopContainerRequest) * request,
-                       CRI(StopContainerResponse) * response, struct err *err);
-int cri_remove_container(struct cri_call *call, const CRI(RemoveContainerRequest) * request,
-                         CRI(RemoveContainerResponse) * response, struct err *err);
+int cri_stop_container(struct cri_call *call, const CRI(StopContainerRequest) *request,
+                       CRI(StopContainerResponse) *response, struct err *err);
+int cri_remove_container(struct cri_call *call, const CRI(RemoveContainerRequest) *request,
+                         CRI(RemoveContainerResponse) *response, struct err *err);
 int cri_update_container_resources(struct cri_call *call,
-                                   const CRI(UpdateContainerResourcesRequest) * request,
-                                   CRI(UpdateContainerResourcesResponse) * response,
+                                   const CRI(UpdateContainerResourcesRequest) *request,
+                                   CRI(UpdateContainerResourcesResponse) *response,
                                    struct err *err);
-int cri_reopen_container_log(struct cri_call *call, const CRI(ReopenContainerLogRequest) * request,
-                             CRI(ReopenContainerLogResponse) * response, struct err *err);
+int cri_reopen_container_log(struct cri_call *call, const CRI(ReopenContainerLogRequest) *request,
+                             CRI(ReopenContainerLogResponse) *response, struct err *err);
 
 /* report.c */
-int cri_report_container(struct cri_call *call, const CRI(ContainerStatusRequest) * request,
-                         CRI(ContainerStatusResponse) * response, struct err *err);
-int cri_list_containers(struct cri_call *call, const CRI(ListContainersRequest) * request,
-                        CRI(ListContainersResponse) * response, struct err *err);
+int cri_report_container(struct cri_call *call, const CRI(ContainerStatusRequest) *request,
+                         CRI(ContainerStatusResponse) *response, struct err *err);
+int cri_list_containers(struct cri_call *call, const CRI(ListContainersRequest) *request,
+                        CRI(ListContainersResponse) *response, struct err *err);
 
 /* For a sandbox that stops or is removed, whose lock the caller holds: make the container EXITED,
  * by force; or remove it. Both can be repeated. */

@@ -18,7 +18,7 @@ static char *clean_target(struct arena *arena, const char *path)
     return path_resolve_dots(arena_printf(arena, "/./%s", path));
 }
 
-static int check_mount(const struct spec_draft *d, const CRI(Mount) * m, struct err *err)
+static int check_mount(const struct spec_draft *d, const CRI(Mount) *m, struct err *err)
 {
     if (m->image && *m->image->image)
         return err_set(err, ERR_UNSUPPORTED, "image volumes are not supported");
@@ -53,7 +53,7 @@ static int resolve_source(struct arena *arena, const char *path, char **ret_sour
     return 0;
 }
 
-static int add_mount(const struct spec_draft *d, const CRI(Mount) * m, struct err *err)
+static int add_mount(const struct spec_draft *d, const CRI(Mount) *m, struct err *err)
 {
     static const char *const propagations[] = {"rprivate", "rslave", "rshared"};
     struct container_mount *mount = &d->spec->mounts[d->spec->mounts_n++];

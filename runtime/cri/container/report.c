@@ -20,7 +20,7 @@ enum {
     } while (0)
 
 static void describe_state(struct arena *arena, const struct container_entry *entry,
-                           CRI(ContainerStatus) * status)
+                           CRI(ContainerStatus) *status)
 {
     SCOPED_LOCK(&entry->sandbox->pods->lock);
     const struct cri_container_status *s = &entry->status;
@@ -36,7 +36,7 @@ static void describe_state(struct arena *arena, const struct container_entry *en
 }
 
 static void add_info(struct arena *arena, const struct cri_container *container,
-                     CRI(ContainerStatusResponse) * response)
+                     CRI(ContainerStatusResponse) *response)
 {
     const char *text =
         arena_printf(arena, "{\"pid\":%d,\"sandboxID\":\"%s\"}",
@@ -44,8 +44,8 @@ static void add_info(struct arena *arena, const struct cri_container *container,
     CRI_MAP_PUT(arena, response, info, "info", text);
 }
 
-int cri_report_container(struct cri_call *call, const CRI(ContainerStatusRequest) * request,
-                         CRI(ContainerStatusResponse) * response, struct err *err)
+int cri_report_container(struct cri_call *call, const CRI(ContainerStatusRequest) *request,
+                         CRI(ContainerStatusResponse) *response, struct err *err)
 {
     struct arena *arena = call->arena;
     cleanup_container struct cri_container *container = NULL;
@@ -67,8 +67,8 @@ int cri_report_container(struct cri_call *call, const CRI(ContainerStatusRequest
     return 0;
 }
 
-int cri_list_containers(struct cri_call *call, const CRI(ListContainersRequest) * request,
-                        CRI(ListContainersResponse) * response, struct err *err)
+int cri_list_containers(struct cri_call *call, const CRI(ListContainersRequest) *request,
+                        CRI(ListContainersResponse) *response, struct err *err)
 {
     (void)err;
     struct arena *arena = call->arena;

@@ -3,7 +3,7 @@
 #include "runtime/container/update.h"
 #include "runtime/cri/container/config.h"
 
-void container_config_resources(struct arena *arena, const CRI(LinuxContainerResources) * r,
+void container_config_resources(struct arena *arena, const CRI(LinuxContainerResources) *r,
                                 struct container_spec *spec)
 {
     struct pod_options *pod = &spec->pod;
@@ -42,8 +42,8 @@ static unsigned merge_text(struct arena *arena, char **field, const char *value,
     return bit;
 }
 
-static unsigned merge_memory(CRI(LinuxContainerResources) * r,
-                             const CRI(LinuxContainerResources) * change)
+static unsigned merge_memory(CRI(LinuxContainerResources) *r,
+                             const CRI(LinuxContainerResources) *change)
 {
     bool had_no_swap = r->memory_swap_limit_in_bytes == r->memory_limit_in_bytes;
     unsigned both = CONTAINER_UPDATE_MEMORY | CONTAINER_UPDATE_MEMSWAP;
@@ -55,8 +55,8 @@ static unsigned merge_memory(CRI(LinuxContainerResources) * r,
            merge_number(&r->memory_swap_limit_in_bytes, change->memory_swap_limit_in_bytes, both);
 }
 
-static void merge_hugepages(struct arena *arena, CRI(LinuxContainerResources) * r,
-                            const CRI(HugepageLimit) * limit)
+static void merge_hugepages(struct arena *arena, CRI(LinuxContainerResources) *r,
+                            const CRI(HugepageLimit) *limit)
 {
     for (size_t i = 0; i < r->n_hugepage_limits; i++)
         if (str_equal(r->hugepage_limits[i]->page_size, limit->page_size)) {
@@ -66,7 +66,7 @@ static void merge_hugepages(struct arena *arena, CRI(LinuxContainerResources) * 
     CRI_APPEND(arena, r, hugepage_limits, CRI_CLONE(arena, limit));
 }
 
-static void merge_unified(struct arena *arena, CRI(LinuxContainerResources) * r, const char *file,
+static void merge_unified(struct arena *arena, CRI(LinuxContainerResources) *r, const char *file,
                           const char *value)
 {
     for (size_t i = 0; i < r->n_unified; i++)
@@ -78,8 +78,8 @@ static void merge_unified(struct arena *arena, CRI(LinuxContainerResources) * r,
 }
 
 /* oom_score_adj is not among them: it belongs to processes, not to the cgroup. */
-unsigned container_config_merge_resources(struct arena *arena, CRI(LinuxContainerResources) * r,
-                                          const CRI(LinuxContainerResources) * change)
+unsigned container_config_merge_resources(struct arena *arena, CRI(LinuxContainerResources) *r,
+                                          const CRI(LinuxContainerResources) *change)
 {
     unsigned set = merge_memory(r, change);
     set |= merge_number(&r->cpu_quota, change->cpu_quota, CONTAINER_UPDATE_CPU);

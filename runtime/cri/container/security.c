@@ -24,7 +24,7 @@ static int check_id(const char *field, int64_t id, struct err *err)
     return 0;
 }
 
-static int set_user(const struct spec_draft *d, const CRI(LinuxContainerSecurityContext) * s,
+static int set_user(const struct spec_draft *d, const CRI(LinuxContainerSecurityContext) *s,
                     struct err *err)
 {
     char *user = s->run_as_username;
@@ -45,7 +45,7 @@ static int set_user(const struct spec_draft *d, const CRI(LinuxContainerSecurity
     return 0;
 }
 
-static int set_groups(const struct spec_draft *d, const CRI(LinuxContainerSecurityContext) * s,
+static int set_groups(const struct spec_draft *d, const CRI(LinuxContainerSecurityContext) *s,
                       struct err *err)
 {
     struct container_options *o = &d->spec->options;
@@ -99,7 +99,7 @@ static char **name_capabilities(struct arena *arena, struct capability_list list
     return names;
 }
 
-static int set_capabilities(const struct spec_draft *d, const CRI(Capability) * wanted,
+static int set_capabilities(const struct spec_draft *d, const CRI(Capability) *wanted,
                             struct err *err)
 {
     struct container_options *o = &d->spec->options;
@@ -128,7 +128,7 @@ struct profile {
 };
 
 /* From the message @new, or else from the deprecated string @old. */
-static int read_profile(const char *kind, const CRI(SecurityProfile) * new, const char *old,
+static int read_profile(const char *kind, const CRI(SecurityProfile) *new, const char *old,
                         struct profile *ret, struct err *err)
 {
     struct profile p = {.given = new || *old, .type = PROFILE(Unconfined), .name = ""};
@@ -206,7 +206,7 @@ static int set_apparmor(const struct spec_draft *d, const struct profile *p, str
     return 0;
 }
 
-static int set_profiles(const struct spec_draft *d, const CRI(LinuxContainerSecurityContext) * s,
+static int set_profiles(const struct spec_draft *d, const CRI(LinuxContainerSecurityContext) *s,
                         struct err *err)
 {
 #pragma GCC diagnostic push

@@ -10,8 +10,8 @@ enum {
     BUNDLE_BYTES_MAX = 16 << 20,
 };
 
-CRI(ContainerUser) *
-    container_user_read(const struct runtime *rt, const char *core_id, struct arena *arena)
+CRI(ContainerUser) *container_user_read(const struct runtime *rt, const char *core_id,
+                                        struct arena *arena)
 {
     cleanup_free char *dir = container_state_dir(rt, core_id);
     cleanup_free char *path = str_printf("%s/config.json", dir);

@@ -11,7 +11,7 @@ struct runtime;
 
 /* Read it into @arena from the bundle of the core's container @core_id. NULL if that has not been
  * started in this boot. Blocking. */
-CRI(ContainerUser) *
-    container_user_read(const struct runtime *rt, const char *core_id, struct arena *arena);
+CRI(ContainerUser) *container_user_read(const struct runtime *rt, const char *core_id,
+                                        struct arena *arena);
 
 #endif

@@ -37,7 +37,7 @@ static int decode_pair(struct arena *arena, const char *text, struct registry_lo
     return 0;
 }
 
-int cri_credentials(struct arena *arena, const CRI(AuthConfig) * auth, const char *registry,
+int cri_credentials(struct arena *arena, const CRI(AuthConfig) *auth, const char *registry,
                     struct registry_login *ret_login, struct err *err)
 {
     struct registry_login login = {.registry = arena_string(arena, registry)};

@@ -13,7 +13,7 @@ struct registry_login;
  * password, an identity token, "auth" (USER:PASSWORD in base64), a registry token. Its password is
  * NULL if @auth is NULL or empty, or names another server than @registry. ERR_INVALID; the message
  * never quotes @auth. */
-int cri_credentials(struct arena *arena, const CRI(AuthConfig) * auth, const char *registry,
+int cri_credentials(struct arena *arena, const CRI(AuthConfig) *auth, const char *registry,
                     struct registry_login *ret_login, struct err *err);
 
 #endif

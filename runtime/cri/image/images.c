@@ -9,7 +9,7 @@
 #include "runtime/image/image_usage.h"
 
 /* The name in @spec, which may be NULL. */
-static const char *name_in(const CRI(ImageSpec) * spec)
+static const char *name_in(const CRI(ImageSpec) *spec)
 {
     return spec ? spec->image : "";
 }
@@ -53,7 +53,7 @@ char *cri_image_repo_digest(struct cri *cri, struct arena *arena, const struct i
 
 /* --- describing ------------------------------------------------------------------------------- */
 
-static void add_name(struct arena *arena, CRI(Image) * image, const char *name)
+static void add_name(struct arena *arena, CRI(Image) *image, const char *name)
 {
     if (!*name)
         return;
@@ -67,7 +67,7 @@ static void add_name(struct arena *arena, CRI(Image) * image, const char *name)
 }
 
 /* The kubelet checks runAsNonRoot with this. */
-static void set_user(struct arena *arena, CRI(Image) * image, const char *user)
+static void set_user(struct arena *arena, CRI(Image) *image, const char *user)
 {
     size_t len = strcspn(user, ":");
     if (len > 0 && len <= 18 && strspn(user, "0123456789") == len)
@@ -78,8 +78,8 @@ static void set_user(struct arena *arena, CRI(Image) * image, const char *user)
 
 /* Describe the image of @rows[0], with the names that it has in the @n @rows. *@ret_whole is false
  * if no container can be made from it. */
-static CRI(Image) *
-    describe(struct cri_call *call, const struct image *rows, size_t n, bool *ret_whole)
+static CRI(Image) *describe(struct cri_call *call, const struct image *rows, size_t n,
+                            bool *ret_whole)
 {
     struct arena *arena = call->arena;
     CRI(Image) *image = CRI_NEW(arena, Image);
@@ -97,7 +97,7 @@ static CRI(Image) *
 }
 
 /* Describe the image @ref. *@ret_image stays NULL if it is missing or damaged. */
-static int describe_one(struct cri_call *call, const char *ref, CRI(Image) * *ret_image,
+static int describe_one(struct cri_call *call, const char *ref, CRI(Image) **ret_image,
                         struct err *err)
 {
     struct image found = {0}, *rows = NULL;
@@ -118,7 +118,7 @@ static int describe_one(struct cri_call *call, const char *ref, CRI(Image) * *re
     return rv;
 }
 
-static bool is_listed(const CRI(ListImagesResponse) * response, const char *id)
+static bool is_listed(const CRI(ListImagesResponse) *response, const char *id)
 {
     for (size_t i = 0; i < response->n_images; i++)
         if (strcmp(response->images[i]->id, id) == 0)
@@ -126,8 +126,8 @@ static bool is_listed(const CRI(ListImagesResponse) * response, const char *id)
     return false;
 }
 
-int cri_list_images(struct cri_call *call, const CRI(ListImagesRequest) * request,
-                    CRI(ListImagesResponse) * response, struct err *err)
+int cri_list_images(struct cri_call *call, const CRI(ListImagesRequest) *request,
+                    CRI(ListImagesResponse) *response, struct err *err)
 {
     const char *wanted = name_in(request->filter ? request->filter->image : NULL);
     if (*wanted) {
@@ -151,16 +151,16 @@ int cri_list_images(struct cri_call *call, const CRI(ListImagesRequest) * reques
     return 0;
 }
 
-int cri_image_status(struct cri_call *call, const CRI(ImageStatusRequest) * request,
-                     CRI(ImageStatusResponse) * response, struct err *err)
+int cri_image_status(struct cri_call *call, const CRI(ImageStatusRequest) *request,
+                     CRI(ImageStatusResponse) *response, struct err *err)
 {
     return describe_one(call, name_in(request->image), &response->image, err);
 }
 
 /* --- disk space ------------------------------------------------------------------------------- */
 
-int cri_remove_image(struct cri_call *call, const CRI(RemoveImageRequest) * request,
-                     CRI(RemoveImageResponse) * response, struct err *err)
+int cri_remove_image(struct cri_call *call, const CRI(RemoveImageRequest) *request,
+                     CRI(RemoveImageResponse) *response, struct err *err)
 {
     (void)response;
     struct image image = {0};
@@ -175,8 +175,8 @@ int cri_remove_image(struct cri_call *call, const CRI(RemoveImageRequest) * requ
     return rv == ERR_NOTFOUND ? 0 : rv;
 }
 
-int cri_image_fs_info(struct cri_call *call, const CRI(ImageFsInfoRequest) * request,
-                      CRI(ImageFsInfoResponse) * response, struct err *err)
+int cri_image_fs_info(struct cri_call *call, const CRI(ImageFsInfoRequest) *request,
+                      CRI(ImageFsInfoResponse) *response, struct err *err)
 {
     (void)request;
     struct arena *arena = call->arena;

@@ -26,29 +26,29 @@ char *cri_image_repo_digest(struct cri *cri, struct arena *arena, const struct i
 /* --- handlers (common/call.h) ----------------------------------------------------------------- */
 
 /* One entry for each image, with all its names. */
-int cri_list_images(struct cri_call *call, const CRI(ListImagesRequest) * request,
-                    CRI(ListImagesResponse) * response, struct err *err);
+int cri_list_images(struct cri_call *call, const CRI(ListImagesRequest) *request,
+                    CRI(ListImagesResponse) *response, struct err *err);
 
 /* An image that is missing or damaged is no error, but an empty response: the kubelet pulls it. */
-int cri_image_status(struct cri_call *call, const CRI(ImageStatusRequest) * request,
-                     CRI(ImageStatusResponse) * response, struct err *err);
+int cri_image_status(struct cri_call *call, const CRI(ImageStatusRequest) *request,
+                     CRI(ImageStatusResponse) *response, struct err *err);
 
 /* The registry is asked every time, so that only a pod with the right credentials succeeds. */
-int cri_pull_image(struct cri_call *call, const CRI(PullImageRequest) * request,
-                   CRI(PullImageResponse) * response, struct err *err);
+int cri_pull_image(struct cri_call *call, const CRI(PullImageRequest) *request,
+                   CRI(PullImageResponse) *response, struct err *err);
 
 /* Removes it with all its names. A missing one is fine. ERR_BUSY while it is in use. */
-int cri_remove_image(struct cri_call *call, const CRI(RemoveImageRequest) * request,
-                     CRI(RemoveImageResponse) * response, struct err *err);
+int cri_remove_image(struct cri_call *call, const CRI(RemoveImageRequest) *request,
+                     CRI(RemoveImageResponse) *response, struct err *err);
 
 /* The directory of the images, and what they take. */
-int cri_image_fs_info(struct cri_call *call, const CRI(ImageFsInfoRequest) * request,
-                      CRI(ImageFsInfoResponse) * response, struct err *err);
+int cri_image_fs_info(struct cri_call *call, const CRI(ImageFsInfoRequest) *request,
+                      CRI(ImageFsInfoResponse) *response, struct err *err);
 
 /* Not part of the CRI: load the archive whose absolute path is @request->image, and answer with the
  * names in @response->repo_tags. As a special image name, any pod could ask for it. */
 #define CRI_IMPORT_PATH "/wherry.cri.v1.Images/Import"
-int cri_import_images(struct cri_call *call, const CRI(ImageSpec) * request, CRI(Image) * response,
+int cri_import_images(struct cri_call *call, const CRI(ImageSpec) *request, CRI(Image) *response,
                       struct err *err);
 
 #endif

@@ -67,8 +67,8 @@ static int adapt_advice(struct err *err)
     return err->code;
 }
 
-int cri_pull_image(struct cri_call *call, const CRI(PullImageRequest) * request,
-                   CRI(PullImageResponse) * response, struct err *err)
+int cri_pull_image(struct cri_call *call, const CRI(PullImageRequest) *request,
+                   CRI(PullImageResponse) *response, struct err *err)
 {
     struct runtime *rt = call->cri->rt;
     const CRI(ImageSpec) *spec = CRI_OR_EMPTY(call->arena, request->image);
@@ -114,7 +114,7 @@ static int load(struct cri *cri, struct cri_call *call, const char *path, char *
     return rv;
 }
 
-int cri_import_images(struct cri_call *call, const CRI(ImageSpec) * request, CRI(Image) * response,
+int cri_import_images(struct cri_call *call, const CRI(ImageSpec) *request, CRI(Image) *response,
                       struct err *err)
 {
     char **names = NULL;

@@ -39,9 +39,9 @@ enum {
 
 struct cri_sandbox {
     char id[CRI_ID_LENGTH + 1];
-    CRI(PodSandboxConfig) * config; /* its metadata is never NULL */
-    char *handler;                  /* the runtime class; "": the default */
-    bool isolated;                  /* its containers have a kernel of their own (runsc, vm) */
+    CRI(PodSandboxConfig) *config; /* its metadata is never NULL */
+    char *handler;                 /* the runtime class; "": the default */
+    bool isolated;                 /* its containers have a kernel of their own (runsc, vm) */
     char *netns;  /* path of its network namespace while it is ready; "": the host's */
     char *cgroup; /* the pod's, "/kubepods/burstable/pod1234"; its containers are below it */
     int64_t created_ns;
@@ -51,9 +51,9 @@ struct cri_container {
     char id[CRI_ID_LENGTH + 1];
     char core_id[CRI_CORE_ID_LENGTH + 1]; /* for runtime/container/; the start of @id */
     struct cri_sandbox *sandbox;
-    CRI(ContainerConfig) * config; /* its metadata and image are never NULL; no envs */
-    char *image_id;                /* as the image service reports it */
-    char *log_path;                /* absolute; "": no log */
+    CRI(ContainerConfig) *config; /* its metadata and image are never NULL; no envs */
+    char *image_id;               /* as the image service reports it */
+    char *log_path;               /* absolute; "": no log */
     int64_t created_ns;
 };
 

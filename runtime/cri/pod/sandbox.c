@@ -118,15 +118,15 @@ static int act_on(struct cri_pods *pods, const char *id,
     return sandbox_phase(entry) == SANDBOX_REMOVED ? 0 : act(entry, err);
 }
 
-int cri_stop_pod_sandbox(struct cri_call *call, const CRI(StopPodSandboxRequest) * request,
-                         CRI(StopPodSandboxResponse) * response, struct err *err)
+int cri_stop_pod_sandbox(struct cri_call *call, const CRI(StopPodSandboxRequest) *request,
+                         CRI(StopPodSandboxResponse) *response, struct err *err)
 {
     (void)response;
     return act_on(call->cri->pods, request->pod_sandbox_id, stop, err);
 }
 
-int cri_remove_pod_sandbox(struct cri_call *call, const CRI(RemovePodSandboxRequest) * request,
-                           CRI(RemovePodSandboxResponse) * response, struct err *err)
+int cri_remove_pod_sandbox(struct cri_call *call, const CRI(RemovePodSandboxRequest) *request,
+                           CRI(RemovePodSandboxResponse) *response, struct err *err)
 {
     (void)response;
     return act_on(call->cri->pods, request->pod_sandbox_id, destroy, err);
@@ -206,8 +206,8 @@ static int build(struct sandbox_entry *entry, struct err *err)
     return sandbox_record_save(entry, err);
 }
 
-int cri_run_pod_sandbox(struct cri_call *call, const CRI(RunPodSandboxRequest) * request,
-                        CRI(RunPodSandboxResponse) * response, struct err *err)
+int cri_run_pod_sandbox(struct cri_call *call, const CRI(RunPodSandboxRequest) *request,
+                        CRI(RunPodSandboxResponse) *response, struct err *err)
 {
     if (!request->config)
         return err_set(err, ERR_INVALID, "missing sandbox config");

@@ -16,16 +16,16 @@
 
 struct sandbox_entry;
 
-int cri_run_pod_sandbox(struct cri_call *call, const CRI(RunPodSandboxRequest) * request,
-                        CRI(RunPodSandboxResponse) * response, struct err *err);
-int cri_stop_pod_sandbox(struct cri_call *call, const CRI(StopPodSandboxRequest) * request,
-                         CRI(StopPodSandboxResponse) * response, struct err *err);
-int cri_remove_pod_sandbox(struct cri_call *call, const CRI(RemovePodSandboxRequest) * request,
-                           CRI(RemovePodSandboxResponse) * response, struct err *err);
-int cri_pod_sandbox_status(struct cri_call *call, const CRI(PodSandboxStatusRequest) * request,
-                           CRI(PodSandboxStatusResponse) * response, struct err *err);
-int cri_list_pod_sandbox(struct cri_call *call, const CRI(ListPodSandboxRequest) * request,
-                         CRI(ListPodSandboxResponse) * response, struct err *err);
+int cri_run_pod_sandbox(struct cri_call *call, const CRI(RunPodSandboxRequest) *request,
+                        CRI(RunPodSandboxResponse) *response, struct err *err);
+int cri_stop_pod_sandbox(struct cri_call *call, const CRI(StopPodSandboxRequest) *request,
+                         CRI(StopPodSandboxResponse) *response, struct err *err);
+int cri_remove_pod_sandbox(struct cri_call *call, const CRI(RemovePodSandboxRequest) *request,
+                           CRI(RemovePodSandboxResponse) *response, struct err *err);
+int cri_pod_sandbox_status(struct cri_call *call, const CRI(PodSandboxStatusRequest) *request,
+                           CRI(PodSandboxStatusResponse) *response, struct err *err);
+int cri_list_pod_sandbox(struct cri_call *call, const CRI(ListPodSandboxRequest) *request,
+                         CRI(ListPodSandboxResponse) *response, struct err *err);
 
 /* Remove an abandoned sandbox, whose lock the caller holds. If that fails it is listed as not
  * ready, so that the kubelet removes it later. */

@@ -12,7 +12,7 @@ enum {
     PORT_MAX = 65535,
 };
 
-void sandbox_config_complete(struct arena *arena, CRI(PodSandboxConfig) * config)
+void sandbox_config_complete(struct arena *arena, CRI(PodSandboxConfig) *config)
 {
     config->metadata = CRI_OR_EMPTY(arena, config->metadata);
     config->linux_ = CRI_OR_EMPTY(arena, config->linux_);
@@ -21,7 +21,7 @@ void sandbox_config_complete(struct arena *arena, CRI(PodSandboxConfig) * config
     security->namespace_options = CRI_OR_EMPTY(arena, security->namespace_options);
 }
 
-const CRI(NamespaceOption) * sandbox_config_namespaces(const CRI(PodSandboxConfig) * config)
+const CRI(NamespaceOption) *sandbox_config_namespaces(const CRI(PodSandboxConfig) *config)
 {
     return config->linux_->security_context->namespace_options;
 }
@@ -57,7 +57,7 @@ char *sandbox_config_sysctl_file(const char *name)
     return NULL;
 }
 
-void sandbox_config_resolv_conf(const CRI(PodSandboxConfig) * config, struct buf *out)
+void sandbox_config_resolv_conf(const CRI(PodSandboxConfig) *config, struct buf *out)
 {
     const CRI(DNSConfig) *dns = config->dns_config;
     if (!dns)
@@ -72,7 +72,7 @@ void sandbox_config_resolv_conf(const CRI(PodSandboxConfig) * config, struct buf
                    i + 1 == dns->n_options ? "\n" : "");
 }
 
-int config_check_namespaces(const CRI(NamespaceOption) * options, struct err *err)
+int config_check_namespaces(const CRI(NamespaceOption) *options, struct err *err)
 {
     if (!options)
         return 0;
@@ -89,7 +89,7 @@ int config_check_namespaces(const CRI(NamespaceOption) * options, struct err *er
     return 0;
 }
 
-int config_check_selinux(const CRI(SELinuxOption) * selinux, struct err *err)
+int config_check_selinux(const CRI(SELinuxOption) *selinux, struct err *err)
 {
     /* These types ask for no confinement, which is what every container has. */
     if (!selinux || str_equal(selinux->type, "spc_t") || str_equal(selinux->type, "unconfined_t") ||
@@ -99,7 +99,7 @@ int config_check_selinux(const CRI(SELinuxOption) * selinux, struct err *err)
                    "SELinux labels are not supported; remove seLinuxOptions from the pod");
 }
 
-static int check_names(const CRI(PodSandboxConfig) * config, struct err *err)
+static int check_names(const CRI(PodSandboxConfig) *config, struct err *err)
 {
     const CRI(PodSandboxMetadata) *m = config->metadata;
     const char *const fields[][2] = {
@@ -142,7 +142,7 @@ static int check_words(const char *field, char *const *words, size_t n, struct e
     return 0;
 }
 
-static int check_dns(const CRI(DNSConfig) * dns, struct err *err)
+static int check_dns(const CRI(DNSConfig) *dns, struct err *err)
 {
     if (dns && (check_words("servers", dns->servers, dns->n_servers, err) < 0 ||
                 check_words("searches", dns->searches, dns->n_searches, err) < 0 ||
@@ -151,7 +151,7 @@ static int check_dns(const CRI(DNSConfig) * dns, struct err *err)
     return 0;
 }
 
-static int check_ports(const CRI(PodSandboxConfig) * config, struct err *err)
+static int check_ports(const CRI(PodSandboxConfig) *config, struct err *err)
 {
     for (size_t i = 0; i < config->n_port_mappings; i++) {
         const CRI(PortMapping) *m = config->port_mappings[i];
@@ -169,7 +169,7 @@ static int check_ports(const CRI(PodSandboxConfig) * config, struct err *err)
     return 0;
 }
 
-static int check_sysctls(const CRI(PodSandboxConfig) * config, struct err *err)
+static int check_sysctls(const CRI(PodSandboxConfig) *config, struct err *err)
 {
     const CRI(NamespaceOption) *options = sandbox_config_namespaces(config);
     for (size_t i = 0; i < config->linux_->n_sysctls; i++) {
@@ -187,7 +187,7 @@ static int check_sysctls(const CRI(PodSandboxConfig) * config, struct err *err)
     return 0;
 }
 
-int sandbox_config_check(const CRI(PodSandboxConfig) * config, struct err *err)
+int sandbox_config_check(const CRI(PodSandboxConfig) *config, struct err *err)
 {
     const CRI(LinuxSandboxSecurityContext) *security = config->linux_->security_context;
     if (config->windows)
@@ -206,8 +206,8 @@ int sandbox_config_check(const CRI(PodSandboxConfig) * config, struct err *err)
     return check_sysctls(config, err);
 }
 
-int sandbox_config_check_isolated(const CRI(PodSandboxConfig) * config, const char *handler,
-                                  bool vm, struct err *err)
+int sandbox_config_check_isolated(const CRI(PodSandboxConfig) *config, const char *handler, bool vm,
+                                  struct err *err)
 {
     const CRI(NamespaceOption) *options = sandbox_config_namespaces(config);
     const char *setting = options->network == CRI_MODE(NODE)             ? "hostNetwork"

@@ -11,29 +11,29 @@
 
 /* Give @config its metadata and all down to its namespace options, where they are missing. The
  * other functions need that. */
-void sandbox_config_complete(struct arena *arena, CRI(PodSandboxConfig) * config);
+void sandbox_config_complete(struct arena *arena, CRI(PodSandboxConfig) *config);
 
 /* ERR_INVALID for what is malformed, ERR_UNSUPPORTED for what wherry-cri cannot do. */
-int sandbox_config_check(const CRI(PodSandboxConfig) * config, struct err *err);
+int sandbox_config_check(const CRI(PodSandboxConfig) *config, struct err *err);
 
 /* ERR_UNSUPPORTED for what runtime class @handler cannot do with a kernel of its own. Only a
  * virtual machine (@vm) takes sysctls. */
-int sandbox_config_check_isolated(const CRI(PodSandboxConfig) * config, const char *handler,
-                                  bool vm, struct err *err);
+int sandbox_config_check_isolated(const CRI(PodSandboxConfig) *config, const char *handler, bool vm,
+                                  struct err *err);
 
 /* Borrowed. */
-const CRI(NamespaceOption) * sandbox_config_namespaces(const CRI(PodSandboxConfig) * config);
+const CRI(NamespaceOption) *sandbox_config_namespaces(const CRI(PodSandboxConfig) *config);
 
 /* Append the pod's /etc/resolv.conf; nothing if it is to have the host's. */
-void sandbox_config_resolv_conf(const CRI(PodSandboxConfig) * config, struct buf *out);
+void sandbox_config_resolv_conf(const CRI(PodSandboxConfig) *config, struct buf *out);
 
 /* The file below /proc/sys for a sysctl's @name in either spelling of sysctl.d(5), for the caller
  * to free. NULL if it is malformed, or belongs to neither the network nor the IPC namespace. */
 char *sandbox_config_sysctl_file(const char *name);
 
 /* Checks that a container's settings need too. @options and @selinux may be NULL. */
-int config_check_namespaces(const CRI(NamespaceOption) * options, struct err *err);
-int config_check_selinux(const CRI(SELinuxOption) * selinux, struct err *err);
+int config_check_namespaces(const CRI(NamespaceOption) *options, struct err *err);
+int config_check_selinux(const CRI(SELinuxOption) *selinux, struct err *err);
 
 /* True if @path has a component "..". */
 bool config_path_ascends(const char *path);

@@ -36,8 +36,7 @@ bool sandbox_network_bandwidth(const char *text, int64_t *ret_bits)
     return false;
 }
 
-static int add_bandwidth(json_t *capabilities, const CRI(PodSandboxConfig) * config,
-                         struct err *err)
+static int add_bandwidth(json_t *capabilities, const CRI(PodSandboxConfig) *config, struct err *err)
 {
     static const char *const names[][3] = {
         {"kubernetes.io/ingress-bandwidth", "ingressRate", "ingressBurst"},
@@ -65,7 +64,7 @@ static int add_bandwidth(json_t *capabilities, const CRI(PodSandboxConfig) * con
     return 0;
 }
 
-static void add_ports(json_t *capabilities, const CRI(PodSandboxConfig) * config)
+static void add_ports(json_t *capabilities, const CRI(PodSandboxConfig) *config)
 {
     static const char *const protocols[] = {"tcp", "udp", "sctp"};
     json_auto_t *ports = json_array();
@@ -88,7 +87,7 @@ static json_t *strings(char *const *list, size_t n)
     return array;
 }
 
-static json_t *annotations(const CRI(PodSandboxConfig) * config)
+static json_t *annotations(const CRI(PodSandboxConfig) *config)
 {
     json_t *object = json_object();
     for (size_t i = 0; i < config->n_annotations; i++)

@@ -23,7 +23,7 @@ static CRI(PodSandboxState) state_of(const struct cri_sandbox *sandbox)
 
 /* A sandbox that is not ready has no address: another pod may have it by now. */
 static void describe_network(struct arena *arena, const struct sandbox_entry *entry,
-                             CRI(PodSandboxNetworkStatus) * network)
+                             CRI(PodSandboxNetworkStatus) *network)
 {
     SCOPED_LOCK(&entry->pods->lock);
     if (entry->addresses.n > 0)
@@ -35,7 +35,7 @@ static void describe_network(struct arena *arena, const struct sandbox_entry *en
 }
 
 static void add_info(struct arena *arena, const struct sandbox_entry *entry,
-                     CRI(PodSandboxStatusResponse) * response)
+                     CRI(PodSandboxStatusResponse) *response)
 {
     json_auto_t *info = json_pack("{s:s, s:s, s:s}", "netNamespace", entry->sandbox.netns, "cgroup",
                                   entry->sandbox.cgroup, "ociRuntime", entry->runtime);
@@ -43,8 +43,8 @@ static void add_info(struct arena *arena, const struct sandbox_entry *entry,
     CRI_MAP_PUT(arena, response, info, "info", text);
 }
 
-int cri_pod_sandbox_status(struct cri_call *call, const CRI(PodSandboxStatusRequest) * request,
-                           CRI(PodSandboxStatusResponse) * response, struct err *err)
+int cri_pod_sandbox_status(struct cri_call *call, const CRI(PodSandboxStatusRequest) *request,
+                           CRI(PodSandboxStatusResponse) *response, struct err *err)
 {
     struct arena *arena = call->arena;
     cleanup_sandbox struct cri_sandbox *sandbox = NULL;
@@ -65,8 +65,8 @@ int cri_pod_sandbox_status(struct cri_call *call, const CRI(PodSandboxStatusRequ
     return 0;
 }
 
-int cri_list_pod_sandbox(struct cri_call *call, const CRI(ListPodSandboxRequest) * request,
-                         CRI(ListPodSandboxResponse) * response, struct err *err)
+int cri_list_pod_sandbox(struct cri_call *call, const CRI(ListPodSandboxRequest) *request,
+                         CRI(ListPodSandboxResponse) *response, struct err *err)
 {
     (void)err;
     struct arena *arena = call->arena;

@@ -65,9 +65,9 @@ struct container_entry {
     /* Changed under both @syncing and cri_pods.lock; read under either. */
     bool removed;
     struct cri_container_status status;
-    CRI(LinuxContainerResources) * resources; /* those in force */
+    CRI(LinuxContainerResources) *resources; /* those in force */
     struct arena resources_arena;
-    CRI(ContainerUser) * user; /* NULL until it was started */
+    CRI(ContainerUser) *user; /* NULL until it was started */
 };
 
 struct cri_pods {

@@ -10,8 +10,8 @@
 
 #include <jansson.h>
 
-int cri_version(struct cri_call *call, const CRI(VersionRequest) * request,
-                CRI(VersionResponse) * response, struct err *err)
+int cri_version(struct cri_call *call, const CRI(VersionRequest) *request,
+                CRI(VersionResponse) *response, struct err *err)
 {
     (void)call, (void)request, (void)err;
     response->version = "0.1.0"; /* of the kubelet's interface; it accepts no other */
@@ -22,8 +22,8 @@ int cri_version(struct cri_call *call, const CRI(VersionRequest) * request,
 }
 
 /* It is met if @problem->code is 0. */
-static void add_condition(struct arena *arena, CRI(RuntimeStatus) * status, char *type,
-                          char *reason, const struct err *problem)
+static void add_condition(struct arena *arena, CRI(RuntimeStatus) *status, char *type, char *reason,
+                          const struct err *problem)
 {
     CRI(RuntimeCondition) *condition = CRI_ADD(arena, status, conditions);
     condition->type = type;
@@ -34,7 +34,7 @@ static void add_condition(struct arena *arena, CRI(RuntimeStatus) * status, char
     }
 }
 
-static void add_handler(struct cri_call *call, CRI(StatusResponse) * response, const char *name)
+static void add_handler(struct cri_call *call, CRI(StatusResponse) *response, const char *name)
 {
     CRI(RuntimeHandler) *handler = CRI_ADD(call->arena, response, runtime_handlers);
     handler->name = arena_string(call->arena, name);
@@ -45,7 +45,7 @@ static void add_handler(struct cri_call *call, CRI(StatusResponse) * response, c
 }
 
 /* For "crictl info". */
-static void add_info(struct cri_call *call, CRI(StatusResponse) * response,
+static void add_info(struct cri_call *call, CRI(StatusResponse) *response,
                      const struct runtime_oci *runtimes, size_t n)
 {
     const struct cri *cri = call->cri;
@@ -64,8 +64,8 @@ static void add_info(struct cri_call *call, CRI(StatusResponse) * response,
         CRI_MAP_PUT(call->arena, response, info, "config", text);
 }
 
-int cri_status(struct cri_call *call, const CRI(StatusRequest) * request,
-               CRI(StatusResponse) * response, struct err *err)
+int cri_status(struct cri_call *call, const CRI(StatusRequest) *request,
+               CRI(StatusResponse) *response, struct err *err)
 {
     (void)err;
     struct err network = {0};
@@ -90,8 +90,8 @@ int cri_status(struct cri_call *call, const CRI(StatusRequest) * request,
     return 0;
 }
 
-int cri_runtime_config(struct cri_call *call, const CRI(RuntimeConfigRequest) * request,
-                       CRI(RuntimeConfigResponse) * response, struct err *err)
+int cri_runtime_config(struct cri_call *call, const CRI(RuntimeConfigRequest) *request,
+                       CRI(RuntimeConfigResponse) *response, struct err *err)
 {
     (void)request, (void)err;
     CRI_SET(call->arena, response->linux_);
@@ -99,9 +99,8 @@ int cri_runtime_config(struct cri_call *call, const CRI(RuntimeConfigRequest) * 
     return 0;
 }
 
-int cri_update_runtime_config(struct cri_call *call,
-                              const CRI(UpdateRuntimeConfigRequest) * request,
-                              CRI(UpdateRuntimeConfigResponse) * response, struct err *err)
+int cri_update_runtime_config(struct cri_call *call, const CRI(UpdateRuntimeConfigRequest) *request,
+                              CRI(UpdateRuntimeConfigResponse) *response, struct err *err)
 {
     (void)response;
     const CRI(RuntimeConfig) *config = CRI_OR_EMPTY(call->arena, request->runtime_config);

@@ -37,15 +37,15 @@ static int64_t timestamp(void)
     return clock_wall_ms() * MILLISECOND_NS;
 }
 
-static CRI(UInt64Value) * number(const struct reading *r, int64_t value)
+static CRI(UInt64Value) *number(const struct reading *r, int64_t value)
 {
     CRI(UInt64Value) *message = CRI_NEW(r->arena, UInt64Value);
     message->value = value > 0 ? (uint64_t)value : 0;
     return message;
 }
 
-static CRI(CpuUsage) *
-    cpu_usage(const struct reading *r, const char *id, const struct container_stats *s)
+static CRI(CpuUsage) *cpu_usage(const struct reading *r, const char *id,
+                                const struct container_stats *s)
 {
     CRI(CpuUsage) *usage = CRI_NEW(r->arena, CpuUsage);
     const int64_t rate = cri_history_cpu_rate(r->cri->history, id, s->cpu_ns, s->time_ns);
@@ -55,7 +55,7 @@ static CRI(CpuUsage) *
     return usage;
 }
 
-static CRI(MemoryUsage) * memory_usage(const struct reading *r, const struct container_stats *s)
+static CRI(MemoryUsage) *memory_usage(const struct reading *r, const struct container_stats *s)
 {
     CRI(MemoryUsage) *usage = CRI_NEW(r->arena, MemoryUsage);
     usage->timestamp = timestamp();
@@ -69,7 +69,7 @@ static CRI(MemoryUsage) * memory_usage(const struct reading *r, const struct con
     return usage;
 }
 
-static CRI(SwapUsage) * swap_usage(const struct reading *r, const struct container_stats *s)
+static CRI(SwapUsage) *swap_usage(const struct reading *r, const struct container_stats *s)
 {
     CRI(SwapUsage) *usage = CRI_NEW(r->arena, SwapUsage);
     usage->timestamp = timestamp();
@@ -80,7 +80,7 @@ static CRI(SwapUsage) * swap_usage(const struct reading *r, const struct contain
 }
 
 /* NULL until it has been measured. */
-static CRI(FilesystemUsage) * layer_usage(const struct reading *r, const char *core_id)
+static CRI(FilesystemUsage) *layer_usage(const struct reading *r, const char *core_id)
 {
     struct layer_size size;
     cleanup_free char *path = container_file_path(r->cri->rt, core_id, "upper");
@@ -94,7 +94,7 @@ static CRI(FilesystemUsage) * layer_usage(const struct reading *r, const char *c
     return usage;
 }
 
-static CRI(ContainerStats) * container_usage(const struct reading *r, const struct cri_container *c)
+static CRI(ContainerStats) *container_usage(const struct reading *r, const struct cri_container *c)
 {
     CRI(ContainerStats) *stats = CRI_NEW(r->arena, ContainerStats);
     CRI(ContainerAttributes) *attributes = CRI_SET(r->arena, stats->attributes);
@@ -113,8 +113,8 @@ static CRI(ContainerStats) * container_usage(const struct reading *r, const stru
 }
 
 /* Those that match @filter and are running, as an array in the arena. */
-static CRI(ContainerStats) *
-    *list_containers(const struct reading *r, const struct cri_filter *filter, size_t *ret_n)
+static CRI(ContainerStats) **list_containers(const struct reading *r,
+                                             const struct cri_filter *filter, size_t *ret_n)
 {
     CRI(ListContainerStatsResponse) *found = CRI_NEW(r->arena, ListContainerStatsResponse);
     struct cri_container **list = cri_container_list(r->cri->pods, filter);
@@ -130,7 +130,7 @@ static CRI(ContainerStats) *
 }
 
 /* @line is one of /proc/net/dev. */
-static void add_interface(const struct reading *r, const char *line, CRI(NetworkUsage) * network)
+static void add_interface(const struct reading *r, const char *line, CRI(NetworkUsage) *network)
 {
     struct container_stats s = {0};
     stats_parse_network(line, &s);
@@ -149,7 +149,7 @@ static void add_interface(const struct reading *r, const char *line, CRI(Network
 }
 
 /* NULL for the host's network, and for a namespace that has just been removed. */
-static CRI(NetworkUsage) * network_usage(const struct reading *r, const char *netns)
+static CRI(NetworkUsage) *network_usage(const struct reading *r, const char *netns)
 {
     cleanup_buf struct buf text = BUF_INIT;
     struct err ignored;
@@ -167,8 +167,8 @@ static CRI(NetworkUsage) * network_usage(const struct reading *r, const char *ne
     return network;
 }
 
-static CRI(PodSandboxStats) *
-    sandbox_usage(const struct reading *r, const struct cri_sandbox *sandbox)
+static CRI(PodSandboxStats) *sandbox_usage(const struct reading *r,
+                                           const struct cri_sandbox *sandbox)
 {
     CRI(PodSandboxStats) *stats = CRI_NEW(r->arena, PodSandboxStats);
     CRI(PodSandboxAttributes) *attributes = CRI_SET(r->arena, stats->attributes);
@@ -190,8 +190,8 @@ static CRI(PodSandboxStats) *
     return stats;
 }
 
-int cri_container_stats(struct cri_call *call, const CRI(ContainerStatsRequest) * request,
-                        CRI(ContainerStatsResponse) * response, struct err *err)
+int cri_container_stats(struct cri_call *call, const CRI(ContainerStatsRequest) *request,
+                        CRI(ContainerStatsResponse) *response, struct err *err)
 {
     cleanup_container struct cri_container *container = NULL;
     int rv = cri_container_find(call->cri->pods, request->container_id, &container, err);
@@ -202,8 +202,8 @@ int cri_container_stats(struct cri_call *call, const CRI(ContainerStatsRequest) 
     return 0;
 }
 
-int cri_list_container_stats(struct cri_call *call, const CRI(ListContainerStatsRequest) * request,
-                             CRI(ListContainerStatsResponse) * response, struct err *err)
+int cri_list_container_stats(struct cri_call *call, const CRI(ListContainerStatsRequest) *request,
+                             CRI(ListContainerStatsResponse) *response, struct err *err)
 {
     (void)err;
     const CRI(ContainerStatsFilter) *given = CRI_OR_EMPTY(call->arena, request->filter);
@@ -216,8 +216,8 @@ int cri_list_container_stats(struct cri_call *call, const CRI(ListContainerStats
     return 0;
 }
 
-int cri_pod_sandbox_stats(struct cri_call *call, const CRI(PodSandboxStatsRequest) * request,
-                          CRI(PodSandboxStatsResponse) * response, struct err *err)
+int cri_pod_sandbox_stats(struct cri_call *call, const CRI(PodSandboxStatsRequest) *request,
+                          CRI(PodSandboxStatsResponse) *response, struct err *err)
 {
     cleanup_sandbox struct cri_sandbox *sandbox = NULL;
     int rv = cri_sandbox_find(call->cri->pods, request->pod_sandbox_id, &sandbox, err);
@@ -231,8 +231,8 @@ int cri_pod_sandbox_stats(struct cri_call *call, const CRI(PodSandboxStatsReques
 }
 
 int cri_list_pod_sandbox_stats(struct cri_call *call,
-                               const CRI(ListPodSandboxStatsRequest) * request,
-                               CRI(ListPodSandboxStatsResponse) * response, struct err *err)
+                               const CRI(ListPodSandboxStatsRequest) *request,
+                               CRI(ListPodSandboxStatsResponse) *response, struct err *err)
 {
     (void)err;
     const CRI(PodSandboxStatsFilter) *given = CRI_OR_EMPTY(call->arena, request->filter);

@@ -11,18 +11,18 @@
 #include "runtime/cri/common/call.h"
 
 /* One that is not running has only its attributes and its writable layer. */
-int cri_container_stats(struct cri_call *call, const CRI(ContainerStatsRequest) * request,
-                        CRI(ContainerStatsResponse) * response, struct err *err);
+int cri_container_stats(struct cri_call *call, const CRI(ContainerStatsRequest) *request,
+                        CRI(ContainerStatsResponse) *response, struct err *err);
 
-int cri_list_container_stats(struct cri_call *call, const CRI(ListContainerStatsRequest) * request,
-                             CRI(ListContainerStatsResponse) * response, struct err *err);
+int cri_list_container_stats(struct cri_call *call, const CRI(ListContainerStatsRequest) *request,
+                             CRI(ListContainerStatsResponse) *response, struct err *err);
 
 /* ERR_CONFLICT if the sandbox is not ready. One in the host's network has no network usage. */
-int cri_pod_sandbox_stats(struct cri_call *call, const CRI(PodSandboxStatsRequest) * request,
-                          CRI(PodSandboxStatsResponse) * response, struct err *err);
+int cri_pod_sandbox_stats(struct cri_call *call, const CRI(PodSandboxStatsRequest) *request,
+                          CRI(PodSandboxStatsResponse) *response, struct err *err);
 
 int cri_list_pod_sandbox_stats(struct cri_call *call,
-                               const CRI(ListPodSandboxStatsRequest) * request,
-                               CRI(ListPodSandboxStatsResponse) * response, struct err *err);
+                               const CRI(ListPodSandboxStatsRequest) *request,
+                               CRI(ListPodSandboxStatsResponse) *response, struct err *err);
 
 #endif

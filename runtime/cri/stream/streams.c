@@ -91,8 +91,8 @@ static ProtobufCBinaryData to_bytes(struct arena *arena, const struct buf *b)
                                  .data = arena_copy(arena, str_or_empty(b->data), b->len)};
 }
 
-int cri_exec_sync(struct cri_call *call, const CRI(ExecSyncRequest) * request,
-                  CRI(ExecSyncResponse) * response, struct err *err)
+int cri_exec_sync(struct cri_call *call, const CRI(ExecSyncRequest) *request,
+                  CRI(ExecSyncResponse) *response, struct err *err)
 {
     cleanup_container struct cri_container *container = NULL;
     if (request->timeout < 0)
@@ -129,7 +129,7 @@ static int offer(struct cri_call *call, const struct ticket *draft, const char *
     return rv;
 }
 
-int cri_exec(struct cri_call *call, const CRI(ExecRequest) * request, CRI(ExecResponse) * response,
+int cri_exec(struct cri_call *call, const CRI(ExecRequest) *request, CRI(ExecResponse) *response,
              struct err *err)
 {
     cleanup_container struct cri_container *container = NULL;
@@ -147,8 +147,8 @@ int cri_exec(struct cri_call *call, const CRI(ExecRequest) * request, CRI(ExecRe
     return offer(call, &draft, container->core_id, &response->url, err);
 }
 
-int cri_attach(struct cri_call *call, const CRI(AttachRequest) * request,
-               CRI(AttachResponse) * response, struct err *err)
+int cri_attach(struct cri_call *call, const CRI(AttachRequest) *request,
+               CRI(AttachResponse) *response, struct err *err)
 {
     cleanup_container struct cri_container *container = NULL;
     struct ticket draft = {.kind = TICKET_ATTACH,
@@ -163,8 +163,8 @@ int cri_attach(struct cri_call *call, const CRI(AttachRequest) * request,
     return offer(call, &draft, container->core_id, &response->url, err);
 }
 
-int cri_port_forward(struct cri_call *call, const CRI(PortForwardRequest) * request,
-                     CRI(PortForwardResponse) * response, struct err *err)
+int cri_port_forward(struct cri_call *call, const CRI(PortForwardRequest) *request,
+                     CRI(PortForwardResponse) *response, struct err *err)
 {
     cleanup_sandbox struct cri_sandbox *sandbox = NULL;
     struct ticket draft = {.kind = TICKET_PORT_FORWARD, .ports_n = request->n_port};

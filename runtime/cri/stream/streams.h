@@ -21,13 +21,13 @@ int cri_streams_open(struct cri *cri, struct err *err);
 /* End all sessions. False if one is still blocked, so that nothing else of @cri may be closed. */
 bool cri_streams_close(struct cri *cri);
 
-int cri_exec_sync(struct cri_call *call, const CRI(ExecSyncRequest) * request,
-                  CRI(ExecSyncResponse) * response, struct err *err);
-int cri_exec(struct cri_call *call, const CRI(ExecRequest) * request, CRI(ExecResponse) * response,
+int cri_exec_sync(struct cri_call *call, const CRI(ExecSyncRequest) *request,
+                  CRI(ExecSyncResponse) *response, struct err *err);
+int cri_exec(struct cri_call *call, const CRI(ExecRequest) *request, CRI(ExecResponse) *response,
              struct err *err);
-int cri_attach(struct cri_call *call, const CRI(AttachRequest) * request,
-               CRI(AttachResponse) * response, struct err *err);
-int cri_port_forward(struct cri_call *call, const CRI(PortForwardRequest) * request,
-                     CRI(PortForwardResponse) * response, struct err *err);
+int cri_attach(struct cri_call *call, const CRI(AttachRequest) *request,
+               CRI(AttachResponse) *response, struct err *err);
+int cri_port_forward(struct cri_call *call, const CRI(PortForwardRequest) *request,
+                     CRI(PortForwardResponse) *response, struct err *err);
 
 #endif

@@ -26,7 +26,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-static CRI(PodSandboxConfig) * new_pod(void)
+static CRI(PodSandboxConfig) *new_pod(void)
 {
     CRI(PodSandboxConfig) *config = CRI_NEW(&arena, PodSandboxConfig);
     sandbox_config_complete(&arena, config);
