@@ -43,6 +43,7 @@
 #include "runtime/container/shim_answer.h"
 #include "runtime/container/sleep.h"
 #include "runtime/container/snapshot.h"
+#include "runtime/container/start_memory.h"
 #include "runtime/container/state.h"
 #include "runtime/container/step.h"
 #include "runtime/container/subpath.h"
@@ -435,7 +436,7 @@ static const char **shim_argv(struct start *s, char **oci, char *const owned[6])
 }
 
 /* SHIM_ARG_LOG */
-static char *log_argument(const struct container_spec *spec, bool boots)
+static char *log_argument(const struct runtime *rt, const struct container_spec *spec, bool boots)
 {
     const struct container_options *o = &spec->options;
     int64_t bytes = logging_number(&o->logging, "max-size");
@@ -445,14 +446,14 @@ static char *log_argument(const struct container_spec *spec, bool boots)
     return str_printf("%lld %lld -%s%s%s%s%s", (long long)bytes, (long long)files,
                       o->tty ? "t" : "", o->stdin_open ? "i" : "",
                       str_equal(o->logging.driver, "none") ? "n" : "", boots ? "b" : "",
-                      spec->pod.enabled && !boots ? "o" : "");
+                      !boots && start_memory_is_tight(rt, spec) ? "o" : "");
 }
 
 static int launch(struct start *s, int status_fd, struct err *err)
 {
     cleanup_free char *program = str_printf("%s/wherry-shim", s->rt->program_dir);
     cleanup_free char *run = str_printf("%lld", (long long)s->run);
-    cleanup_free char *log = log_argument(&s->record.spec, s->oci->vm);
+    cleanup_free char *log = log_argument(s->rt, &s->record.spec, s->oci->vm);
     const char *oom_name = s->rt->cgroup_mode == CGROUP_V2 ? "memory.events" : "memory.oom_control";
     cleanup_free char *oom = s->oci->vm ? str_printf("%s/" VM_DIR "/" VM_USAGE, s->state_dir)
                                         : cgroup_file(s->rt, "memory", s->group, oom_name);
