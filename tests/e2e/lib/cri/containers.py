@@ -93,7 +93,7 @@ def a_failed_start_and_a_killed_shim_are_exits():
     same(node.start().status(container), failed)
     container = node.launch(pod)
     pid = node.pid(container)
-    os.kill(int(read(f"/proc/{pid}/stat").split()[3]), signal.SIGKILL)
+    os.kill(min(shim for shim, line in processes().items() if f"/wherry-shim {container[:32]} " in line), signal.SIGKILL)
     assert "wherry-shim died" in node.exited(container).message
     wait_for("its process to be gone", lambda: pid not in processes())
 
