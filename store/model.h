@@ -478,6 +478,8 @@ struct token {
     int64_t created_ms; /* by the state's time */
     int64_t created_index;
     int64_t modified_index;
+    bool once FIELD(.since = 10);       /* a join token that admits only one node */
+    int64_t used_by FIELD(.since = 10); /* that node's ID */
 } RECORD(token);
 
 enum {

@@ -18,6 +18,7 @@ struct token_options {
     int64_t ttl_ms;
     bool join;
     bool witness;
+    bool once;
     const char *role;
     struct arg_texts stacks;
 };
@@ -106,6 +107,8 @@ static int make_token(struct cli *cli, const struct token_request *request, stru
     struct token_reply reply;
     if (cli_call(cli, "token.create", request, &reply, err) < 0)
         return err->code;
+    if (request->once && !reply.once)
+        cli_warn("the token is not single-use, because that node is older than 0.10.0");
     print_token(cli, &reply);
     record_release(&token_reply_type, &reply);
     return 0;
@@ -153,11 +156,12 @@ static int run_create(struct cli *cli, const void *options, int words_n, char **
                                     .name = words_n > 0 ? words[0] : NULL,
                                     .stacks = (char **)(uintptr_t)o->stacks.items,
                                     .stacks_n = o->stacks.n,
-                                    .witness = o->witness};
+                                    .witness = o->witness,
+                                    .once = o->once};
     if (o->join && (o->role || o->stacks.n > 0))
         return err_set(err, ERR_INVALID, "--role and --stack cannot be used with --join");
-    if (o->witness && !o->join)
-        return err_set(err, ERR_INVALID, "--witness requires --join");
+    if ((o->witness || o->once) && !o->join)
+        return err_set(err, ERR_INVALID, "--%s requires --join", o->witness ? "witness" : "once");
     if (o->role && read_role(o->role, &request.role, err) < 0)
         return err->code;
     if (o->stacks.n > 0 && request.role == TOKEN_ADMIN)
@@ -172,7 +176,8 @@ static int run_create(struct cli *cli, const void *options, int words_n, char **
 
 static const struct command token_create = {
     .name = "create",
-    .usage = "[--role ROLE] [--stack STACK]... [--ttl DURATION] [NAME] | --join [--witness] [NAME]",
+    .usage = "[--role ROLE] [--stack STACK]... [--ttl DURATION] [NAME] | --join [--witness] "
+             "[--once] [NAME]",
     .summary = "create an API token or a join token",
     .details = "Create a token for using this cluster from another machine. The token is printed\n"
                "only once; the cluster stores only its hash.\n\n"
@@ -195,6 +200,8 @@ static const struct command token_create = {
                        "create a join token instead of an API token"),
             ARG_OPTION(struct token_options, ARG_FLAG, witness, 0, "witness", NULL,
                        "with --join, create a token for a witness"),
+            ARG_OPTION(struct token_options, ARG_FLAG, once, 0, "once", NULL,
+                       "with --join, create a token that admits only one node"),
             ARG_END,
         },
     .options_size = sizeof(struct token_options),
@@ -220,7 +227,9 @@ static void add_token(struct table *table, const struct token_info *t)
     table_add(table, str_equal(t->kind, "call") ? "api" : t->kind);
     table_add(table, str_equal(t->role, "member") ? "node" : t->role);
     table_add(table, t->stacks_n > 0 ? stacks.data : str_equal(t->kind, "call") ? "all" : "-");
-    if (t->expires_ms == 0)
+    if (t->used)
+        table_add(table, "used");
+    else if (t->expires_ms == 0)
         table_add(table, "never");
     else if (t->expires_ms <= now)
         table_add(table, "expired");

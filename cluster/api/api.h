@@ -188,6 +188,7 @@ struct token_request {
     char **stacks;
     size_t stacks_n;
     bool witness;
+    bool once; /* a join token for only one node */
 } RECORD(token_request);
 
 struct token_reply {
@@ -201,6 +202,7 @@ struct token_reply {
     char **stacks;
     size_t stacks_n;
     char *address6; /* the same for IPv6, if the node has both families */
+    bool once;      /* as requested; nodes before 0.10.0 ignore that request */
 } RECORD(token_reply);
 
 /* All of a token but its secret, which only its holder knows. */
@@ -215,6 +217,8 @@ struct token_info {
     int64_t created_ms;
     int64_t expires_ms; /* 0: never */
     bool expired;
+    bool once; /* a join token for only one node */
+    bool used; /* that node has joined */
 } RECORD(token_info);
 
 struct token_list_reply {

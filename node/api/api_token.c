@@ -64,6 +64,7 @@ static struct token_work *draw(struct api_call *c, const struct token *like, tok
                                       .name = steal(&copy.name),
                                       .kind = copy.kind,
                                       .role = copy.role,
+                                      .once = copy.once,
                                       .stacks = copy.stacks,
                                       .stacks_n = copy.stacks_n},
                             .cb = cb};
@@ -97,6 +98,7 @@ bool api_token_make(struct api_call *c, const struct token_request *r, token_mad
                   .stacks = r->stacks,
                   .stacks_n = r->stacks_n,
                   .witness = r->witness,
+                  .once = r->once,
                   .created_by = maker,
                   .expires_ms = token_expiry_ms(ttl ? now + ttl : 0, now, state_ms),
                   .created_ms = state_ms > now ? state_ms : now}};
@@ -142,6 +144,8 @@ static void describe(struct token *t, int64_t now_ms, struct token_info *info)
                                 .created_by = steal(&t->created_by),
                                 .created_ms = t->created_ms,
                                 .expires_ms = token_end_ms(t),
+                                .once = t->once,
+                                .used = t->used_by != 0,
                                 .expired = t->expires_ms != 0 && token_end_ms(t) <= now_ms};
     t->stacks = NULL;
     t->stacks_n = 0;

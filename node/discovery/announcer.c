@@ -122,7 +122,7 @@ static int64_t add_hints(const struct daemon *d, struct mdns_service *s)
         const struct token *t = &tokens[i];
         const int64_t end_ms = token_end_ms(t);
         const unsigned char *ca = t->ca.len == DIGEST_BYTES ? t->ca.data : own_ca;
-        if (t->kind != TOKEN_JOIN || (end_ms != 0 && end_ms <= daemon_now_ms(d)))
+        if (t->kind != TOKEN_JOIN || t->used_by || (end_ms != 0 && end_ms <= daemon_now_ms(d)))
             continue;
         if (end_ms != 0 && (first_ms == 0 || end_ms < first_ms))
             first_ms = end_ms;

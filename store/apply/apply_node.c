@@ -270,20 +270,34 @@ int apply_cluster_init(struct apply *apply, const struct change_cluster_init *ch
     return node_join(apply, &change->node, err);
 }
 
-static int join_is_allowed(struct apply *apply, const struct bytes *hash, bool witness,
-                           struct err *err)
+/* The node that used a single-use token may ask again: it may have missed the answer. */
+static bool is_used_by_another(struct apply *apply, const struct token *token,
+                               const struct node *joining)
 {
+    cleanup_of(node) struct node user = {0};
+    return token->used_by != 0 && (store_get(apply->store, TABLE_NODE, token->used_by, &user) < 0 ||
+                                   !same_key(&user, joining));
+}
+
+/* Fills *@token, which the caller releases, also on failure. */
+static int join_is_allowed(struct apply *apply, const struct change_node_add *change,
+                           struct token *token, struct err *err)
+{
+    const struct bytes *hash = &change->token_hash;
     cleanup_free char *hex = mem_alloc(2 * hash->len + 1, 1);
     hex_encode(hash->data, hash->len, hex);
-    cleanup_of(token) struct token token = {0};
-    if (store_find(apply->store, TABLE_TOKEN, hex, &token) < 0 || token.kind != TOKEN_JOIN)
+    if (store_find(apply->store, TABLE_TOKEN, hex, token) < 0 || token->kind != TOKEN_JOIN)
         return err_set(
             err, ERR_DENIED,
             "this cluster does not recognize the join token; run 'wherry token' to get one");
-    if (token.expires_ms != 0 && token.expires_ms <= apply->now_ms)
+    if (token->expires_ms != 0 && token->expires_ms <= apply->now_ms)
         return err_set(err, ERR_DENIED,
                        "the join token has expired; run 'wherry token' to get a new one");
-    if (token.witness && !witness)
+    if (is_used_by_another(apply, token, &change->node))
+        return err_set(err, ERR_DENIED,
+                       "the join token is single-use, and another node has used it; run 'wherry "
+                       "token' to get a new one");
+    if (token->witness && !change->node.witness)
         return err_set(err, ERR_DENIED,
                        "this join token is for a witness; start the daemon with --witness, or run "
                        "'wherry token' to get a token for a regular node");
@@ -306,7 +320,8 @@ static void take_place(struct apply *apply, const struct change_node_add *change
 
 int apply_node_add(struct apply *apply, const struct change_node_add *change, struct err *err)
 {
-    int rv = join_is_allowed(apply, &change->token_hash, change->node.witness, err);
+    cleanup_of(token) struct token token = {0};
+    int rv = join_is_allowed(apply, change, &token, err);
     int active = store_level(apply->store);
     if (rv == 0 && level_of(change->node.level) < active)
         rv = err_set(err, ERR_UNSUPPORTED,
@@ -316,7 +331,12 @@ int apply_node_add(struct apply *apply, const struct change_node_add *change, st
     if (rv < 0)
         return rv;
     take_place(apply, change);
-    return node_join(apply, &change->node, err);
+    rv = node_join(apply, &change->node, err);
+    if (rv == 0 && token.once) {
+        token.used_by = apply->made;
+        apply_put(apply, TABLE_TOKEN, &token);
+    }
+    return rv;
 }
 
 /* --- an existing one ----------------------------------------------------------------------- */

@@ -56,6 +56,8 @@ static int check_token(const struct token *token, struct err *err)
             "roles only apply to API tokens; a join token is for a regular node or a witness");
     if (token->kind == TOKEN_CALL && token->witness)
         return err_set(err, ERR_INVALID, "only a join token can be for a witness");
+    if (token->kind == TOKEN_CALL && token->once)
+        return err_set(err, ERR_INVALID, "only a join token can be single-use");
     if (strlen(str_or_empty(token->created_by)) > TOKEN_MAKER_MAX)
         return err_set(err, ERR_TOOBIG, "the name of the token's creator is too long");
     return check_scope(token, err);
@@ -149,6 +151,7 @@ int apply_token_rotate(struct apply *apply, const struct change_token_rotate *ch
         return err_set(err, ERR_DENIED, "this token has expired; create a new one");
     bytes_set(&token.hash, change->hash.data, change->hash.len);
     bytes_set(&token.ca, change->ca.data, change->ca.len);
+    token.used_by = 0;
     apply->made = token.id;
     apply_put(apply, TABLE_TOKEN, &token);
     note(apply, &token, token.id, "secret rotated");

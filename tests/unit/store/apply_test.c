@@ -167,6 +167,30 @@ static void test_join(void **state)
     record_release(&node_type, &witness);
 }
 
+static void test_a_single_use_token_admits_one_node(void **state)
+{
+    struct world *w = *state;
+    init_cluster(w);
+    struct change_token_add token = {.token = {.kind = TOKEN_CALL, .hash = HASH_B, .once = true}};
+    refused(w, CHANGE_TOKEN_ADD, &token, ERR_INVALID, "only a join token");
+    token.token.kind = TOKEN_JOIN;
+    must(w, CHANGE_TOKEN_ADD, &token);
+    struct change_node_add add = {.node = {.name = "n 2",
+                                           .address = "10.0.0.2:7400",
+                                           .level = LEVEL_FIRST,
+                                           .public_key = BYTES("key2")},
+                                  .token_hash = HASH_B};
+    refused(w, CHANGE_NODE_ADD, &add, ERR_INVALID, "invalid node name");
+    add.node.name = "n2";
+    assert_int_equal(must(w, CHANGE_NODE_ADD, &add), 2);
+    /* This answer lets the same node finish a join that was cut off. */
+    refused(w, CHANGE_NODE_ADD, &add, ERR_EXISTS, "already in the cluster as n2");
+    add.node.public_key = BYTES("key3");
+    add.node.name = "n3";
+    add.node.address = "10.0.0.3:7400";
+    refused(w, CHANGE_NODE_ADD, &add, ERR_DENIED, "another node has used it");
+}
+
 static void test_a_machine_takes_the_place_of_a_dead_one(void **state)
 {
     struct world *w = *state;
@@ -596,6 +620,7 @@ int main(void)
         TEST(test_settings),
         TEST(test_backup_settings),
         TEST(test_join),
+        TEST(test_a_single_use_token_admits_one_node),
         TEST(test_a_machine_takes_the_place_of_a_dead_one),
         TEST(test_a_call_token_lets_nobody_join),
         TEST(test_node_update_changes_the_given_parts),
