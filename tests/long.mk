@@ -36,13 +36,14 @@ LONG_replicas = $(call scripts,vm/replicas/incidents vm/replicas/killed_daemons 
   vm/replicas/encryption)
 LONG_power-cuts = $(call scripts,vm/replicas/power_cuts)
 LONG_boot = $(call scripts,vm/systemd vm/check)
+LONG_os = $(filter-out %/lib.sh,$(wildcard tests/vm/os/*.sh))
 LONG_machines = $(call scripts,e2e/machines/machine_long vm/machine)
 LONG_docs = $(call scripts,e2e/cli/guides)
 LONG_release = $(call scripts,e2e/machines/download)
 # This one also gets every fault script that no other part names.
 LONG_runtime = $(call scripts,e2e/docker/docker_streams e2e/docker/docker_lost_node) \
   $(filter-out $(foreach part,$(filter-out runtime,$(SCRIPT_PARTS)),$(LONG_$(part))),$(FAULT))
-SCRIPT_PARTS = cluster network storage backups apps churn services runtime docker images ingress git security sleep tenants kubernetes cri ui vm replicas power-cuts boot machines release docs
+SCRIPT_PARTS = cluster network storage backups apps churn services runtime docker images ingress git security sleep tenants kubernetes cri ui vm replicas power-cuts boot os machines release docs
 LONG_SCRIPTS = $(foreach part,$(SCRIPT_PARTS),$(LONG_$(part)))
 
 # Two guests keep two processors busy.
@@ -74,6 +75,11 @@ deps-dns: deps-test
 	@[ -e /usr/sbin/knotd ] || [ ! -d /run/systemd/system ] || systemctl mask knot.service
 	$(call install,knot lego)
 check-long-ingress: deps-dns
+
+.PHONY: deps-os
+deps-os: deps-test
+	$(call install,mmdebstrap erofs-utils ovmf xorriso)
+check-long-os: deps-os
 
 # gVisor, for a runtime class.
 .PHONY: deps-runsc

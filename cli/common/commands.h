@@ -26,7 +26,7 @@ struct command;
     X(network) X(ingress) X(egress) X(dns) X(path) \
     HEADING("Set up nodes") \
     X(machine) X(node) X(init) X(join) X(connect) \
-    X(leave) X(upgrade) X(bundle) X(check_host) X(uninstall) \
+    X(leave) X(upgrade) X(bundle) X(os) X(check_host) X(uninstall) \
     HEADING("Access and security") \
     X(login) X(logout) X(context) X(token) X(quota) \
     X(ca) X(key) X(lock) X(unlock) \

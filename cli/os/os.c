@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/os/os.h"
+
+#include "cli/common/commands.h"
+
+const struct command command_os = {
+    .name = "os",
+    .usage = "COMMAND",
+    .summary = "build and manage an operating system image for nodes",
+    .details = "The image is a read-only Debian with everything that a node needs. A machine that\n"
+               "boots it joins the cluster by itself.",
+    .examples = "  sudo wherry os build -o os/\n"
+                "  wherry os seed os/disk.img --name attic\n",
+    .subcommands =
+        (const struct command *const[]){
+            &os_build,
+            &os_base,
+            &os_seed,
+            &os_configure,
+            &os_release,
+            NULL,
+        },
+};
