@@ -19,7 +19,8 @@ static void put_words(const struct command *command, struct buf *out)
 {
     const struct arg_option *tables[COMMAND_TABLES];
     for (const struct command *const *sub = command->subcommands; sub && *sub; sub++)
-        buf_printf(out, " %s", (*sub)->name);
+        if ((*sub)->summary)
+            buf_printf(out, " %s", (*sub)->name);
     command_tables(command, tables);
     for (size_t i = 0; i < COMMAND_TABLES; i++)
         put_options(tables[i], out);
@@ -219,6 +220,8 @@ static void put_fish(const struct command *command, const struct command *noun, 
     if (sources.len > 0)
         put_fish_sources(path, sources.data, out);
     for (const struct command *const *sub = command->subcommands; sub && *sub; sub++) {
+        if (!(*sub)->summary)
+            continue;
         cleanup_buf struct buf longer = BUF_INIT;
         buf_printf(&longer, "%s %s", path, (*sub)->name);
         put_fish_words(path, (*sub)->name, (*sub)->summary, out);
