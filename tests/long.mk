@@ -36,7 +36,7 @@ LONG_replicas = $(call scripts,vm/replicas/incidents vm/replicas/killed_daemons 
   vm/replicas/encryption)
 LONG_power-cuts = $(call scripts,vm/replicas/power_cuts)
 LONG_boot = $(call scripts,vm/systemd vm/check)
-LONG_os = $(filter-out %/lib.sh,$(wildcard tests/vm/os/*.sh))
+LONG_os = $(filter-out %/lib.sh,$(wildcard tests/vm/os/*.sh)) $(wildcard tests/e2e/machines/os_*.sh)
 LONG_machines = $(call scripts,e2e/machines/machine_long vm/machine)
 LONG_docs = $(call scripts,e2e/cli/guides)
 LONG_release = $(call scripts,e2e/machines/download)

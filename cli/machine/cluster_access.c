@@ -147,6 +147,14 @@ int cluster_access_refresh(struct cluster_access *a, struct err *err)
     return rv;
 }
 
+void cluster_access_reconnect(struct cluster_access *a)
+{
+    struct err ignored; /* the next call reports it */
+    hang_up(a);
+    if (a->tunnel_end)
+        cluster_access_refresh(a, &ignored);
+}
+
 static const char *given(const char *option, const char *variable)
 {
     const char *value = *str_or_empty(option) ? option : getenv(variable);
@@ -296,6 +304,9 @@ char *cluster_access_host(const struct cluster_access *a, const struct node_info
 {
     const char *host = pair_get(a->notebook.hosts, a->notebook.hosts_n, member->name);
     char address[HOSTPORT_HOST_MAX];
+    /* The OS image has no other user. */
+    if (!host && !a->options.user && *str_or_empty(member->os_image.version))
+        return str_printf("root@%s", hostport_host(member->address, address));
     return str_copy(host ? host : hostport_host(member->address, address));
 }
 

@@ -49,6 +49,10 @@ int cluster_access_forget(struct cluster_access *a, struct err *err);
 /* List the members again. Pointers to them become invalid. */
 int cluster_access_refresh(struct cluster_access *a, struct err *err);
 
+/* After the reboot of a node that the connection, or its tunnel, may have led to. Pointers to the
+ * members become invalid. */
+void cluster_access_reconnect(struct cluster_access *a);
+
 /* The member of that name, or NULL. */
 const struct node_info *cluster_access_member(const struct cluster_access *a, const char *name);
 

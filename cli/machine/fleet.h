@@ -45,7 +45,7 @@ struct machine_facts {
     char *architecture;
     char *name;      /* that it has as a member, or would have */
     char *options;   /* of its daemon */
-    char *kind;      /* installed from: "package", "archive", "" */
+    char *kind;      /* installed from: "package", "archive", "image", "" */
     char *version;   /* of the daemon; "": none answers */
     char *cluster;   /* "": it is in none */
     char *id;        /* of the node that it is there */

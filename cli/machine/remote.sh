@@ -9,6 +9,10 @@ settings=/etc/default/wherry
 pid_file=/run/wherry.pid log=/var/log/wherry.log # without systemd
 no_autoload=/etc/modules-load.d/drbd.conf no_autoload_text="# Wherry loads drbd when a volume needs it."
 
+# On the OS image, /etc forgets its changes, and this file is a link to the data partition.
+os_image() { [ -e /usr/lib/wherry-os/release ]; }
+! os_image || settings=$(readlink -m $settings)
+
 systemd() { [ -d /run/systemd/system ]; }
 
 option() { # option NAME DEFAULT: its value among the daemon's
@@ -41,7 +45,9 @@ look() {
     options=$(read_settings value)
     data=$(option --data /var/lib/wherry) run=$(option --run /run/wherry)
     kind= prefix=/usr/local
-    if [ -x /usr/local/lib/wherry/wherry ]; then
+    if os_image; then
+        kind=image prefix=/usr
+    elif [ -x /usr/local/lib/wherry/wherry ]; then
         kind=archive
     elif [ -x /usr/lib/wherry/wherry ]; then
         kind=archive prefix=/usr
@@ -159,6 +165,7 @@ provide() { # provide PROGRAM[=PACKAGE]...: those that are missing, by default f
     missing=
     for program; do has "${program%=*}" || missing="${missing:+$missing }${program#*=}"; done
     [ "$missing" ] || return 0
+    ! os_image || fail "the OS image does not include $missing: add it with 'wherry os build --from'"
     # shellcheck disable=SC2086
     if has apt-get; then
         missing=$(echo $missing | tr ' ' ,)
@@ -449,7 +456,7 @@ step_switch() {
 step_remove() { # [--keep-volumes]; install.sh is on standard input
     installer=$(cat)
     is_ours
-    ! systemd || systemctl disable wherry >/dev/null 2>&1 || true
+    os_image || ! systemd || systemctl disable wherry >/dev/null 2>&1 || true
     stop
     group=$(option --cgroup-parent '')
     [ ! "$kind" ] || [ ! -e "$data/identity" ] ||
@@ -458,7 +465,7 @@ step_remove() { # [--keep-volumes]; install.sh is on standard input
     package) quietly dpkg --purge wherry-vm wherry ;;
     archive) PREFIX=$prefix sh -c "$installer" install.sh uninstall ;;
     esac
-    groupdel wherry 2>/dev/null || true
+    os_image || groupdel wherry 2>/dev/null || true
     [ ! -e $state/firewall ] || quietly sh $state/firewall || note "ports 7400, 7401 and 17400 to 17655 may still be open in the firewall"
     ! grep -qxF "$no_autoload_text" $no_autoload 2>/dev/null || rm $no_autoload
     # Somebody may have come to use them, so the last word is theirs.
@@ -469,4 +476,26 @@ step_remove() { # [--keep-volumes]; install.sh is on standard input
         install -Dm 600 $state/before-upgrade.backup "$data/backups/before-upgrade.backup"
     fi
     rm -rf $state $pid_file $log $settings.dpkg-dist
+    os_image || return 0
+    start 120
+    note "the machine keeps its OS image, and can be added to a cluster again"
+}
+
+# --- the OS image: deploy/os/slots/ -------------------------------------------------------------------
+
+step_slots() { wherry-slot "$@"; }
+
+step_os_prepare() { # BYTES of the update, which must not take the space that the daemon needs
+    rm -rf $stage
+    needed=$(($1 / 1048576 + 300)) free=$(free_mb $state)
+    [ "${free%% *}" -ge $needed ] || fail "not enough disk space: ${free%% *} MiB free on ${free#* }, $needed MiB required"
+    mkdir -p $stage/os
+}
+
+step_os_append() { cat >>"$stage/os/$1"; } # FILE: a piece of it is on standard input
+step_os_staged() { wherry-slot "$1" $stage/os; }
+
+step_os_reboot() { # try|rollback SECONDS
+    wherry-slot "$@"
+    systemctl --no-block reboot
 }

@@ -203,16 +203,16 @@ static bool may_have_volume(struct cli *cli, const struct task_info *t, const st
     return true;
 }
 
-static bool writes_unbound(const struct spec *spec)
+static bool writes_unbound(const struct spec *spec, bool named)
 {
     for (size_t i = 0; i < spec->mounts_n; i++)
         if (!spec->mounts[i].read_only &&
-            storage_of_mount(&spec->mounts[i], NULL) != STORAGE_VOLUME)
+            (named || storage_of_mount(&spec->mounts[i], NULL) != STORAGE_VOLUME))
             return true;
     return false;
 }
 
-int restart_safety_has_unbound_data(struct machine *m, bool *ret_has, struct err *err)
+int restart_safety_has_unbound_data(struct machine *m, bool named, bool *ret_has, struct err *err)
 {
     struct cli *cli = m->fleet->cli;
     cleanup_of(task_list_reply) struct task_list_reply list = {0};
@@ -228,19 +228,26 @@ int restart_safety_has_unbound_data(struct machine *m, bool *ret_has, struct err
         has = cli_call(cli, "service.inspect", &(struct name_request){t->service}, &service,
                        &ignored) < 0 ||
               (!mode_is_global(service.spec.mode) &&
-               (writes_unbound(&service.spec) || may_have_volume(cli, t, &service.spec)));
+               (writes_unbound(&service.spec, named) || may_have_volume(cli, t, &service.spec)));
     }
     *ret_has = has;
     return 0;
 }
 
-static int move(struct machine *m, const struct task_info *t, struct err *err)
+/* A reboot stops every task, so only its data is a reason to leave one where it is. */
+static bool must_stay_for_reboot(const struct spec *spec)
+{
+    return writes_unbound(spec, true) || spec->mode != MODE_REPLICATED ||
+           *str_or_empty(spec->network_of);
+}
+
+static int move(struct machine *m, const struct task_info *t, bool reboot, struct err *err)
 {
     struct cli *cli = m->fleet->cli;
     cleanup_of(service_info) struct service_info service = {0};
     if (cli_call(cli, "service.inspect", &(struct name_request){t->service}, &service, err) < 0)
         return err->code;
-    if (must_stay(&service.spec))
+    if (reboot ? must_stay_for_reboot(&service.spec) : must_stay(&service.spec))
         return 0;
     if (may_have_volume(cli, t, &service.spec)) {
         machine_say(m, "leaving %s in place: its image has a VOLUME", t->name);
@@ -254,6 +261,24 @@ static int move(struct machine *m, const struct task_info *t, struct err *err)
     return await(m, has_settled, t, 0, err);
 }
 
+static bool runs_on(const struct task_info *t, const struct machine *m)
+{
+    return str_equal(t->node, m->name) && str_equal(t->desired, "run") &&
+           str_equal(t->state, "running");
+}
+
+int restart_safety_drain(struct machine *m, const struct service_list_reply *before,
+                         struct err *err)
+{
+    cleanup_of(task_list_reply) struct task_list_reply list = {0};
+    if (cli_call(m->fleet->cli, "task.list", &(struct filter_request){0}, &list, err) < 0)
+        return err->code;
+    for (size_t i = 0; i < list.tasks_n; i++)
+        if (runs_on(&list.tasks[i], m) && move(m, &list.tasks[i], true, err) < 0)
+            return err->code;
+    return await(m, all_is_well, before, 0, err);
+}
+
 int restart_safety_vacate(struct machine *m, const struct service_list_reply *before,
                           struct err *err)
 {
@@ -262,13 +287,12 @@ int restart_safety_vacate(struct machine *m, const struct service_list_reply *be
         return err->code;
     for (size_t i = 0; i < list.tasks_n; i++) {
         const struct task_info *t = &list.tasks[i];
-        if (!str_equal(t->node, m->name) || !str_equal(t->desired, "run") ||
-            !str_equal(t->state, "running"))
+        if (!runs_on(t, m))
             continue;
         for (size_t k = 0; k < before->services_n; k++) {
             const struct service_info *s = &before->services[k];
             if (str_equal(s->name, t->service) && s->replicas == 1 && is_well(s) &&
-                move(m, t, err) < 0)
+                move(m, t, false, err) < 0)
                 return err->code;
         }
     }

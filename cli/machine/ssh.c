@@ -117,13 +117,15 @@ static const char *become_root(const struct machine *m, struct buf *input)
     return m->password ? "sudo -k -S -p '' " : m->sudo ? "sudo -n " : "";
 }
 
-int ssh_exchange(struct machine *m, const char *const *step, const char *file, struct buf *out,
-                 struct err *err)
+static int exchange(struct machine *m, const char *const *step, const char *file, const void *data,
+                    size_t len, struct buf *out, struct err *err)
 {
     cleanup_subprocess struct subprocess child = {0};
     const char *sudo = become_root(m, &child.input);
     cleanup_free char *reader = script_remote(step, &child.input);
     cleanup_free char *command = str_printf("%s%s", sudo, reader);
+    if (len > 0)
+        buf_append(&child.input, data, len);
     if ((file && file_read(file, FILE_MAX, &child.input, err) < 0) ||
         run(m, LIST(NULL), command, &child, err) < 0)
         return err->code;
@@ -134,6 +136,18 @@ int ssh_exchange(struct machine *m, const char *const *step, const char *file, s
     if (out)
         buf_puts(out, str_or_empty(child.out.data));
     return 0;
+}
+
+int ssh_exchange(struct machine *m, const char *const *step, const char *file, struct buf *out,
+                 struct err *err)
+{
+    return exchange(m, step, file, NULL, 0, out, err);
+}
+
+int ssh_send(struct machine *m, const char *const *step, const void *data, size_t len,
+             struct err *err)
+{
+    return exchange(m, step, NULL, data, len, NULL, err);
 }
 
 int ssh_step(struct machine *m, const char *const *step, struct err *err)
@@ -250,6 +264,17 @@ void ssh_connect(struct fleet *fleet)
     fleet_each(fleet, connect_silently, NULL);
     for (size_t i = 0; i < fleet->n; i++)
         machine_do(fleet->machines[i], connect_asking, NULL);
+}
+
+void ssh_disconnect(struct machine *m)
+{
+    cleanup_subprocess struct subprocess child = {0};
+    struct err ignored; /* it was closed already */
+    run(m, LIST("-O", "exit"), NULL, &child, &ignored);
+    /* The old connection removes its socket a moment later, so the next one gets another. */
+    char *control = str_printf("%s+", m->control);
+    free(m->control);
+    m->control = control;
 }
 
 /* --- the way to a member's port --------------------------------------------------------------- */

@@ -17,6 +17,9 @@ int ssh_check_host(const char *host, struct err *err);
  * questions ask them one after the other. Main thread. */
 void ssh_connect(struct fleet *fleet);
 
+/* Close the connection. The next step logs in again, and asks no questions. */
+void ssh_disconnect(struct machine *m);
+
 /* Read m->facts again. */
 int ssh_probe(struct machine *m, struct err *err);
 
@@ -26,6 +29,10 @@ int ssh_step(struct machine *m, const char *const *step, struct err *err);
 /* The same with @file as its input, and its result added to @out. Both may be NULL. */
 int ssh_exchange(struct machine *m, const char *const *step, const char *file, struct buf *out,
                  struct err *err);
+
+/* Run @step with the @len bytes at @data as its input. */
+int ssh_send(struct machine *m, const char *const *step, const void *data, size_t len,
+             struct err *err);
 
 /* The name or address that ssh connects to, or NULL if it goes through another host. The caller
  * frees it. */

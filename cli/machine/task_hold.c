@@ -48,7 +48,25 @@ int task_hold_begin(struct task_hold *hold, struct cli *cli, int64_t level, stru
     return info.rebalance ? set_rebalance(cli, false, err) : 0;
 }
 
-int task_hold_node(struct task_hold *hold, struct machine *m, struct err *err)
+static int pause_node(struct task_hold *hold, const char *node, struct err *err)
+{
+    LIST_ADD(hold->paused) = str_copy(node); /* a call that fails may still take effect */
+    return set_availability(hold->cli, node, "pause", err) < 0 ? err_wrap(err, "pause %s", node)
+                                                               : 0;
+}
+
+int task_hold_pause(struct task_hold *hold, const char *node, struct err *err)
+{
+    cleanup_of(node_info) struct node_info info = {0};
+    if (cli_call(hold->cli, "node.inspect", &(struct name_request){(char *)(uintptr_t)node}, &info,
+                 err) < 0)
+        return err->code;
+    if (!str_equal(info.availability, "active") || str_equal(info.role, "witness"))
+        return 0;
+    return pause_node(hold, node, err);
+}
+
+int task_hold_node(struct task_hold *hold, struct machine *m, bool reboot, struct err *err)
 {
     cleanup_of(node_list_reply) struct node_list_reply list = {0};
     cleanup_of(volume_locate_reply) struct volume_locate_reply volumes = {0};
@@ -56,7 +74,7 @@ int task_hold_node(struct task_hold *hold, struct machine *m, struct err *err)
     if (copy_safety_list(hold->cli, &volumes, err) < 0)
         return err->code;
     bool at_risk = copy_safety_has_primary(&volumes, m->name);
-    if ((!at_risk && restart_safety_has_unbound_data(m, &at_risk, err) < 0) ||
+    if ((!at_risk && restart_safety_has_unbound_data(m, reboot, &at_risk, err) < 0) ||
         (at_risk && cli_call(hold->cli, "node.list", &(struct empty){0}, &list, err) < 0))
         return err->code;
     for (size_t i = 0; i < list.nodes_n; i++) {
@@ -66,9 +84,8 @@ int task_hold_node(struct task_hold *hold, struct machine *m, struct err *err)
             continue;
         if (hold->paused_n == 0)
             machine_say(m, "pausing the other nodes, so that its tasks stay with their data");
-        LIST_ADD(hold->paused) = str_copy(node->name); /* a call that fails may still take effect */
-        if (set_availability(hold->cli, node->name, "pause", err) < 0)
-            return err_wrap(err, "pause %s", node->name);
+        if (pause_node(hold, node->name, err) < 0)
+            return err->code;
     }
     return 0;
 }

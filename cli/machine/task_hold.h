@@ -30,8 +30,12 @@ int task_hold_begin(struct task_hold *hold, struct cli *cli, int64_t level, stru
 
 /* Before a restart of @m: if one of its tasks could fail over without its data, or a replicated
  * volume could fail over, pause the other nodes. Nodes that were paused for an earlier restart are
- * activated first. */
-int task_hold_node(struct task_hold *hold, struct machine *m, struct err *err);
+ * activated first. A @reboot can outlast the failover time of a task with a named volume, so
+ * then those count too. */
+int task_hold_node(struct task_hold *hold, struct machine *m, bool reboot, struct err *err);
+
+/* Pause @node, if it is active, until task_hold_release_node(). It only needs hold->cli. */
+int task_hold_pause(struct task_hold *hold, const char *node, struct err *err);
 
 /* Activate the nodes that task_hold_node() paused. One that cannot be activated is warned about. */
 void task_hold_release_node(struct task_hold *hold);

@@ -5,6 +5,8 @@
 #include "cli/common/commands.h"
 #include "cli/machine/binaries.h"
 #include "cli/machine/offline_bundle.h"
+#include "cli/machine/os_reboot.h"
+#include "cli/machine/os_update.h"
 #include "cli/machine/restart_safety.h"
 #include "cli/machine/ssh.h"
 #include "cli/machine/task_hold.h"
@@ -19,18 +21,51 @@ struct upgrade_options {
     struct fleet_options fleet;
     struct programs_options programs;
     const char *bundle, *since;
-    int64_t steady_ms;
+    int64_t steady_ms, trial_ms;
     bool dry_run, no_drain, downgrade;
 };
 
 struct upgrade {
     const struct upgrade_options *options;
+    struct cluster_access *access;
     struct binaries programs;
+    struct os_update os; /* if it has a directory, it takes the place of the programs */
+    bool named;          /* the user has named the nodes */
     struct service_list_reply before;
     struct task_hold hold;
     struct machine *switched[FLEET_MAX];
     size_t switched_n;
 };
+
+/* A cluster may have both kinds of nodes, and each kind takes its own run. */
+static int skip_other_kind(struct machine *m, void *arg, struct err *err)
+{
+    const struct upgrade *u = arg;
+    const bool image = os_slots_present(m);
+    if (image == (u->os.directory != NULL))
+        return 0;
+    const char *why = image ? "runs the OS image: upgrade it with 'wherry os build -o os/' and "
+                              "'wherry upgrade --from os/'"
+                            : "does not run the OS image: upgrade it with a plain 'wherry upgrade'";
+    bool any_fits = false;
+    for (size_t i = 0; i < m->fleet->n; i++)
+        any_fits |= os_slots_present(m->fleet->machines[i]) != image;
+    if (u->named || !any_fits)
+        return err_set(err, ERR_UNSUPPORTED, "%s %s", m->name, why);
+    buf_printf(&m->notes, "%s was skipped, because it %s\n", m->name, why);
+    machine_say(m, "skipped");
+    m->aside = true;
+    return 0;
+}
+
+static int stage_os(struct machine *m, void *arg, struct err *err)
+{
+    const struct upgrade *u = arg;
+    if (os_update_stage(&u->os, m, u->options->downgrade, err) < 0)
+        return err->code;
+    m->aside = m->current;
+    return 0;
+}
 
 static int stage(struct machine *m, void *arg, struct err *err)
 {
@@ -56,6 +91,31 @@ static int stage(struct machine *m, void *arg, struct err *err)
     return 0;
 }
 
+static int switch_binaries(struct upgrade *u, struct machine *m, struct err *err)
+{
+    if (ssh_step(m, LIST("keep"), err) < 0 ||
+        (!u->options->no_drain && restart_safety_vacate(m, &u->before, err) < 0) ||
+        restart_safety_await_copies(m, err) < 0 || task_hold_node(&u->hold, m, false, err) < 0)
+        return err->code;
+    machine_say(m, "restarting with %s", m->staged->version);
+    return ssh_step(m, LIST("switch", m->fleet->seconds), err);
+}
+
+static int switch_os(struct upgrade *u, struct machine *m, bool back, struct err *err)
+{
+    const struct service_list_reply none = {0};
+    const struct os_reboot reboot = {.access = u->access,
+                                     .hold = &u->hold,
+                                     .before = back ? &none : &u->before,
+                                     .rollback = back,
+                                     .no_drain = u->options->no_drain,
+                                     .best_effort = back,
+                                     .trial_ms = u->options->trial_ms};
+    if ((back ? ssh_step(m, LIST("slots", "check-rollback"), err) : os_update_install(m, err)) < 0)
+        return err->code;
+    return os_reboot(&reboot, m, err);
+}
+
 static int upgrade_one(struct machine *m, void *arg, struct err *err)
 {
     struct upgrade *u = arg;
@@ -63,18 +123,14 @@ static int upgrade_one(struct machine *m, void *arg, struct err *err)
     if (!strstr(m->facts.options, "--witness") &&
         ssh_step(m, LIST("call", "backup", "--force", BACKUP), err) < 0)
         return err_wrap(err, "back up the cluster state");
-    if (restart_safety_ask_key(m, err) < 0 || ssh_step(m, LIST("keep"), err) < 0 ||
-        (!o->no_drain && restart_safety_vacate(m, &u->before, err) < 0) ||
-        restart_safety_await_copies(m, err) < 0 || task_hold_node(&u->hold, m, err) < 0)
-        return err->code;
-    machine_say(m, "restarting with %s", m->staged->version);
-    if (ssh_step(m, LIST("switch", m->fleet->seconds), err) < 0)
+    if (restart_safety_ask_key(m, err) < 0 ||
+        (u->os.directory ? switch_os(u, m, false, err) : switch_binaries(u, m, err)) < 0)
         return err->code;
     u->switched[u->switched_n++] = m;
     if (restart_safety_await(m, &u->before, o->steady_ms ? o->steady_ms : STEADY_MS, err) < 0)
         return err->code;
     task_hold_release_node(&u->hold);
-    machine_say(m, "upgraded to %s", m->facts.version);
+    machine_say(m, "upgraded to %s", u->os.directory ? m->staged->version : m->facts.version);
     return 0;
 }
 
@@ -107,13 +163,15 @@ static int go_back(struct upgrade *u, struct machine *faulty, int64_t level, str
     while (u->switched_n > 0) {
         struct machine *m = u->switched[--u->switched_n];
         /* The faulty node is held already. A hold that fails must not stop the rollback. */
-        if (m != faulty && task_hold_node(&u->hold, m, err) < 0)
+        if (m != faulty && !u->os.directory && task_hold_node(&u->hold, m, false, err) < 0)
             cli_warn("tasks of %s may fail over: %s", m->name, err->msg);
         machine_say(m, "rolling back");
-        if (ssh_step(m, LIST("back", m->fleet->seconds), err) < 0 ||
+        if ((u->os.directory ? switch_os(u, m, true, err)
+                             : ssh_step(m, LIST("back", m->fleet->seconds), err)) < 0 ||
             restart_safety_await(m, &none, u->hold.paused_n > 0 ? STEADY_MS : 0, err) < 0)
             return err_wrap(err, "upgrade stopped, and %s could not be rolled back", m->name);
-        machine_say(m, "rolled back to %s", m->facts.version);
+        machine_say(m, "rolled back to %s",
+                    u->os.directory ? "its previous system" : m->facts.version);
     }
     return err_set(err, ERR_FAILED,
                    "upgrade stopped at %s; all nodes are running their previous version",
@@ -124,11 +182,15 @@ static int go_back(struct upgrade *u, struct machine *faulty, int64_t level, str
 static int upgrade_each(struct fleet *fleet, const struct cluster_access *a, struct upgrade *u,
                         int64_t level, struct err *err)
 {
+    bool leads[FLEET_MAX] = {0}; /* as it is now: a reboot may list the members again */
+    for (size_t i = 0; i < fleet->n; i++) {
+        const struct node_info *member = cluster_access_member(a, fleet->machines[i]->name);
+        leads[i] = member && member->leader;
+    }
     for (int leaders = 0; leaders <= 1; leaders++)
         for (size_t i = 0; i < fleet->n; i++) {
             struct machine *m = fleet->machines[i];
-            const struct node_info *member = cluster_access_member(a, m->name);
-            if (member && member->leader == leaders && machine_do(m, upgrade_one, u) < 0)
+            if (leads[i] == leaders && machine_do(m, upgrade_one, u) < 0)
                 return task_hold_is_interrupted() ? err_set(err, ERR_CANCELED, "interrupted")
                                                   : go_back(u, m, level, err);
         }
@@ -196,23 +258,40 @@ static int find_programs(const struct upgrade_options *o, const char *root, stru
                                                              : binaries_open(root, ret, err);
 }
 
+static int find_source(struct upgrade *u, const char *root, struct err *err)
+{
+    const struct upgrade_options *o = u->options;
+    if (o->bundle || o->since || o->programs.sha256 || !os_update_is_at(o->programs.from))
+        return o->trial_ms
+                   ? err_set(err, ERR_INVALID,
+                             "--trial-timeout requires --from with an update of the OS image")
+                   : find_programs(o, root, &u->programs, err);
+    if (os_reboot_trial_seconds(o->trial_ms, err) < 0)
+        return err->code;
+    if (os_update_open(o->programs.from, &u->os, err) < 0)
+        return err_wrap(err, "%.80s", o->programs.from);
+    return 0;
+}
+
 static int run_upgrade(struct cli *cli, const void *options, int words_n, char **words,
                        struct err *err)
 {
     const struct upgrade_options *o = options;
     cleanup_cluster_access struct cluster_access a = {0};
     cleanup_fleet struct fleet fleet = {0};
-    struct upgrade u = {.options = o};
+    struct upgrade u = {.options = o, .access = &a, .named = words_n > 0};
     if (cluster_access_open(&a, cli, &o->fleet, true, err) < 0 ||
         fleet_init(&fleet, cli, &o->fleet, err) < 0)
         return err->code;
     cleanup_free char *root = str_printf("%s/new", fleet.scratch.path);
-    if (choose(&fleet, &a, words_n, words, err) < 0 || find_programs(o, root, &u.programs, err) < 0)
+    if (choose(&fleet, &a, words_n, words, err) < 0 || find_source(&u, root, err) < 0)
         return err->code;
     ssh_connect(&fleet);
     fleet_each(&fleet, cluster_access_check_member, &a);
     if (!fleet_failure(&fleet))
-        fleet_each(&fleet, stage, &u);
+        fleet_each(&fleet, skip_other_kind, &u);
+    if (!fleet_failure(&fleet))
+        fleet_each(&fleet, u.os.directory ? stage_os : stage, &u);
     const struct machine *failure = fleet_failure(&fleet);
     int rv = failure      ? err_set(err, failure->err.code, "nothing was upgraded")
              : o->dry_run ? 0
@@ -234,9 +313,13 @@ const struct command command_upgrade = {
                "the daemons one at a time. Containers keep running. A service's only replica is\n"
                "moved to another node first, unless it or its image has a volume.\n\n"
                "If a daemon fails to start or a healthy service becomes unhealthy, all nodes are\n"
-               "rolled back. Each node keeps a backup of the previous state in\n" BACKUP ".",
+               "rolled back. Each node keeps a backup of the previous state in\n" BACKUP ".\n\n"
+               "If SOURCE is a directory from 'wherry os build', upgrade the nodes that run the\n"
+               "OS image instead. Each is drained and rebooted, and returns to its previous\n"
+               "system by itself if it does not become healthy.",
     .examples = "  wherry upgrade\n"
                 "  wherry upgrade --from wherry_0.10.0_amd64.deb\n"
+                "  wherry upgrade --from os/\n"
                 "  wherry upgrade --from https://example.com/wherry.tar.xz --sha256 HEX\n",
     .options =
         (const struct arg_option[]){
@@ -248,6 +331,7 @@ const struct command command_upgrade = {
             OPTION(ARG_FLAG, no_drain, 0, "no-drain", NULL, "do not move any tasks"),
             OPTION(ARG_DURATION, steady_ms, 0, "monitor", "DURATION",
                    "how long everything must stay healthy before the next node (default 3s)"),
+            TRIAL_OPTION(struct upgrade_options),
             OPTION(ARG_FLAG, downgrade, 0, "allow-downgrade", NULL,
                    "allow installing an older release"),
             FLEET_OPTIONS(struct upgrade_options),

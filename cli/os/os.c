@@ -8,7 +8,8 @@ const struct command command_os = {
     .usage = "COMMAND",
     .summary = "build and manage an operating system image for nodes",
     .details = "The image is a read-only Debian with everything that a node needs. A machine that\n"
-               "boots it joins the cluster by itself.",
+               "boots it joins the cluster by itself. To update such nodes, run\n"
+               "'wherry upgrade --from DIR'.",
     .examples = "  sudo wherry os build -o os/\n"
                 "  wherry os seed os/disk.img --name attic\n",
     .subcommands =
@@ -16,6 +17,8 @@ const struct command command_os = {
             &os_build,
             &os_base,
             &os_seed,
+            &os_status,
+            &os_rollback,
             &os_configure,
             &os_release,
             NULL,

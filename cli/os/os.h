@@ -28,7 +28,7 @@ struct os_seed_result {
     int64_t token_expires_ms;
 } RECORD(os_seed_result);
 
-extern const struct command os_build, os_base, os_seed;
+extern const struct command os_build, os_base, os_seed, os_status, os_rollback;
 
 /* Hidden: the image's own scripts run these. */
 extern const struct command os_configure, os_release;

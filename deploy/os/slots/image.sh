@@ -30,9 +30,10 @@ install_tool() { # install_tool ROOT
 }
 
 write_manifest() { # write_manifest OUT RELEASE-FILE OPTIONS
+    release=$(cat "$2")
     {
         echo FORMAT=$FORMAT
-        for key in VERSION BUILT WHERRY LEVEL ARCH; do echo "$key=$(field $key "$(cat "$2")")"; done
+        for key in VERSION BUILT WHERRY LEVEL ARCH; do echo "$key=$(field $key "$release")"; done
         printf 'KERNEL_OPTIONS=%s\n' "$(printf '%s' "$3" | tr '\n' ' ')"
         for part in ROOT LINUX INITRD; do
             echo "${part}_SIZE=$(stat -Lc %s "$1/$(file_of $part)")"

@@ -70,6 +70,7 @@ keep() {
     [ ! -e "$run/abandoned" ] || fail "this system was rolled back, and waits for its reboot"
     # erofs has no checksums for its contents, so damage can hide in a file that nothing has read yet.
     if ! damage=$(verify_slot "$running" 2>&1); then
+        damage=$(printf '%s\n' "$damage" | tail -n 1)
         [ ! -e "$state/pending" ] || explain "$damage"
         fail "$damage"
     fi

@@ -123,7 +123,8 @@ install_update() { # install_update DIRECTORY
     flush "$target"
     fat mcopy -o - "::/$other/linux" <"$1/linux"
     fat mcopy -o - "::/$other/initrd" <"$1/initrd"
-    damage=$(verify_slot "$other" "$manifest" 2>&1) || fail "the disk did not store the update: $damage"
+    damage=$(verify_slot "$other" "$manifest" 2>&1) ||
+        fail "the disk did not store the update: $(printf '%s\n' "$damage" | tail -n 1)"
     printf '%s\n' "$manifest" | fat mcopy -o - "::/$other/manifest.new"
     flush "$boot_device"
     [ "$(fat_read "::/$other/manifest.new")" = "$manifest" ] || fail "the disk did not store the update's manifest"
