@@ -24,7 +24,7 @@ LONG_security = $(wildcard tests/e2e/security/*_long.sh)
 TEST_PACKAGES += age
 TEST_PACKAGES += dosfstools mtools fdisk
 LONG_kubernetes = $(wildcard tests/e2e/kubernetes/*_long.sh)
-LONG_cri = $(wildcard tests/e2e/cri/*_long.sh)
+LONG_cri = $(wildcard tests/vm/cri*.sh tests/e2e/cri/*_long.sh)
 TEST_PACKAGES += containernetworking-plugins
 LONG_backups = $(wildcard tests/e2e/backups/*.sh)
 TEST_PACKAGES += vde-switch
@@ -53,7 +53,7 @@ check-long-replicas: export CHECK_JOBS = 1
 check-long-sleep: export CHECK_JOBS = 1
 
 # What else a part builds.
-BUILD_cri = cri
+BUILD_cri = cri $(O)/tests/unit/runtime/pod_test
 
 # What a part runs after its scripts.
 AFTER_boot = BUILDS=1 tests/vm/check.sh

@@ -114,13 +114,26 @@ add_drbd() {
     cp "$here/replicas/guest.sh" "$root/wherry/"
 }
 
-# The tests of sleep need Python, and the modules that list sockets and copy packets.
-add_sleep() {
+add_python() { # add_python PACKAGE...
     local library
     library=$(/usr/bin/python3 -c 'import os; print(os.path.dirname(os.__file__))')
     tools /usr/bin/python3
-    (cd / && cp -a --parents "${library#/}" usr/lib/python3/dist-packages/{gunicorn,pkg_resources} "$root")
+    (cd / && cp -a --parents "${library#/}" "${@/#/usr/lib/python3/dist-packages/}" "$root")
+}
+
+# The tests of sleep need Python, and the modules that list sockets and copy packets.
+add_sleep() {
+    add_python gunicorn pkg_resources
     add_modules tcp_diag udp_diag nfnetlink_log nft_log
+}
+
+# wherry-cri with its gRPC client, and the tests of what it needs from the runtime core.
+add_cri() {
+    add_python grpc google
+    tools protoc-c runc env /usr/lib/cni/{bridge,host-local,loopback}
+    find "$root"/usr/lib/python3* -type f -name '*.so' -exec ldd {} + | awk '$2 == "=>" && $3 ~ /^\// {print $3}' >>"$work/libs"
+    install -D -m 644 "$here/../../build/cri/api.proto" "$root/wherry/build/cri/api.proto"
+    tests+=("$build/bin/wherry-cri" "$build/tests/unit/runtime/pod_test")
 }
 
 # The scripts of the end-to-end tests, with the tools and images that those of the network use.
@@ -132,6 +145,7 @@ add_lab() {
     ln -sf bash "$root/bin/sh" # busybox would run its own ip
     add_modules wireguard sch_ingress cls_bpf nf_conntrack_bridge xfs
     [ -z "${LAB_SLEEP:-}" ] || add_sleep
+    [ -z "${LAB_CRI:-}" ] || add_cri
     (cd "$here/../.." && cp -r --parents deploy/demo tests/e2e tests/bench tests/vm "$root/wherry/")
     cp "$here/../e2e/lib/vm/lab_init.sh" "$root/wherry/guest.sh"
     mkdir "$root/wherry/build/images"

@@ -159,7 +159,8 @@ static void containers_share_the_pods_namespaces(void **unused)
                 "grep -q '^Uid:.65535' status && grep -q '^CapPrm:.0*$' status && "
                 "test $(grep -c ' ro,' mounts) = 2 && test $(wc -l <mounts) = 2",
                 held);
-    run_command("mkdir -p %s && echo shared >%s/file && readlink %s %s /proc/%d/ns/pid >%s/want",
+    run_command("mkdir -p %s && echo shared >%s/file && "
+                "for n in %s %s /proc/%d/ns/pid; do readlink $n; done >%s/want",
                 shm, shm, ipc, uts, held, shm);
     spec.pod.ipc_namespace = ipc;
     spec.pod.uts_namespace = uts;
@@ -325,6 +326,7 @@ static int set_up_runc(void **state)
     runtime_close(rt);
     oci = "runc";
     rt = open_runtime(oci);
+    print_message("again with %s\n", runtime_oci_version(rt));
     return 0;
 }
 
