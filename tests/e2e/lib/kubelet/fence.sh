@@ -8,7 +8,7 @@
 #   - its own mounts, processes, IPC and host name, and a network without a link to the outside
 #   - CGROUP as the root of every cgroup hierarchy
 #   - read-only /, /sys and /proc/sys, except for the settings of its own network
-#   - /etc, /opt, /run, /var/lib and /var/log of its own
+#   - /etc, /opt, /run, /tmp, /var/lib and /var/log of its own
 # DIR has the same path inside and outside. DIR/ready appears when all this is in place.
 set -eu
 dir=${1:?} group=${2:?}
@@ -74,9 +74,11 @@ mount_sysctls() {
 mount_files() {
     local name
     mount --bind "$dir" "$dir"
-    for name in etc opt; do
-        mkdir -p "$dir/$name"/{upper,work}
-        mount -t overlay -o "lowerdir=/$name,upperdir=$dir/$name/upper,workdir=$dir/$name/work" overlay "/$name"
+    for name in etc opt tmp; do
+        mkdir -p "$dir/overlay/$name"/{upper,work}
+        chmod --reference="/$name" "$dir/overlay/$name/upper"
+        mount -t overlay -o "lowerdir=/$name,upperdir=$dir/overlay/$name/upper,workdir=$dir/overlay/$name/work" \
+            overlay "/$name"
     done
     mkdir -p "$dir"/{lib,log}
     mount --bind "$dir/lib" /var/lib

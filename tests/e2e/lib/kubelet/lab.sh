@@ -46,7 +46,7 @@ kube_enter() {
     # If the lab has died, its number may belong to a process outside.
     [[ $(<"/proc/$init/cgroup") == *":/$KUBE_LAB/system"* ]] || { echo "$KUBE_LAB is not up" >&2; return 1; }
     nsenter -t "$init" --cgroup --mount --net --uts --ipc --pid --wdns="$KUBE_DIR" \
-        env -i PATH="$PATH" HOME="$KUBE_DIR" TMPDIR="$KUBE_DIR/tmp" KUBECONFIG="$KUBE_DIR/kubeconfig" "$@"
+        env -i PATH="$PATH" HOME="$KUBE_DIR" KUBECONFIG="$KUBE_DIR/kubeconfig" "$@"
 }
 
 kube_in() {
@@ -141,7 +141,7 @@ kube_registries_up() {
 }
 
 kube_push() { # kube_push ARCHIVE REFERENCE
-    kube_enter skopeo --insecure-policy --tmpdir tmp copy -q --dest-tls-verify=false --dest-creds ann:secret \
+    kube_enter skopeo --insecure-policy --tmpdir /tmp copy -q --dest-tls-verify=false --dest-creds ann:secret \
         "oci-archive:$1" "docker://$2"
 }
 

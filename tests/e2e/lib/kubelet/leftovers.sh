@@ -4,7 +4,7 @@
 # What pods leave behind in the lab of lab.sh. Call remember_clean_state once no pod exists, and
 # nothing_is_left after later pods are gone.
 
-# Everything that a pod may add, one item a line.
+# Everything that a pod may add, one item a line. The cgroups of the QoS classes belong to no pod.
 lab_inventory() {
     # shellcheck disable=SC2016
     kube_enter bash -c '
@@ -12,7 +12,7 @@ lab_inventory() {
         ip -o link | awk "{print \"link\", \$2}"
         iptables-save | grep -E "^-A" | sed "s/^/rule /"
         find /var/lib/cni/networks -type f -name "198.*" -printf "address %f\n"
-        find /sys/fs/cgroup -mindepth 1 -type d -printf "cgroup %p\n"
+        find /sys/fs/cgroup -mindepth 1 -type d ! -name burstable ! -name besteffort -printf "cgroup %p\n"
         find /run/{wherry-cri,netns,containerd,crun,runc} /var/lib/{wherry-cri,cni} /var/log/{pods,containers} -printf "file %p\n"
         ps -eo pid=,ppid=,comm= | awk -v me=$$ "\$1 != me && \$2 != me && \$3 !~ /^(ps|awk)\$/ {print \"process\", \$3}"
         readlink /proc/[0-9]*/task/*/ns/{net,ipc,uts,pid} | sort -u | sed "s/:.*//; s/^/namespace /"

@@ -111,6 +111,15 @@ container_id() { # container_id POD CONTAINER
         sed 's|.*://||'
 }
 
+# Prints the path of a runsc that works here. Debian's cannot use its own network stack on recent kernels: see
+# tests/e2e/lib/cri/gvisor.py.
+working_runsc() {
+    local network=sandbox
+    ! unshare --net test -e /proc/sys/net/core/rmem_default || network=host
+    printf '#!/bin/sh\nexec /usr/bin/runsc --network=%s "$@"\n' $network | install /dev/stdin "$KUBE_DIR/runsc"
+    echo "$KUBE_DIR/runsc"
+}
+
 cgroup_value() { cat "$1/$2" 2>/dev/null || cat "$1/$3"; } # cgroup_value DIRECTORY V1-FILE V2-FILE
 
 fetch() { kube_enter curl -fsS -m 10 "$@"; }

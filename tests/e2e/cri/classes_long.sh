@@ -1,0 +1,65 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# RuntimeClasses below an unmodified kubelet: runc, gVisor, an emulated virtual machine, and an unknown handler.
+. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../lib/kubelet/lab.sh"
+. "$(dirname "$0")/../lib/kubelet/pods.sh"
+. "$(dirname "$0")/../lib/kubelet/leftovers.sh"
+. "$(dirname "$0")/../lib/vm/kernel.sh"
+
+kube_begin classes
+cp -a "$vm_kernel" "$KUBE_DIR/lib/wherry-cri/vm"
+cri_kill TERM && cri_start --runtime-class "runsc=$(working_runsc)"
+test_case "a first pod comes and goes" remember_clean_state
+
+for handler in runc runsc vm unknown; do
+    create /apis/node.k8s.io/v1/runtimeclasses <<<"{metadata: {name: $handler}, handler: $handler}"
+done
+
+web_pod() { # web_pod CLASS
+    pod "$1" <<YAML
+runtimeClassName: $1
+volumes: [{name: site, emptyDir: {}}]
+initContainers:
+  - {name: fill, image: "$busybox", command: [sh, -c, "echo hello >/site/index.html"], volumeMounts: &site [{name: site, mountPath: /site}]}
+containers:
+  - name: web
+    image: $busybox
+    command: [sh, -c, "uname -r; httpd -p 80 -h /site; until rm /site/stop 2>/dev/null; do sleep 1; done"]
+    volumeMounts: *site
+    resources: {limits: {memory: 128Mi}}
+    readinessProbe: {httpGet: {port: 80}, periodSeconds: 2, timeoutSeconds: 30}
+YAML
+}
+
+serves() { web_pod "$1" && pod_ready "$1" && same hello "$(fetch "http://$(pod_field "$1" .status.podIP)/")"; }
+
+has_own_kernel() { [ "$(pod_logs "$1" web | grep -E '^[0-9]+\.')" != "$(uname -r)" ] && pod_logged "$1" '^[0-9]+\.' web; }
+
+forwards() {
+    kube_start forward kubectl port-forward "$1" 18080:80
+    kube_wait 20 "the forwarded port" eval 'fetch http://127.0.0.1:18080/ | grep hello' && kube_kill forward
+}
+
+restarts() {
+    k exec "$1" -c web -- touch /site/stop
+    pod_wait "$1" '.containerStatuses[0] | .restartCount == 1 and .ready' &&
+        same hello "$(fetch "http://$(pod_field "$1" .status.podIP)/")"
+}
+
+for class in runc runsc vm; do
+    test_case "$class: a pod with an init container serves on its address" serves $class
+    [ $class = runc ] || test_case "$class: its log shows another kernel" has_own_kernel $class
+    test_case "$class: exec" same hello "$(k exec $class -c web -- cat /site/index.html 2>&1)"
+    test_case "$class: port-forward" forwards $class
+    test_case "$class: a container restarts on the same address" restarts $class
+    test_case "$class: the pod can be deleted" pod_delete $class
+done
+
+unknown_is_refused() {
+    job unknown true '' 'runtimeClassName: unknown' && kube_wait 30 "the event" eval 'pod_events unknown | grep "unknown.*runc"' &&
+        pod_is unknown '.phase == "Pending"' && pod_delete unknown
+}
+test_case "an unknown handler is refused, and the event names the known ones" unknown_is_refused
+test_case "nothing is left" nothing_is_left
+kube_finish
