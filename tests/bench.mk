@@ -58,6 +58,13 @@ bench-nomad: deps
 	$(MAKE) all
 	tests/bench/nomad.sh
 
+# wherry-cri beside containerd, below a real kubelet.
+.PHONY: bench-cri
+bench-cri: deps-test
+	$(call install,containerd)
+	$(MAKE) cri
+	tests/bench/cri.sh
+
 .PHONY: bench-volumes
 bench-volumes: deps-test
 	$(MAKE) all
