@@ -14,10 +14,13 @@ export MTOOLS_SKIP_CHECK=1
 boot_device='' boot_offset=0
 entries=::/loader/entries
 
+# mtools warns about the geometry of most disks, so its messages are shown only if it fails.
 fat() { # fat MTOOLS-COMMAND ARGUMENT...
     _command=$1
     shift
-    "$_command" -i "$boot_device@@$boot_offset" "$@"
+    { _messages=$("$_command" -i "$boot_device@@$boot_offset" "$@" 2>&1 >&3) && return; } 3>&1
+    printf '%s\n' "$_messages" >&2
+    return 1
 }
 
 fat_read() { fat mtype "$1" 2>/dev/null | tr -d '\0'; } # nothing if the file is missing
@@ -26,9 +29,12 @@ fat_list() { fat mdir -b "$1" 2>/dev/null || true; }
 # Makes all writes durable, and makes the next read come from the disk.
 flush() { dd if=/dev/null of="$1" oflag=nocache conv=notrunc,nocreat,fsync count=0 status=none; }
 
-entry_text() { # entry_text SLOT GENERATION MANIFEST [OPTION]
-    printf 'title Wherry %s\nsort-key wherry\nversion %s\nlinux /%s/linux\ninitrd /%s/initrd\n' "$(field VERSION "$3")" "$2" "$1" "$1"
-    printf 'options wherry.slot=%s ro panic=5 systemd.crash_action=reboot %s %s\n' "$1" "$(field KERNEL_OPTIONS "$3")" "${4:-}"
+# On trial, the kernel loads its initrd itself. If systemd-boot 257 has loaded one and then cannot start the kernel, it frees
+# too much memory and crashes the firmware.
+entry_text() { # entry_text SLOT GENERATION MANIFEST [TRIAL-SECONDS]
+    printf 'title Wherry %s\nsort-key wherry\nversion %s\nlinux /%s/linux\n' "$(field VERSION "$3")" "$2" "$1"
+    if [ "${4:-}" ]; then printf 'options initrd=\\%s\\initrd wherry.trial=%s' "$1" "$4"; else printf 'initrd /%s/initrd\noptions' "$1"; fi
+    printf ' wherry.slot=%s ro panic=5 systemd.crash_action=reboot %s\n' "$1" "$(field KERNEL_OPTIONS "$3")"
 }
 
 as_sector() { printf '%-511s\n' "$1

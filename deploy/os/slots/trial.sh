@@ -56,7 +56,7 @@ start_trial() { # start_trial update|rollback SECONDS: of the other slot, at the
 SLOT=$other
 VERSION=$(field VERSION "$manifest")
 $(what_works)"
-    add_try "$(entry_text "$other" "$(next_generation)" "$manifest" "wherry.trial=$2")"
+    add_try "$(entry_text "$other" "$(next_generation)" "$manifest" "$2")"
     boot_loader_twice 2>/dev/null ||
         echo "note: the firmware does not accept BootNext: if the new kernel cannot be loaded, the node may need a power cycle" >&2
 }

@@ -34,6 +34,7 @@ test_case "a rollback to a slot that never passed a trial is refused" says 'has 
 keep_as installed
 test_case "the update boots on trial" eval 'slot try 100 && shows b.state=next && reboot && runs v2 && shows b.state=trial'
 keep_as trial
+test_case "its kernel loads the initrd itself" grep -F 'initrd=\b\initrd' "$m/run/options"
 test_case "an update during a trial is refused" says 'still on trial' slot install "$work/v3"
 test_case "a healthy node keeps the update" eval 'slot trial && [ ! -e "$m/run/trial" ] && reboot && runs v2 && shows a.state=previous'
 keep_as kept
