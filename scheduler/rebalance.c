@@ -82,15 +82,26 @@ static bool may_move(const struct service *service)
            !spec->options.network_host && service_is_movable(service);
 }
 
-/* True when a task of the service in focus is better off on @to than on @from. */
-static bool gains(const struct node_ledger *from, const struct node_ledger *to)
+/* The most tasks that change nodes when one of @service moves: itself and its companions. */
+static int64_t tasks_per_move(const struct view *view, const struct service *service)
+{
+    int64_t n = 1;
+    for (size_t i = 0; i < view->services_n; i++)
+        n += service_is_companion(&view->services[i]) &&
+             companion_is_with(&view->services[i], service);
+    return n;
+}
+
+/* True when a task of @service, which is in focus, is better off on @to than on @from. */
+static bool gains(const struct view *view, const struct service *service,
+                  const struct node_ledger *from, const struct node_ledger *to)
 {
     if (from->own - to->own >= 2)
         return true;
     if (to->lacks_swap && !from->lacks_swap)
         return false;
     return from->own > to->own && from->tasks - to->tasks >= REBALANCE_SKEW &&
-           from->used >= to->used;
+           from->used >= to->used && from->tasks - to->tasks > tasks_per_move(view, service);
 }
 
 /* The healthy task of @service on @node_id that moves: the one of the highest slot. */
@@ -198,7 +209,7 @@ static bool move_one(struct planner *planner, const struct service_tasks *servic
     const struct node_ledger *from = NULL;
     for (size_t i = 0; to && i < planner->ledger.n; i++) {
         const struct node_ledger *page = &planner->ledger.nodes[i];
-        if (page->node->status == NODE_UP && gains(page, to) &&
+        if (page->node->status == NODE_UP && gains(planner->view, service->service, page, to) &&
             (!from || page->own > from->own ||
              (page->own == from->own && page->tasks > from->tasks)))
             from = page;

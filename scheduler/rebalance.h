@@ -10,7 +10,7 @@
  *
  *     the service has at least two tasks more on A than on B; or
  *     it has more on A than on B, A has at least three tasks more than B, and a larger share of it
- *     reserved
+ *     reserved; and A's lead is greater than the number of tasks that move, companions included
  *
  * Each of both makes the sum over all nodes of the squares of the service's tasks, or at the same
  * sum that of all tasks, smaller, so it comes to an end and never goes back.

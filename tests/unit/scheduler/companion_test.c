@@ -59,6 +59,28 @@ static void one_with_its_own_network_follows_too(void **state)
     world_free(w);
 }
 
+static void rebalancing_counts_those_that_would_follow(void **state)
+{
+    (void)state;
+    struct world *w = world_of(2, 1);
+    world_service(w, "debug", MODE_REPLICATED, 1)->spec.partner = S("vpn");
+    const int64_t first = running(w, &w->services[0], 1)->id;
+    world_settle(w);
+    w->now_ms += 3600000;
+    world_settle(w);
+    assert_int_equal(running(w, &w->services[0], 1)->id, first);
+    /* With one more task beside the three, their move does make the nodes more even. */
+    const int64_t node = running(w, &w->services[0], 1)->node_id;
+    w->nodes[2 - node].status = NODE_DOWN;
+    world_service(w, "fixed", MODE_REPLICATED, 1)->spec.no_rebalance = true;
+    world_settle(w);
+    w->nodes[2 - node].status = NODE_UP;
+    world_settle(w);
+    assert_int_equal(running(w, &w->services[0], 1)->node_id, 3 - node);
+    assert_together(w, 1);
+    world_free(w);
+}
+
 static void a_lost_node_takes_both(void **state)
 {
     (void)state;
@@ -246,6 +268,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_is_placed_beside_what_runs),
         cmocka_unit_test(one_with_its_own_network_follows_too),
+        cmocka_unit_test(rebalancing_counts_those_that_would_follow),
         cmocka_unit_test(a_lost_node_takes_both),
         cmocka_unit_test(it_follows_when_the_other_is_replaced_or_moved),
         cmocka_unit_test(a_new_host_gets_its_own_unless_both_would_write),
