@@ -115,6 +115,10 @@ static int set(struct arena *arena, struct values *values, const struct setting 
     if (str_equal(setting->value, "DIR") && text[0] != '/')
         return err_set(err, ERR_INVALID, "--%s: '%.100s' is not an absolute path", setting->name,
                        text);
+    if (str_equal(setting->value, "HOST:PORT") && strstr(text, "://"))
+        return err_set(err, ERR_INVALID,
+                       "--%s: invalid value '%.100s': expected HOST:PORT, not a URL", setting->name,
+                       text);
     if (!*text || (strchr(setting->value, '=') && (!equals || equals == text || !equals[1])))
         return err_set(err, ERR_INVALID, "--%s: invalid value '%.100s': expected %s", setting->name,
                        text, setting->value);

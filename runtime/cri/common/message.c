@@ -5,6 +5,7 @@
 #include "base/utf8.h"
 
 enum {
+    NAME_SHOWN_MAX = 60,
     UNPACKED_MAX_BYTES = 64 << 20,
     DEPTH_MAX = 16, /* no message of the CRI contains itself; they nest 7 deep */
 };
@@ -109,6 +110,8 @@ static int check_wire(const ProtobufCMessageDescriptor *descriptor, const uint8_
 {
     const uint8_t *end = at + size;
     uint64_t key, len, seen = 0;
+    const uint8_t *variable = NULL;
+    int variable_len = 0;
     for (; at < end; at += len) {
         if (depth > DEPTH_MAX || !read_field(&at, end, &key, &len))
             return err_set(err, ERR_INVALID, "malformed %s", descriptor->short_name);
@@ -116,9 +119,19 @@ static int check_wire(const ProtobufCMessageDescriptor *descriptor, const uint8_
             protobuf_c_message_descriptor_get_field(descriptor, (unsigned)(key >> 3));
         if (!field || (key & 7) != PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED)
             continue;
-        if (field->type == PROTOBUF_C_TYPE_STRING && memchr(at, 0, len))
+        bool has_zero = field->type == PROTOBUF_C_TYPE_STRING && memchr(at, 0, len);
+        if (has_zero && variable)
+            return err_set(
+                err, ERR_INVALID,
+                "environment variable %.*s contains a zero byte; mount binary data as a file",
+                variable_len, (const char *)variable);
+        if (has_zero)
             return err_set(err, ERR_INVALID, "%s.%s contains a zero byte", descriptor->short_name,
                            field->name);
+        if (str_equal(descriptor->short_name, "KeyValue") && str_equal(field->name, "key")) {
+            variable = at;
+            variable_len = len < NAME_SHOWN_MAX ? (int)len : NAME_SHOWN_MAX;
+        }
         if (field->type != PROTOBUF_C_TYPE_MESSAGE)
             continue;
         uint64_t bit = UINT64_C(1) << ((field - descriptor->fields) % 64);

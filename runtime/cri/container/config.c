@@ -9,7 +9,12 @@
 #include "runtime/cri/pod/table.h"
 
 #include <limits.h>
+#include <sys/resource.h>
 #include <unistd.h>
+
+enum {
+    OPEN_FILES_MAX = 1 << 20, /* with more, programs that close every descriptor seem to hang */
+};
 
 void container_config_complete(struct arena *arena, CRI(ContainerConfig) *config)
 {
@@ -42,6 +47,19 @@ static int set_process(const struct spec_draft *d, struct err *err)
         spec->env[spec->env_n++] = arena_printf(d->arena, "%s=%s", variable->key, variable->value);
     }
     return 0;
+}
+
+/* A pod cannot ask for a limit, and some programs, such as Envoy, do not raise their soft one. */
+static void set_open_files(const struct spec_draft *d)
+{
+    struct rlimit own;
+    int64_t files = OPEN_FILES_MAX;
+    if (getrlimit(RLIMIT_NOFILE, &own) == 0 && own.rlim_max < OPEN_FILES_MAX)
+        files = (int64_t)own.rlim_max;
+    struct ulimit_spec *limit = arena_alloc(d->arena, sizeof(*limit));
+    *limit = (struct ulimit_spec){arena_string(d->arena, "nofile"), files, files};
+    d->spec->options.ulimits = limit;
+    d->spec->options.ulimits_n = 1;
 }
 
 static int set_log(const struct spec_draft *d, const struct cri_sandbox *sandbox, struct err *err)
@@ -148,6 +166,7 @@ int container_config_translate(const struct spec_draft *d, const struct containe
     spec->pod.cgroup_parent = sandbox->cgroup;
     spec->pod.cgroup_name = arena_string(d->arena, entry->container.id);
     set_hostname(d, sandbox);
+    set_open_files(d);
     if (d->isolated)
         pass_sysctls(d, sandbox->config->linux_);
     container_config_resources(d->arena, d->config->linux_->resources, spec);

@@ -22,6 +22,8 @@ struct spec_draft {
     bool isolated;
     bool may_be_privileged;       /* its sandbox says so */
     const char *apparmor_profile; /* the node's default; NULL: none */
+    char *const *image_volumes;   /* the image's VOLUMEs, NULL-terminated; may be NULL */
+    const char *volumes_dir;      /* where they are kept; it is removed with the container */
     struct container_spec *spec;
 };
 
@@ -41,6 +43,9 @@ int container_config_security(const struct spec_draft *draft, struct err *err);
  * created as a directory, which hostPath volumes without a type rely on. */
 int container_config_mounts(const struct spec_draft *draft, const char *resolv_conf,
                             struct err *err);
+
+/* mounts.c: create the directories of the image's volumes, once the container exists. */
+int container_config_create_volumes(const struct spec_draft *draft, struct err *err);
 
 /* resources.c: set the limits of @spec. Pure. */
 void container_config_resources(struct arena *arena, const CRI(LinuxContainerResources) *resources,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/base.h"
+#include "runtime/common/internal.h"
 #include "runtime/container/container.h"
 #include "runtime/container/oci.h"
 #include "runtime/cri/container/config.h"
@@ -51,18 +52,19 @@ static int check_siblings(const struct container_entry *entry, struct err *err)
     return rv;
 }
 
-static int find_image(struct cri *cri, struct container_entry *entry, struct err *err)
+static int find_image(struct cri *cri, struct container_entry *entry, struct image *image,
+                      struct err *err)
 {
     const CRI(ContainerConfig) *config = entry->container.config;
-    struct image image = {0};
-    if (cri_image_find(cri, config->image->image, &image, err) < 0)
+    if (cri_image_find(cri, config->image->image, image, err) < 0)
         return err->code;
-    entry->container.image_id = arena_string(&entry->arena, image.digest);
-    entry->image_ref = cri_image_repo_digest(cri, &entry->arena, &image);
-    bool has_command = config->n_command + config->n_args > 0 ||
-                       (image.entrypoint && *image.entrypoint) || (image.cmd && *image.cmd);
-    image_release(&image);
-    return has_command ? 0 : err_set(err, ERR_INVALID, "neither it nor its image has a command");
+    entry->container.image_id = arena_string(&entry->arena, image->digest);
+    entry->image_ref = cri_image_repo_digest(cri, &entry->arena, image);
+    if (config->n_command + config->n_args == 0 && !(image->entrypoint && *image->entrypoint) &&
+        !(image->cmd && *image->cmd))
+        return err_set(err, ERR_INVALID,
+                       "the image has no ENTRYPOINT or CMD; give the container a command");
+    return 0;
 }
 
 static int create(struct cri_call *call, struct container_entry *entry,
@@ -70,21 +72,28 @@ static int create(struct cri_call *call, struct container_entry *entry,
 {
     const struct cri_sandbox *sandbox = entry->container.sandbox;
     struct container_spec spec = {0};
+    __attribute__((cleanup(image_release))) struct image image = {0};
+    cleanup_free char *dir = container_data_dir(call->cri->rt, entry->container.core_id);
     struct spec_draft draft = {.arena = call->arena,
                                .config = config,
                                .isolated = sandbox->isolated,
                                .may_be_privileged =
                                    sandbox->config->linux_->security_context->privileged,
                                .apparmor_profile = call->cri->options.apparmor_profile,
+                               .volumes_dir = arena_printf(call->arena, "%s/volumes", dir),
                                .spec = &spec};
     if (check_ready(entry->sandbox, err) < 0 || check_siblings(entry, err) < 0 ||
-        find_image(call->cri, entry, err) < 0 ||
-        oci_find(call->cri->rt, entry->sandbox->runtime, &draft.oci, err) < 0 ||
-        container_config_translate(&draft, entry, err) < 0)
+        find_image(call->cri, entry, &image, err) < 0 ||
+        oci_find(call->cri->rt, entry->sandbox->runtime, &draft.oci, err) < 0)
+        return err->code;
+    draft.image_volumes = image.volumes;
+    if (container_config_translate(&draft, entry, err) < 0)
         return err->code;
     entry->container.log_path = arena_string(&entry->arena, spec.pod.log_path);
     cri_record_label(entry, call->arena, &spec);
     int rv = container_create(call->cri->rt, &spec, err);
+    if (rv == 0)
+        rv = container_config_create_volumes(&draft, err);
     if (rv < 0) /* it may have failed after the container got its name */
         container_remove(call->cri->rt, spec.id, &(struct err){0});
     return rv;

@@ -72,6 +72,40 @@ static bool has_target(const struct container_spec *spec, const char *target)
     return false;
 }
 
+static bool is_in_mount(const struct container_spec *spec, size_t mounts_n, const char *path)
+{
+    for (size_t i = 0; i < mounts_n; i++) {
+        const char *target = spec->mounts[i].target;
+        if (str_equal(path, target) || (str_starts(path, target) && path[strlen(target)] == '/'))
+            return true;
+    }
+    return false;
+}
+
+/* With a writable root, a VOLUME needs no mount. It never hides a part of the pod's own volumes. */
+static void add_image_volumes(const struct spec_draft *d, size_t n)
+{
+    struct container_spec *spec = d->spec;
+    for (size_t i = 0; i < n; i++) {
+        char *target = clean_target(d->arena, d->image_volumes[i]);
+        if (str_equal(target, "/") || has_target(spec, target) ||
+            is_in_mount(spec, d->config->n_mounts, target))
+            continue;
+        spec->mounts[spec->mounts_n++] =
+            (struct container_mount){.source = arena_printf(d->arena, "%s/%zu", d->volumes_dir, i),
+                                     .target = target,
+                                     .fill = true};
+    }
+}
+
+int container_config_create_volumes(const struct spec_draft *d, struct err *err)
+{
+    for (size_t i = 0; i < d->spec->mounts_n; i++)
+        if (d->spec->mounts[i].fill && file_mkdirs(d->spec->mounts[i].source, 0755, err) < 0)
+            return err->code;
+    return 0;
+}
+
 static int set_devices(const struct spec_draft *d, struct err *err)
 {
     const CRI(ContainerConfig) *config = d->config;
@@ -109,10 +143,15 @@ int container_config_mounts(const struct spec_draft *d, const char *resolv_conf,
     for (size_t i = 0; i < config->n_mounts; i++)
         if (check_mount(d, config->mounts[i], err) < 0)
             return err_wrap(err, "mount %.80s", config->mounts[i]->container_path);
-    spec->mounts = arena_alloc(d->arena, (config->n_mounts + 1) * sizeof(*spec->mounts));
+    size_t volumes_n = 0;
+    while (spec->read_only && d->image_volumes && d->image_volumes[volumes_n])
+        volumes_n++;
+    spec->mounts =
+        arena_alloc(d->arena, (config->n_mounts + volumes_n + 1) * sizeof(*spec->mounts));
     for (size_t i = 0; i < config->n_mounts; i++)
         if (add_mount(d, config->mounts[i], err) < 0)
             return err_wrap(err, "mount %.80s", config->mounts[i]->container_path);
+    add_image_volumes(d, volumes_n);
     /* Its file is in /run, and must not be created in a volume or a directory of the host. */
     spec->reaper = !has_target(spec, "/run") && !has_target(spec, "/var/run");
     if (has_target(spec, "/etc/resolv.conf"))

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Containers of pods: their life cycle, and what each setting does to the real process."""
+import resource
+
 from node import *
 
 node = Node().start()
@@ -106,6 +108,8 @@ def command_arguments_environment_and_directory():
     same(output(None, args=["echo", "instead of the image's"]), "instead of the image's")
     same(output("test -t 0 && test -t 1 && echo terminal", stdin=True, tty=True).strip(), "terminal")
     refused("INVALID_ARGUMENT", "variable name", envs=[{"key": "A=B"}])
+    refused("INVALID_ARGUMENT", "variable KEY contains a zero byte", envs=[{"key": "KEY", "value": "a\0b"}])
+    same(output("ulimit -Sn"), str(min(resource.getrlimit(resource.RLIMIT_NOFILE)[1], 1 << 20)))
     refused("NOT_FOUND", "absent", image={"image": "example.test/absent"})
 
 
@@ -177,6 +181,25 @@ def mounts_and_devices():
     write("/run/cdi/toy.json", json.dumps({"cdiVersion": "0.5.0", "kind": "example.test/toy", "devices": [{"name": "0", "containerEdits": {
         "env": ["TOY=yes"], "deviceNodes": [{"path": "/dev/toy", "hostPath": "/dev/zero"}]}}]}))
     same(output("test -c /dev/toy && echo $TOY", CDI_devices=[{"name": "example.test/toy=0"}]), "yes")
+
+
+@case
+def an_image_volume_is_writable_in_a_read_only_root():
+    run("bash", "-ec", """
+        out=$1 work=$1/volumes; . "$2/deploy/demo/pack.sh"; mkdir "$work"; cd "$work"
+        mkdir -p root/bin root/data root/own/below claim/below
+        cp "$(command -v busybox)" root/bin/sh
+        echo seed >root/data/file; echo claim >claim/below/file; chown -R 70 root/data
+        tar_layer root layer
+        pack volumes '{"User": "70", "Volumes": {"/data/": {}, "/data": {}, "/absent": {}, "/own/below": {}}}' layer
+        """, "-", DIR, TOP)
+    node.stop()
+    node.start("--import", DIR + "/volumes.tar")
+    for _ in range(2):  # each container starts with the image's files
+        same(output("echo more >>/data/file && echo >/data/new && cat /data/file /own/below/file",
+                    image={"image": "demo/volumes:1"}, security={"readonly_rootfs": True},
+                    mounts=[mount(DIR + "/volumes/claim", "/own")]), "seed\nmore\nclaim")
+    refused("INVALID_ARGUMENT", "no ENTRYPOINT or CMD", script=None, image={"image": "demo/volumes:1"})
 
 
 @case

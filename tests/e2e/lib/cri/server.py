@@ -56,6 +56,7 @@ def bad_options_are_refused():
     refuses(2, "not an absolute path", PROGRAM, "--data-dir", "data")
     refuses(2, "expected NAME=PATH", PROGRAM, "--runtime-class", "runsc")
     refuses(2, "expected REGISTRY=URL", *Server(name="other").argv, "--registry-mirror", "docker.io=mirror")
+    refuses(2, "not a URL", PROGRAM, "--insecure-registry", "http://registry.test:5000")
     refuses(2, "expected debug, info", PROGRAM, "--log-level", "loud")
     refuses(2, "unknown command 'pull'", PROGRAM, "pull")
     refuses(2, "at most 107 bytes", *server.argv, "--socket", "/run/" + "x" * 200)
