@@ -32,15 +32,6 @@ EMBEDDED = deploy/install.sh $(sort $(wildcard cli/machine/*.sh deploy/systemd/*
 $(O)/cli/machine/script.o: $(EMBEDDED)
 $(O)/cli/machine/script.o: ALL_CFLAGS += -DEMBEDDED_SUM=$(firstword $(shell cat $(EMBEDDED) | cksum))
 
-# So has "wherry os" all of deploy/os, as one archive.
-OS_KIT := $(sort $(shell find deploy/os -type f))
-$(OS_KIT): ; # or make would build a file NAME from NAME.sh
-$(O)/os-kit.tar: $(OS_KIT) $(addsuffix /.,$(shell find deploy/os -type d))
-	@mkdir -p $(@D)
-	$(Q)tar -C deploy/os --format=ustar --owner=0 --group=0 --numeric-owner --mode=a=rX,u+w --mtime=@0 -cf $@ $(OS_KIT:deploy/os/%=%)
-$(O)/cli/os/kit.o: $(O)/os-kit.tar
-$(O)/cli/os/kit.o: ALL_CFLAGS += -DOS_KIT='"$(O)/os-kit.tar"' -DEMBEDDED_SUM=$(firstword $(shell cat $(OS_KIT) | cksum))
-
 install: all
 	$(INSTALL) install
 
