@@ -9,9 +9,9 @@ cd "$LAB_DATA" || exit 1
 
 make_archive() { # whose base claims to be from 2020
     echo 1600000000 >built
-    tar -rf base.tar --transform 's,.*,./usr/lib/wherry-os/base-built,' built &&
+    tar -cf age.tar --transform 's,.*,./usr/lib/wherry-os/base-built,' built &&
         umoci init --layout layout && umoci new --image layout:os && umoci raw add-layer --image layout:os base.tar &&
-        tar -C layout -cf image.tar .
+        umoci raw add-layer --image layout:os age.tar && tar -C layout -cf image.tar .
 }
 
 test_case "the base is exported" "$WHERRY" os base --cache "$OS_CACHE" -o base.tar

@@ -92,7 +92,7 @@ cp --sparse=always attic.img clone.img
 guest_boot 1 attic.img $(disk clone)
 test_case "a clone of the disk stops the boot" guest_shows 1 'Two disks have the same image: /dev/vda and /dev/vdb'
 guest_off 1
-test_case "and neither was written to" cmp attic.img clone.img
+test_case "and neither was written to" cmp -n 3G attic.img clone.img
 rm attic.img clone.img
 
 truncate -s 3G second.img
