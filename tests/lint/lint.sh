@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# clang-format on all C files; shellcheck and ESLint on the files that are new since release 0.9.0.
+# clang-format on all C files; shellcheck, pyflakes and ESLint on the files that are new since release 0.9.0.
 # Each linter counts as one test: "PASSED FAILED SKIPPED" is appended to $WHERRY_COUNTS if that is set.
 cd "$(dirname "$0")/../.." || exit 2
 since=41d6a19
@@ -40,20 +40,22 @@ fi
 files=$(tests/new_files.sh $since)
 case $? in
 0)
-    scripts=() javascript=()
+    scripts=() python=() javascript=()
     while IFS= read -r file; do
         case $file in
         '' | tests/fuzz/corpus/*) ;;
+        *.py) python+=("$file") ;;
         *.js | *.jsx | *.mjs) javascript+=("$file") ;;
         *) ! is_shell_script "$file" || scripts+=("$file") ;;
         esac
     done <<<"$files"
     lint shellcheck ${#scripts[@]} shellcheck -x --source-path=SCRIPTDIR "${scripts[@]}"
+    lint pyflakes ${#python[@]} pyflakes3 "${python[@]}"
     node/ui/fetch.sh tests/lint build/lint || exit 2
     lint eslint ${#javascript[@]} node build/lint/node_modules/eslint/bin/eslint.js \
         --config tests/lint/eslint.config.js --max-warnings 0 "${javascript[@]}"
     ;;
-3) for linter in shellcheck eslint; do skip $linter "this copy has no history since $since"; done ;;
+3) for linter in shellcheck pyflakes eslint; do skip $linter "this copy has no history since $since"; done ;;
 *) exit 2 ;;
 esac
 exit $status

@@ -1,8 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Containers of pods: their life cycle, and what each setting does to the real process."""
+import json
+import os
 import resource
+import signal
+import time
 
-from node import *
+from cri import BUSYBOX, DIR, TOP, case, fails, finish, run, same, wait_for
+from node import CREATED, EXITED, IDLE, RUNNING, Node, cgroup_file, processes, read, write
 
 node = Node().start()
 pod = node.pod(name="shared", namespaces={"network": "NODE"}, security={"privileged": True})

@@ -2,10 +2,17 @@
 """Several clients take pods through their life cycles while wherry-cri is killed at random, and the node reboots.
 
 Whatever was acknowledged must hold after each restart. SEED=N as an argument of crashes_long.sh repeats the choices."""
+import grpc
+import os
 import random
+import subprocess
+import sys
 import threading
+import time
+import traceback
 
-from node import *
+from cri import DIR, case, fails, finish, run, same, wait_for
+from node import CREATED, EXITED, IDLE, NOT_READY, READY, RUNNING, Node, bridge, processes, write
 
 SEED = int(sys.argv.pop()[5:]) if sys.argv[-1].startswith("SEED=") else random.randrange(1 << 30)
 ROUNDS, CLIENTS = 15 * int(os.environ["LONG"]), 3

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A gRPC client for wherry-cri, and what its tests share. run.sh starts a file of cases:
 
-    from cri import *
+    from cri import Server, case, fails, finish, same
 
     server = Server("--log-level", "debug").start()
 

@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """ExecSync, which runs a kubelet's probes and hooks."""
-from stream_node import *
+import os
+
+from cri import DIR, PATIENCE, case, fails, finish, same, wait_for
+from node import Node
+from stream_node import SLEEP, commands, count, memory_kib, open_files
 
 OUTPUT_MAX = (8 << 20) - 4096
 

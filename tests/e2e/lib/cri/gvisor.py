@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """A runtime class whose containers have a kernel of their own: gVisor."""
-from node import *
+import subprocess
+
+from cri import DIR, PATIENCE, case, fails, finish, run, same, wait_for
+from node import IDLE, Node, bridge, get, processes, read, write
 
 # Debian's runsc mistakes every network namespace of a recent kernel for the host's, and refuses to use its own network
 # stack (gVisor issue 10704). Its other mode uses the kernel's stack in the pod's namespace.

@@ -5,12 +5,16 @@ import gzip
 import hashlib
 import io
 import json
+import os
 import platform
+import socket
 import ssl
+import subprocess
+import sys
 import tarfile
 import urllib.request
 
-from cri import *
+from cri import BUSYBOX, BUSYBOX_ARCHIVE, DIR, PATIENCE, PROGRAM, TOP, Server, case, fails, finish, run, same, wait_for
 
 # All serve one store: OPEN without TLS, PRIVATE with a password, TOKENS with a token service.
 OPEN, PRIVATE, TOKENS, PLAIN = "127.0.0.1:5000", "registry.test:5443", "registry.test:5444", "registry.test:5000"

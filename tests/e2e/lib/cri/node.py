@@ -10,10 +10,12 @@
 import glob
 import itertools
 import json
-import socket
+import os
+import signal
+import subprocess
 import urllib.request
 
-from cri import *
+from cri import BUSYBOX, BUSYBOX_ARCHIVE, CGROUP, DIR, Server, enum, run, same, wait_for
 
 CREATED, RUNNING, EXITED = (enum("CONTAINER_" + name) for name in ("CREATED", "RUNNING", "EXITED"))
 READY, NOT_READY = enum("SANDBOX_READY"), enum("SANDBOX_NOTREADY")

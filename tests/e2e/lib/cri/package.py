@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """The package wherry-cri, installed by dpkg on top of this machine's files, which stay as they are."""
+import os
 import shlex
 
-from cri import *
+from cri import BUSYBOX, BUSYBOX_ARCHIVE, CGROUP, DIR, PROGRAMS, TOP, Server, case, finish, run, same
 
 DEB, UNIT = DIR + "/wherry-cri.deb", "/usr/lib/systemd/system/wherry-cri.service"
 ENABLED = "/etc/systemd/system/multi-user.target.wants/wherry-cri.service"

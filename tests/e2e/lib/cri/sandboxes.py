@@ -1,6 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Pod sandboxes: their life cycle, namespaces and networks, with Debian's CNI plugins."""
-from node import *
+import glob
+import json
+import os
+import signal
+import subprocess
+import time
+
+from cri import DIR, PATIENCE, case, enum, fails, finish, run, same, wait_for
+from node import EXITED, IDLE, NOT_READY, READY, RUNNING, Node, bridge, get, processes, read, write
 
 node = Node("--runtime-class", "broken=/bin/false").start()
 CALLS = DIR + "/cni-calls"

@@ -1,9 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """wherry-cri as a program and as a gRPC server."""
+import grpc
 import json
+import os
+import socket
 import stat
+import subprocess
 
-from node import *
+from cri import (BUSYBOX, BUSYBOX_ARCHIVE, MESSAGE_MAX, METHODS, PATIENCE, PROGRAM, Server, case, enum, fails, finish, path_of,
+                 run, same, wait_for)
+from node import RUNNING, Node
 
 UNIMPLEMENTED = {"CheckpointContainer", "GetContainerEvents", "ListMetricDescriptors", "ListPodSandboxMetrics"}
 

@@ -1,6 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Statistics and pod limits. tests/vm/cri_cgroup2.sh runs these cases on cgroup v2."""
-from node import *
+import grpc
+import os
+import socket
+import time
+
+from cri import PATIENCE, case, fails, finish, same, wait_for
+from node import CGROUP_V2, IDLE, Node, cgroup_file, processes, read, write
 
 MIB = 1 << 20
 node = Node().start()

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Probes, exec and port forwarding under the other OCI runtimes."""
 import spdy
-from stream_node import *
+from cri import DIR, case, fails, finish, same, wait_for
+from node import IDLE, Node, write
+from stream_node import commands
 
 # Debian's runsc cannot start its own network stack on newer kernels. This way it uses the pod's namespace.
 write(DIR + "/runsc", '#!/bin/sh\nexec /usr/bin/runsc --network=host "$@"\n', 0o755)

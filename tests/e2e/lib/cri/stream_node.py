@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """What exec_sync.py and streams.py look at while commands come and go."""
-from node import *
+import glob
+import os
+
+from node import processes, read
 
 SLEEP = "exec sleep 10000"  # as process 1, it never reaps
 

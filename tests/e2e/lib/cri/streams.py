@@ -4,12 +4,16 @@ import asyncio
 import base64
 import concurrent.futures
 import ctypes
+import json
+import os
 import socket
-import threading
-
 import spdy
+import threading
 import websockets
-from stream_node import *
+
+from cri import PATIENCE, case, fails, finish, same, wait_for
+from node import Node
+from stream_node import SLEEP, commands, count, memory_kib, open_files
 
 node = Node().start()
 pod = node.pod()
