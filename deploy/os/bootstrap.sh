@@ -3,8 +3,18 @@
 # bootstrap.sh ROOT: installs the base, which is Debian 13 with its security updates and the file "packages".
 set -eu
 here=$(dirname "$0") root=$1
-mirror=${DEBIAN_MIRROR:-http://deb.debian.org/debian}
-security=${DEBIAN_SECURITY_MIRROR:-${mirror%/}-security}
+
+own_mirror() { # own_mirror LABEL: where this machine gets that archive from. Cloud images name a file with a list.
+    # shellcheck disable=SC2016 # apt expands it
+    uri=$(apt-get indextargets --format '$(REPO_URI)' "Label: $1" | head -n 1)
+    list=${uri#mirror+file:}
+    if [ "$list" = "$uri" ]; then echo "$uri"; else awk '/^[a-z]+:/ {print $1; exit}' "${list%/}"; fi
+}
+
+mirror=${DEBIAN_MIRROR:-$(own_mirror Debian)}
+[ "$mirror" ] || { echo "apt knows no Debian mirror: run 'sudo apt update'" >&2; exit 1; }
+security=${DEBIAN_SECURITY_MIRROR:-$(own_mirror Debian-Security)}
+security=${security:-${mirror%/}-security}
 started=$(date +%s)
 
 # buildah brings its own test programs and the CNI plugins, 150 MB that builds do not use.
