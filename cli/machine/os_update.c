@@ -41,6 +41,18 @@ bool os_update_is_at(const char *path)
                     has_file(path, "disk.img"));
 }
 
+int os_update_refuse_file(const char *path, struct err *err)
+{
+    const char *slash = strrchr(str_or_empty(path), '/');
+    const char *name = slash ? slash + 1 : path;
+    if (!str_equal(name, "disk.img") && !str_equal(name, "root.erofs"))
+        return 0;
+    return err_set(err, ERR_INVALID,
+                   "an update of the OS image is the whole directory that 'wherry os build' wrote: "
+                   "use --from %.*s",
+                   slash ? (int)(name - path) : 1, slash ? path : ".");
+}
+
 /* 0 if it is missing or invalid. */
 static int64_t number(const struct buf *manifest, const char *key)
 {

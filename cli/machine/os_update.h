@@ -24,6 +24,9 @@ struct os_update {
 /* True when @path, which may be NULL, is meant as an update, even if that is incomplete. */
 bool os_update_is_at(const char *path);
 
+/* ERR_INVALID if @path, which may be NULL, is a file of an update instead of its directory. */
+int os_update_refuse_file(const char *path, struct err *err);
+
 /* Read the manifest in @directory, and check that the files are complete. */
 int os_update_open(const char *directory, struct os_update *ret, struct err *err);
 

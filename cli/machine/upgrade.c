@@ -261,6 +261,8 @@ static int find_programs(const struct upgrade_options *o, const char *root, stru
 static int find_source(struct upgrade *u, const char *root, struct err *err)
 {
     const struct upgrade_options *o = u->options;
+    if (os_update_refuse_file(o->programs.from, err) < 0)
+        return err->code;
     if (o->bundle || o->since || o->programs.sha256 || !os_update_is_at(o->programs.from))
         return o->trial_ms
                    ? err_set(err, ERR_INVALID,

@@ -7,6 +7,7 @@
 #include "cli/os/kit.h"
 #include "cli/os/os.h"
 #include "cli/os/seed_file.h"
+#include "cli/os/seed_network.h"
 #include "cli/text/part_file.h"
 #include "cli/text/units.h"
 
@@ -105,7 +106,8 @@ static int read_options(const struct seed_options *o, struct seed_file *seed, st
         set_all(seed, SEED_JOIN, &o->join, err) < 0 ||
         seed_file_set(seed, SEED_INIT, o->init ? "yes" : NULL, err) < 0 ||
         seed_file_set(seed, SEED_REPLACE, o->replace ? "yes" : NULL, err) < 0 ||
-        add_daemon_options(seed, o, err) < 0 || seed_file_check(seed, err) < 0)
+        add_daemon_options(seed, o, err) < 0 || seed_file_check(seed, err) < 0 ||
+        seed_network_check(seed, err) < 0)
         return err->code;
     return add_keys(seed, &o->ssh_keys, err);
 }
@@ -113,22 +115,31 @@ static int read_options(const struct seed_options *o, struct seed_file *seed, st
 /* --- the cluster ------------------------------------------------------------------------------ */
 
 /* The machine would find this out only at its site. */
-static int check_name(struct cli *cli, const struct seed_options *o, struct err *err)
+static int check_unused(struct cli *cli, const struct seed_options *o, const struct seed_file *seed,
+                        struct err *err)
 {
     cleanup_of(node_list_reply) struct node_list_reply list = {0};
     if (cli_call(cli, "node.list", &(struct empty){0}, &list, err) < 0)
         return err->code;
-    for (size_t i = 0; i < list.nodes_n && !o->replace; i++)
-        if (str_equal(list.nodes[i].name, o->name))
+    for (size_t i = 0; i < list.nodes_n; i++) {
+        const struct node_info *node = &list.nodes[i];
+        const bool same_name = str_equal(node->name, o->name);
+        if (same_name && !o->replace)
             return err_set(err, ERR_EXISTS,
                            "node %s already exists: choose another name, or add --replace to take "
                            "its place once it is down",
                            o->name);
+        if (!same_name &&
+            (seed_network_has(seed, node->address) || seed_network_has(seed, node->address6)))
+            return err_set(err, ERR_EXISTS,
+                           "node %s already has that address: choose another --address",
+                           node->name);
+    }
     return 0;
 }
 
-static int create_token(struct cli *cli, const struct seed_options *o, struct token_reply *ret,
-                        struct err *err)
+static int create_token(struct cli *cli, const struct seed_options *o, const struct seed_file *seed,
+                        struct token_reply *ret, struct err *err)
 {
     cleanup_of(status_reply) struct status_reply status = {0};
     if (cli_call(cli, "cluster.status", &(struct empty){0}, &status, err) < 0)
@@ -140,7 +151,8 @@ static int create_token(struct cli *cli, const struct seed_options *o, struct to
                                     .ttl_ms = o->ttl_ms ? o->ttl_ms : TOKEN_MS,
                                     .witness = o->witness,
                                     .once = status.level >= SINGLE_USE_LEVEL};
-    if (check_name(cli, o, err) < 0 || cli_call(cli, "token.create", &request, ret, err) < 0)
+    if (check_unused(cli, o, seed, err) < 0 ||
+        cli_call(cli, "token.create", &request, ret, err) < 0)
         return err->code;
     if (!ret->once)
         cli_warn("single-use tokens require 0.10.0 on all nodes: after the node has joined, run "
@@ -186,6 +198,9 @@ static int write_image(const char *disk, const struct seed_file *seed, const cha
 static int check_disk(const char *disk, const char *output, struct err *err)
 {
     struct stat from, to;
+    cleanup_free char *inside = str_printf("%s%sdisk.img", disk, str_ends(disk, "/") ? "" : "/");
+    if (*disk && file_exists(inside))
+        return err_set(err, ERR_INVALID, "%.100s is a directory: specify %.110s", disk, inside);
     if (stat(disk, &from) < 0 || !S_ISREG(from.st_mode))
         return err_set(err, ERR_NOTFOUND,
                        "no such disk image: %.100s; 'wherry os build -o os/' creates os/disk.img",
@@ -252,7 +267,7 @@ static int run_seed(struct cli *cli, const void *options, int words_n, char **wo
             0 ||
         part_file_begin(&file, path, o->force, err) < 0)
         return err->code;
-    int rv = o->init ? 0 : create_token(cli, o, &token, err);
+    int rv = o->init ? 0 : create_token(cli, o, &seed, &token, err);
     if (rv == 0 && token.id)
         rv = add_token(&seed, &token, err);
     if (rv == 0)

@@ -50,8 +50,21 @@ test_case "a booted one" refused 'has been booted' booted.img --name other
 test_case "a truncated one" refused 'truncated' short.img --name other
 test_case "any other file" refused 'not a disk image' os/linux --name other
 test_case "an address without its length" refused 'invalid ADDRESS' os/disk.img --name other --address 192.0.2.7
+static() { refused "$1" os/disk.img --name other --address "$2" --gateway "$3"; }
+test_case "the address of a node" static 'n1 already has that address' "$PREFIX.1/24" "$PREFIX.254"
+test_case "that of the network" static 'network or broadcast' 192.0.2.0/24 192.0.2.1
+test_case "or of its broadcast" static 'network or broadcast' 192.0.2.127/25 192.0.2.1
+test_case "the machine as its own gateway" static 'own address' 192.0.2.7/24 192.0.2.7
+test_case "an IPv4 gateway without an IPv4 address" static 'requires an IPv4' 2001:db8::7/64 192.0.2.1
+test_case "a loopback address to join" refused 'new machine itself' os/disk.img --name other --join 127.0.0.1:7400
+test_case "a mistyped one" refused 'not a valid IP' os/disk.img --name other --join 192.0.2.300
+test_case "the directory instead of the disk" refused 'specify os/disk.img' os/ --name other
 test_case "and a private key" refused 'id_ed25519: invalid SSH_KEY: expected a public' os/disk.img --name other --ssh-key .ssh/id_ed25519
 test_case "refusals leave no file and no token" test "$(ls out)$(tokens)" = "$count"
+test_case "a replacement may have the old node's address" \
+    seed --nocloud --name n2 --replace --address "$PREFIX.2/24" --gateway "$PREFIX.254"
+test_case "both addresses of a /31 are usable" seed --nocloud --name p2p --address 192.0.2.0/31 --gateway 192.0.2.1
+test_case "an upgrade from the disk names the directory" says 'use --from os/$' w 1 upgrade --from os/disk.img
 test_case "without a cluster, it points to --init" says 'use --init' w 3 os seed os/disk.img --name other
 
 test_case "a NoCloud volume for a first node needs no cluster" w 3 os seed --nocloud --init --name first
