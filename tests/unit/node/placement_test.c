@@ -611,6 +611,34 @@ static void the_plan_shows_paths_homes_and_ties_and_warns_of_a_split(void **stat
             fail_msg("no '%s' in:\n%s", expected[i], text.data);
 }
 
+static void the_plan_warns_of_a_path_that_the_os_image_keeps_in_memory(void **state)
+{
+    (void)state;
+    struct deploy_service services[] = {
+        SERVICE("a", MOUNTS(RW("/etc/a"), RO("/etc/ro"), RW(DL)), ON("n2")),
+        SERVICE("b", MOUNTS(RW("/etc/b")), ON("n3"))};
+    struct change_stack_deploy deploy = deploy_change("app", services, ARRAY_SIZE(services));
+    cleanup_of(change_node_update) struct change_node_update update = {.node_id = 2,
+                                                                       .set_self = true};
+    cleanup_of(plan_reply) struct plan_reply reply = {0};
+    struct err err;
+    assert_int_equal(store_get(lab.store, TABLE_NODE, 2, &update.node), 0);
+    update.node.os_image.version = str_copy("v1");
+    change(CHANGE_NODE_UPDATE, &update);
+    put("/etc/a", "-e-");
+    put("/etc/ro", "-D-");
+    put(DL, "-e-");
+    put("/etc/b", "--e");
+    for (int64_t id = 1; id < NODES; id++) {
+        struct path_observation seen[] = {look_at("/etc/a", id), look_at("/etc/ro", id),
+                                          look_at(DL, id), look_at("/etc/b", id)};
+        change(CHANGE_PATH_REPORT, &(struct change_path_report){id, seen, ARRAY_SIZE(seen)});
+    }
+    assert_int_equal(stack_plan(lab.store, &deploy, false, &reply, &err), 0);
+    assert_int_equal(reply.warnings_n, 1);
+    assert_non_null(strstr(reply.warnings[0], "app.a can write to /etc/a, which n2 loses"));
+}
+
 /* --- other storage at the same place ---------------------------------------------------------- */
 
 #define AT(type, from, to, ...)                                                                    \
@@ -821,6 +849,7 @@ int main(void)
         TEST(a_volume_gets_another_home_if_it_does_not_fit_or_opts_out),
         TEST(volumes_with_different_constraints_get_different_homes),
         TEST(the_plan_shows_paths_homes_and_ties_and_warns_of_a_split),
+        TEST(the_plan_warns_of_a_path_that_the_os_image_keeps_in_memory),
         TEST(the_plan_says_when_a_mount_gets_other_storage),
         TEST(the_plan_names_a_volume_that_is_left_behind_for_a_new_one),
         TEST(new_driver_options_replace_the_tasks_that_mount_the_volume),
