@@ -199,6 +199,7 @@ struct err;
     X(SWAP_FAILED, "swap_failed")                                                                  \
     X(OS_IMAGE_OUTDATED, "os_image_outdated")                                                      \
     X(OS_ON_TRIAL, "os_on_trial")                                                                  \
+    X(OS_PATH_IN_MEMORY, "os_path_in_memory")                                                      \
     X(OS_UPDATE_FAILED, "os_update_failed")                                                        \
     X(BACKUP_FAILED, "backup_failed")                                                              \
     X(NETWORK_ERROR, "network_error")                                                              \

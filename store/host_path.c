@@ -146,6 +146,12 @@ bool spec_has_affinity(const struct spec *spec)
     return !mode_is_global(spec->mode) && !spec_is_solo(spec) && !spec->no_affinity;
 }
 
+bool path_use_is_in_memory(const struct path_use *use, const struct node *node)
+{
+    return *str_or_empty(node->os_image.version) && use->writable && use->kind == PATH_KIND_DATA &&
+           (str_starts(use->path, "/etc/") || str_starts(use->path, "/tmp/"));
+}
+
 bool path_use_gives_home(const struct spec *spec, const struct path_use *use)
 {
     return use && use->writable && use->kind == PATH_KIND_DATA && spec_has_affinity(spec);

@@ -129,6 +129,9 @@ const struct path_use *path_uses_find(const struct path_uses *uses, const char *
  * standalone container, or one that opted out. */
 bool spec_has_affinity(const struct spec *spec);
 
+/* True when @use can write data that @node keeps only in memory because it runs the OS image. */
+bool path_use_is_in_memory(const struct path_use *use, const struct node *node);
+
 /* True when a task of @spec makes its node a home of the path of @use. */
 bool path_use_gives_home(const struct spec *spec, const struct path_use *use);
 

@@ -81,12 +81,9 @@ static void warn_of_split(const struct subject *s, const struct path_use *use,
 
 static void warn_of_os_image(const struct subject *s, const struct path_use *use)
 {
-    if (!use->writable || use->kind != PATH_KIND_DATA ||
-        !(str_starts(use->path, "/etc/") || str_starts(use->path, "/tmp/")))
-        return;
     for (size_t i = 0; i < s->view->nodes_n; i++) {
         const struct node *node = &s->view->nodes[i];
-        if (runs_on(s->tenant, node->id) && *str_or_empty(node->os_image.version)) {
+        if (path_use_is_in_memory(use, node) && runs_on(s->tenant, node->id)) {
             LIST_ADD(s->reply->warnings) =
                 str_printf("%s can write to %s, which %s loses at every reboot because it runs "
                            "the OS image; use a named volume or a path below /srv",

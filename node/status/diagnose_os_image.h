@@ -9,9 +9,16 @@
 
 struct health_reply;
 struct node;
+struct service;
+struct view;
 
 /* Add a finding each if the image of @node is outdated at @now_ms, is on trial, or was fallen back
  * to after a failed update. */
 void diagnose_os_image(const struct node *node, int64_t now_ms, struct health_reply *to);
+
+/* Add at most one finding if a task of @service can write to a host path that its node's image
+ * keeps only in memory. */
+void diagnose_os_image_paths(const struct view *view, const struct service *service,
+                             struct health_reply *to);
 
 #endif

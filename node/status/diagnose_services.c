@@ -9,6 +9,7 @@
 #include "node/status/diagnose_depends.h"
 #include "node/status/diagnose_files.h"
 #include "node/status/diagnose_jobs.h"
+#include "node/status/diagnose_os_image.h"
 #include "node/status/diagnose_slots.h"
 #include "node/status/task_condition.h"
 #include "runtime/image/format/image_name.h"
@@ -384,6 +385,7 @@ void diagnose_service(const struct view *view, const struct plan *plan, const st
         return;
     diagnose_slots(view, s, to);
     diagnose_files(view, s, to);
+    diagnose_os_image_paths(view, s, to);
     if (s->stopped) {
         diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", name, start, "stopped manually");
         return;

@@ -65,11 +65,37 @@ static void status_warns_after_ninety_days(void **state)
     assert_non_null(strstr(reply.findings[0].text, "91 days"));
 }
 
+static void status_warns_of_data_that_a_reboot_would_lose(void **state)
+{
+    cleanup_of(health_reply) struct health_reply reply = {0};
+    struct node nodes[] = {{.id = 1, .name = "plain"},
+                           {.id = 2, .name = "attic", .os_image.version = "1"}};
+    struct mount_spec mounts[] = {
+        {.kind = MOUNT_BIND, .source = "/srv/app", .target = "/a"},
+        {.kind = MOUNT_BIND, .source = "/etc/localtime", .target = "/b"},
+        {.kind = MOUNT_BIND, .source = "/etc/site", .target = "/c", .read_only = true}};
+    const struct service service = {
+        .id = 7, .stack = "app", .name = "web", .spec = {.mounts = mounts, .mounts_n = 3}};
+    struct task task = {.service_id = 7, .node_id = 2, .desired = DESIRED_RUN};
+    const struct view view = {.nodes = nodes, .nodes_n = 2, .tasks = &task, .tasks_n = 1};
+    (void)state;
+    diagnose_os_image_paths(&view, &service, &reply);
+    mounts[2].read_only = false;
+    task.node_id = 1;
+    diagnose_os_image_paths(&view, &service, &reply);
+    assert_int_equal(reply.findings_n, 0);
+    task.node_id = 2;
+    diagnose_os_image_paths(&view, &service, &reply);
+    assert_int_equal(reply.findings_n, 1);
+    assert_non_null(strstr(reply.findings[0].text, "/etc/site, which attic loses"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_files_are_read_and_invalid_values_are_left_out),
         cmocka_unit_test(status_warns_after_ninety_days),
+        cmocka_unit_test(status_warns_of_data_that_a_reboot_would_lose),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
