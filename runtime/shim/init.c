@@ -77,7 +77,7 @@ int shim_init_main(char **argv)
  */
 
 enum {
-    END_TRIES = 1000, /* a millisecond each */
+    END_MS = 10000, /* a killed process may first have to finish a read from a slow disk */
 };
 
 /* SIGKILL to our children, among them those whose parents have ended (proc(5), "children"). */
@@ -99,7 +99,7 @@ static void end_all(pid_t child)
 {
     const struct timespec pause = {.tv_nsec = 1000000};
     kill(-child, SIGKILL);
-    for (int i = 0; i < END_TRIES; i++) {
+    for (const int64_t end = shim_boot_ms() + END_MS; shim_boot_ms() < end;) {
         pid_t pid = waitpid(-1, NULL, WNOHANG);
         if (pid < 0 && errno == ECHILD)
             return;
