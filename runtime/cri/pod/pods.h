@@ -110,7 +110,10 @@ void cri_container_list_free(struct cri_container **list);
 /* The first address that CNI gave it. False if it has none. */
 bool cri_sandbox_address(const struct cri_sandbox *sandbox, struct in6_addr *ret_address);
 
+/* True if clients see it as ready. */
 bool cri_sandbox_is_ready(const struct cri_sandbox *sandbox);
+
+/* A copy of its last known status. */
 struct cri_container_status cri_container_status(const struct cri_container *container);
 
 #endif

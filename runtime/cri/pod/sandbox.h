@@ -16,14 +16,23 @@
 
 struct sandbox_entry;
 
+/* RunPodSandbox: create the namespaces and the network. ERR_EXISTS if the name is taken. */
 int cri_run_pod_sandbox(struct cri_call *call, const CRI(RunPodSandboxRequest) *request,
                         CRI(RunPodSandboxResponse) *response, struct err *err);
+
+/* StopPodSandbox: end its containers by force, and release its network. */
 int cri_stop_pod_sandbox(struct cri_call *call, const CRI(StopPodSandboxRequest) *request,
                          CRI(StopPodSandboxResponse) *response, struct err *err);
+
+/* RemovePodSandbox: stop it, and remove it with its containers. */
 int cri_remove_pod_sandbox(struct cri_call *call, const CRI(RemovePodSandboxRequest) *request,
                            CRI(RemovePodSandboxResponse) *response, struct err *err);
+
+/* PodSandboxStatus: its state and addresses. ERR_NOTFOUND if it does not exist. */
 int cri_pod_sandbox_status(struct cri_call *call, const CRI(PodSandboxStatusRequest) *request,
                            CRI(PodSandboxStatusResponse) *response, struct err *err);
+
+/* ListPodSandbox: those that match the filter. */
 int cri_list_pod_sandbox(struct cri_call *call, const CRI(ListPodSandboxRequest) *request,
                          CRI(ListPodSandboxResponse) *response, struct err *err);
 

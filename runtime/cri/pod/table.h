@@ -4,10 +4,10 @@
  *
  * Three locks, taken in this order:
  *
- *     sandbox_entry.busy: held by each call that changes a sandbox or one of its containers, but
- * not while StopContainer waits for the grace period container_entry.syncing: held while a
- * container's status is read from the core or decided cri_pods.lock: guards the arrays and the
- * fields marked so; never held while blocking
+ * 1. sandbox_entry.busy is held by each call that changes a sandbox or one of its containers, but
+ *    not while StopContainer waits for the grace period.
+ * 2. container_entry.syncing is held while a container's status is read from the core or decided.
+ * 3. cri_pods.lock guards the arrays and the fields marked so. It is never held while blocking.
  */
 #ifndef WHERRY_RUNTIME_CRI_POD_TABLE_H
 #define WHERRY_RUNTIME_CRI_POD_TABLE_H
@@ -92,7 +92,11 @@ struct cri_pods {
 #define SCOPED_LOCK_NAMED(mutex, line)                                                             \
     __attribute__((cleanup(scoped_unlock), unused)) pthread_mutex_t *held_##line =                 \
         scoped_lock(mutex)
+
+/* Lock @mutex and return it, for SCOPED_LOCK. */
 pthread_mutex_t *scoped_lock(pthread_mutex_t *mutex);
+
+/* Unlock it at the end of that scope. */
 void scoped_unlock(pthread_mutex_t **mutex);
 
 /* The entry that a public struct is part of. */
@@ -115,7 +119,10 @@ void table_remove_sandbox(struct sandbox_entry *entry);
 void table_add_container(struct container_entry *entry);
 void table_remove_container(struct container_entry *entry);
 
+/* The current phase of @entry. */
 enum sandbox_phase sandbox_phase(const struct sandbox_entry *entry);
+
+/* Move @entry to @phase. */
 void sandbox_set_phase(struct sandbox_entry *entry, enum sandbox_phase phase);
 
 /* As cri_sandbox_list(), for all in @phase. */

@@ -15,7 +15,10 @@ struct err;
 struct mux_headers;
 struct spdy_headers;
 
+/* The compression state of one connection, for both directions. */
 struct spdy_headers *spdy_headers_new(void);
+
+/* Free that state. */
 void spdy_headers_free(struct spdy_headers *headers);
 
 /* Read the client's next block. ERR_TOOBIG if it expands beyond SPDY_CONTROL_MAX or a value does

@@ -21,12 +21,20 @@ int cri_streams_open(struct cri *cri, struct err *err);
 /* End all sessions. False if one is still blocked, so that nothing else of @cri may be closed. */
 bool cri_streams_close(struct cri *cri);
 
+/* ExecSync: run a command, and return its output and exit code. ERR_TIMEOUT if it takes too long.
+ */
 int cri_exec_sync(struct cri_call *call, const CRI(ExecSyncRequest) *request,
                   CRI(ExecSyncResponse) *response, struct err *err);
+
+/* Exec: return a single-use URL for a session that runs a command. */
 int cri_exec(struct cri_call *call, const CRI(ExecRequest) *request, CRI(ExecResponse) *response,
              struct err *err);
+
+/* Attach: return a single-use URL for a session with the container's first process. */
 int cri_attach(struct cri_call *call, const CRI(AttachRequest) *request,
                CRI(AttachResponse) *response, struct err *err);
+
+/* PortForward: return a single-use URL for a session that connects to ports in the pod. */
 int cri_port_forward(struct cri_call *call, const CRI(PortForwardRequest) *request,
                      CRI(PortForwardResponse) *response, struct err *err);
 

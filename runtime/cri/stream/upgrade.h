@@ -32,7 +32,10 @@ struct stream_protocol {
     int version;
 };
 
+/* A parser for one request. */
 struct upgrade *upgrade_new(void);
+
+/* Free the parser, and the path that it lent. */
 void upgrade_free(struct upgrade *upgrade);
 
 /* Take the next @len bytes. Returns 0 if more are needed, or 1 if the request ends after *@ret_used
