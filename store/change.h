@@ -337,6 +337,7 @@ struct task_observation {
     bool ready;
     char *reason FIELD(.since = 10); /* of @message (base/reason.h) */
     struct task_problem problem FIELD(.since = 10);
+    char *last_failure FIELD(.since = 11);
 } RECORD_AS(task_observation, "observation");
 
 /* A batch of observations by one node. Those of tasks that are gone, are not its own, or do not

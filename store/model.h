@@ -331,6 +331,7 @@ struct task {
     int64_t volume_generation FIELD(.since = 10);
     bool renews_volumes FIELD(.since = 10);
     int64_t partner_task FIELD(.since = 10); /* that it runs beside (spec.partner); 0: none */
+    char *last_failure FIELD(.since = 11);   /* why a run failed; kept until it has recovered */
 } RECORD(task);
 
 /* The task that @task runs beside, for its network or other namespaces; 0: none. */

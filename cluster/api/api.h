@@ -490,6 +490,9 @@ struct task_info {
     bool failing;        /* `wherry status` reports it, even if it is running right now */
     bool sleeping;       /* it is running, as far as @state goes, and the next request wakes it */
     int64_t sleeping_ms; /* since when */
+    char *last_failure;  /* why a run failed, until the task has recovered; "": none has */
+    char *summary;       /* @message and @last_failure in one line, for people */
+    char *standing;      /* as task_standing_names; "": the node's release is older than 0.11.0 */
 } RECORD(task_info);
 
 struct task_list_reply {
