@@ -21,6 +21,8 @@ enum {
     OFFSITE_TARGETS_MAX = 8,
     OFFSITE_JOBS_MAX = 50000,
     OFFSITE_REJECTED_MAX = 1000,
+    OFFSITE_DAMAGE_LEVEL = 11,
+    OFFSITE_AFFECTED_MAX = 200,
     OFFSITE_RESTORES_MAX = 20000,
     OFFSITE_ERROR_MAX = 1000,
 };
@@ -51,6 +53,27 @@ struct offsite_ancestor {
     int64_t until_ms;
 } RECORD(offsite_ancestor);
 
+/* A backup that needs damaged data, or whose snapshot is missing. */
+struct offsite_affected {
+    char *snapshot;
+    char *name; /* of its item; "": its snapshot cannot be read */
+    char *stack;
+    int64_t at_ms;
+    bool missing; /* it was the last backup of its item, and the repository no longer lists it */
+} RECORD(offsite_affected);
+
+/* What the last check of a damaged target has found. */
+struct offsite_damage {
+    int64_t index; /* at which the target was marked as damaged */
+    int64_t part;  /* of the data, which a drill must read to end the damage; 0: all of it */
+    char *error;
+    struct offsite_affected *backups; /* the missing ones, then the newest */
+    size_t backups_n;
+    int64_t backups_total; /* with those beyond OFFSITE_AFFECTED_MAX */
+    bool searched;         /* no other backup needs the data that was found damaged */
+    bool rescued;          /* it has got a rescue target, which a user may have removed since */
+} RECORD(offsite_damage);
+
 struct offsite_target {
     int64_t id;
     char *name;
@@ -62,8 +85,9 @@ struct offsite_target {
     size_t ancestors_n;
     char **rejected; /* snapshots that failed runs left: never restored, and pruned next */
     size_t rejected_n;
-    bool damaged;           /* a job found damaged data, which the next prune repairs */
-    int64_t repaired_index; /* when that was last done: older backups are made again, in full */
+    bool damaged; /* a job found damaged data: nothing is deleted until a drill passes */
+    struct offsite_damage damage FIELD(.since = 11); /* empty if it was found at level 10 */
+    int64_t repaired_index;                          /* when the last damage ended */
     int64_t created_ms;
     int64_t created_index;
     int64_t modified_index;
@@ -130,9 +154,10 @@ struct offsite_job {
     char *name; /* offsite_job_name() */
     char *target;
     enum offsite_kind kind;
-    char *item;              /* "" for the state, a prune and a drill */
-    int64_t requested_index; /* a user waits for a run that begins after this */
-    bool read_all;           /* … a drill that reads all data */
+    char *item;                          /* "" for the state, a prune and a drill */
+    int64_t requested_index;             /* a user waits for a run that begins after this */
+    bool read_all;                       /* … a drill that reads all data */
+    bool accept_loss FIELD(.since = 11); /* … a drill that gives up missing snapshots */
     struct offsite_run running;
     struct offsite_run good;   /* the last that succeeded */
     struct offsite_run failed; /* the last, if it failed */
@@ -154,6 +179,7 @@ struct change_offsite_request {
     struct offsite_job_key *jobs;
     size_t jobs_n;
     bool read_all;
+    bool accept_loss FIELD(.since = 11);
 } RECORD(change_offsite_request);
 
 /* A node claims all of these jobs, or none. ERR_BUSY while one of them runs, while a prune runs, or
@@ -173,7 +199,8 @@ struct change_offsite_end {
     struct offsite_run run; /* its times and node name are filled in */
     char *rejected;         /* a snapshot that it saved although it failed */
     bool found_damage;
-    bool repaired;
+    struct offsite_damage damage FIELD(.since = 11); /* from a check; without its index */
+    bool repaired;                                   /* a drill of the damaged target has passed */
     char **forgotten; /* rejected snapshots that a prune has forgotten */
     size_t forgotten_n;
     struct offsite_job_key *obsolete; /* jobs whose rows can go, unless they run */
@@ -197,6 +224,21 @@ char *offsite_path(enum offsite_kind kind, const char *item);
  * and was not rejected. */
 bool offsite_snapshot_counts(const struct offsite_target *target, const char *own, const char *id,
                              const char *cluster, int64_t time_ms);
+
+/* Backups of @target that began before this index are made again, in full. That is when its damage
+ * was found, and again when it ended. */
+int64_t offsite_resave_index(const struct offsite_target *target);
+
+/* The URL of the rescue target of @target, as a new string. That is a repository inside the other
+ * one's directory, which is added as a target when damage is confirmed. NULL if @target is one. */
+char *offsite_rescue_url(const struct offsite_target *target);
+
+/* True when @rescue is the rescue target of @target. */
+bool offsite_is_rescue_of(const struct offsite_target *rescue, const struct offsite_target *target);
+
+/* Describe the first few backups of @damage for people, as a new string: "shop_db 1a2b3c4d, state
+ * 5e6f7a8b and 3 more". */
+char *offsite_damage_names(const struct offsite_damage *damage, size_t shown);
 
 /* --- restores --------------------------------------------------------------------------------- */
 

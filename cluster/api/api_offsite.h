@@ -131,6 +131,8 @@ struct offsite_target_info {
     struct offsite_settings settings;
     bool has_credentials;
     bool damaged;
+    struct offsite_damage damage; /* with only the backups that the caller may see */
+    char *rescue_of;              /* the target whose rescue target this is; "": none */
     int64_t created_ms;
     struct offsite_summary summary;
 } RECORD(offsite_target_info);
@@ -155,6 +157,7 @@ struct offsite_run_request {
     char **names; /* stacks and volumes to back up; none: everything */
     size_t names_n;
     bool read_all;
+    bool accept_loss;
 } RECORD(offsite_run_request);
 
 /* A job has run once its run_index is greater than @index. */
