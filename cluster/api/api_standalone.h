@@ -114,6 +114,7 @@ struct copies_info {
     char *error;
     bool moving; /* a user's move is under way, of it or of the volumes that go with it */
     bool held;   /* the last one was given up, as @error says */
+    bool failed; /* the primary copy cannot be used */
 } RECORD(copies_info);
 
 /* Values of volume_info.status. */

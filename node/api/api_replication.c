@@ -59,7 +59,8 @@ void api_describe_copies(struct store *store, const struct volume *volume, struc
                                 .reserved_bytes = r->size_bytes,
                                 .error = str_copy(held ? held : error),
                                 .moving = r->move_to != 0,
-                                .held = held != NULL};
+                                .held = held != NULL,
+                                .failed = r->primary.failed};
 }
 
 static bool find_replicated(const struct daemon *d, const char *name, struct volume *ret)
