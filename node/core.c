@@ -84,11 +84,11 @@ void core_start(struct daemon *d)
     d->task->report = report_new(d);
 }
 
-void core_on_watch(struct daemon *d, unsigned tables)
+void core_on_watch(struct daemon *d, uint64_t tables)
 {
     propose_on_apply(d->member->propose);
     members_wake(d->member->members);
-    if (tables & 1U << TABLE_NODE)
+    if (tables & TABLE_BIT(TABLE_NODE))
         members_on_change(d->member->members);
     leader_on_change(d->leader, tables);
 }

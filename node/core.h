@@ -25,8 +25,8 @@ struct daemon *core_new(void);
 /* Make all parts. */
 void core_start(struct daemon *d);
 
-/* These tables changed (mask of 1 << enum table). */
-void core_on_watch(struct daemon *d, unsigned tables);
+/* These tables changed (a set of TABLE_BIT()). */
+void core_on_watch(struct daemon *d, uint64_t tables);
 
 /* Consensus says who leads, 0: nobody; @ready: we do. */
 void core_on_leader(struct daemon *d, int64_t leader_id, bool ready);

@@ -129,14 +129,14 @@ static void on_removed(struct daemon *d)
 {
     mesh_check(d->mesh);
     if (!d->witness)
-        reconcile_on_change(d->task->reconcile, 1U << TABLE_TASK);
+        reconcile_on_change(d->task->reconcile, TABLE_BIT(TABLE_TASK));
     ingress_on_change(d->ingress, 0);
     announcer_refresh(d);
 }
 
 /* --- what happens in the cluster -------------------------------------------------------------- */
 
-static void on_watch(void *arg, unsigned tables)
+static void on_watch(void *arg, uint64_t tables)
 {
     struct daemon *d = arg;
     if (!d->waiters)
@@ -146,20 +146,20 @@ static void on_watch(void *arg, unsigned tables)
     replication_on_change(d, tables); /* first: proposals that end below read the catalog */
     core_on_watch(d, tables);
     mesh_on_change(d->mesh, tables);
-    if (tables & 1U << TABLE_CLUSTER) {
+    if (tables & TABLE_BIT(TABLE_CLUSTER)) {
         keys_on_change(d->trust->keys);
         certs_on_change(d->trust->certs);
     }
     sites_on_change(d->trust->sites, tables);
-    if (tables & 1U << TABLE_TOKEN)
+    if (tables & TABLE_BIT(TABLE_TOKEN))
         announcer_refresh(d);
-    if (tables & 1U << TABLE_NOTIFIER)
+    if (tables & TABLE_BIT(TABLE_NOTIFIER))
         notify_on_change(d->notify);
-    if (tables & 1U << TABLE_SERVICE)
+    if (tables & TABLE_BIT(TABLE_SERVICE))
         updater_on_change(d->updater);
     autoscaler_on_change(d->autoscaler, tables);
     gitops_on_change(d->gitops, tables);
-    if (tables & 1U << TABLE_REGISTRY)
+    if (tables & TABLE_BIT(TABLE_REGISTRY))
         registries_on_change(d->trust->registries);
     if (!d->witness) {
         reconcile_on_change(d->task->reconcile, tables);
@@ -192,7 +192,7 @@ static void on_leader(void *arg, int64_t leader_id, bool ready)
         core_on_leader(d, leader_id, ready);
     updater_on_change(d->updater);
     autoscaler_on_leader(d->autoscaler);
-    gitops_on_change(d->gitops, 1U << TABLE_GIT_SOURCE);
+    gitops_on_change(d->gitops, TABLE_BIT(TABLE_GIT_SOURCE));
     sites_on_change(d->trust->sites, 0);
 }
 
@@ -313,7 +313,7 @@ static void on_networks(struct daemon *d)
     if (!d->dns)
         return; /* we stop */
     dns_listen(d->dns);
-    dns_on_change(d->dns, 1U << TABLE_NODE);
+    dns_on_change(d->dns, TABLE_BIT(TABLE_NODE));
     ingress_on_change(d->ingress, 0);
 }
 
@@ -340,7 +340,7 @@ static void start_machine(struct daemon *d)
     d->task->lease = lease_new(d);
     d->task->copies = copies_new(d);
     d->task->disks = disk_watch_new(d);
-    restores_on_change(d, 1U << TABLE_OFFSITE_RESTORE);
+    restores_on_change(d, TABLE_BIT(TABLE_OFFSITE_RESTORE));
 }
 
 static int start_member(struct daemon *d, bool bootstrap, struct err *err)
@@ -398,7 +398,7 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
     if (!d->witness)
         d->backup->schedule = backup_schedule_new(d);
     d->waiters = waiters_new(&d->loop);
-    replication_on_change(d, 1U << TABLE_PUSHED);
+    replication_on_change(d, TABLE_BIT(TABLE_PUSHED));
     offsite_start(d);
     blobs_on_member(d->images->blobs);
     members_on_change(d->member->members);

@@ -15,7 +15,6 @@ enum {
     SERVICES_MAX = 1000,  /* of a stack */
     WATCHERS_MAX = 8,
     REQUESTS_KEPT = 65536,
-    ALL_TABLES = (1 << TABLE_MAX) - 1,
 };
 
 #define CPU_MILLI_MAX    INT64_C(1000000000)
@@ -65,7 +64,7 @@ struct store {
 struct written {
     struct change_result *results;
     size_t n;
-    unsigned tables; /* that it changed */
+    uint64_t tables; /* that it changed */
 };
 
 /* The two halves of store_apply(). After a failure no transaction is open. */
@@ -187,6 +186,6 @@ void request_put(struct store *store, const unsigned char id[REQUEST_ID_BYTES],
 void store_forget_old(struct store *store, const struct store_meta *before);
 
 /* Call the watchers with @tables, if any. */
-void store_notify(struct store *store, unsigned tables);
+void store_notify(struct store *store, uint64_t tables);
 
 #endif

@@ -257,11 +257,11 @@ void store_watch(struct store *store, store_watch_cb cb, void *arg)
     store->watchers[store->watchers_n++] = (struct watcher){.cb = cb, .arg = arg};
 }
 
-void store_notify(struct store *store, unsigned tables)
+void store_notify(struct store *store, uint64_t tables)
 {
     if (tables == 0)
         return;
-    if (tables & 1U << TABLE_CLUSTER)
+    if (tables & TABLE_BIT(TABLE_CLUSTER))
         store->level = 0;
     store->applying = true;
     for (size_t i = 0; i < store->watchers_n; i++)

@@ -53,6 +53,11 @@ enum table {
     TABLE_MAX
 };
 
+/* A set of tables is a uint64_t with one bit for each. */
+#define TABLE_BIT(table) (UINT64_C(1) << (table))
+#define ALL_TABLES       (TABLE_BIT(TABLE_MAX) - 1)
+_Static_assert(TABLE_MAX < 64, "a set of tables must fit in 64 bits");
+
 /* Searched columns besides id and name. */
 enum column {
     BY_NONE,       /* all rows */
@@ -138,9 +143,9 @@ bool store_request(struct store *store, const unsigned char id[REQUEST_ID_BYTES]
 /* The record type of a table's rows. */
 const struct record_type *store_table_type(enum table table);
 
-/* Call @cb after every batch that changed something, with a mask of 1 << enum table, and with all
+/* Call @cb after every batch that changed something, with a set of TABLE_BIT(), and with all
  * bits after a restore. One watcher at most @max 8; never removed. It must not apply. */
-typedef void (*store_watch_cb)(void *arg, unsigned tables);
+typedef void (*store_watch_cb)(void *arg, uint64_t tables);
 void store_watch(struct store *store, store_watch_cb cb, void *arg);
 
 /* Copy the whole state as bytes (a memcpy: milliseconds for 100,000 rows). */

@@ -32,15 +32,15 @@ struct sites *sites_new(struct daemon *d)
     return sites;
 }
 
-void sites_on_change(struct sites *sites, unsigned tables)
+void sites_on_change(struct sites *sites, uint64_t tables)
 {
-    const unsigned ours =
-        1U << TABLE_SERVICE | 1U << TABLE_CONTENT | 1U << TABLE_ISSUER | 1U << TABLE_CERTIFICATE;
+    const uint64_t ours = TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_CONTENT) |
+                          TABLE_BIT(TABLE_ISSUER) | TABLE_BIT(TABLE_CERTIFICATE);
     if (!sites)
         return;
     if (tables == 0 || (tables & ours && consensus_is_ready(sites->daemon->consensus)))
         issuing_wake(sites->issuing);
-    if (tables & 1U << TABLE_ISSUER)
+    if (tables & TABLE_BIT(TABLE_ISSUER))
         acme_zone_on_change(sites->zone);
 }
 

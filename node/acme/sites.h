@@ -21,8 +21,8 @@ struct sites;
 /* Begin, on a member that is not a witness. */
 struct sites *sites_new(struct daemon *d);
 
-/* These tables changed (mask of 1 << enum table); 0: the leader did. NULL is fine. */
-void sites_on_change(struct sites *sites, unsigned tables);
+/* These tables changed (a set of TABLE_BIT()); 0: the leader did. NULL is fine. */
+void sites_on_change(struct sites *sites, uint64_t tables);
 
 /* End. NULL is fine. */
 void sites_free(struct sites *sites);

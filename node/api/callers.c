@@ -205,11 +205,11 @@ int64_t callers_members_sum(const struct callers *callers)
     return callers->members_sum;
 }
 
-void callers_on_change(struct callers *callers, unsigned tables)
+void callers_on_change(struct callers *callers, uint64_t tables)
 {
-    if (tables & 1U << TABLE_TOKEN)
+    if (tables & TABLE_BIT(TABLE_TOKEN))
         look(callers);
-    if (tables & 1U << TABLE_NODE)
+    if (tables & TABLE_BIT(TABLE_NODE))
         sum_addresses(callers);
 }
 

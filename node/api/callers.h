@@ -45,8 +45,8 @@ int callers_admit(struct callers *callers, struct api_call *c, const struct call
 /* @c is answered. Fine when it is not watched. */
 void callers_done(struct api_call *c);
 
-/* @tables (1 << enum table) of the state changed. */
-void callers_on_change(struct callers *callers, unsigned tables);
+/* @tables (a set of TABLE_BIT()) of the state changed. */
+void callers_on_change(struct callers *callers, uint64_t tables);
 
 /* Where the members take calls, as wire_addresses_sum(). */
 int64_t callers_members_sum(const struct callers *callers);

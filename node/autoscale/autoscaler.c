@@ -288,12 +288,13 @@ static void wake(struct autoscaler *a)
         tick_next(&a->timer, on_timer, SOON_MS);
 }
 
-void autoscaler_on_change(struct autoscaler *a, unsigned tables)
+void autoscaler_on_change(struct autoscaler *a, uint64_t tables)
 {
     if (!a)
         return;
-    a->stale |= (tables & (1U << TABLE_SERVICE | 1U << TABLE_TASK | 1U << TABLE_NODE)) != 0;
-    if (tables & 1U << TABLE_SERVICE)
+    a->stale |=
+        (tables & (TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_TASK) | TABLE_BIT(TABLE_NODE))) != 0;
+    if (tables & TABLE_BIT(TABLE_SERVICE))
         wake(a);
 }
 

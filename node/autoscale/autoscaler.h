@@ -22,8 +22,8 @@ struct daemon;
 /* Start, on a node that is not a witness. The other functions accept NULL. */
 struct autoscaler *autoscaler_new(struct daemon *d);
 
-/* These tables changed (mask of 1 << enum table). */
-void autoscaler_on_change(struct autoscaler *a, unsigned tables);
+/* These tables changed (a set of TABLE_BIT()). */
+void autoscaler_on_change(struct autoscaler *a, uint64_t tables);
 
 /* The leader has changed. */
 void autoscaler_on_leader(struct autoscaler *a);

@@ -327,7 +327,7 @@ struct dns *dns_new(struct daemon *d)
     return dns;
 }
 
-void dns_on_change(struct dns *dns, unsigned tables)
+void dns_on_change(struct dns *dns, uint64_t tables)
 {
     names_on_change(dns->names, tables);
 }

@@ -13,6 +13,8 @@
 #ifndef WHERRY_NODE_DNS_DNS_H
 #define WHERRY_NODE_DNS_DNS_H
 
+#include <stdint.h>
+
 struct daemon;
 struct dns;
 
@@ -22,8 +24,8 @@ struct dns *dns_new(struct daemon *d);
 /* Close and free; the memory goes once its handles are closed on the loop. */
 void dns_free(struct dns *dns);
 
-/* These tables changed (mask of 1 << enum table). */
-void dns_on_change(struct dns *dns, unsigned tables);
+/* These tables changed (a set of TABLE_BIT()). */
+void dns_on_change(struct dns *dns, uint64_t tables);
 
 /* Listen, if it does not yet: the gateway's address exists now. Failing is logged once and tried
  * again at the next call. */

@@ -62,8 +62,8 @@ void names_set_self(struct names *names, int64_t id);
 
 void names_free(struct names *names);
 
-/* These tables changed (mask of 1 << enum table); that of nodes also when others are reached. */
-void names_on_change(struct names *names, unsigned tables);
+/* These tables changed (a set of TABLE_BIT()); that of nodes also when others are reached. */
+void names_on_change(struct names *names, uint64_t tables);
 
 /* What @name means to the task that has address @from; in order of the tasks' ids. False when the
  * cluster has no such name, for it; true with ret->n 0 when it has, but nothing healthy. */

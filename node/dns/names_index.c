@@ -113,10 +113,11 @@ void names_free(struct names *names)
     free(names);
 }
 
-void names_on_change(struct names *names, unsigned tables)
+void names_on_change(struct names *names, uint64_t tables)
 {
-    const unsigned relevant = 1U << TABLE_SERVICE | 1U << TABLE_TASK | 1U << TABLE_NODE |
-                              1U << TABLE_NETWORK | 1U << TABLE_DNS_RECORD | 1U << TABLE_STACK;
+    const uint64_t relevant = TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_TASK) |
+                              TABLE_BIT(TABLE_NODE) | TABLE_BIT(TABLE_NETWORK) |
+                              TABLE_BIT(TABLE_DNS_RECORD) | TABLE_BIT(TABLE_STACK);
     if (tables & relevant)
         names->fresh = false;
 }

@@ -11,6 +11,8 @@
 #ifndef WHERRY_NODE_DOCKER_DOCKER_H
 #define WHERRY_NODE_DOCKER_DOCKER_H
 
+#include <stdint.h>
+
 struct daemon;
 struct docker;
 struct err;
@@ -18,8 +20,8 @@ struct err;
 /* Listen, and set d->docker. If the socket cannot be made, that is only logged. */
 int docker_start(struct daemon *d, struct err *err);
 
-/* @tables (1 << enum table) of the state changed. NULL is fine. */
-void docker_on_change(struct docker *docker, unsigned tables);
+/* @tables (a set of TABLE_BIT()) of the state changed. NULL is fine. */
+void docker_on_change(struct docker *docker, uint64_t tables);
 
 /* End all requests. Its memory is gone some turns of the loop later. NULL is fine. */
 void docker_free(struct docker *docker);

@@ -106,10 +106,10 @@ static void on_timer(uv_timer_t *timer)
     uv_timer_start(timer, on_timer, wait_ms > 0 ? (uint64_t)wait_ms : 1, 0);
 }
 
-void gitops_on_change(struct gitops *g, unsigned tables)
+void gitops_on_change(struct gitops *g, uint64_t tables)
 {
-    const unsigned watched =
-        1U << TABLE_GIT_SOURCE | 1U << TABLE_GIT_STACK | 1U << TABLE_TOKEN | 1U << TABLE_STACK;
+    const uint64_t watched = TABLE_BIT(TABLE_GIT_SOURCE) | TABLE_BIT(TABLE_GIT_STACK) |
+                             TABLE_BIT(TABLE_TOKEN) | TABLE_BIT(TABLE_STACK);
     if (g && !g->daemon->stopping && (tables & watched) &&
         (g->tasks || store_count(g->daemon->store, TABLE_GIT_STACK) > 0))
         uv_timer_start(&g->timer, on_timer, 0, 0);
@@ -121,7 +121,7 @@ struct gitops *gitops_new(struct daemon *d)
     g->daemon = d;
     uv_timer_init(&d->loop, &g->timer);
     g->timer.data = g;
-    gitops_on_change(g, 1U << TABLE_GIT_SOURCE);
+    gitops_on_change(g, TABLE_BIT(TABLE_GIT_SOURCE));
     return g;
 }
 

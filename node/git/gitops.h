@@ -10,14 +10,16 @@
 #ifndef WHERRY_NODE_GIT_GITOPS_H
 #define WHERRY_NODE_GIT_GITOPS_H
 
+#include <stdint.h>
+
 struct daemon;
 struct gitops;
 
 /* Begin. */
 struct gitops *gitops_new(struct daemon *d);
 
-/* @tables (1 << enum table) of the state have changed, or the leader has. NULL is fine. */
-void gitops_on_change(struct gitops *g, unsigned tables);
+/* @tables (a set of TABLE_BIT()) of the state have changed, or the leader has. NULL is fine. */
+void gitops_on_change(struct gitops *g, uint64_t tables);
 
 /* Kill the children, and start nothing more. NULL is fine. */
 void gitops_stop(struct gitops *g);

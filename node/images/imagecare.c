@@ -178,11 +178,12 @@ static void on_soon(uv_timer_t *timer)
         keep(care);
 }
 
-void imagecare_on_change(struct imagecare *care, unsigned tables)
+void imagecare_on_change(struct imagecare *care, uint64_t tables)
 {
-    unsigned watched = 1U << TABLE_SERVICE | 1U << TABLE_REVISION | 1U << TABLE_VOLUME;
+    uint64_t watched =
+        TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_REVISION) | TABLE_BIT(TABLE_VOLUME);
     if (care && care->has_files)
-        watched |= 1U << TABLE_NODE; /* who is up says who keeps them */
+        watched |= TABLE_BIT(TABLE_NODE); /* who is up says who keeps them */
     if (care && !care->stopping && tables & watched && !uv_is_active((uv_handle_t *)&care->soon))
         uv_timer_start(&care->soon, on_soon, SOON_MS, 0);
 }

@@ -11,6 +11,7 @@
 #define WHERRY_NODE_IMAGES_IMAGECARE_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct daemon;
 struct imagecare;
@@ -19,7 +20,7 @@ struct imagecare;
 struct imagecare *imagecare_new(struct daemon *d);
 
 /* The tables of the mask @tables changed. */
-void imagecare_on_change(struct imagecare *care, unsigned tables);
+void imagecare_on_change(struct imagecare *care, uint64_t tables);
 
 /* True when the disk was short at the last look, and no unused image was left to delete. NULL is
  * fine. */

@@ -262,11 +262,11 @@ static void read_addresses(struct floating_ip *f)
     }
 }
 
-void floating_ip_on_change(struct floating_ip *f, unsigned tables)
+void floating_ip_on_change(struct floating_ip *f, uint64_t tables)
 {
-    if (f && tables & 1U << TABLE_ISSUER)
+    if (f && tables & TABLE_BIT(TABLE_ISSUER))
         read_addresses(f);
-    if (f && f->addresses.n > 0 && tables & (1U << TABLE_ISSUER | 1U << TABLE_NODE)) {
+    if (f && f->addresses.n > 0 && tables & (TABLE_BIT(TABLE_ISSUER) | TABLE_BIT(TABLE_NODE))) {
         record_free_list(&node_type, f->nodes, f->nodes_n);
         store_list(f->daemon->store, TABLE_NODE, BY_NONE, 0, &f->nodes, &f->nodes_n);
     }
@@ -278,7 +278,7 @@ struct floating_ip *floating_ip_new(struct daemon *d)
     f->daemon = d;
     uv_timer_init(&d->loop, &f->timer);
     f->timer.data = f;
-    floating_ip_on_change(f, 1U << TABLE_ISSUER);
+    floating_ip_on_change(f, TABLE_BIT(TABLE_ISSUER));
     f->ticks = f->nodes_n > 1 ? -START_TICKS : 0;
     return f;
 }

@@ -27,8 +27,8 @@ struct floating_ip *floating_ip_new(struct daemon *d);
 /* End. The addresses stay until another member has had time to take them. */
 void floating_ip_free(struct floating_ip *floating);
 
-/* These tables changed (mask of 1 << enum table). */
-void floating_ip_on_change(struct floating_ip *floating, unsigned tables);
+/* These tables changed (a set of TABLE_BIT()). */
+void floating_ip_on_change(struct floating_ip *floating, uint64_t tables);
 
 /* A BUS_FLOATING came from member @from. */
 void floating_ip_on_message(struct floating_ip *floating, int64_t from, const void *data,

@@ -16,9 +16,10 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+static const uint64_t OF_SITES = TABLE_BIT(TABLE_CLUSTER) | TABLE_BIT(TABLE_SERVICE) |
+                                 TABLE_BIT(TABLE_CERTIFICATE) | TABLE_BIT(TABLE_ISSUER);
+
 enum {
-    OF_SITES =
-        1U << TABLE_CLUSTER | 1U << TABLE_SERVICE | 1U << TABLE_CERTIFICATE | 1U << TABLE_ISSUER,
     GATHER_MS = 5,
     RESTART_MS = 100,
     RETRY_MS = 2000,
@@ -206,11 +207,11 @@ static void on_timer(uv_timer_t *timer)
 
 /* --- for others ------------------------------------------------------------------------------ */
 
-void ingress_on_change(struct ingress *ingress, unsigned tables)
+void ingress_on_change(struct ingress *ingress, uint64_t tables)
 {
     if (!ingress)
         return;
-    if (!ingress->in_use && (tables & 1U << TABLE_SERVICE) && is_wanted(ingress->daemon)) {
+    if (!ingress->in_use && (tables & TABLE_BIT(TABLE_SERVICE)) && is_wanted(ingress->daemon)) {
         struct service *services;
         size_t n;
         store_routed(ingress->daemon->store, &services, &n);

@@ -11,6 +11,7 @@
 #define WHERRY_NODE_INGRESS_INGRESS_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct daemon;
 struct drain_message;
@@ -22,9 +23,9 @@ struct ingress *ingress_new(struct daemon *d);
 /* End; HAProxy serves on. The memory is gone once its job is over. */
 void ingress_free(struct ingress *ingress);
 
-/* These tables changed (mask of 1 << enum table); 0: which members are reached may have. @ingress
+/* These tables changed (a set of TABLE_BIT()); 0: which members are reached may have. @ingress
  * may be NULL, here and below. */
-void ingress_on_change(struct ingress *ingress, unsigned tables);
+void ingress_on_change(struct ingress *ingress, uint64_t tables);
 
 /* A drain_ingress_cb (node/task/task_drain.h). */
 bool ingress_answer_drain(struct daemon *d, const struct drain_message *question,

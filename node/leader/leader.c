@@ -34,10 +34,13 @@ struct leader {
     int64_t refusals;   /* rounds in a row with a refusal and no other change: each waits longer */
 };
 
+static const uint64_t RELEVANT = TABLE_BIT(TABLE_CLUSTER) | TABLE_BIT(TABLE_SERVICE) |
+                                 TABLE_BIT(TABLE_TASK) | TABLE_BIT(TABLE_NODE) |
+                                 TABLE_BIT(TABLE_VOLUME) | TABLE_BIT(TABLE_HOST_PATH) |
+                                 TABLE_BIT(TABLE_JOB_RUN) | TABLE_BIT(TABLE_SLOT_DATA) |
+                                 TABLE_BIT(TABLE_STACK_QUOTA) | TABLE_BIT(TABLE_OFFSITE_RESTORE);
+
 enum {
-    RELEVANT = 1U << TABLE_CLUSTER | 1U << TABLE_SERVICE | 1U << TABLE_TASK | 1U << TABLE_NODE |
-               1U << TABLE_VOLUME | 1U << TABLE_HOST_PATH | 1U << TABLE_JOB_RUN |
-               1U << TABLE_SLOT_DATA | 1U << TABLE_STACK_QUOTA | 1U << TABLE_OFFSITE_RESTORE,
     SETTLE_MS = 5,
     SETTLE_MAX_MS = 100, /* changes that keep coming put a round off no longer */
     REST_MS = 100,       /* after a round that changed services gave nothing to do */
@@ -281,11 +284,11 @@ void leader_on_leader(struct leader *l, bool ready)
         uv_timer_stop(&l->timer);
 }
 
-void leader_on_change(struct leader *l, unsigned tables)
+void leader_on_change(struct leader *l, uint64_t tables)
 {
     if (!(tables & RELEVANT))
         return;
-    mark_dirty(l, (tables & RELEVANT) != 1U << TABLE_SERVICE);
+    mark_dirty(l, (tables & RELEVANT) != TABLE_BIT(TABLE_SERVICE));
     if (l->ready && l->outstanding == 0)
         ask_soon(l);
 }

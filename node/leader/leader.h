@@ -24,8 +24,8 @@ void leader_free(struct leader *l);
 /* We became the ready leader, or stopped being it. */
 void leader_on_leader(struct leader *l, bool ready);
 
-/* These tables changed (mask of 1 << enum table). */
-void leader_on_change(struct leader *l, unsigned tables);
+/* These tables changed (a set of TABLE_BIT()). */
+void leader_on_change(struct leader *l, uint64_t tables);
 
 /* Read what the scheduler needs from @store. Release with view_release(). */
 void view_read(struct store *store, int64_t now_ms, struct view *ret_view);

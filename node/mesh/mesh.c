@@ -267,10 +267,10 @@ static void on_timer(uv_timer_t *timer)
 
 /* --- events ----------------------------------------------------------------------------------- */
 
-void mesh_on_change(struct mesh *m, unsigned tables)
+void mesh_on_change(struct mesh *m, uint64_t tables)
 {
     /* At once: netsync is about to add routes to a new node. */
-    if (m && !m->stopping && tables & (1U << TABLE_CLUSTER | 1U << TABLE_NODE)) {
+    if (m && !m->stopping && tables & (TABLE_BIT(TABLE_CLUSTER) | TABLE_BIT(TABLE_NODE))) {
         m->stale = true;
         step(m);
     }

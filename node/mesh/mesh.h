@@ -41,8 +41,8 @@ struct mesh *mesh_new(struct daemon *d, void (*on_change)(struct daemon *d));
 void mesh_stop(struct mesh *m);
 void mesh_free(struct mesh *m);
 
-/* These tables changed (mask of 1 << enum table). */
-void mesh_on_change(struct mesh *m, unsigned tables);
+/* These tables changed (a set of TABLE_BIT()). */
+void mesh_on_change(struct mesh *m, uint64_t tables);
 
 /* The bus connection to node @id came up or went down. */
 void mesh_on_peer(struct mesh *m, int64_t id, bool up);

@@ -15,6 +15,14 @@
 
 #include <sys/param.h>
 
+static const uint64_t STATE_TABLES =
+    TABLE_BIT(TABLE_STACK) | TABLE_BIT(TABLE_CONTENT) | TABLE_BIT(TABLE_CERTIFICATE);
+static const uint64_t TABLES = STATE_TABLES | TABLE_BIT(TABLE_OFFSITE_TARGET) |
+                               TABLE_BIT(TABLE_OFFSITE_JOB) | TABLE_BIT(TABLE_OFFSITE_RESTORE) |
+                               TABLE_BIT(TABLE_NODE) | TABLE_BIT(TABLE_SERVICE) |
+                               TABLE_BIT(TABLE_VOLUME) | TABLE_BIT(TABLE_SLOT_DATA) |
+                               TABLE_BIT(TABLE_HOST_PATH) | TABLE_BIT(TABLE_STORAGE_MARK);
+
 enum {
     GAP_MS = 200,    /* the least time between two searches for due jobs */
     GAP_FACTOR = 20, /* ... and as a multiple of how long the last one took */
@@ -22,11 +30,6 @@ enum {
     RETRY_MS = 1000,
     SLEEP_MAX_MS = 10 * 60000, /* the clock may be set, or the machine suspended */
     LEADERLESS_MS = 30000,
-    STATE_TABLES = 1U << TABLE_STACK | 1U << TABLE_CONTENT | 1U << TABLE_CERTIFICATE,
-    TABLES = STATE_TABLES | 1U << TABLE_OFFSITE_TARGET | 1U << TABLE_OFFSITE_JOB |
-             1U << TABLE_OFFSITE_RESTORE | 1U << TABLE_NODE | 1U << TABLE_SERVICE |
-             1U << TABLE_VOLUME | 1U << TABLE_SLOT_DATA | 1U << TABLE_HOST_PATH |
-             1U << TABLE_STORAGE_MARK,
 };
 
 /* The work for one target. */
@@ -300,17 +303,18 @@ void offsite_start(struct daemon *d)
         start(d);
 }
 
-void offsite_on_change(struct daemon *d, unsigned tables)
+void offsite_on_change(struct daemon *d, uint64_t tables)
 {
     struct offsite *o = d->backup->offsite;
     if (d->witness || d->stopping || !(tables & TABLES))
         return;
     if (!o) {
-        if (tables & 1U << TABLE_OFFSITE_TARGET && store_count(d->store, TABLE_OFFSITE_TARGET) > 0)
+        if (tables & TABLE_BIT(TABLE_OFFSITE_TARGET) &&
+            store_count(d->store, TABLE_OFFSITE_TARGET) > 0)
             start(d);
         return;
     }
-    o->has_new_urls |= (tables & 1U << TABLE_OFFSITE_TARGET) != 0;
+    o->has_new_urls |= (tables & TABLE_BIT(TABLE_OFFSITE_TARGET)) != 0;
     if (tables & STATE_TABLES)
         o->state_index = -1;
     for (size_t i = 0; i < ARRAY_SIZE(o->lanes); i++)

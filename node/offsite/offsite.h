@@ -16,8 +16,8 @@ struct daemon;
 /* The node has become part of a cluster. */
 void offsite_start(struct daemon *d);
 
-/* These tables changed (mask of 1 << enum table). */
-void offsite_on_change(struct daemon *d, unsigned tables);
+/* These tables changed (a set of TABLE_BIT()). */
+void offsite_on_change(struct daemon *d, uint64_t tables);
 
 /* The daemon stops: cancel what runs. The memory is gone once the workers have returned. */
 void offsite_stop(struct daemon *d);

@@ -154,12 +154,13 @@ static void tell_runtime(struct daemon *d)
     record_free_list(&pushed_type, rows, n);
 }
 
-void replication_on_change(struct daemon *d, unsigned tables)
+void replication_on_change(struct daemon *d, uint64_t tables)
 {
     struct image_replication *u = d->images->upkeep;
-    if (d->witness || d->stopping || !(tables & (1U << TABLE_PUSHED | (u ? 1U << TABLE_NODE : 0))))
+    if (d->witness || d->stopping ||
+        !(tables & (TABLE_BIT(TABLE_PUSHED) | (u ? TABLE_BIT(TABLE_NODE) : 0))))
         return;
-    if (tables & 1U << TABLE_PUSHED)
+    if (tables & TABLE_BIT(TABLE_PUSHED))
         tell_runtime(d);
     if (store_count(d->store, TABLE_PUSHED) == 0) {
         replication_stop(d);

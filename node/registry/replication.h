@@ -10,10 +10,12 @@
 #ifndef WHERRY_NODE_REGISTRY_REPLICATION_H
 #define WHERRY_NODE_REGISTRY_REPLICATION_H
 
+#include <stdint.h>
+
 struct daemon;
 
-/* @tables (1 << enum table) of the state changed. */
-void replication_on_change(struct daemon *d, unsigned tables);
+/* @tables (a set of TABLE_BIT()) of the state changed. */
+void replication_on_change(struct daemon *d, uint64_t tables);
 
 /* The daemon stops. The memory is gone some turns of the loop later. */
 void replication_stop(struct daemon *d);

@@ -256,9 +256,9 @@ static void on_timer(uv_timer_t *timer)
         restores_stop(d);
 }
 
-void restores_on_change(struct daemon *d, unsigned tables)
+void restores_on_change(struct daemon *d, uint64_t tables)
 {
-    if (d->stopping || !(tables & 1U << TABLE_OFFSITE_RESTORE))
+    if (d->stopping || !(tables & TABLE_BIT(TABLE_OFFSITE_RESTORE)))
         return;
     if (!d->task->restores) {
         const bool is_left = restore_work_is_left(d->runtime);

@@ -9,11 +9,13 @@
 #ifndef WHERRY_NODE_RESTORE_RESTORES_H
 #define WHERRY_NODE_RESTORE_RESTORES_H
 
+#include <stdint.h>
+
 struct daemon;
 
-/* These tables changed (mask of 1 << enum table). Call it once with all bits at the start. Not for
+/* These tables changed (a set of TABLE_BIT()). Call it once with all bits at the start. Not for
  * a witness. */
-void restores_on_change(struct daemon *d, unsigned tables);
+void restores_on_change(struct daemon *d, uint64_t tables);
 
 /* The daemon stops: cancel what runs. */
 void restores_stop(struct daemon *d);

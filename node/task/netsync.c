@@ -20,11 +20,13 @@
 #include <linux/netlink.h>
 #include <unistd.h>
 
+static const uint64_t RELEVANT = TABLE_BIT(TABLE_CLUSTER) | TABLE_BIT(TABLE_NETWORK) |
+                                 TABLE_BIT(TABLE_NODE) | TABLE_BIT(TABLE_TASK) |
+                                 TABLE_BIT(TABLE_SERVICE);
+/* These decide which egress policy applies. */
+static const uint64_t EGRESS_RELEVANT = TABLE_BIT(TABLE_STACK) | TABLE_BIT(TABLE_GIT_STACK);
+
 enum {
-    RELEVANT = 1U << TABLE_CLUSTER | 1U << TABLE_NETWORK | 1U << TABLE_NODE | 1U << TABLE_TASK |
-               1U << TABLE_SERVICE,
-    /* These decide which egress policy applies. */
-    EGRESS_RELEVANT = 1U << TABLE_STACK | 1U << TABLE_GIT_STACK,
     GATHER_MS = 5,
     LONG_TURN_MS = 2,
     BURST_MAX = 20,   /* changes of services alone that get a job at once, */
@@ -313,14 +315,14 @@ static bool is_burst(struct netsync *n)
     return ++n->burst > BURST_MAX;
 }
 
-void netsync_on_change(struct netsync *n, unsigned tables)
+void netsync_on_change(struct netsync *n, uint64_t tables)
 {
-    if (tables & 1U << TABLE_EGRESS_POLICY ||
+    if (tables & TABLE_BIT(TABLE_EGRESS_POLICY) ||
         (tables & EGRESS_RELEVANT && store_count(n->daemon->store, TABLE_EGRESS_POLICY) > 0))
         netsync_request(n);
     if (!(tables & RELEVANT))
         return;
-    if ((tables & RELEVANT) != 1U << TABLE_SERVICE || !is_burst(n)) {
+    if ((tables & RELEVANT) != TABLE_BIT(TABLE_SERVICE) || !is_burst(n)) {
         netsync_request(n);
         return;
     }

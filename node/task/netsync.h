@@ -35,8 +35,8 @@ void netsync_stop(struct netsync *n);
 /* Free, after netsync_stop() and when its job is over. */
 void netsync_free(struct netsync *n);
 
-/* These tables changed (mask of 1 << enum table). */
-void netsync_on_change(struct netsync *n, unsigned tables);
+/* These tables changed (a set of TABLE_BIT()). */
+void netsync_on_change(struct netsync *n, uint64_t tables);
 
 /* The containers here changed: apply soon. Returns the generation that will contain it; what
  * becomes of each container is told by reconcile_on_network(). */

@@ -294,12 +294,12 @@ struct path_watch *path_watch_new(struct daemon *d)
     return w;
 }
 
-void path_watch_on_change(struct path_watch *w, unsigned tables)
+void path_watch_on_change(struct path_watch *w, uint64_t tables)
 {
     if (!w)
         return;
-    w->rescan |= (tables & (1U << TABLE_SERVICE | 1U << TABLE_CLUSTER)) != 0;
-    if (w->rescan || (tables & 1U << TABLE_HOST_PATH))
+    w->rescan |= (tables & (TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_CLUSTER))) != 0;
+    if (w->rescan || (tables & TABLE_BIT(TABLE_HOST_PATH)))
         wake(w);
 }
 

@@ -215,10 +215,11 @@ void quota_keeper_free(struct quota_keeper *k)
     uv_close((uv_handle_t *)&k->timer, on_closed);
 }
 
-void quota_keeper_on_change(struct quota_keeper *k, unsigned tables)
+void quota_keeper_on_change(struct quota_keeper *k, uint64_t tables)
 {
-    const unsigned watched = 1U << TABLE_STACK_QUOTA | 1U << TABLE_TASK | 1U << TABLE_SERVICE |
-                             1U << TABLE_NODE | 1U << TABLE_GIT_STACK;
+    const uint64_t watched = TABLE_BIT(TABLE_STACK_QUOTA) | TABLE_BIT(TABLE_TASK) |
+                             TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_NODE) |
+                             TABLE_BIT(TABLE_GIT_STACK);
     if (!k || !(tables & watched))
         return;
     k->stale = true;

@@ -11,6 +11,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 struct agent;
 struct daemon;
@@ -22,8 +23,8 @@ struct quota_keeper *quota_keeper_new(struct daemon *d);
 /* The kernel's limits stay. Its memory is gone some turns of the loop later. NULL is fine. */
 void quota_keeper_free(struct quota_keeper *keeper);
 
-/* These tables changed (mask of 1 << enum table). NULL is fine. */
-void quota_keeper_on_change(struct quota_keeper *keeper, unsigned tables);
+/* These tables changed (a set of TABLE_BIT()). NULL is fine. */
+void quota_keeper_on_change(struct quota_keeper *keeper, uint64_t tables);
 
 /* True while the task of @a may not start, because its quota's cgroup is not ready or has no
  * memory. The agent is stepped again when that may have changed. */

@@ -443,17 +443,18 @@ void reconcile_free(struct reconcile *r)
     free(r);
 }
 
-void reconcile_on_change(struct reconcile *r, unsigned tables)
+void reconcile_on_change(struct reconcile *r, uint64_t tables)
 {
     storage_survey_on_change(r->survey, tables);
     path_watch_on_change(r->paths, tables);
     quota_keeper_on_change(r->daemon->task->quotas, tables);
-    if (tables & 1U << TABLE_SERVICE)
+    if (tables & TABLE_BIT(TABLE_SERVICE))
         r->kept.check_due = true;
-    if ((restore_gate_on_change(r->daemon, tables) || tables & 1U << TABLE_VOLUME) && r->agents)
+    if ((restore_gate_on_change(r->daemon, tables) || tables & TABLE_BIT(TABLE_VOLUME)) &&
+        r->agents)
         reconcile_wake(r); /* for restore_gate.h and volume_gate.h */
     /* Slot volumes are recorded as soon as the feature level allows it. */
-    if (!(tables & (1U << TABLE_TASK | 1U << TABLE_CLUSTER)))
+    if (!(tables & (TABLE_BIT(TABLE_TASK) | TABLE_BIT(TABLE_CLUSTER))))
         return;
     r->dirty = true;
     reconcile_wake(r);

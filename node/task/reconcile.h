@@ -25,8 +25,8 @@ void reconcile_stop(struct reconcile *r);
 /* Free, after reconcile_stop() and when no job of it is left. */
 void reconcile_free(struct reconcile *r);
 
-/* These tables changed (mask of 1 << enum table). */
-void reconcile_on_change(struct reconcile *r, unsigned tables);
+/* These tables changed (a set of TABLE_BIT()). */
+void reconcile_on_change(struct reconcile *r, uint64_t tables);
 
 /* Go through all agents soon. */
 void reconcile_wake(struct reconcile *r);

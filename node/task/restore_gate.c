@@ -22,10 +22,12 @@ void restore_gate_release(struct daemon *d)
     d->task->has_read_restores = false;
 }
 
-bool restore_gate_on_change(struct daemon *d, unsigned tables)
+bool restore_gate_on_change(struct daemon *d, uint64_t tables)
 {
-    const unsigned others = 1U << TABLE_SERVICE | 1U << TABLE_VOLUME | 1U << TABLE_NODE;
-    if (!(tables & 1U << TABLE_OFFSITE_RESTORE) && !(d->task->restore_waits && tables & others))
+    const uint64_t others =
+        TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_VOLUME) | TABLE_BIT(TABLE_NODE);
+    if (!(tables & TABLE_BIT(TABLE_OFFSITE_RESTORE)) &&
+        !(d->task->restore_waits && tables & others))
         return false;
     restore_gate_release(d);
     return true;

@@ -15,7 +15,7 @@ struct agent;
 struct daemon;
 
 /* These tables changed. True when the agents should be stepped. */
-bool restore_gate_on_change(struct daemon *d, unsigned tables);
+bool restore_gate_on_change(struct daemon *d, uint64_t tables);
 
 /* What the task of @a waits for, as a new string: "the restore of shop_db (downloading, 42%)". NULL
  * if there is nothing. */

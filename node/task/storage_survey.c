@@ -207,9 +207,10 @@ void storage_survey_free(struct storage_survey *s)
         uv_close((uv_handle_t *)&s->poll, on_closed);
 }
 
-void storage_survey_on_change(struct storage_survey *s, unsigned tables)
+void storage_survey_on_change(struct storage_survey *s, uint64_t tables)
 {
-    if (s && tables & (1U << TABLE_STORAGE_MARK | 1U << TABLE_CLUSTER | 1U << TABLE_NODE))
+    if (s &&
+        tables & (TABLE_BIT(TABLE_STORAGE_MARK) | TABLE_BIT(TABLE_CLUSTER) | TABLE_BIT(TABLE_NODE)))
         wake(s, GATHER_MS);
 }
 

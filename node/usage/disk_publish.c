@@ -46,7 +46,7 @@ static void on_reported(void *arg, const struct change_result *result)
     w->reporting = false;
     w->must_report |= result->err.code != 0;
     w->report_ms = clock_boot_ms();
-    disk_watch_on_change(w->stopped ? NULL : w, 1U << TABLE_DISK_REPORT);
+    disk_watch_on_change(w->stopped ? NULL : w, TABLE_BIT(TABLE_DISK_REPORT));
     disk_watch_release(w);
 }
 

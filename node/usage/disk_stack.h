@@ -50,7 +50,7 @@ struct disk_watch {
     uv_timer_t timer;
     int references; /* the timer, jobs and a proposal */
     bool stopped;
-    unsigned changed; /* tables that were not read yet */
+    uint64_t changed; /* tables that were not read yet */
     bool project_quotas;
     struct disk_stack **stacks;
     size_t stacks_n;

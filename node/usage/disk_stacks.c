@@ -7,8 +7,6 @@
 #include "node/task/reconcile.h"
 #include "runtime/common/quota.h"
 
-#define TABLE_BIT(name) (1U << TABLE_##name)
-
 struct disk_stack *disk_stacks_find(const struct disk_watch *w, const char *name)
 {
     for (size_t i = 0; i < w->stacks_n; i++)
@@ -214,15 +212,16 @@ static void read_stacks(struct disk_watch *w)
 
 void disk_stacks_read(struct disk_watch *w)
 {
-    const unsigned quotas = TABLE_BIT(STACK_QUOTA) | TABLE_BIT(GIT_STACK);
-    unsigned changed = w->changed;
+    const uint64_t quotas = TABLE_BIT(TABLE_STACK_QUOTA) | TABLE_BIT(TABLE_GIT_STACK);
+    uint64_t changed = w->changed;
     w->changed = 0;
-    if (changed & (quotas | TABLE_BIT(DISK_REPORT)))
+    if (changed & (quotas | TABLE_BIT(TABLE_DISK_REPORT)))
         read_balance(w);
-    if (changed & (quotas | TABLE_BIT(STACK) | TABLE_BIT(VOLUME)))
+    if (changed & (quotas | TABLE_BIT(TABLE_STACK) | TABLE_BIT(TABLE_VOLUME)))
         read_stacks(w);
-    if (changed & (TABLE_BIT(VOLUME) | TABLE_BIT(SLOT_DATA) | TABLE_BIT(STORAGE_MARK)))
+    if (changed &
+        (TABLE_BIT(TABLE_VOLUME) | TABLE_BIT(TABLE_SLOT_DATA) | TABLE_BIT(TABLE_STORAGE_MARK)))
         w->settled_ms = clock_boot_ms() + SETTLE_MS;
-    for (size_t i = 0; i < w->stacks_n && changed & (quotas | TABLE_BIT(DISK_REPORT)); i++)
+    for (size_t i = 0; i < w->stacks_n && changed & (quotas | TABLE_BIT(TABLE_DISK_REPORT)); i++)
         disk_stack_judge(w->stacks[i]);
 }

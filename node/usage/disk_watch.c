@@ -21,9 +21,10 @@ enum {
     ASKED_FOR_MS = 900000,
 };
 
-static const unsigned watched_tables =
-    1U << TABLE_STACK_QUOTA | 1U << TABLE_GIT_STACK | 1U << TABLE_DISK_REPORT | 1U << TABLE_STACK |
-    1U << TABLE_VOLUME | 1U << TABLE_TASK | 1U << TABLE_SLOT_DATA | 1U << TABLE_STORAGE_MARK;
+static const uint64_t watched_tables = TABLE_BIT(TABLE_STACK_QUOTA) | TABLE_BIT(TABLE_GIT_STACK) |
+                                       TABLE_BIT(TABLE_DISK_REPORT) | TABLE_BIT(TABLE_STACK) |
+                                       TABLE_BIT(TABLE_VOLUME) | TABLE_BIT(TABLE_TASK) |
+                                       TABLE_BIT(TABLE_SLOT_DATA) | TABLE_BIT(TABLE_STORAGE_MARK);
 
 void disk_watch_release(struct disk_watch *w)
 {
@@ -159,7 +160,7 @@ static void on_timer(uv_timer_t *timer)
     int64_t now = clock_boot_ms();
     if (w->asked_ms && now - w->asked_ms > ASKED_FOR_MS) {
         w->asked_ms = 0;
-        w->changed |= 1U << TABLE_STACK;
+        w->changed |= TABLE_BIT(TABLE_STACK);
     }
     disk_stacks_read(w);
     drop_unlisted(w);
@@ -218,10 +219,10 @@ void disk_watch_free(struct disk_watch *w)
     uv_close((uv_handle_t *)&w->timer, on_closed);
 }
 
-void disk_watch_on_change(struct disk_watch *w, unsigned tables)
+void disk_watch_on_change(struct disk_watch *w, uint64_t tables)
 {
-    const unsigned always =
-        1U << TABLE_STACK_QUOTA | 1U << TABLE_GIT_STACK | 1U << TABLE_DISK_REPORT;
+    const uint64_t always =
+        TABLE_BIT(TABLE_STACK_QUOTA) | TABLE_BIT(TABLE_GIT_STACK) | TABLE_BIT(TABLE_DISK_REPORT);
     if (!w)
         return;
     w->changed |= tables & watched_tables;
@@ -235,7 +236,7 @@ void disk_watch_ask(struct disk_watch *w, const char *stack, int64_t age_ms)
 {
     int64_t now = clock_boot_ms();
     if (!w->asked_ms)
-        w->changed |= 1U << TABLE_STACK;
+        w->changed |= TABLE_BIT(TABLE_STACK);
     w->asked_ms = now;
     disk_stacks_read(w);
     for (size_t i = 0; i < w->stacks_n; i++) {

@@ -190,12 +190,12 @@ void copies_free(struct copies *copies)
     uv_close((uv_handle_t *)&copies->timer, on_closed);
 }
 
-void copies_on_change(struct copies *copies, unsigned tables)
+void copies_on_change(struct copies *copies, uint64_t tables)
 {
     if (!copies)
         return;
-    if (tables & (1U << TABLE_VOLUME | 1U << TABLE_SERVICE))
+    if (tables & (TABLE_BIT(TABLE_VOLUME) | TABLE_BIT(TABLE_SERVICE)))
         standby_images_on_change(copies->images);
-    if (tables & 1U << TABLE_VOLUME || (copies->list && tables & 1U << TABLE_NODE))
+    if (tables & TABLE_BIT(TABLE_VOLUME) || (copies->list && tables & TABLE_BIT(TABLE_NODE)))
         wake(copies);
 }

@@ -11,6 +11,8 @@
 #ifndef WHERRY_NODE_VOLUME_COPIES_H
 #define WHERRY_NODE_VOLUME_COPIES_H
 
+#include <stdint.h>
+
 struct copies;
 struct daemon;
 
@@ -21,6 +23,6 @@ struct copies *copies_new(struct daemon *d);
 void copies_free(struct copies *copies);
 
 /* The state changed in @tables. NULL is fine. */
-void copies_on_change(struct copies *copies, unsigned tables);
+void copies_on_change(struct copies *copies, uint64_t tables);
 
 #endif

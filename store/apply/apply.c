@@ -49,7 +49,7 @@ void apply_put(struct apply *apply, enum table table, void *row)
         row_add(apply->store, table, row);
     else
         row_put(apply->store, table, row);
-    apply->changed |= 1U << table;
+    apply->changed |= TABLE_BIT(table);
     if (table == TABLE_CLUSTER)
         apply->store->level = 0;
 }
@@ -72,7 +72,7 @@ int apply_get(struct apply *apply, enum table table, int64_t id, void *ret_row, 
 void apply_delete(struct apply *apply, enum table table, int64_t id)
 {
     row_delete(apply->store, table, id);
-    apply->changed |= 1U << table;
+    apply->changed |= TABLE_BIT(table);
 }
 
 void apply_event_as(struct apply *apply, enum event_severity severity, const char *kind,
@@ -101,7 +101,7 @@ struct pass {
     struct store *store;
     bool savepoints;
     bool spoiled;     /* without them a change was refused after it wrote */
-    unsigned changed; /* the tables */
+    uint64_t changed; /* the tables */
 };
 
 static bool has_cluster(struct store *store)

@@ -17,7 +17,7 @@ struct apply {
     int64_t index;        /* of its entry */
     int64_t now_ms;       /* the state's time */
     int64_t made;         /* id of what it made, for the result */
-    unsigned changed;     /* 1 << enum table of each table written */
+    uint64_t changed;     /* TABLE_BIT() of each table written */
     struct author author; /* borrowed from the change */
 };
 

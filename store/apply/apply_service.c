@@ -19,7 +19,7 @@ static void service_put_state(struct apply *apply, struct service *service)
 {
     service->modified_index = apply->index;
     row_put_only(apply->store, TABLE_SERVICE, service);
-    apply->changed |= 1U << TABLE_SERVICE;
+    apply->changed |= TABLE_BIT(TABLE_SERVICE);
 }
 
 /* --- ports --------------------------------------------------------------------------------- */

@@ -60,7 +60,7 @@ void default_event_add(struct apply *apply, const struct change *change)
     const struct change_git_act *git = change->body;
     const struct change_solo_act *act = change->body;
     /* A new container may only have written the events of its networks and volumes. */
-    const bool has_event = (apply->changed & 1U << TABLE_EVENT) &&
+    const bool has_event = (apply->changed & TABLE_BIT(TABLE_EVENT)) &&
                            !(kind == CHANGE_SOLO_ACT && act->action == SOLO_CREATE);
     if (author_is_empty(&apply->author) || apply->changed == 0 || has_event)
         return;

@@ -75,7 +75,7 @@ static int reseal(struct apply *apply, int64_t id, const struct sealed *key, str
     struct store *store = apply->store;
     cleanup_of(content) struct content content = {0};
     if (key && write_key(store, sql(&store->sql, SQL_SECRET_KEY_SET), id, key)) {
-        apply->changed |= 1U << TABLE_CONTENT;
+        apply->changed |= TABLE_BIT(TABLE_CONTENT);
         return 0;
     }
     check(store_get(store, TABLE_CONTENT, id, &content) == 0);

@@ -21,8 +21,8 @@ void docker_event(const struct docker_request *q, const char *type, const char *
 /* --- event_sources.c --- */
 
 #define DOCKER_EVENT_TABLES                                                                        \
-    (1U << TABLE_TASK | 1U << TABLE_SERVICE | 1U << TABLE_NODE | 1U << TABLE_NETWORK |             \
-     1U << TABLE_VOLUME)
+    (TABLE_BIT(TABLE_TASK) | TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_NODE) |                    \
+     TABLE_BIT(TABLE_NETWORK) | TABLE_BIT(TABLE_VOLUME))
 
 /* Record what has changed since @before, which is taken, and return the same for the next time.
  * With NULL nothing is recorded. Lowers *@again_ms if it must be called again sooner, even if

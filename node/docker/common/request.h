@@ -118,7 +118,8 @@ void docker_call(struct docker_request *q, const char *verb, const void *request
 /* A docker_reply_cb that answers 204, or the error. */
 void docker_on_done(struct docker_request *q, const struct err *err, const void *reply, void *arg);
 
-/* Call @cb once: when one of @tables (1 << enum table) changes, or after @ms (negative: never). */
-void docker_after(struct docker_request *q, unsigned tables, int64_t ms, docker_step_cb cb);
+/* Call @cb once: when one of @tables (a set of TABLE_BIT()) changes, or after @ms (negative:
+ * never). */
+void docker_after(struct docker_request *q, uint64_t tables, int64_t ms, docker_step_cb cb);
 
 #endif

@@ -18,7 +18,7 @@ struct docker_wait {
     struct docker_wait *prev, *next;
     struct docker_request *request;
     uv_timer_t timer;
-    unsigned tables;
+    uint64_t tables;
     docker_step_cb step;
 
     struct verb_call *call; /* until it is answered */
@@ -86,7 +86,7 @@ static void on_due(uv_timer_t *timer)
         w->cb(w->request, NULL, w->reply, w->arg);
 }
 
-void docker_after(struct docker_request *q, unsigned tables, int64_t ms, docker_step_cb cb)
+void docker_after(struct docker_request *q, uint64_t tables, int64_t ms, docker_step_cb cb)
 {
     struct docker_wait *w = wait_new(q);
     w->tables = tables;
@@ -95,7 +95,7 @@ void docker_after(struct docker_request *q, unsigned tables, int64_t ms, docker_
         uv_timer_start(&w->timer, on_due, (uint64_t)ms, 0);
 }
 
-void docker_on_change(struct docker *docker, unsigned tables)
+void docker_on_change(struct docker *docker, uint64_t tables)
 {
     for (struct docker_request *q = docker ? docker->requests : NULL; q; q = q->next)
         for (struct docker_wait *w = q->waits; w; w = w->next)

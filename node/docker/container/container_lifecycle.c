@@ -175,7 +175,7 @@ static void await_end(struct docker_request *q)
         (keeps_container(q) && (now.run > was->run || now.state != TASK_RUNNING)))
         docker_answer(q, 204, NULL);
     else
-        docker_after(q, 1U << TABLE_TASK, -1, await_end);
+        docker_after(q, TABLE_BIT(TABLE_TASK), -1, await_end);
 }
 
 static void on_ending(struct docker_request *q, const struct err *err, const void *reply, void *arg)

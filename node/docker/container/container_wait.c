@@ -48,7 +48,7 @@ static void look(struct docker_request *q)
     if (over)
         done(q);
     else
-        docker_after(q, 1U << TABLE_TASK | 1U << TABLE_SERVICE, -1, look);
+        docker_after(q, TABLE_BIT(TABLE_TASK) | TABLE_BIT(TABLE_SERVICE), -1, look);
 }
 
 static void ask(struct docker_request *q);

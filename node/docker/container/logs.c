@@ -250,7 +250,8 @@ static void look_at_tasks(struct docker_request *q)
     l->follow &= l->sources ||
                  (!l->task_id && store_get(store, TABLE_SERVICE, l->service_id, &service) == 0);
     if (l->follow)
-        docker_after(q, 1U << TABLE_TASK | 1U << TABLE_SERVICE, DOCKER_WAIT_MS, look_at_tasks);
+        docker_after(q, TABLE_BIT(TABLE_TASK) | TABLE_BIT(TABLE_SERVICE), DOCKER_WAIT_MS,
+                     look_at_tasks);
     begin(q);
     step(q);
 }

@@ -50,7 +50,7 @@ static void await_stop(struct docker_request *q)
     if ((task.stopped && task.ready) || task_is_terminal(task.state))
         docker_answer(q, 204, NULL);
     else
-        docker_after(q, 1U << TABLE_TASK | 1U << TABLE_NODE, -1, await_stop);
+        docker_after(q, TABLE_BIT(TABLE_TASK) | TABLE_BIT(TABLE_NODE), -1, await_stop);
 }
 
 static void await_start(struct docker_request *q)
@@ -64,7 +64,7 @@ static void await_start(struct docker_request *q)
     bool failed = ran ? reason_is_failed_start(legacy_task_reason(task.reason, task.message))
                       : task.state == TASK_WAITING && !task.ready && task.attempts > 0;
     if (!has_changed(q, &task) || (!ran && !failed))
-        docker_after(q, 1U << TABLE_TASK | 1U << TABLE_NODE, -1, await_start);
+        docker_after(q, TABLE_BIT(TABLE_TASK) | TABLE_BIT(TABLE_NODE), -1, await_start);
     else if (failed)
         docker_refuse(q, 500, "cannot start %s: %s", q->container->name,
                       str_or_empty(task.message));

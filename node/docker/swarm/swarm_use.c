@@ -79,7 +79,7 @@ bool swarm_await_unused(struct docker_request *q, const char *kind, const char *
         free(steal(&q->state));
         return false;
     }
-    docker_after(q, 1U << TABLE_SERVICE, left_ms, q->route->handler);
+    docker_after(q, TABLE_BIT(TABLE_SERVICE), left_ms, q->route->handler);
     return true;
 }
 

@@ -65,10 +65,10 @@ struct reconcile *reconcile_new(struct daemon *d)
     return r;
 }
 
-void reconcile_on_change(struct reconcile *r, unsigned tables)
+void reconcile_on_change(struct reconcile *r, uint64_t tables)
 {
     struct member *m = r->agents->member;
-    if (!(tables & 1U << TABLE_TASK))
+    if (!(tables & TABLE_BIT(TABLE_TASK)))
         return;
     r->agents->look_at = m->sim->now;
     member_wake(m);

@@ -49,7 +49,7 @@ static void stop_daemon(struct daemon *d, int code, const struct err *err)
 
 static void on_removed(struct daemon *d)
 {
-    reconcile_on_change(d->task->reconcile, 1U << TABLE_TASK);
+    reconcile_on_change(d->task->reconcile, TABLE_BIT(TABLE_TASK));
 }
 
 static const struct daemon_ops ops = {
@@ -58,7 +58,7 @@ static const struct daemon_ops ops = {
 /* --- what happens in the cluster ---------------------------------------------------------------
  */
 
-static void on_watch(void *arg, unsigned tables)
+static void on_watch(void *arg, uint64_t tables)
 {
     struct member *m = arg;
     if (!m->running || m->ending)

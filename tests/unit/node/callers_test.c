@@ -151,14 +151,14 @@ static int64_t add_token(char letter, int64_t expires_ms)
                                                    .hash = {hash, sizeof(hash)},
                                                    .expires_ms = expires_ms}};
     int64_t id = must(world, CHANGE_TOKEN_CREATE, &create);
-    callers_on_change(callers, 1U << TABLE_TOKEN);
+    callers_on_change(callers, TABLE_BIT(TABLE_TOKEN));
     return id;
 }
 
 static void take_back(int64_t id)
 {
     must(world, CHANGE_TOKEN_DELETE, &(struct change_token_delete){.token_id = id});
-    callers_on_change(callers, 1U << TABLE_TOKEN);
+    callers_on_change(callers, TABLE_BIT(TABLE_TOKEN));
 }
 
 /* A call with the token of that letter. NULL when it was not let in now. */
@@ -289,7 +289,7 @@ static void another_secret_ends_the_old_ones_calls(void **state)
     int64_t id = add_token('1', 0);
     struct api_call *c = call_with('1');
     must(world, CHANGE_TOKEN_ROTATE, &(struct change_token_rotate){.token_id = id, .hash = HASH_B});
-    callers_on_change(callers, 1U << TABLE_TOKEN);
+    callers_on_change(callers, TABLE_BIT(TABLE_TOKEN));
     assert_int_equal(cut, 1);
     assert_int_equal(ended_connections, 1);
     answered(c);

@@ -189,7 +189,7 @@ static void alias_set(const char *name, const char *value)
                                  .value = (char *)(uintptr_t)value,
                                  .ttl = 60};
     must(play.world, CHANGE_DNS_SET, &set);
-    dns_on_change(play.dns, 1U << TABLE_DNS_RECORD);
+    dns_on_change(play.dns, TABLE_BIT(TABLE_DNS_RECORD));
 }
 
 /* --- who asks --------------------------------------------------------------------------------- */

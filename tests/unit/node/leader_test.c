@@ -40,7 +40,7 @@ void propose_change_by(struct propose *p, const char *author, enum change_kind k
     propose_change(p, kind, body, NULL, timeout_ms, cb, arg);
 }
 
-static void on_watch(void *arg, unsigned tables)
+static void on_watch(void *arg, uint64_t tables)
 {
     (void)arg;
     if (l)
@@ -207,15 +207,15 @@ static void it_rests_after_services_changed_in_vain_but_not_from_other_changes(v
     (void)state;
     leader_on_leader(l, true);
     round_of();
-    leader_on_change(l, 1U << TABLE_SERVICE);
+    leader_on_change(l, TABLE_BIT(TABLE_SERVICE));
     round_of();
     assert_true(l->rest_ms > 0);
     l->rest_ms += 3600000; /* however slow this machine is */
-    leader_on_change(l, 1U << TABLE_SERVICE);
+    leader_on_change(l, TABLE_BIT(TABLE_SERVICE));
     l->dirty_ms += 3600000;
-    leader_on_change(l, 1U << TABLE_SERVICE);
+    leader_on_change(l, TABLE_BIT(TABLE_SERVICE));
     assert_true(due_in() > SETTLE_MS);
-    leader_on_change(l, 1U << TABLE_TASK);
+    leader_on_change(l, TABLE_BIT(TABLE_TASK));
     assert_in_range(due_in(), 0, SETTLE_MS);
     round_of();
     assert_int_equal(l->rest_ms, 0);

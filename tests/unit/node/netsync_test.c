@@ -114,13 +114,13 @@ static void a_burst_of_changes_of_services_shares_a_later_job(void **state)
 {
     (void)state;
     for (int i = 0; i < BURST_MAX; i++) {
-        netsync_on_change(netsync, 1U << TABLE_SERVICE);
+        netsync_on_change(netsync, TABLE_BIT(TABLE_SERVICE));
         assert_int_equal(due_in(), GATHER_MS);
         run_next_job();
     }
-    netsync_on_change(netsync, 1U << TABLE_SERVICE);
+    netsync_on_change(netsync, TABLE_BIT(TABLE_SERVICE));
     assert_int_equal(due_in(), PUT_OFF_MS);
-    netsync_on_change(netsync, 1U << TABLE_TASK);
+    netsync_on_change(netsync, TABLE_BIT(TABLE_TASK));
     assert_int_equal(due_in(), GATHER_MS);
 }
 

@@ -95,9 +95,9 @@ static void *work(void *arg)
     return NULL;
 }
 
-static void count_calls(void *arg, unsigned tables)
+static void count_calls(void *arg, uint64_t tables)
 {
-    *(int *)arg += (tables & 1U << TABLE_SERVICE) != 0;
+    *(int *)arg += (tables & TABLE_BIT(TABLE_SERVICE)) != 0;
 }
 
 static void readers_see_all_of_a_batch_or_nothing(void **state)

@@ -412,29 +412,29 @@ static void test_events_are_kept_to_a_number(void **state)
     record_free_list(&event_type, events, n);
 }
 
-static void on_change(void *arg, unsigned tables)
+static void on_change(void *arg, uint64_t tables)
 {
-    *(unsigned *)arg = tables;
+    *(uint64_t *)arg = tables;
 }
 
 static void test_watchers_hear_what_changed(void **state)
 {
     struct world *w = *state;
-    unsigned tables = 0;
+    uint64_t tables = 0;
     store_watch(w->store, on_change, &tables);
     init_cluster(w);
-    assert_int_equal(tables, 1U << TABLE_TOKEN);
+    assert_int_equal(tables, TABLE_BIT(TABLE_TOKEN));
     tables = 0;
     struct change_stack_remove removal = {.name = "app"};
     refused(w, CHANGE_STACK_REMOVE, &removal, ERR_NOTFOUND, "app");
     assert_int_equal(tables, 0);
     struct change_stack_deploy deploy = {.name = "app"};
     must(w, CHANGE_STACK_DEPLOY, &deploy);
-    assert_int_equal(tables, 1U << TABLE_STACK | 1U << TABLE_EVENT);
+    assert_int_equal(tables, TABLE_BIT(TABLE_STACK) | TABLE_BIT(TABLE_EVENT));
     cleanup_buf struct buf snapshot = BUF_INIT;
     store_snapshot(w->store, &snapshot);
     assert_int_equal(store_restore(w->store, snapshot.data, snapshot.len, NULL), 0);
-    assert_int_equal(tables, (1U << TABLE_MAX) - 1);
+    assert_int_equal(tables, ALL_TABLES);
 }
 
 /* --- how fast (printed, not judged) -------------------------------------------------------- */
