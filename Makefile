@@ -9,7 +9,7 @@
 #   sudo make release                all packages and archives, for a web server: deploy/package.mk
 #   make ARCH=arm64 ...              for another kind of machine: deploy/static/static.mk
 #   make SAN=address,undefined ...   the same with sanitizers (clang's), in a build folder of its own
-#   make DEBUG=1 ...                 the same without optimization, in build/debug
+#   make DEBUG=1 ...                 the same without optimization and with debug information, in build/debug
 #   make test, coverage, compile_commands.json: tests/dev.mk
 
 PACKAGES = build-essential pkg-config \
@@ -29,37 +29,7 @@ TEST_PACKAGES += libmicrohttpd-dev libhttp-parser-dev
 # The encrypted network, and links with delay and loss.
 TEST_PACKAGES += wireguard-go wireguard-tools vde-wirefilter tcpdump iperf3
 
-SAN ?=
-comma := ,
-HOST_ARCH := $(shell dpkg --print-architecture 2>/dev/null)
-ARCH = $(HOST_ARCH)
-MODE := $(if $(SAN),san-$(subst $(comma),-,$(SAN)),$(if $(filter 1,$(COVERAGE)),coverage,$(if $(filter 1,$(DEBUG)),debug,release)))
-O := build/$(MODE)$(if $(filter-out $(HOST_ARCH),$(ARCH)),-$(ARCH))
-
-WARN = -Wall -Wextra -Wshadow -Wconversion -Wformat=2 -Wswitch-enum -Wvla -Wmissing-prototypes \
-  -Wstrict-prototypes -Wnull-dereference -Wpointer-arith -Wcast-align $(WERROR)
-# A compiler that is newer than Debian 13's knows more warnings. They should not stop a user's build.
-WERROR := $(shell [ "$$(gcc -dumpversion 2>&1 | cut -d. -f1)" -gt 14 ] 2>/dev/null || echo -Werror)
-ifeq ($(MODE),debug)
-MODE_CFLAGS = -O0 -g3
-else ifeq ($(MODE),coverage)
-MODE_CFLAGS = -O0 --coverage -fprofile-update=atomic
-MODE_LDFLAGS = --coverage
-else ifeq ($(MODE),release)
-CFLAGS ?= -O2 -g
-MODE_CFLAGS = -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fPIE
-MODE_LDFLAGS = -pie -Wl,-z,relro,-z,now
-else
-# By clang, and so that fuzz targets can be linked with the same objects. Warnings are the release build's.
-CC := $(filter ccache,$(CC)) clang
-CFLAGS ?= -O1 -gline-tables-only
-WARN = -w
-MODE_CFLAGS = -fsanitize=fuzzer-no-link,$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer \
-  $(if $(findstring address,$(SAN)),-D__SANITIZE_ADDRESS__) $(if $(findstring thread,$(SAN)),-D__SANITIZE_THREAD__)
-MODE_LDFLAGS = -fuse-ld=lld -fsanitize=$(SAN)
-endif
-ALL_CFLAGS = -std=gnu17 -D_GNU_SOURCE -I. -MMD -MP $(WARN) $(CFLAGS) $(MODE_CFLAGS)
-ALL_LDFLAGS = $(LDFLAGS) -Wl,--as-needed $(MODE_LDFLAGS)
+include deploy/compile/flags.mk
 include deploy/static/cross.mk
 include node/http/llhttp.mk
 
@@ -71,19 +41,20 @@ say = $(if $(filter 0,$(V)),@echo "  $(1)",)
 # Rooms. Everything in a room's folder and its sub-folders belongs to it, but for the shim, the image helper,
 # wherry-vm and wherry-cri, which are programs of their own.
 sources = $(sort $(shell find $(1) -name '*.c'))
-BASE = $(wildcard base/*.c base/*/*.c)
-STORE = $(call sources,store)
-CLUSTER = $(call sources,cluster)
-SCHEDULER = $(wildcard scheduler/*.c)
-RUNTIME = $(filter-out runtime/shim/% runtime/image_helper/% runtime/vm/% runtime/cri/%,$(call sources,runtime))
-NODE = $(call sources,node)
-CLI = $(call sources,cli)
+BASE := $(wildcard base/*.c base/*/*.c)
+STORE := $(call sources,store)
+CLUSTER := $(call sources,cluster)
+SCHEDULER := $(wildcard scheduler/*.c)
+RUNTIME := $(filter-out runtime/shim/% runtime/image_helper/% runtime/vm/% runtime/cri/%,$(call sources,runtime))
+NODE := $(call sources,node)
+CLI := $(call sources,cli)
 SHIM = $(wildcard runtime/shim/*.c)
 SHIM_SHARED = runtime/shim/message.c runtime/shim/ring.c
-FETCH = $(call sources,runtime/image_helper)
-FETCH_SHARED = runtime/image/format/image_name.c runtime/image/format/image_manifest.c runtime/image/format/platform.c \
+FETCH := $(call sources,runtime/image_helper)
+FETCH_SHARED := runtime/image/format/image_name.c runtime/image/format/image_manifest.c runtime/image/format/platform.c \
   runtime/image/format/compat32.c base/container/architecture.c $(filter-out base/record/% base/offsite/% base/container/% base/dockerfile/%,$(BASE)) \
   $(addprefix base/dockerfile/,dockerignore.c mode.c staging.c)
+CRI_SRC := $(call sources,runtime/cri)
 VM_SRC = $(wildcard runtime/vm/*.c)
 VM_SHARED = $(addprefix runtime/,common/oci_json.c common/vm_frame.c net/netdial.c net/netlink.c) \
   $(addprefix base/,buf.c clock.c container/vm_options.c err.c file.c json_path.c mem.c netip.c process.c process_wait.c \
@@ -101,8 +72,9 @@ LIBS = $(LLHTTP_LIBS) -lraft -luv -lnng $(MSGPACK) -lsqlite3 -lssl -lcrypto -lfy
   -lldns -lseccomp -lpthread
 FETCH_LIBS = -lcurl -larchive -ljansson -lcrypto -lpthread
 
-obj = $(patsubst %.c,$(O)/%.o,$(1))
+include deploy/compile/objects.mk
 
+.DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .PHONY: all as-root deps deps-test demo demo-down format layers clean
 
@@ -133,11 +105,6 @@ $(O)/bin/wherry-shim: $(SHIM) $(wildcard runtime/shim/*.h) | $(CROSS)
 	$(call say,LD $@)
 	$(Q)$(MUSL_GCC) -std=gnu17 -D_GNU_SOURCE -I. $(WARN) -Os -g0 -static -s -ffunction-sections \
 	  -Wl,--gc-sections -o $@ $(SHIM)
-
-$(O)/%.o: %.c Makefile | $(CROSS)
-	@mkdir -p $(@D)
-	$(call say,CC $<)
-	$(Q)$(CC) $(ALL_CFLAGS) -c -o $@ $<
 
 build/records/%.c: %.h base/record/tables.awk
 	@mkdir -p $(@D)

@@ -3,7 +3,7 @@
 # The order of the source: where a new file goes, and what it may include. Arrows point down only.
 #
 #   layers.sh            checks the includes
-#   layers.sh BUILD_DIR  checks the symbols of its objects instead: a header may declare what lives above it
+#   layers.sh OBJECT...  checks the symbols of one binary instead: a header may declare what lives above it
 cd "$(dirname "$0")/.." || exit 2
 
 # From the top down: a folder | what lives there | what it may include, of that which stands below it.
@@ -117,19 +117,16 @@ layer_of() { # layer_of FILE: sets layer
 }
 
 # Prints "USER DEFINER SYMBOL" for the objects of one binary.
-uses() { # uses SOURCE...
-    (cd "$build" && nm -A -g "${@/%.c/.o}") | awk '
-        { file = $1; sub(/:.*/, "", file) }
+uses() { # uses OBJECT...
+    nm -A -g "$@" | awk '
+        { file = $1; sub(/:.*/, "", file); sub(/^build\/[^\/]+\/(build\/groups\/)?/, "", file) }
         $(NF - 1) == "U" { used[file " " $NF] = 1; next }
         { home[$NF] = file }
         END { for (u in used) { split(u, part, " "); if (part[2] in home) print part[1], home[part[2]], part[2] } }'
     [ "${PIPESTATUS[0]}" = 0 ] || echo "base/ cli/ (objects are missing: run make)"
 }
 if [ $# -gt 0 ]; then
-    build=$1
     place[store/apply]=${place[store]} # rows keep their indexes through it
-    mapfile -t helper < <(find runtime/image_helper runtime/image/format base -name '*.c')
-    mapfile -t rest < <(find "${tops[@]}" -name '*.c' ! -path 'runtime/image_helper/*' ! -path 'runtime/shim/*' ! -path 'runtime/cri/*')
     while read -r user definer symbol; do
         [ "$symbol" != syscall ] || continue # cluster/log/libraft_aio.c wraps libc's for the whole process
         layer_of "$user"
@@ -138,7 +135,7 @@ if [ $# -gt 0 ]; then
         [ "${place[$layer]}" -ge "${place[$folder]}" ] && continue
         echo "$user: $folder/ must not use $symbol of $definer"
         bad=1
-    done < <(uses "${helper[@]}"; uses "${rest[@]}")
+    done < <(uses "$@")
     exit $bad
 fi
 

@@ -11,15 +11,16 @@ FETCH_LIB_SRC = $(filter-out runtime/image_helper/main.c,$(FETCH))
 $(TEST_LIB): $(call obj,$(LIB_SRC) $(FETCH_LIB_SRC) $(filter-out %/main.c,$(VM_SRC)))
 	$(Q)rm -f $@; ar rcs $@ $^
 
+# Where a test defines a function of the library, its own definition counts: see replaced.mk.
 $(O)/tests/%_test: $(O)/tests/%_test.o $(TEST_LIB)
 	$(call say,LD $@)
-	$(Q)$(CC) $(ALL_LDFLAGS) $(TEST_LDFLAGS) -o $@ $(filter %.o,$^) $(TEST_FIRST) $(TEST_LIB) $(LIBS) $(FETCH_LIBS) \
+	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,-z,muldefs $(TEST_LDFLAGS) -o $@ $(filter %.o,$^) $(TEST_FIRST) $(TEST_LIB) $(LIBS) $(FETCH_LIBS) \
 	  -lcmocka
 
 # A whole cluster in one process: its parts come before the real ones, which it sees all calls of.
 SIM_CLUSTER = $(wildcard tests/sim/cluster/*.c)
 $(O)/tests/sim/cluster_test: $(call obj,$(SIM_CLUSTER))
-$(O)/tests/sim/cluster_test: TEST_LDFLAGS = -Wl,-z,muldefs \
+$(O)/tests/sim/cluster_test: TEST_LDFLAGS = \
   $(patsubst %,-Wl$(comma)--wrap=%,store_apply async_apply_begin async_apply_end store_snapshot store_restore_trusted)
 
 unit: $(UNIT)
@@ -49,7 +50,6 @@ $(O)/tests/fault/rundriver: $(call obj,tests/fault/rundriver.c tests/fault/runfu
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(TEST_LIB) $(LIBS)
 
 $(O)/tests/unit/store/marks_test: $(O)/build/records/tests/unit/store/marks.o
-$(O)/tests/unit/node/agent_test $(O)/tests/unit/node/netsync_test: TEST_LDFLAGS = -Wl,-z,muldefs
 $(O)/tests/unit/runtime/restic_test: TEST_LDFLAGS = -Wl,--wrap=flock
 $(O)/tests/unit/runtime/conntrack_test: TEST_LDFLAGS = -Wl,--wrap=netlink_dump_run
 
@@ -115,7 +115,9 @@ check-layers:
 	@tests/layers.sh && tests/message_matching.sh && tests/docs.sh && echo "ok     layers, no message matching, links between pages" && { [ -z "$$WHERRY_COUNTS" ] || echo "1 0 0" >>"$$WHERRY_COUNTS"; }
 
 check-symbols: all
-	@tests/layers.sh $(O) && echo "ok     no symbol is used upwards" && { [ -z "$$WHERRY_COUNTS" ] || echo "1 0 0" >>"$$WHERRY_COUNTS"; }
+	@tests/layers.sh $(call obj,$(FETCH) $(FETCH_SHARED)) && \
+	  tests/layers.sh $(call obj,$(BASE) $(STORE) $(CLUSTER) $(SCHEDULER) $(RUNTIME) $(NODE) $(CLI) $(VM_SRC)) && \
+	  echo "ok     no symbol is used upwards" && { [ -z "$$WHERRY_COUNTS" ] || echo "1 0 0" >>"$$WHERRY_COUNTS"; }
 
 check-tidy: cri-header-if-possible
 	tests/tidy.sh

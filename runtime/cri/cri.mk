@@ -22,7 +22,6 @@ CRI_PROTO = $(CRI_API_ROOT)$(CRI_PROTO_PATH)
 CRI_HEADER = build/cri/api.pb-c.h
 CRI_CFLAGS = -isystem build/cri
 
-CRI_SRC := $(call sources,runtime/cri)
 CRI_TEST_SRC := $(wildcard tests/unit/cri/*.c tests/fuzz/fuzz_cri_*.c)
 CRI_LIB = $(O)/libcri.a
 CRI_CORE_LIB = $(O)/libcore.a

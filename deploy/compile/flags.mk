@@ -1,0 +1,39 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# The kinds of build, each with its directory $(O) and its options for the compiler and the linker.
+
+SAN ?=
+comma := ,
+HOST_ARCH := $(shell dpkg --print-architecture 2>/dev/null)
+ARCH = $(HOST_ARCH)
+MODE := $(if $(SAN),san-$(subst $(comma),-,$(SAN)),$(if $(filter 1,$(COVERAGE)),coverage,$(if $(filter 1,$(DEBUG)),debug,release)))
+O := build/$(MODE)$(if $(filter-out $(HOST_ARCH),$(ARCH)),-$(ARCH))
+
+WARN = -Wall -Wextra -Wshadow -Wconversion -Wformat=2 -Wswitch-enum -Wvla -Wmissing-prototypes \
+  -Wstrict-prototypes -Wnull-dereference -Wpointer-arith -Wcast-align $(WERROR)
+# A compiler that is newer than Debian 13's knows more warnings. They should not stop a user's build.
+WERROR := $(shell [ "$$(gcc -dumpversion 2>&1 | cut -d. -f1)" -gt 14 ] 2>/dev/null || echo -Werror)
+ifeq ($(MODE),debug)
+MODE_CFLAGS = -O0 -g3
+else ifeq ($(MODE),coverage)
+MODE_CFLAGS = -O0 --coverage -fprofile-update=atomic
+MODE_LDFLAGS = --coverage
+else ifeq ($(MODE),release)
+# Optimizing is most of the compiler's work, so only the code in which a node computes gets all of it. The rest
+# waits for the kernel and for libraries: "make bench-compile" compares both. CFLAGS='-O2 -g' applies to everything.
+OPTIMIZE = -Og
+HOT = base store scheduler
+$(foreach dir,$(HOT),$(O)/$(dir)/%.o $(O)/build/groups/$(dir)/%.o): OPTIMIZE = -O2
+MODE_CFLAGS = -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fPIE
+MODE_LDFLAGS = -pie -Wl,-z,relro,-z,now
+else
+# By clang, and so that fuzz targets can be linked with the same objects. Warnings are the release build's.
+CC := $(filter ccache,$(CC)) clang
+CFLAGS ?= -O1 -gline-tables-only
+WARN = -w
+MODE_CFLAGS = -fsanitize=fuzzer-no-link,$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer \
+  $(if $(findstring address,$(SAN)),-D__SANITIZE_ADDRESS__) $(if $(findstring thread,$(SAN)),-D__SANITIZE_THREAD__)
+MODE_LDFLAGS = -fuse-ld=lld -fsanitize=$(SAN)
+endif
+ALL_CFLAGS = -std=gnu17 -D_GNU_SOURCE -I. -MMD -MP $(WARN) $(OPTIMIZE) $(CFLAGS) $(MODE_CFLAGS)
+ALL_LDFLAGS = $(LDFLAGS) -Wl,--as-needed $(MODE_LDFLAGS)

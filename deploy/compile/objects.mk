@@ -1,0 +1,36 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# How sources become objects. Reading the headers would take a third of the compiler's time, so neighbouring files are
+# compiled together, in the groups that groups.awk makes. DEBUG=1 and COVERAGE=1 compile each file alone.
+
+# These have options or prerequisites of their own, or not every binary that links their neighbours wants them.
+SEPARATE = %/main.c cli/machine/script.c cli/os/kit.c $(VM_SHARED)
+# These clash with their neighbours in ways that groups.awk cannot see, mostly through a system header.
+SEPARATE += cli/builds/project_build.c cli/container/run.c node/api/link_advice.c node/offsite/drill.c store/options.c \
+  $(addprefix runtime/,image_helper/unpack/entry.c net/firewall/iptables_legacy.c net/netdev.c net/netprobe.c net/tcp_connections.c)
+include tests/replaced.mk
+
+GROUPED := $(filter-out $(SEPARATE),$(BASE) $(STORE) $(CLUSTER) $(SCHEDULER) $(RUNTIME) $(NODE) $(CLI) $(FETCH) $(VM_SRC) \
+  $(CRI_SRC) $(RECORDS))
+
+# "sudo make deps" must not leave a build directory that belongs to root.
+ifeq ($(filter debug coverage,$(MODE))$(if $(filter-out clean deps% format,$(or $(MAKECMDGOALS),all)),,nothing),)
+-include build/groups/groups.mk
+endif
+
+build/groups/groups.mk: $(GROUPED) $(shell find base store cluster scheduler runtime node cli -type d -o -name '*.h') \
+  $(addprefix deploy/compile/,groups.awk objects.mk) tests/replaced.mk
+	@mkdir -p $(addprefix $(@D)/,$(sort $(dir $(GROUPED))))
+	@awk -v out=$(@D) -f deploy/compile/groups.awk $(filter $(FETCH_SHARED),$(GROUPED)) / \
+	  $(filter-out $(FETCH_SHARED),$(GROUPED)) >$@.$$$$ && mv $@.$$$$ $@
+
+# obj(SOURCES): the objects that have these sources, and perhaps their neighbours.
+obj = $(sort $(foreach source,$(1),$(O)/$(basename $(or $(GROUP_OF_$(source)),$(source))).o))
+
+$(O)/build/groups/%.o: build/groups/%.c deploy/compile/flags.mk | $(CROSS)
+	$(call say,CC $*.c and its group)
+	$(Q)deploy/compile/group.sh $< $@ $(CC) $(ALL_CFLAGS)
+
+$(O)/%.o: %.c deploy/compile/flags.mk | $(CROSS)
+	$(call say,CC $<)
+	$(Q)mkdir -p $(@D) && $(CC) $(ALL_CFLAGS) -c -o $@ $<
