@@ -2,10 +2,11 @@
 /* What came with which level. The next release that adds to the state begins here. */
 #include "store/level.h"
 
-const unsigned short LEVEL_KNOWN = 10;
+const unsigned short LEVEL_KNOWN = 11;
 
 enum {
-    LAST_KIND_OF_LEVEL_9 = 93, /* number new kinds above it: the gaps below stay unused */
+    LAST_KIND_OF_LEVEL_9 = 93,
+    LAST_KIND_OF_LEVEL_10 = 165, /* number new kinds above it: the gaps below stay unused */
 };
 
 const struct schema_addition schema_additions[] = {
@@ -46,5 +47,7 @@ int change_kind_level(int kind)
 {
     if (kind <= CHANGE_DNS_REMOVE)
         return LEVEL_FIRST;
-    return kind <= LAST_KIND_OF_LEVEL_9 ? 9 : 10;
+    if (kind <= LAST_KIND_OF_LEVEL_9)
+        return 9;
+    return kind <= LAST_KIND_OF_LEVEL_10 ? 10 : 11;
 }

@@ -320,7 +320,7 @@ const struct command command_upgrade = {
                "OS image instead. Each is drained and rebooted, and returns to its previous\n"
                "system by itself if it does not become healthy.",
     .examples = "  wherry upgrade\n"
-                "  wherry upgrade --from wherry_0.10.0_amd64.deb\n"
+                "  wherry upgrade --from wherry_0.11.0_amd64.deb\n"
                 "  wherry upgrade --from os/\n"
                 "  wherry upgrade --from https://example.com/wherry.tar.xz --sha256 HEX\n",
     .options =
