@@ -169,6 +169,12 @@ int image_name_bound(struct runtime *rt, const char *bound, const char *name, st
  * last name. */
 int image_remove(struct runtime *rt, const char *ref, char ***ret_names, struct err *err);
 
+/* Delete the image @digest with all its names, or change nothing. Unlike image_remove(), this waits
+ * for other work on images, so the image is gone when it returns 0 or ERR_NOTFOUND. @progress may
+ * be NULL, or cancel the wait. It fails with ERR_BUSY if a container or service uses the image. */
+int image_delete(struct runtime *rt, const char *digest, image_progress_cb progress, void *arg,
+                 struct err *err);
+
 /* --- what stays and what goes (image_prune.c) ------------------------------------------------- */
 
 /* Have the images of these references (names with or without digest, digests; NULL-terminated) stay

@@ -86,15 +86,19 @@ static int names_to_remove(struct runtime *rt, const char *ref, struct index_ima
                            char ***ret, struct err *err)
 {
     if (!named) {
-        int rv = index_names_of(rt->index, row->digest, ret, err);
-        if (rv == 0 && !**ret) {
-            image_strings_free(*ret);
-            rv = err_set(err, ERR_BUSY,
-                         "image %.100s is already untagged; it will be removed with the last "
-                         "container that uses it",
-                         ref);
+        char **all;
+        int rv = index_names_of(rt->index, row->digest, &all, err);
+        if (rv < 0)
+            return rv;
+        if (!*all) {
+            image_strings_free(all);
+            return err_set(err, ERR_BUSY,
+                           "image %.100s is already untagged; it will be removed with the last "
+                           "container that uses it",
+                           ref);
         }
-        return rv;
+        *ret = all;
+        return 0;
     }
     char **names = mem_alloc(2, sizeof(*names));
     names[0] = str_copy(row->name);
@@ -105,7 +109,7 @@ static int names_to_remove(struct runtime *rt, const char *ref, struct index_ima
 int image_remove(struct runtime *rt, const char *ref, char ***ret_names, struct err *err)
 {
     struct index_image row;
-    char **names;
+    char **names = NULL;
     bool named;
     int rv = image_store_lookup(rt, ref, &row, &named, err);
     if (rv < 0)
@@ -177,6 +181,27 @@ static int delete_image(struct runtime *rt, const struct index_image *image,
     pruned->bytes += image_sweep_garbage(rt, true);
     add(pruned, image);
     return 0;
+}
+
+int image_delete(struct runtime *rt, const char *digest, image_progress_cb progress, void *arg,
+                 struct err *err)
+{
+    struct image_listener listener = {.label = "remove", .progress = progress, .arg = arg};
+    struct index_image row;
+    bool gone = false;
+    int rv = image_store_begin(rt, &listener, err);
+    if (rv < 0)
+        return rv;
+    rv = index_drop(rt->index, digest, &gone, err);
+    if (gone) {
+        image_sweep_garbage(rt, false);
+    } else if (rv == 0 && (rv = index_manifest_find(rt->index, digest, &row, err)) == 0) {
+        rv = err_set(err, ERR_BUSY, "image %.150s is in use: remove its containers first",
+                     row.name ? row.name : digest);
+        free(row.name);
+    }
+    image_store_end(rt);
+    return rv;
 }
 
 /* Tell what deleting @images would give. */

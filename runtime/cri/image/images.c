@@ -35,6 +35,12 @@ int cri_image_find(struct cri *cri, const char *ref, struct image *ret_image, st
     return rv;
 }
 
+bool cri_image_keep_going(void *call, const char *text)
+{
+    (void)text;
+    return !call || cri_call_check(call, NULL) == 0;
+}
+
 /* @name, which is normalized, with @digest in place of a tag. */
 static char *with_digest(struct arena *arena, const char *name, const char *digest)
 {
@@ -165,11 +171,8 @@ int cri_remove_image(struct cri_call *call, const CRI(RemoveImageRequest) *reque
     (void)response;
     struct image image = {0};
     int rv = lookup(call->cri, name_in(request->image), &image, err);
-    /* The core would take off all names but the last before it refuses. */
-    if (rv == 0 && image.containers > 0)
-        rv = err_set(err, ERR_BUSY, "image %.150s is in use: remove its containers first",
-                     image.name);
-    if (rv == 0 && (rv = image_remove(call->cri->rt, image.digest, NULL, err)) == 0)
+    if (rv == 0 &&
+        (rv = image_delete(call->cri->rt, image.digest, cri_image_keep_going, call, err)) == 0)
         log_info("cri", "removed image %s", image.name);
     image_release(&image);
     return rv == ERR_NOTFOUND ? 0 : rv;

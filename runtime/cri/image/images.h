@@ -20,6 +20,9 @@ int cri_images_open(struct cri *cri, struct err *err);
  * "sha256:". image_release() the result. ERR_NOTFOUND; ERR_CORRUPT if it is damaged. */
 int cri_image_find(struct cri *cri, const char *ref, struct image *ret_image, struct err *err);
 
+/* An image_progress_cb that is true while somebody waits for @call, and always if that is NULL. */
+bool cri_image_keep_going(void *call, const char *text);
+
 /* "REPOSITORY@DIGEST" for @image, in @arena; its id if it has no name. */
 char *cri_image_repo_digest(struct cri *cri, struct arena *arena, const struct image *image);
 

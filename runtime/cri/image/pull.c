@@ -45,12 +45,6 @@ static int on_registry(void *arg, const char *registry, struct registry_access *
     return 0;
 }
 
-static bool on_progress(void *call, const char *text)
-{
-    (void)text;
-    return !call || cri_call_check(call, NULL) == 0;
-}
-
 /* The core's advice names commands of Wherry's own clusters, which do not help here. */
 static int adapt_advice(struct err *err)
 {
@@ -83,7 +77,7 @@ int cri_pull_image(struct cri_call *call, const CRI(PullImageRequest) *request,
 
     int64_t began_ms = clock_boot_ms();
     struct image_pull_options options = {
-        .registry_only = true, .progress = on_progress, .arg = call};
+        .registry_only = true, .progress = cri_image_keep_going, .arg = call};
     registry_use_logins(&login, login.password ? 1 : 0);
     rv = image_pull_with(rt, spec->image, &options, err);
     registry_use_logins(NULL, 0);
@@ -108,7 +102,7 @@ static int load(struct cri *cri, struct cri_call *call, const char *path, char *
         return err_errno(err, errno, "import %s", path);
     if (!S_ISREG(st.st_mode))
         return err_set(err, ERR_INVALID, "import %.150s: not a regular file", path);
-    int rv = image_load(cri->rt, path, NULL, ret_names, on_progress, call, err);
+    int rv = image_load(cri->rt, path, NULL, ret_names, cri_image_keep_going, call, err);
     for (size_t i = 0; rv == 0 && (*ret_names)[i]; i++)
         log_info("cri", "imported %s from %s", (*ret_names)[i], path);
     return rv;

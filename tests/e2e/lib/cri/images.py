@@ -13,6 +13,7 @@ import subprocess
 import sys
 import tarfile
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 
 from cri import BUSYBOX, BUSYBOX_ARCHIVE, DIR, PATIENCE, PROGRAM, TOP, Server, case, fails, finish, run, same, wait_for
 
@@ -239,6 +240,19 @@ def removing_an_image_frees_its_disk_space():
     remove(big[7:])
     assert big not in listed() and not status(OPEN + "/big:2").id
     assert used() - before < 100000 and disk_bytes() - on_disk < 100000
+
+
+@case
+def concurrent_removals_all_succeed_and_leave_nothing():
+    def remove_and_look(image):
+        remove(image)
+        return image in listed() or status(image).id
+    image = push("twice", "1", "2")
+    with ThreadPoolExecutor(5) as pool:
+        for _ in range(10):
+            pull(OPEN + "/twice:1")
+            pull(OPEN + "/twice:2")
+            same(list(pool.map(remove_and_look, [image] * 5)), [""] * 5)
 
 
 @case
