@@ -288,13 +288,12 @@ static int check_layer(struct checking *c, const struct index_layer *layer, stru
 
 static int check_layers(struct checking *c, struct err *err)
 {
-    struct index_layer *layers;
-    size_t n;
+    struct index_layer *layers = NULL;
+    size_t n = 0;
     int rv = index_layers(c->rt->index, &layers, &n, err);
     for (size_t i = 0; rv == 0 && i < n; i++)
         rv = check_layer(c, &layers[i], err);
-    if (n > 0)
-        free(layers);
+    free(layers);
     return rv;
 }
 
