@@ -5,26 +5,23 @@
 #include "cluster/address.h"
 
 struct listen_socket {
-    uv_tcp_t tcp; /* first: a handle leads to its listener */
+    struct acceptor acceptor;
+    const struct listen_set *all;
     struct listen_socket *next;
     char *address;
 };
 
-static void on_closed(uv_handle_t *handle)
+static void on_closed(void *arg)
 {
-    struct listen_socket *listener = (struct listen_socket *)handle;
+    struct listen_socket *listener = arg;
     free(listener->address);
     free(listener);
 }
 
-static int start(const struct listen_set *all, uv_tcp_t *tcp, const union socket_address *at,
-                 bool absent_ok)
+static void on_accept(void *arg, int fd, const struct sockaddr *peer)
 {
-    uv_os_fd_t fd;
-    if (absent_ok && uv_fileno((uv_handle_t *)tcp, &fd) == 0)
-        setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &(int){1}, sizeof(int)); /* for both families */
-    int rv = uv_tcp_bind(tcp, &at->any, 0);
-    return rv < 0 ? rv : uv_listen((uv_stream_t *)tcp, all->backlog, all->on_connection);
+    const struct listen_socket *listener = arg;
+    listener->all->on_connection(listener->all->owner, fd, peer);
 }
 
 int listen_set_add(struct listen_set *all, const char *address, bool absent_ok, struct err *err)
@@ -38,16 +35,15 @@ int listen_set_add(struct listen_set *all, const char *address, bool absent_ok, 
     if (address_split(address, NULL, &split, err) < 0 || address_numeric(&split, &at, err) < 0)
         return err->code;
     struct listen_socket *listener = mem_alloc(1, sizeof(*listener));
-    int rv = uv_tcp_init_ex(all->loop, &listener->tcp, at.any.sa_family);
+    acceptor_init(&listener->acceptor, all->loop, on_accept, listener);
+    int rv = acceptor_listen(&listener->acceptor, &at.any, all->backlog, absent_ok);
     if (rv < 0)
-        free(listener);
-    else if ((rv = start(all, &listener->tcp, &at, absent_ok)) < 0)
-        uv_close((uv_handle_t *)&listener->tcp, on_closed);
+        acceptor_close(&listener->acceptor, on_closed);
     if (rv == UV_EADDRINUSE)
         return err_set(err, ERR_BUSY, "address %s is already in use", address);
     if (rv < 0)
         return err_set(err, ERR_UNAVAILABLE, "cannot listen on %s: %s", address, uv_strerror(rv));
-    listener->tcp.data = all->owner;
+    listener->all = all;
     listener->address = str_copy(address);
     *link = listener;
     return 0;
@@ -62,14 +58,14 @@ void listen_set_remove(struct listen_set *all, const char *address)
             continue;
         }
         *link = listener->next;
-        uv_close((uv_handle_t *)&listener->tcp, on_closed);
+        acceptor_close(&listener->acceptor, on_closed);
     }
 }
 
 int listen_set_port(const struct listen_set *all)
 {
-    union socket_address at;
-    int len = sizeof(at);
-    check(all->first && uv_tcp_getsockname(&all->first->tcp, &at.any, &len) == 0);
+    union socket_address at = {0};
+    socklen_t len = sizeof(at);
+    check(all->first && getsockname(all->first->acceptor.fd, &at.any, &len) == 0);
     return ntohs(at.v4.sin_port); /* at the same place in both families */
 }

@@ -7,8 +7,7 @@
 #ifndef WHERRY_CLUSTER_LISTEN_SET_H
 #define WHERRY_CLUSTER_LISTEN_SET_H
 
-#include <stdbool.h>
-#include <uv.h>
+#include "cluster/acceptor.h"
 
 struct err;
 struct listen_socket;
@@ -16,7 +15,7 @@ struct listen_socket;
 /* The owner fills in all but @first. */
 struct listen_set {
     uv_loop_t *loop;
-    uv_connection_cb on_connection; /* its stream has @owner as data */
+    acceptor_cb on_connection; /* it is called with @owner */
     void *owner;
     int backlog;
     struct listen_socket *first;

@@ -75,7 +75,7 @@ cluster/api          | the API methods, with their requests and replies         
 cluster/raft         | consensus: the wrapper around libraft                     | cluster/log
 cluster/log          | raft's log on disk, and its messages                      |
 cluster/bus          | connections between nodes                                 | cluster/pki cluster/address cluster/listen_set cluster/source
-cluster/rpc          | calls from the command line to a node                     | cluster/pki cluster/address cluster/listen_set cluster/source
+cluster/rpc          | calls from the command line to a node                     | cluster/pki cluster/acceptor cluster/address cluster/listen_set cluster/source
 cluster/pki          | certificates, tokens and keys                             |
 cluster              | backup files and node addresses                           | cluster store base
 runtime/cri          | the binary that runs the pods of a Kubernetes node        | runtime

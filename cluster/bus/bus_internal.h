@@ -333,7 +333,7 @@ void link_on_frame(struct conn *conn, unsigned kind);
 /* --- bus_stranger.c --- */
 
 /* The listener has a connection. */
-void bus_on_accept(uv_stream_t *listener, int status);
+void bus_on_accept(void *arg, int fd, const struct sockaddr *peer);
 
 /* --- bus_join.c --- */
 

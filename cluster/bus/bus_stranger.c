@@ -153,18 +153,13 @@ static void name_remote(struct conn *c)
     sources_remote(&c->tcp, c->remote, sizeof(c->remote));
 }
 
-void bus_on_accept(uv_stream_t *listener, int status)
+void bus_on_accept(void *arg, int fd, const struct sockaddr *peer)
 {
-    struct bus *bus = listener->data;
-    if (status < 0 || bus->stopping)
-        return;
+    struct bus *bus = arg;
+    (void)peer;
     struct conn *c = conn_new(bus, &accept_ops);
     c->accepted = true;
-    int rv = uv_accept(listener, (uv_stream_t *)&c->tcp);
-    if (rv < 0) {
-        conn_close(c, "%s", uv_strerror(rv));
-        return;
-    }
+    check(uv_tcp_open(&c->tcp, fd) == 0);
     name_remote(c);
     if (!sources_admit(&bus->sources, c->source, bus_now(bus))) {
         conn_close(c, "connection rate limit exceeded for this address");

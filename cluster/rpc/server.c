@@ -20,7 +20,7 @@ static void refuse(struct local *local, struct remote_slot *slot, int64_t id, co
     reply_on(local, slot, &reply);
 }
 
-static struct bytes *rest_of(struct local *local, struct remote_slot *slot)
+static struct long_reply *rest_of(struct local *local, struct remote_slot *slot)
 {
     return local ? local_rest(local) : remote_rest(slot);
 }
@@ -29,14 +29,14 @@ static struct bytes *rest_of(struct local *local, struct remote_slot *slot)
 static void reply_part(struct server *server, struct local *local, struct remote_slot *slot,
                        const struct reply *reply, int64_t offset)
 {
-    struct bytes *rest = rest_of(local, slot);
+    struct long_reply *rest = rest_of(local, slot);
     struct reply part = *reply;
     struct err err;
-    if (long_reply_part(rest, offset, &part, &err) < 0) {
+    if (long_reply_part(server, rest, offset, &part, &err) < 0) {
         refuse(local, slot, reply->id, &err);
         return;
     }
-    bool last = (uint64_t)offset + part.body.len == rest->len;
+    bool last = (uint64_t)offset + part.body.len == rest->body.len;
     reply_on(local, slot, &part);
     if (last)
         long_reply_drop(server, rest);
@@ -170,8 +170,6 @@ int server_start(const struct server_config *config, struct server **ret_server,
     struct server *server = mem_alloc(1, sizeof(*server));
     server->config = *config;
     server->config.socket_path = str_copy(config->socket_path);
-    check(uv_pipe_init(config->loop, &server->listener, 0) == 0);
-    server->listener.data = server;
     server->handles = 1;
     int rv = local_listen(server, err);
     if (rv < 0) {

@@ -4,7 +4,7 @@
  * request/reply protocol over TLS.
  *
  * Both hand a decoded call to one function and send its reply when it is ready. What comes in is
- * capped (WIRE_MESSAGE_MAX, 64 connections on the socket, 256 from elsewhere), a damaged message
+ * capped (WIRE_MESSAGE_MAX, 1,024 connections on the socket, 256 from elsewhere), a damaged message
  * gets an error or a closed connection. Everything happens on the loop.
  */
 #ifndef WHERRY_CLUSTER_RPC_SERVER_H

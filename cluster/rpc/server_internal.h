@@ -17,11 +17,12 @@
 #include "cluster/rpc/server.h"
 
 #include "base/buf.h"
+#include "cluster/acceptor.h"
 
 #include <uv.h>
 
 enum {
-    LOCAL_MAX = 64,                /* connections on the socket */
+    LOCAL_MAX = 1024,              /* connections on the socket, if descriptors allow */
     LOCAL_CALLS_MAX = 16,          /* calls of one connection that wait for a reply */
     REMOTE_CALLERS_MAX = 256,      /* connections from other machines */
     REMOTE_SOURCE_MAX = 128,       /* of these from one machine */
@@ -43,15 +44,23 @@ struct server_call {
     struct remote_slot *slot;
 };
 
+/* A response that its caller reads in parts. */
+struct long_reply {
+    struct long_reply *next, *prev;
+    struct bytes body; /* empty: there is none */
+    uint64_t read_ms;  /* when the last part was asked for */
+};
+
 struct server {
     struct server_config config;
-    uv_pipe_t listener;
+    struct acceptor listener;
     struct local *locals;
-    size_t locals_n;
+    size_t locals_n, locals_max;
     struct server_call *calls;
-    struct remote *remote; /* NULL: not listening */
-    ino_t inode;           /* of the socket we made */
-    size_t rest_bytes;     /* of answers that are kept for callers who read them in parts */
+    struct remote *remote;    /* NULL: not listening */
+    ino_t inode;              /* of the socket we made */
+    size_t rest_bytes;        /* of answers that are kept for callers who read them in parts */
+    struct long_reply *rests; /* those answers */
     int handles;
     bool stopping;
     void (*on_stopped)(void *arg);
@@ -72,18 +81,20 @@ void server_handle_closed(struct server *server);
 
 /* --- server_long_reply.c: of the answer that a connection has kept, the last long one --- */
 
-/* Keep a copy of @body in @rest, in the place of what is there. ERR_TOOBIG, ERR_BUSY. */
-int long_reply_keep(struct server *server, struct bytes *rest, const struct bytes *body,
+/* Keep a copy of @body in @rest, in the place of what is there. If memory is short, those that
+ * nobody has read for a minute make way. ERR_TOOBIG, ERR_BUSY. */
+int long_reply_keep(struct server *server, struct long_reply *rest, const struct bytes *body,
                     struct err *err);
 /* Free it. Fine when nothing is kept. */
-void long_reply_drop(struct server *server, struct bytes *rest);
+void long_reply_drop(struct server *server, struct long_reply *rest);
 /* Give @reply the part of @rest that begins at @offset, borrowed, and the size of all. ERR_UNKNOWN:
  * it is not kept any more. */
-int long_reply_part(const struct bytes *rest, int64_t offset, struct reply *reply, struct err *err);
+int long_reply_part(struct server *server, struct long_reply *rest, int64_t offset,
+                    struct reply *reply, struct err *err);
 
 /* --- server_local.c --- */
 
-/* Bind and listen. */
+/* Bind and listen. local_stop() must follow, even if this fails. */
 int local_listen(struct server *server, struct err *err);
 /* Close the socket and all connections. */
 void local_stop(struct server *server);
@@ -92,7 +103,7 @@ void local_reply(struct local *local, const struct reply *reply);
 /* Close the connection. */
 void local_hang_up(struct local *local);
 /* What is kept for it. */
-struct bytes *local_rest(struct local *local);
+struct long_reply *local_rest(struct local *local);
 
 /* --- server_remote.c --- */
 
@@ -101,7 +112,7 @@ void remote_stop(struct remote *remote);
 /* Send @reply to the caller and free @slot. */
 void remote_reply(struct remote_slot *slot, const struct reply *reply);
 /* What is kept for the caller. */
-struct bytes *remote_rest(struct remote_slot *slot);
+struct long_reply *remote_rest(struct remote_slot *slot);
 /* See server.h. */
 const char *remote_source(const struct remote_slot *slot);
 void remote_hang_up(struct remote_slot *slot);

@@ -2,6 +2,7 @@
 #include "cluster/rpc/server_internal.h"
 
 #include "base/base.h"
+#include "base/connection_limit.h"
 #include "base/log.h"
 
 #include <errno.h>
@@ -30,8 +31,8 @@ struct local {
     bool parsing;
     bool ending; /* close when what was written is sent */
     bool closing;
-    uint64_t used_at;  /* when it last said something */
-    struct bytes rest; /* of the last long answer */
+    uint64_t used_at;       /* when it last said something, or got a reply */
+    struct long_reply rest; /* of the last long answer */
 };
 
 /* --- the end of a connection --------------------------------------------------------------- */
@@ -72,7 +73,7 @@ void local_hang_up(struct local *l)
     local_close(l);
 }
 
-struct bytes *local_rest(struct local *l)
+struct long_reply *local_rest(struct local *l)
 {
     return &l->rest;
 }
@@ -224,20 +225,28 @@ void local_reply(struct local *l, const struct reply *reply)
 {
     check(l->calls_n > 0);
     l->calls_n--;
+    l->used_at = uv_now(l->server->config.loop);
     /* A paused connection goes on in on_written(). */
     send_frame(l, reply);
 }
 
 /* --- accepting ----------------------------------------------------------------------------- */
 
-/* Make room: of those with no call under way the one that was silent longest goes. */
+static int64_t idle_from(const struct local *l)
+{
+    return connection_idle_from((int64_t)l->used_at,
+                                l->in.len >= WIRE_HEADER || l->rest.body.len > 0 ||
+                                    uv_stream_get_write_queue_size((const uv_stream_t *)&l->pipe));
+}
+
+/* Close the connection that has been idle for longest. False if none is idle. */
 static bool make_room(struct server *server)
 {
     struct local *oldest = NULL;
     for (struct local *l = server->locals; l; l = l->next)
-        if (l->calls_n == 0 && (!oldest || l->used_at <= oldest->used_at))
+        if (l->calls_n == 0 && (!oldest || idle_from(l) <= idle_from(oldest)))
             oldest = l;
-    if (!oldest)
+    if (!oldest || idle_from(oldest) > (int64_t)uv_now(server->config.loop))
         return false;
     local_close(oldest);
     return true;
@@ -300,16 +309,15 @@ int server_socket(const struct server_call *handle)
     return l && uv_fileno((const uv_handle_t *)&l->pipe, &fd) == 0 ? fd : -1;
 }
 
-static void on_connection(uv_stream_t *listener, int status)
+static void on_connection(void *arg, int fd, const struct sockaddr *peer)
 {
-    struct server *server = listener->data;
+    struct server *server = arg;
     struct err err;
-    if (status < 0 || server->stopping)
-        return;
-    bool room = server->locals_n < LOCAL_MAX || make_room(server);
+    (void)peer;
+    bool room = server->locals_n < server->locals_max || make_room(server);
     struct local *l = mem_alloc(1, sizeof(*l));
     l->server = server;
-    check(uv_pipe_init(server->config.loop, &l->pipe, 0) == 0);
+    check(uv_pipe_init(server->config.loop, &l->pipe, 0) == 0 && uv_pipe_open(&l->pipe, fd) == 0);
     l->pipe.data = l;
     l->used_at = uv_now(server->config.loop);
     l->next = server->locals;
@@ -318,8 +326,7 @@ static void on_connection(uv_stream_t *listener, int status)
     server->locals = l;
     server->locals_n++;
     server->handles++;
-    if (uv_accept(listener, (uv_stream_t *)&l->pipe) < 0 ||
-        uv_read_start((uv_stream_t *)&l->pipe, on_alloc, on_read) < 0)
+    if (uv_read_start((uv_stream_t *)&l->pipe, on_alloc, on_read) < 0)
         local_close(l);
     else if (!peer_may_call(l, &err))
         end_with(l, err.code, err.msg);
@@ -386,6 +393,8 @@ static int bind_at(const char *temp, struct err *err)
 
 int local_listen(struct server *server, struct err *err)
 {
+    acceptor_init(&server->listener, server->config.loop, on_connection, server);
+    server->locals_max = connection_limit(LOCAL_MAX);
     const char *path = server->config.socket_path;
     struct sockaddr_un sa = {.sun_family = AF_UNIX};
     cleanup_free char *temp = str_printf("%s.new", path);
@@ -401,13 +410,9 @@ int local_listen(struct server *server, struct err *err)
     int fd = bind_at(temp, err);
     if (fd < 0)
         return fd;
-    rv = uv_pipe_open(&server->listener, fd);
-    if (rv < 0)
-        close(fd);
-    else
-        rv = uv_listen((uv_stream_t *)&server->listener, BACKLOG, on_connection);
-    if (rv == 0 && rename(temp, path) < 0)
+    if (listen(fd, BACKLOG) < 0 || rename(temp, path) < 0)
         rv = -errno;
+    acceptor_start(&server->listener, fd);
     struct stat st;
     if (rv == 0 && lstat(path, &st) == 0)
         server->inode = st.st_ino;
@@ -418,9 +423,9 @@ int local_listen(struct server *server, struct err *err)
     return 0;
 }
 
-static void on_listener_closed(uv_handle_t *handle)
+static void on_listener_closed(void *server)
 {
-    server_handle_closed(handle->data);
+    server_handle_closed(server);
 }
 
 void local_stop(struct server *server)
@@ -431,5 +436,5 @@ void local_stop(struct server *server)
         unlink(server->config.socket_path);
     while (server->locals)
         local_close(server->locals);
-    uv_close((uv_handle_t *)&server->listener, on_listener_closed);
+    acceptor_close(&server->listener, on_listener_closed);
 }

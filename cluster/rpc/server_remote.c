@@ -17,6 +17,7 @@
 #include "cluster/rpc/server_internal.h"
 
 #include "base/base.h"
+#include "base/connection_limit.h"
 #include "base/log.h"
 #include "cluster/listen_set.h"
 #include "cluster/pki/identity.h"
@@ -62,11 +63,11 @@ struct caller {
     size_t calls_n;
     bool paused; /* not reading: it has too much under way */
     bool parsing;
-    bool ending;          /* close when what was written is sent, or at the deadline */
-    uint64_t deadline_ms; /* 0: none */
-    uint64_t used_at;     /* when it last said something */
-    int64_t tag;          /* who he has shown to be */
-    struct bytes rest;    /* of the last long answer */
+    bool ending;            /* close when what was written is sent, or at the deadline */
+    uint64_t deadline_ms;   /* 0: none */
+    uint64_t used_at;       /* when it last said something, or got a reply */
+    int64_t tag;            /* who he has shown to be */
+    struct long_reply rest; /* of the last long answer */
     char source[SOURCE_TEXT];
 };
 
@@ -264,13 +265,14 @@ void remote_reply(struct remote_slot *slot, const struct reply *reply)
     check(c->calls_n > 0);
     c->calls_n--;
     c->remote->calls_n--;
+    c->used_at = now_ms(c->remote);
     send_text(c, out.data, out.len);
     flush(c);
 }
 
 /* --- who he is ------------------------------------------------------------------------------ */
 
-struct bytes *remote_rest(struct remote_slot *slot)
+struct long_reply *remote_rest(struct remote_slot *slot)
 {
     return &slot->caller->rest;
 }
@@ -487,13 +489,20 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 
 /* --- accepting ------------------------------------------------------------------------------ */
 
+/* A stranger cannot hold its place with an incomplete message. */
+static int64_t idle_from(const struct caller *c)
+{
+    const bool in_transit = c->in.len > 0 || c->rest.body.len > 0 || unread_by(c) > 0;
+    return connection_idle_from((int64_t)c->used_at, c->tag != 0 && in_transit);
+}
+
 /* Of those with no call under way, from the source of @c or all, the one that was silent longest;
  * else @c. */
 static struct caller *silent_longest(struct remote *remote, struct caller *c, bool same_source)
 {
     struct caller *oldest = c;
     for (struct caller *o = remote->callers; o; o = o->next)
-        if (o->calls_n == 0 && o->used_at <= oldest->used_at &&
+        if (o->calls_n == 0 && idle_from(o) <= idle_from(oldest) &&
             (!same_source || strcmp(o->source, c->source) == 0))
             oldest = o; /* new ones are put in front */
     return oldest;
@@ -529,14 +538,13 @@ static struct tls_context *current_tls(struct remote *remote)
     return remote->tls = fresh;
 }
 
-static void on_connection(uv_stream_t *listener, int status)
+static void on_connection(void *arg, int fd, const struct sockaddr *peer)
 {
-    struct remote *remote = listener->data;
-    if (status < 0 || remote->server->stopping)
-        return;
+    struct remote *remote = arg;
+    (void)peer;
     struct caller *c = mem_alloc(1, sizeof(*c));
     c->remote = remote;
-    check(uv_tcp_init(remote->server->config.loop, &c->tcp) == 0);
+    check(uv_tcp_init(remote->server->config.loop, &c->tcp) == 0 && uv_tcp_open(&c->tcp, fd) == 0);
     c->tcp.data = c;
     c->tls = tls_new(current_tls(remote), true);
     c->used_at = now_ms(remote);
@@ -547,20 +555,16 @@ static void on_connection(uv_stream_t *listener, int status)
     remote->callers = c;
     remote->callers_n++;
     remote->handles++;
-    bool accepted = uv_accept(listener, (uv_stream_t *)&c->tcp) == 0;
-    if (accepted)
-        sources_name(&c->tcp, c->source);
-    if (!accepted || !sources_admit(&remote->sources, c->source, (int64_t)c->used_at) ||
+    sources_name(&c->tcp, c->source);
+    if (!sources_admit(&remote->sources, c->source, (int64_t)c->used_at) ||
         uv_read_start((uv_stream_t *)&c->tcp, on_alloc, on_read) < 0) {
         caller_close(c);
         return;
     }
-    uv_os_fd_t fd;
     int timeout = USER_TIMEOUT_MS;
     uv_tcp_nodelay(&c->tcp, 1);
     uv_tcp_keepalive(&c->tcp, 1, KEEPALIVE_S);
-    if (uv_fileno((uv_handle_t *)&c->tcp, &fd) == 0)
-        setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout, sizeof(timeout));
+    setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout, sizeof(timeout));
     limit_callers(remote, c);
     if (!uv_is_active((uv_handle_t *)&remote->timer))
         uv_timer_again(&remote->timer);

@@ -2,6 +2,7 @@
 #include "node/dns/dns.h"
 
 #include "base/base.h"
+#include "base/connection_limit.h"
 #include "base/log.h"
 #include "node/dns/dns_egress.h"
 #include "node/dns/dns_internal.h"
@@ -15,6 +16,7 @@ enum {
     CONNECTIONS_MAX = 128,
     CONNECTIONS_EACH_MAX = 32, /* of one asker */
     IDLE_MS = 10000,           /* of a connection on which nothing is asked */
+    UNREAD_MAX = 256 << 10,    /* bytes of answers that wait for one client */
     BACKLOG = 64,
 };
 
@@ -26,7 +28,8 @@ struct dns_connection {
     uv_timer_t timer;
     int handles;
     bool closing;
-    int held; /* by answers to come */
+    int held;        /* by answers to come */
+    int64_t used_ms; /* when it was opened, or last got an answer */
     struct sockaddr_in from;
     uint8_t in[DNS_MESSAGE_MAX + 2];
     size_t in_len;
@@ -69,6 +72,13 @@ static struct sent *sent_new(const void *data, size_t len, bool stream)
     return s;
 }
 
+static void connection_close(struct dns_connection *c);
+
+static size_t unread_by(const struct dns_connection *c)
+{
+    return uv_stream_get_write_queue_size((const uv_stream_t *)&c->tcp);
+}
+
 static void send_wire(const struct dns_asker *asker, const void *data, size_t len)
 {
     struct dns *dns = asker->dns;
@@ -88,6 +98,10 @@ static void send_wire(const struct dns_asker *asker, const void *data, size_t le
     }
     if (rv < 0)
         free(s);
+    if (c)
+        c->used_ms = (int64_t)uv_now(&dns->daemon->loop);
+    if (c && unread_by(c) > UNREAD_MAX)
+        connection_close(c);
 }
 
 /* Leave out records from the end until the rest, of which @wire is the message, has @limit bytes.
@@ -205,7 +219,6 @@ static void connection_free(struct dns_connection *c)
         dns->connections = c->next;
     if (c->next)
         c->next->prev = c->prev;
-    dns->connections_n--;
     free(c);
     dns_free_if_done(dns);
 }
@@ -275,39 +288,50 @@ static void on_bytes(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     }
 }
 
-static size_t connections_of(const struct dns *dns, const struct sockaddr_in *from)
+static int64_t idle_from(const struct dns_connection *c)
 {
-    size_t n = 0;
-    for (const struct dns_connection *c = dns->connections; c; c = c->next)
-        n += c->from.sin_addr.s_addr == from->sin_addr.s_addr;
-    return n;
+    return connection_idle_from(c->used_ms, c->in_len > 0 || unread_by(c) > 0);
 }
 
-static void on_connect(uv_stream_t *listener, int status)
+/* If more than @max connections are open, of the asker of @newest or of all, close the one that has
+ * been idle for longest. Those that wait for an upstream server count even if they are closed. */
+static void limit_connections(struct dns_connection *newest, bool same_asker, size_t max)
 {
-    struct dns *dns = listener->data;
-    if (status < 0 || dns->freeing)
-        return;
+    struct dns_connection *oldest = newest;
+    size_t n = 0;
+    for (struct dns_connection *c = newest->dns->connections; c; c = c->next) {
+        if ((c->closing && c->held == 0) ||
+            (same_asker && c->from.sin_addr.s_addr != newest->from.sin_addr.s_addr))
+            continue;
+        n++;
+        if (c->held == 0 && idle_from(c) <= idle_from(oldest))
+            oldest = c; /* new ones are put in front */
+    }
+    if (n > max)
+        connection_close(oldest);
+}
+
+static void on_connect(void *arg, int fd, const struct sockaddr *peer)
+{
+    struct dns *dns = arg;
+    uv_loop_t *loop = &dns->daemon->loop;
     struct dns_connection *c = mem_alloc(1, sizeof(*c));
-    int len = sizeof(c->from);
     c->dns = dns;
-    uv_tcp_init(&dns->daemon->loop, &c->tcp);
-    uv_timer_init(&dns->daemon->loop, &c->timer);
+    c->used_ms = (int64_t)uv_now(loop);
+    memcpy(&c->from, peer, sizeof(c->from));
+    check(uv_tcp_init(loop, &c->tcp) == 0 && uv_tcp_open(&c->tcp, fd) == 0);
+    uv_timer_init(loop, &c->timer);
     c->tcp.data = c->timer.data = c;
     c->handles = 2;
     c->next = dns->connections;
     if (c->next)
         c->next->prev = c;
     dns->connections = c;
-    dns->connections_n++;
-    if (uv_accept(listener, (uv_stream_t *)&c->tcp) < 0 ||
-        uv_tcp_getpeername(&c->tcp, (struct sockaddr *)&c->from, &len) < 0 ||
-        dns->connections_n > CONNECTIONS_MAX ||
-        connections_of(dns, &c->from) > CONNECTIONS_EACH_MAX ||
-        uv_read_start((uv_stream_t *)&c->tcp, on_connection_alloc, on_bytes) < 0)
+    uv_timer_start(&c->timer, on_idle, IDLE_MS, IDLE_MS);
+    if (uv_read_start((uv_stream_t *)&c->tcp, on_connection_alloc, on_bytes) < 0)
         connection_close(c);
-    else
-        uv_timer_start(&c->timer, on_idle, IDLE_MS, IDLE_MS);
+    limit_connections(c, true, CONNECTIONS_EACH_MAX);
+    limit_connections(c, false, CONNECTIONS_MAX);
 }
 
 /* --- life ------------------------------------------------------------------------------------- */
@@ -347,18 +371,23 @@ static void on_forwards_freed(struct dns *dns)
     dns_free_if_done(dns);
 }
 
-static void on_closed(uv_handle_t *handle)
+static void on_closed(void *arg)
 {
-    struct dns *dns = handle->data;
+    struct dns *dns = arg;
     if (--dns->handles == 0)
         dns->open = dns->listening = false;
     dns_free_if_done(dns);
 }
 
+static void on_udp_closed(uv_handle_t *handle)
+{
+    on_closed(handle->data);
+}
+
 static void close_sockets(struct dns *dns)
 {
-    uv_close((uv_handle_t *)&dns->udp, on_closed);
-    uv_close((uv_handle_t *)&dns->tcp, on_closed);
+    uv_close((uv_handle_t *)&dns->udp, on_udp_closed);
+    acceptor_close(&dns->tcp, on_closed);
 }
 
 void dns_free(struct dns *dns)
@@ -375,17 +404,15 @@ int dns_listen_at(struct dns *dns, const struct sockaddr_in *address)
 {
     const struct sockaddr *at = (const struct sockaddr *)address;
     uv_udp_init(&dns->daemon->loop, &dns->udp);
-    uv_tcp_init(&dns->daemon->loop, &dns->tcp);
-    dns->udp.data = dns->tcp.data = dns;
+    acceptor_init(&dns->tcp, &dns->daemon->loop, on_connect, dns);
+    dns->udp.data = dns;
     dns->handles = 2;
     dns->open = true;
     int rv = uv_udp_bind(&dns->udp, at, 0);
     if (rv == 0)
         rv = uv_udp_recv_start(&dns->udp, on_alloc, on_datagram);
     if (rv == 0)
-        rv = uv_tcp_bind(&dns->tcp, at, 0);
-    if (rv == 0)
-        rv = uv_listen((uv_stream_t *)&dns->tcp, BACKLOG, on_connect);
+        rv = acceptor_listen(&dns->tcp, at, BACKLOG, false);
     dns->listening = rv == 0;
     if (rv < 0)
         close_sockets(dns);

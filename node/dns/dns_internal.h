@@ -10,6 +10,7 @@
 #ifndef WHERRY_NODE_DNS_DNS_INTERNAL_H
 #define WHERRY_NODE_DNS_DNS_INTERNAL_H
 
+#include "cluster/acceptor.h"
 #include "node/common/daemon.h"
 #include "node/dns/dns.h"
 #include "node/dns/names.h"
@@ -33,12 +34,11 @@ struct dns {
     struct names *names;
     struct dns_forwards *forwards;
     uv_udp_t udp;
-    uv_tcp_t tcp;
+    struct acceptor tcp;
     int handles; /* of these two, that are not closed */
     bool open, listening, freeing;
     int listen_error; /* of libuv, at the last attempt */
     struct dns_connection *connections;
-    size_t connections_n;
     struct dns_held *held; /* answers that wait for the next job of dns_egress.c */
     bool learning;         /* such a job runs */
     struct dns_refusal *refusals;

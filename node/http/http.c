@@ -3,10 +3,9 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/connection_limit.h"
 
-#include <errno.h>
 #include <netinet/tcp.h>
-#include <sys/resource.h>
 #include <unistd.h>
 #include <utlist.h>
 
@@ -14,8 +13,6 @@ enum {
     HELD_MAX_BYTES = 64 << 20,
     PATIENCE_MS = 60000,
     ROUND_NS = 4000000,
-    ROUND_ACCEPTS = 32,
-    REST_MS = 200,
     KEEPALIVE_S = 60,
     KEEPALIVE_AGAIN_S = 10,
 };
@@ -96,8 +93,9 @@ static void tune(int fd)
     setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &(int){KEEPALIVE_AGAIN_S}, sizeof(int));
 }
 
-static void admit(struct http *http, int fd, const struct sockaddr *address)
+static void admit(void *arg, int fd, const struct sockaddr *address)
 {
+    struct http *http = arg;
     if (http->connections_n >= http->connections_max && !evict(http, NULL, 0)) {
         close(fd);
         return;
@@ -110,44 +108,6 @@ static void admit(struct http *http, int fd, const struct sockaddr *address)
     DL_APPEND(http->connections, c);
     http->connections_n++;
     http_wake(c);
-}
-
-static void on_rested(uv_timer_t *timer);
-
-static void on_clients(uv_poll_t *poll, int status, int events)
-{
-    struct http *http = poll->data;
-    bool failed = status < 0;
-    (void)events;
-    for (int i = 0; i < ROUND_ACCEPTS && !failed; i++) {
-        struct sockaddr_storage address;
-        socklen_t len = sizeof(address);
-        int fd = accept4(http->fd, (struct sockaddr *)&address, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
-        if (fd >= 0)
-            admit(http, fd, (struct sockaddr *)&address);
-        else if (errno == EAGAIN)
-            return;
-        else
-            failed = errno != ECONNABORTED && errno != EINTR;
-    }
-    if (failed) { /* out of descriptors: the socket stays readable, and the loop would spin */
-        uv_poll_stop(poll);
-        uv_timer_start(&http->rest, on_rested, REST_MS, 0);
-    }
-}
-
-static void on_rested(uv_timer_t *timer)
-{
-    struct http *http = timer->data;
-    uv_poll_start(&http->poll, UV_READABLE, on_clients);
-}
-
-/* The log and the containers need descriptors more than clients do. */
-static size_t connections_max(void)
-{
-    struct rlimit files;
-    check(getrlimit(RLIMIT_NOFILE, &files) == 0);
-    return files.rlim_cur / 4 < HTTP_CONNECTIONS_MAX ? files.rlim_cur / 4 : HTTP_CONNECTIONS_MAX;
 }
 
 int http_start(const struct http_config *config, struct http **ret_http, struct err *err)
@@ -163,35 +123,36 @@ int http_start(const struct http_config *config, struct http **ret_http, struct 
         http->config.patience_ms = PATIENCE_MS;
     if (str_starts(config->listen, "unix:"))
         http->path = str_copy(config->listen + strlen("unix:"));
-    http->fd = steal_fd(&fd);
-    http->connections_max = connections_max();
-    check(uv_poll_init(config->loop, &http->poll, http->fd) == 0);
-    uv_timer_init(config->loop, &http->rest);
+    http->connections_max = connection_limit(HTTP_CONNECTIONS_MAX);
     uv_idle_init(config->loop, &http->turns);
-    http->poll.data = http->rest.data = http->turns.data = http;
-    http->handles = 3;
-    uv_poll_start(&http->poll, UV_READABLE, on_clients);
+    http->turns.data = http;
+    http->handles = 2;
+    acceptor_init(&http->acceptor, config->loop, admit, http);
+    acceptor_start(&http->acceptor, steal_fd(&fd));
     *ret_http = http;
     return 0;
 }
 
-static void on_closed(uv_handle_t *handle)
+static void on_closed(void *arg)
 {
-    struct http *http = handle->data;
+    struct http *http = arg;
     if (--http->handles > 0)
         return;
     free(http->path);
     free(http);
 }
 
+static void on_turns_closed(uv_handle_t *handle)
+{
+    on_closed(handle->data);
+}
+
 void http_stop(struct http *http)
 {
     while (http->connections)
         http_connection_close(http->connections);
-    uv_close((uv_handle_t *)&http->poll, on_closed);
-    uv_close((uv_handle_t *)&http->rest, on_closed);
-    uv_close((uv_handle_t *)&http->turns, on_closed);
-    close(http->fd);
+    acceptor_close(&http->acceptor, on_closed);
+    uv_close((uv_handle_t *)&http->turns, on_turns_closed);
     if (http->path)
         unlink(http->path);
 }

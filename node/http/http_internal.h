@@ -15,6 +15,7 @@
 #define WHERRY_NODE_HTTP_HTTP_INTERNAL_H
 
 #include "base/buf.h"
+#include "cluster/acceptor.h"
 #include "node/http/http.h"
 
 #include <llhttp.h>
@@ -23,9 +24,7 @@
 struct http {
     struct http_config config; /* without its strings */
     char *path;                /* of a unix socket, or NULL */
-    int fd;
-    uv_poll_t poll;
-    uv_timer_t rest; /* after accept() has failed */
+    struct acceptor acceptor;
     uv_idle_t turns; /* active while somebody is queued */
     int handles;
     struct http_connection *connections; /* the one that was quiet for longest first */

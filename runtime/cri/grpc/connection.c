@@ -378,11 +378,24 @@ int64_t grpc_connection_expire(struct grpc_connection *connection, int64_t now_m
     return next_ms;
 }
 
+bool grpc_connection_is_working(const struct grpc_connection *connection)
+{
+    for (const struct stream *stream = connection->streams; stream; stream = stream->next)
+        if (stream->running)
+            return true;
+    return false;
+}
+
+bool grpc_connection_has_calls(const struct grpc_connection *connection)
+{
+    return connection->streams != NULL;
+}
+
 void grpc_connection_shut_down(struct grpc_connection *connection)
 {
     for (struct stream *stream = connection->streams; stream; stream = stream->next)
         if (stream->call.method)
-            fail(stream, ERR_UNAVAILABLE, "wherry-cri is stopping");
+            fail(stream, ERR_UNAVAILABLE, "wherry-cri is closing the connection");
     nghttp2_submit_goaway(connection->session, NGHTTP2_FLAG_NONE,
                           nghttp2_session_get_last_proc_stream_id(connection->session),
                           NGHTTP2_NO_ERROR, NULL, 0);

@@ -43,7 +43,13 @@ void grpc_connection_finish(struct grpc_call *call);
  * INT64_MAX. */
 int64_t grpc_connection_expire(struct grpc_connection *connection, int64_t now_ms);
 
-/* Fail and cancel all calls because the server stops, and tell the client to send no more. */
+/* True while the owner has one of its calls. */
+bool grpc_connection_is_working(const struct grpc_connection *connection);
+
+/* True from the first header of a call until its response has been output. */
+bool grpc_connection_has_calls(const struct grpc_connection *connection);
+
+/* Fail and cancel all calls, and tell the client to make further ones on a new connection. */
 void grpc_connection_shut_down(struct grpc_connection *connection);
 
 #endif

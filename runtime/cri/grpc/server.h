@@ -3,7 +3,8 @@
  * server - serve unary gRPC calls on a listening socket.
  *
  * The calling thread moves bytes for all connections (connection.h) and never waits for a handler;
- * those run on worker threads (workers.h).
+ * those run on worker threads (workers.h). At the limit of connections, an idle one makes way for
+ * a new one (base/connection_limit.h).
  */
 #ifndef WHERRY_RUNTIME_CRI_GRPC_SERVER_H
 #define WHERRY_RUNTIME_CRI_GRPC_SERVER_H

@@ -6,9 +6,15 @@
 
 #include <errno.h>
 #include <grp.h>
+#include <poll.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/wait.h>
+
+enum {
+    FEW = 64, /* a limit of connections that is cheap to reach */
+};
 
 static char *target(void)
 {
@@ -318,7 +324,8 @@ static void pipelined_calls(void **state)
 static void many_connections(void **state)
 {
     (void)state;
-    int fds[3 * LOCAL_MAX];
+    int fds[3 * FEW];
+    server->locals_max = FEW;
     for (size_t i = 0; i < ARRAY_SIZE(fds); i++) {
         fds[i] = open_raw();
         /* Half of them stall in the middle of a header. */
@@ -328,7 +335,7 @@ static void many_connections(void **state)
     struct client *client = open_client();
     check_echo(client, "echo", "there is room");
     /* Pushed out while it asked nothing, it connects again. */
-    for (int i = 0; i < 2 * LOCAL_MAX; i++)
+    for (int i = 0; i < 2 * FEW; i++)
         close(open_raw());
     /* A newer one is served after all of these were: nobody is pushed out any more. */
     struct client *newer = open_client();
@@ -348,17 +355,18 @@ static void all_waiting_is_busy(void **state)
     struct call call = {.version = WIRE_VERSION, .verb = str_copy("never")};
     wire_put_frame(&call_type, &call, &out);
     record_release(&call_type, &call);
-    int fds[LOCAL_MAX];
+    int fds[FEW];
+    server->locals_max = FEW;
     for (size_t i = 0; i < ARRAY_SIZE(fds); i++) {
         fds[i] = open_raw();
         assert_int_equal(send(fds[i], out.data, out.len, 0), out.len);
     }
-    wait_for(&calls_n, LOCAL_MAX);
+    wait_for(&calls_n, FEW);
     struct client *client = open_client();
     assert_int_equal(call_code(client, "echo", 20000, &err), ERR_BUSY);
     for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
         close(fds[i]);
-    wait_for(&gone_n, LOCAL_MAX);
+    wait_for(&gone_n, FEW);
     check_echo(client, "echo", "room again");
     client_close(client);
 }
@@ -377,6 +385,88 @@ static void bad_targets(void **state)
 
 #define LOCAL(f) cmocka_unit_test_setup_teardown(f, setup_local, teardown)
 
+static void send_call(int fd, const struct call *call)
+{
+    cleanup_buf struct buf frame = BUF_INIT;
+    wire_put_frame(&call_type, call, &frame);
+    assert_int_equal(send(fd, frame.data, frame.len, MSG_NOSIGNAL), frame.len);
+}
+
+static void followers_leave_room_for_others(void **state)
+{
+    (void)state;
+    int fds[200];
+    for (size_t i = 0; i < ARRAY_SIZE(fds); i++) {
+        fds[i] = open_raw();
+        send_call(fds[i], &(struct call){.version = WIRE_VERSION, .verb = (char[]){"never"}});
+    }
+    wait_for(&calls_n, ARRAY_SIZE(fds));
+    struct client *client = open_client();
+    check_echo(client, "echo", "served");
+    client_close(client);
+    for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
+        close(fds[i]);
+}
+
+static void a_response_in_transit_is_not_dropped(void **state)
+{
+    (void)state;
+    server->locals_max = 2;
+    cleanup_close int reader = open_raw();
+    send_call(reader,
+              &(struct call){.version = WIRE_VERSION, .verb = (char[]){"long"}, .parts = true});
+    assert_int_equal(TEMP_FAILURE_RETRY(poll(&(struct pollfd){reader, POLLIN, 0}, 1, -1)), 1);
+    cleanup_close int idle = open_raw();
+    struct client *client = open_client();
+    check_echo(client, "echo", "served");
+    client_close(client);
+    assert_int_equal(poll(&(struct pollfd){reader, POLLRDHUP, 0}, 1, 0), 0);
+    assert_int_equal(poll(&(struct pollfd){idle, POLLRDHUP, 0}, 1, 0), 1);
+}
+
+static void abandoned_long_responses_make_way(void **state)
+{
+    (void)state;
+    struct err err;
+    uv_loop_t loop = {0}; /* only its time is read */
+    struct server own = {.config.loop = &loop};
+    struct long_reply rests[3] = {0};
+    cleanup_free unsigned char *data = mem_alloc(1, WIRE_ANSWER_MAX);
+    const struct bytes body = {data, WIRE_ANSWER_MAX};
+    must(long_reply_keep(&own, &rests[0], &body, &err));
+    must(long_reply_keep(&own, &rests[1], &body, &err));
+    assert_int_equal(long_reply_keep(&own, &rests[2], &body, &err), ERR_BUSY);
+    loop.time += 60000;
+    must(long_reply_part(&own, &rests[0], 1, &(struct reply){0}, &err));
+    must(long_reply_keep(&own, &rests[2], &body, &err));
+    assert_int_equal(long_reply_part(&own, &rests[1], 1, &(struct reply){0}, &err), ERR_UNKNOWN);
+    while (own.rests)
+        long_reply_drop(&own, own.rests);
+}
+
+static void the_loop_runs_on_without_descriptors(void **state)
+{
+    (void)state;
+    struct rlimit files;
+    struct sockaddr_un sa = {.sun_family = AF_UNIX};
+    str_fill(sa.sun_path, sizeof(sa.sun_path), socket_path);
+    cleanup_buf struct buf in = BUF_INIT;
+    cleanup_close int early = open_raw();
+    cleanup_close int late = socket(AF_UNIX, SOCK_STREAM, 0);
+    const struct call later = {.version = WIRE_VERSION, .verb = (char[]){"later"}};
+    send_call(early, &later);
+    assert_true(receive(early, &in) > 0);
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &files), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, files.rlim_max}), 0);
+    const int connected = connect(late, (struct sockaddr *)&sa, sizeof(sa));
+    send_call(early, &later);
+    const ssize_t answered = receive(early, &in);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &files), 0);
+    assert_true(connected == 0 && answered > 0);
+    send_call(late, &later);
+    assert_true(receive(late, &in) > 0);
+}
+
 int main(void)
 {
     signal(SIGPIPE, SIG_IGN); /* as the daemon does */
@@ -394,6 +484,10 @@ int main(void)
         LOCAL(version_is_checked),
         LOCAL(pipelined_calls),
         LOCAL(many_connections),
+        LOCAL(followers_leave_room_for_others),
+        LOCAL(a_response_in_transit_is_not_dropped),
+        LOCAL(abandoned_long_responses_make_way),
+        LOCAL(the_loop_runs_on_without_descriptors),
         LOCAL(all_waiting_is_busy),
         cmocka_unit_test(bad_targets),
     };

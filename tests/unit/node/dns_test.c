@@ -79,11 +79,12 @@ void resolvers_search_for(const struct daemon *d, struct in_addr asker, struct s
 static void listen_here(struct dns *dns)
 {
     struct sockaddr_in any;
-    int udp_len = sizeof(play.udp), tcp_len = sizeof(play.tcp);
+    int udp_len = sizeof(play.udp);
+    socklen_t tcp_len = sizeof(play.tcp);
     assert_int_equal(uv_ip4_addr("127.0.0.1", 0, &any), 0);
     assert_int_equal(dns_listen_at(dns, &any), 0);
     assert_int_equal(uv_udp_getsockname(&dns->udp, (struct sockaddr *)&play.udp, &udp_len), 0);
-    assert_int_equal(uv_tcp_getsockname(&dns->tcp, (struct sockaddr *)&play.tcp, &tcp_len), 0);
+    assert_int_equal(getsockname(dns->tcp.fd, (struct sockaddr *)&play.tcp, &tcp_len), 0);
 }
 
 /* --- whom it asks ----------------------------------------------------------------------------- */
@@ -446,6 +447,50 @@ static void a_short_name_is_searched_for_after_the_clusters_own(void **state)
     ldns_pkt_free(answer);
 }
 
+static int connect_from(uint32_t address)
+{
+    struct sockaddr_in from = {.sin_family = AF_INET, .sin_addr = {htonl(address)}};
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    assert_int_equal(bind(fd, (struct sockaddr *)&from, sizeof(from)), 0);
+    assert_int_equal(connect(fd, (struct sockaddr *)&play.tcp, sizeof(play.tcp)), 0);
+    uv_run(&play.daemon.loop, UV_RUN_NOWAIT);
+    return fd;
+}
+
+static void idle_connections_make_way(void **state)
+{
+    (void)state;
+    int fds[200];
+    for (uint32_t askers = 1; askers <= 8; askers *= 8) {
+        for (uint32_t i = 0; i < ARRAY_SIZE(fds); i++)
+            fds[i] = connect_from(INADDR_LOOPBACK + i % askers);
+        ldns_pkt_free(ask("tasks.web.app", LDNS_RR_TYPE_A, true, 0));
+        wait_for(fds[0]); /* it was closed */
+        for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
+            close(fds[i]);
+    }
+}
+
+static void a_client_that_reads_no_answers_is_disconnected(void **state)
+{
+    (void)state;
+    static const char question[] = "\0\37\0\1\1\0\0\1\0\0\0\0\0\0\5tasks\3web\3app\0\0\1\0\1";
+    /* Each answer has 1 kB, and the kernel would buffer some megabytes. */
+    setsockopt(play.dns->tcp.fd, SOL_SOCKET, SO_SNDBUF, &(int){4096}, sizeof(int));
+    cleanup_close int fd = connect_from(INADDR_LOOPBACK);
+    setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &(int){65536}, sizeof(int));
+    cleanup_buf struct buf questions = BUF_INIT;
+    for (int i = 0; i < 600; i++)
+        buf_append(&questions, question, sizeof(question) - 1);
+    assert_non_null(play.dns->connections);
+    assert_int_equal(send(fd, questions.data, questions.len, 0), questions.len);
+    for (int i = 0; i < 3000 && play.dns->connections; i++) {
+        uv_run(&play.daemon.loop, UV_RUN_NOWAIT);
+        usleep(1000);
+    }
+    assert_null(play.dns->connections);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -458,6 +503,8 @@ int main(void)
         TEST(an_alias_of_an_alias_is_followed),
         TEST(aliases_lead_outside),
         TEST(aliases_in_a_circle_are_told_once),
+        TEST(idle_connections_make_way),
+        TEST(a_client_that_reads_no_answers_is_disconnected),
         TEST(a_resolver_may_have_ipv6),
         TEST(one_that_no_way_leads_to_costs_no_time),
         TEST(answers_are_cached_only_for_the_same_resolvers),

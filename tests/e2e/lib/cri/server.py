@@ -3,6 +3,7 @@
 import grpc
 import json
 import os
+import resource
 import socket
 import stat
 import subprocess
@@ -178,14 +179,22 @@ def a_client_that_speaks_no_http2_is_disconnected():
 
 
 @case
-def connections_are_limited():
-    clients = [socket.socket(socket.AF_UNIX) for _ in range(140)]
-    for client in clients:
-        client.connect(server.socket)
-        client.settimeout(PATIENCE)
-    greeted = sum(bool(client.recv(100)) for client in clients)
-    assert 120 <= greeted <= 127, greeted
-    server.Version()
+def leaked_connections_make_way_and_a_running_call_stays():
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    listener, image = silent_registry()
+    pull = server.begin("PullImage", image=image)
+    with listener.accept()[0]:
+        clients = [socket.socket(socket.AF_UNIX) for _ in range(1100)]
+        for client in clients:
+            client.connect(server.socket)
+            client.settimeout(PATIENCE)
+            assert client.recv(100), "a new connection was refused"
+        hangs_up(clients[0])
+        with server.connect() as channel:
+            assert channel.unary_unary(path_of("Version"))(b"", timeout=PATIENCE)
+        assert len(os.listdir(f"/proc/{server.process.pid}/fd")) < 1100
+        assert not pull.done()
+        pull.cancel()
     for client in clients:
         client.close()
 
