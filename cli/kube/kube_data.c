@@ -2,7 +2,7 @@
 /* ConfigMaps and Secrets: each key that is used becomes a config or secret of its own. */
 #include "base/base.h"
 #include "base/base64.h"
-#include "base/random_word.h"
+#include "base/drawn_secret.h"
 #include "cli/compose/compose_files.h"
 #include "cli/kube/kube_passes.h"
 #include "cli/text/utf8.h"
@@ -283,19 +283,6 @@ static bool is_in_chart(struct kube *k, const struct kube_object *secret)
     return false;
 }
 
-/* Charts also put plain settings into Secrets, and those must follow values.yaml. */
-static bool may_be_credential(const struct kube_entry *entry)
-{
-    static const char *const words[] = {"pass",   "pwd",  "secret", "token", "key",  "salt",
-                                        "cookie", "user", "auth",   "cred",  "seed", "jwt"};
-    size_t at = 0;
-    for (size_t i = 0; i < ARRAY_SIZE(words); i++)
-        if (strcasestr(entry->key, words[i]))
-            return true;
-    return random_word_next(entry->value, entry->len, &at) > 0 ||
-           !is_text(entry->value, entry->len);
-}
-
 const char *kube_entry_source(struct kube *k, struct kube_entry *entry)
 {
     const struct kube_data *data = entry->data;
@@ -309,7 +296,8 @@ const char *kube_entry_source(struct kube *k, struct kube_entry *entry)
     entry->source =
         define(k, entry->at, data->secret, kube_printf(k, "%s.%s", data->name, entry->key),
                entry->value, entry->len);
-    if (data->secret && entry->len > 0 && may_be_credential(entry) && is_in_chart(k, data->object))
+    if (data->secret && entry->len > 0 && is_in_chart(k, data->object) &&
+        drawn_secret_is_possible(entry->key, drawn_secret_trim(entry->value, entry->len)))
         kube_put_bool(k, kube_put_key_map(k, kube_peek(k->compose, "secrets"), entry->source, NULL),
                       "x-wherry.keep", NULL, true);
     return entry->source;

@@ -34,7 +34,8 @@ int replace_secrets_check(const struct arg_texts *replaced, const struct compose
     for (size_t k = 0; k < replaced->n; k++) {
         bool found = false;
         for (size_t i = 0; i < project->contents_n; i++)
-            found |= is_marked(&project->contents[i]) &&
+            found |= project->contents[i].kind == CONTENT_SECRET &&
+                     project->contents[i].data.len > 0 &&
                      is_called(&project->contents[i], project->name, replaced->items[k]);
         if (!found)
             return err_set(err, ERR_INVALID,

@@ -15,7 +15,7 @@
  * the stack's, or the part before a dot: the name of a Kubernetes Secret. */
 void replace_secrets_fill(const struct arg_texts *replaced, struct deploy_request *request);
 
-/* ERR_INVALID if one of the @replaced names is no marked secret of @project. */
+/* ERR_INVALID if one of the @replaced names is no secret of @project that has a value. */
 int replace_secrets_check(const struct arg_texts *replaced, const struct compose_project *project,
                           struct err *err);
 

@@ -2,6 +2,7 @@
 #include "node/trust/kept_secrets.h"
 
 #include "base/base.h"
+#include "base/drawn_secret.h"
 #include "node/common/daemon.h"
 #include "node/trust/contents.h"
 #include "node/trust/daemon_parts.h"
@@ -11,9 +12,13 @@ enum {
     NAMES_SHOWN_MAX = 12,
 };
 
-static enum kept_rule rule_of(const struct deploy_request *r, const struct content *given)
+static enum kept_rule rule_of(const struct deploy_request *r, const struct content *given,
+                              const struct kept_secret *s)
 {
-    if (given->generate == 0)
+    /* Release 0.10.0 marks settings too. */
+    if (given->generate == 0 ||
+        (s->key &&
+         !drawn_secret_is_possible(s->key, drawn_secret_trim(s->given.data, s->given.len))))
         return KEPT_FOLLOWS;
     for (size_t i = 0; i < r->kept_secrets_n; i++)
         if (str_equal(r->kept_secrets[i], given->base))
@@ -82,8 +87,10 @@ int kept_secrets_apply(struct daemon *d, struct deploy_request *request, struct 
             continue;
         struct kept_secret *s = &secrets[n];
         contents[n++] = given;
-        s->rule = rule_of(request, given);
+        const char *dot = strchr(str_or_empty(given->base), '.');
+        s->key = dot ? dot + 1 : NULL;
         buf_append(&s->given, given->data.data, given->data.len);
+        s->rule = rule_of(request, given, s);
         rv = open_stored(d, request->name, given->base, s, err);
         opened += s->stored.len;
         if (rv == 0 && opened > CONTENTS_BYTES_MAX) /* only if it names one again and again */

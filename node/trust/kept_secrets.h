@@ -9,8 +9,11 @@
  * - a text follows the deploy, but each word in it that looks random stays as it is stored, if the
  *   stored text has such a word of the same length after the same context.
  *
- * Wherever another secret of the deploy has a value that was dropped, it gets the stored one too,
- * so that all agree. Any thread that owns the store.
+ * A secret whose name has the form NAME.KEY may be a setting that a client marked on suspicion, so
+ * its single value stays only if it looks drawn (base/drawn_secret.h).
+ *
+ * Wherever another secret of the deploy has a drawn value that was dropped, it gets the stored one
+ * too, so that all agree. Any thread that owns the store.
  */
 #ifndef WHERRY_NODE_TRUST_KEPT_SECRETS_H
 #define WHERRY_NODE_TRUST_KEPT_SECRETS_H
@@ -32,6 +35,7 @@ enum kept_rule {
 
 struct kept_secret {
     enum kept_rule rule;
+    const char *key; /* what follows the first dot of its name, or NULL */
     struct buf given;
     struct buf stored; /* empty: there is none */
     struct buf result;

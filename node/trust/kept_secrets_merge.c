@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which values of a deploy's secrets give way to stored ones. */
 #include "base/base.h"
+#include "base/drawn_secret.h"
 #include "base/random_word.h"
 #include "node/trust/kept_secrets.h"
 
@@ -11,14 +12,10 @@ enum {
     WORDS_MAX = 1024, /* looked up in one deploy, since each takes a pass over a text */
 };
 
-struct span {
-    const char *data;
-    size_t len;
-};
-
 /* A value that the deploy brings, and the stored one that takes its place. */
 struct swap {
-    struct span given, stored;
+    struct secret_text given, stored;
+    bool is_unique; /* the given value cannot be in a text by chance */
 };
 
 struct merge {
@@ -29,27 +26,24 @@ struct merge {
     size_t words_n;
 };
 
-static struct span whole(const struct buf *b)
+static struct secret_text whole(const struct buf *b)
 {
-    return (struct span){str_or_empty(b->data), b->len};
+    return (struct secret_text){str_or_empty(b->data), b->len};
 }
 
 /* A value is used without the line ending that its file has. */
-static struct span trimmed(const struct buf *b)
+static struct secret_text trimmed(const struct buf *b)
 {
-    struct span span = whole(b);
-    while (span.len > 0 && (span.data[span.len - 1] == '\n' || span.data[span.len - 1] == '\r'))
-        span.len--;
-    return span;
+    return drawn_secret_trim(str_or_empty(b->data), b->len);
 }
 
-static bool equals(struct span a, struct span b)
+static bool equals(struct secret_text a, struct secret_text b)
 {
     return a.len == b.len && memcmp(a.data, b.data, a.len) == 0;
 }
 
 /* The first @value in @text from offset @from on that is no part of a longer word, or NULL. */
-static const char *find(struct span text, size_t from, struct span value)
+static const char *find(struct secret_text text, size_t from, struct secret_text value)
 {
     const char *end = text.data + text.len;
     for (const char *at = text.data + from;
@@ -61,17 +55,7 @@ static const char *find(struct span text, size_t from, struct span value)
     return NULL;
 }
 
-static bool is_single_value(const struct buf *b)
-{
-    const struct span value = trimmed(b);
-    for (size_t i = 0; i < value.len; i++)
-        if (iscntrl((unsigned char)value.data[i]) && !isspace((unsigned char)value.data[i]))
-            return true;
-    return str_starts(value.data, "-----BEGIN ") ||
-           (!memchr(value.data, '\n', value.len) && !strstr(value.data, "://"));
-}
-
-static bool is_wanted(const struct merge *m, struct span value)
+static bool is_wanted(const struct merge *m, struct secret_text value)
 {
     for (size_t i = 0; i < m->n; i++)
         if (m->secrets[i].rule == KEPT_REPLACED && equals(trimmed(&m->secrets[i].given), value))
@@ -97,13 +81,18 @@ static bool differs(const struct kept_secret *s)
            !equals(whole(&s->given), whole(&s->stored));
 }
 
-static bool stays_whole(const struct merge *m, const struct kept_secret *s)
+static enum drawn_verdict judge(const struct merge *m, const struct kept_secret *s)
 {
-    return s->rule == KEPT_STAYS && s->stored.len > 0 && is_single_value(&s->given) &&
-           (!differs(s) || !embeds_wanted(m, s));
+    const struct secret_text given = trimmed(&s->given), stored = trimmed(&s->stored);
+    if (s->rule != KEPT_STAYS || s->stored.len == 0)
+        return DRAWN_NOT;
+    enum drawn_verdict verdict = drawn_secret_is_document(given) ? DRAWN_WORDS : DRAWN_WHOLE;
+    if (s->key && !equals(given, stored))
+        verdict = drawn_secret_judge(s->key, given, stored);
+    return verdict == DRAWN_WHOLE && differs(s) && embeds_wanted(m, s) ? DRAWN_WORDS : verdict;
 }
 
-static bool has_swap(const struct merge *m, struct span given, struct span stored)
+static bool has_swap(const struct merge *m, struct secret_text given, struct secret_text stored)
 {
     for (size_t i = 0; i < m->swaps_n; i++)
         if (equals(m->swaps[i].given, given) || equals(m->swaps[i].stored, stored))
@@ -111,36 +100,37 @@ static bool has_swap(const struct merge *m, struct span given, struct span store
     return false;
 }
 
-static void add_swap(struct merge *m, struct span given, struct span stored)
+static void add_swap(struct merge *m, struct secret_text given, struct secret_text stored,
+                     bool is_unique)
 {
     if (m->swaps_n <= KEPT_VALUES_MAX && !equals(given, stored) && !is_wanted(m, given))
-        m->swaps[m->swaps_n++] = (struct swap){given, stored};
+        m->swaps[m->swaps_n++] = (struct swap){given, stored, is_unique};
 }
 
-/* Two drawn words have little in common, unlike two versions of a name. */
-static bool is_redrawn(struct span given, struct span stored)
+/* A Compose file may keep any value, but only a drawn one is replaced in other secrets. */
+static void swap_whole(struct merge *m, const struct kept_secret *s)
 {
-    size_t same = 0;
-    for (size_t i = 0; i < given.len && given.len == stored.len; i++)
-        same += given.data[i] == stored.data[i];
-    return given.len == stored.len && 2 * same < given.len &&
-           random_word_is(stored.data, stored.len);
+    const struct secret_text given = trimmed(&s->given), stored = trimmed(&s->stored);
+    if (s->key || drawn_secret_judge("password", given, stored) != DRAWN_NOT)
+        add_swap(m, given, stored,
+                 given.len >= RANDOM_WORD_MIN && random_word_bits(given.data, given.len) > 0);
 }
 
 /* Look in the stored text for the word that stood where @word does now, after @context. */
-static void match_word(struct merge *m, const struct kept_secret *s, struct span context,
-                       struct span word)
+static void match_word(struct merge *m, const struct kept_secret *s, struct secret_text context,
+                       struct secret_text word)
 {
-    const struct span given = whole(&s->given), stored = whole(&s->stored);
+    const struct secret_text given = whole(&s->given), stored = whole(&s->stored);
     size_t at = 0;
     for (size_t len; (len = random_word_next(stored.data, stored.len, &at)); at += len) {
-        const struct span old = {stored.data + at, len};
+        const struct secret_text old = {stored.data + at, len};
         if (at < context.len ||
-            !equals((struct span){old.data - context.len, context.len}, context) ||
-            !is_redrawn(word, old) || has_swap(m, word, old))
+            !equals((struct secret_text){old.data - context.len, context.len}, context) ||
+            has_swap(m, word, old) ||
+            !random_word_is_redrawn(word.data, word.len, old.data, old.len))
             continue;
         if (!find(given, 0, old)) {
-            add_swap(m, word, old);
+            add_swap(m, word, old, true);
             return;
         }
         if (++m->words_n > WORDS_MAX)
@@ -148,21 +138,35 @@ static void match_word(struct merge *m, const struct kept_secret *s, struct span
     }
 }
 
-static void match_words(struct merge *m, const struct kept_secret *s)
+/* The end of @context that names the word after it, such as "Password=" of "Host=db;Password=". */
+static struct secret_text last_name(struct secret_text context)
 {
-    const struct span given = whole(&s->given), stored = whole(&s->stored);
+    size_t start = context.len;
+    while (start > 0 && !isalnum((unsigned char)context.data[start - 1]))
+        start--;
+    while (start > 0 && (isalnum((unsigned char)context.data[start - 1]) ||
+                         strchr("_-.", context.data[start - 1])))
+        start--;
+    return (struct secret_text){context.data + start, context.len - start};
+}
+
+/* @by_name is for a second pass, which finds the words whose line has changed before their name. */
+static void match_words(struct merge *m, const struct kept_secret *s, bool by_name)
+{
+    const struct secret_text given = whole(&s->given), stored = whole(&s->stored);
     size_t at = 0, after_last = 0;
     for (size_t len;
          m->words_n <= WORDS_MAX && (len = random_word_next(given.data, given.len, &at));
          at += len) {
-        const struct span word = {given.data + at, len};
+        const struct secret_text word = {given.data + at, len};
         size_t start = at;
-        m->words_n++;
+        m->words_n += !by_name;
         if (find(stored, 0, word))
             continue;
         while (start > after_last && at - start < CONTEXT_MAX && given.data[start - 1] != '\n')
             start--;
-        match_word(m, s, (struct span){given.data + start, at - start}, word);
+        const struct secret_text context = {given.data + start, at - start};
+        match_word(m, s, by_name ? last_name(context) : context, word);
         after_last = at + len;
     }
 }
@@ -171,9 +175,8 @@ static void match_words(struct merge *m, const struct kept_secret *s)
  * taken the stored one's place. */
 static bool applies(const struct swap *swap, const struct kept_secret *s)
 {
-    const struct span stored = whole(&s->stored);
-    return random_word_is(swap->given.data, swap->given.len) ||
-           (find(stored, 0, swap->stored) && !find(stored, 0, swap->given));
+    const struct secret_text stored = whole(&s->stored);
+    return swap->is_unique || (find(stored, 0, swap->stored) && !find(stored, 0, swap->given));
 }
 
 static void substitute(const struct swap *swap, struct buf *text)
@@ -196,8 +199,8 @@ static void substitute(const struct swap *swap, struct buf *text)
 
 static void fill_result(const struct merge *m, struct kept_secret *s)
 {
-    const bool stays = stays_whole(m, s);
-    const struct span start = whole(stays ? &s->stored : &s->given);
+    const bool stays = judge(m, s) == DRAWN_WHOLE;
+    const struct secret_text start = whole(stays ? &s->stored : &s->given);
     buf_append(&s->result, start.data, start.len);
     for (size_t i = 0; i < m->swaps_n && !stays; i++)
         if (applies(&m->swaps[i], s) && s->result.len <= CONTENT_BYTES_MAX)
@@ -208,11 +211,13 @@ int kept_secrets_merge(struct kept_secret *secrets, size_t n, struct err *err)
 {
     struct merge m = {.secrets = secrets, .n = n};
     for (size_t i = 0; i < n && m.swaps_n <= KEPT_VALUES_MAX; i++)
-        if (differs(&secrets[i]) && stays_whole(&m, &secrets[i]))
-            add_swap(&m, trimmed(&secrets[i].given), trimmed(&secrets[i].stored));
+        if (differs(&secrets[i]) && judge(&m, &secrets[i]) == DRAWN_WHOLE)
+            swap_whole(&m, &secrets[i]);
     for (size_t i = 0; i < n && m.swaps_n <= KEPT_VALUES_MAX; i++)
-        if (differs(&secrets[i]) && !stays_whole(&m, &secrets[i]))
-            match_words(&m, &secrets[i]);
+        if (differs(&secrets[i]) && judge(&m, &secrets[i]) == DRAWN_WORDS) {
+            match_words(&m, &secrets[i], false);
+            match_words(&m, &secrets[i], true);
+        }
     if (m.swaps_n > KEPT_VALUES_MAX || m.words_n > WORDS_MAX)
         return err_set(err, ERR_TOOBIG,
                        "too many values in changed secrets may have to be kept (limits: %d values, "

@@ -26,8 +26,10 @@ apiVersion: v1
 kind: Secret
 metadata: {name: conf}
 stringData:
+  OAUTH_ENABLED: "${LOGIN:-false}"
   app.ini: |
     log = ${1:-info}
+    login = ${LOGIN:-false}
     url = db://shop:$password@db/shop
     session = Key1$(openssl rand -hex 16)
 YAML
@@ -77,14 +79,17 @@ first=$(variable PASSWORD) session=$(config | grep session)
 test_case "the secrets agree" agree_on "${first:-none}"
 test_case "a second rendering plans nothing" has "No changes" piped plan --exit-code
 test_case "and says what it keeps" has "keeping the stored values of .*shop_db.password" piped deploy
-LEVEL=debug
+LEVEL=debug LOGIN=true
 test_case "a changed setting is deployed" piped deploy
 test_case "and arrives" has "log = debug" config
+test_case "so does a switch whose name suggests a credential" has "^true$" w 1 exec shop.web cat /conf/OAUTH_ENABLED
+test_case "also in the other key" has "login = true" config
 test_case "beside the first password" agree_on "$first"
 test_case "the stack is removed" w 1 rm shop
 test_case "and deployed again" piped deploy
 test_case "with the first password" agree_on "$first"
 test_case "an unknown secret cannot be replaced" says "no secret 'nope'" piped deploy --replace-secret nope
+test_case "a setting may be named although it is not kept" piped plan --replace-secret conf.OAUTH_ENABLED
 test_case "a password is replaced on request" piped deploy --replace-secret db.password
 second=$(variable PASSWORD)
 test_case "by another one" test "$second" != "$first"

@@ -101,6 +101,9 @@ static void only_the_credentials_of_a_chart_are_kept(void **state)
     };
     static const struct kube_case plain[] = {
         {CHART("stringData: {LOG_LEVEL: debug, password: ''}"), "keep:"},
+        {CHART("stringData: {OAUTH_ENABLED: 'true', USE_PASSWORD: 'false'}"), "keep:"},
+        {CHART("stringData: {KEYCLOAK_HOSTNAME: id, AUTHENTIK_LOG_LEVEL: notice}"), "keep:"},
+        {CHART("stringData: {SMTP_HOST: email-smtp.eu-west-1.example.com}"), "keep:"},
         {SECRET("stringData: {password: L0JmdfXeR3}"), "keep:"},
     };
     (void)state;

@@ -19,12 +19,14 @@ struct row {
     const char *stored, *given, *want;
 };
 
-static int merge(const struct row *rows, size_t n)
+/* @keys may be NULL. */
+static int merge_keys(const struct row *rows, const char *const *keys, size_t n)
 {
     cleanup_free struct kept_secret *secrets = mem_alloc(n, sizeof(*secrets));
     struct err err;
     for (size_t i = 0; i < n; i++) {
         secrets[i].rule = rows[i].rule;
+        secrets[i].key = keys ? keys[i] : NULL;
         buf_puts(&secrets[i].stored, rows[i].stored);
         buf_puts(&secrets[i].given, rows[i].given);
     }
@@ -37,6 +39,16 @@ static int merge(const struct row *rows, size_t n)
         buf_release(&secrets[i].result);
     }
     return rv;
+}
+
+static int merge(const struct row *rows, size_t n)
+{
+    return merge_keys(rows, NULL, n);
+}
+
+static void check_key(const char *key, const char *stored, const char *given, const char *want)
+{
+    assert_int_equal(merge_keys(&(struct row){KEPT_STAYS, stored, given, want}, &key, 1), 0);
 }
 
 #define CHECK(...)                                                                                 \
@@ -69,9 +81,9 @@ static void other_secrets_agree_with_it(void **state)
 static void a_password_that_is_an_ordinary_word_changes_only_where_it_is_the_password(void **state)
 {
     (void)state;
-    CHECK({KEPT_STAYS, "changeme", "database", "changeme"},
+    CHECK({KEPT_STAYS, OLD2, "database", OLD2},
           {KEPT_FOLLOWS, "[database]\nport=1\n", "[database]\nport=2\n", "[database]\nport=2\n"},
-          {KEPT_FOLLOWS, "a=1\npw=changeme\n", "a=2\npw=database\n", "a=2\npw=changeme\n"});
+          {KEPT_FOLLOWS, "a=1\npw=" OLD2 "\n", "a=2\npw=database\n", "a=2\npw=" OLD2 "\n"});
 }
 
 static void a_text_changes_but_keeps_its_random_words(void **state)
@@ -107,6 +119,71 @@ static void too_many_values_are_refused(void **state)
     assert_int_equal(merge(rows, KEPT_VALUES_MAX + 1), ERR_TOOBIG);
 }
 
+static void a_setting_of_a_chart_takes_effect(void **state)
+{
+    static const char *const settings[][3] = {
+        {"OAUTH_ENABLED", "false", "true"},
+        {"USE_PASSWORD", "false", "true"},
+        {"KEYCLOAK_HOSTNAME", "id.example.com", "login.example.org"},
+        {"AUTHENTIK_LOG_LEVEL", "info", "debug"},
+        {"SMTP_HOST", "email-smtp.eu-west-1.example.com", "email-smtp.us-east-2.example.com"},
+        {"DB_HOST", "db.c9akciq32xyz.example.com", "db.x7qzk2w9fjvb.example.com"},
+        {"TOKEN_TTL", "31536000000", "86412345678"},
+        {"TOKEN_ALGORITHM", "HS256", "RS512"},
+        {"username", "administrator", "wordpressuser"},
+        {"password", "changeme", "database"},
+        {"BUCKET", "backups-2024", "ArchiveOfApp"},
+        {"HOOK", "https://example.com/" OLD2, "https://example.com/" NEW2},
+        {"DSN", "Host=db;Password=" OLD2, "Host=other;Password=" OLD2},
+        {"app.ini", "class = FileSystemStore\n#", "class = PostgresBackend\n#"},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(settings); i++)
+        check_key(settings[i][0], settings[i][1], settings[i][2], settings[i][2]);
+}
+
+static void a_switch_is_not_rewritten_in_other_secrets(void **state)
+{
+    static const struct row file = {KEPT_FOLLOWS, "title = one\nlogin = false\n",
+                                    "title = two\nlogin = true\n", "title = two\nlogin = true\n"};
+    const struct row of_chart[] = {{KEPT_STAYS, "false", "true", "true"}, file};
+    (void)state;
+    assert_int_equal(merge_keys(of_chart, (const char *[]){"OAUTH_ENABLED", "app.ini"}, 2), 0);
+    CHECK({KEPT_STAYS, "false", "true", "false"}, file);
+}
+
+#define HASH_A "$2a$10$N9qo8uLOickgx2ZMRZoMye.jZAgcfl7p92ldGxad68LJZdL17lhWy"
+#define HASH_B "$2a$10$vI8aWBnW3fID.ZQ4/zo1G.q1lRps.9cGLcZEiGDMVr5yUP1KUOYTa"
+#define PEM_A  "-----BEGIN KEY-----\nMIIEowIBAAKCAQEA" OLD "\nab==\n-----END KEY-----"
+#define PEM_B  "-----BEGIN KEY-----\nMIIEowIBAAKCAQEA" NEW "\ncdef\ng===\n-----END KEY-----"
+
+static void what_a_chart_draws_stays(void **state)
+{
+    static const char *const drawn[][3] = {
+        {"value", OLD, NEW},
+        {"value", "qzjxkvwpfhgmbdyc", "hwxqtzkjrvnfplgb"},
+        {"value", "k{9 ]Q;x=\"~f2$Z", "7&v|:B}e^W #p,Lq"},
+        {"value", "app-secret-" OLD, "app-secret-" NEW},
+        {"value", OLD2, NEW2 NEW2},
+        {"cluster-id", "3f2b8c1e-7a4d-4e9b-b6c2-0d5f8a1e9c73",
+         "c9e1a7d4-2b6f-4c38-9a05-e7f3b1d8246a"},
+        {"dbPassword", "4820571936", "7391648205"},
+        {"password", "fxShtbT7", "L0JmdfXe"},
+        {"password", "set by hand", NEW2},
+        {"password", OLD2, "changeme"},
+        {"auth", "admin:" HASH_A, "admin:" HASH_B},
+        {"tls.crt", PEM_A, PEM_B},
+        {"url", "jdbc:pg://db/app?password=" OLD, "jdbc:pg://db/app?password=" NEW},
+        {"app.ini", "key = qzjxkvwpfhgmbdyc\n#", "key = hwxqtzkjrvnfplgb\n#"},
+        {"app.ini", "a: " HASH_A "\nb: |\n" PEM_A "\n#", "a: " HASH_B "\nb: |\n" PEM_B "\n#"},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(drawn); i++)
+        check_key(drawn[i][0], drawn[i][1], drawn[i][2], drawn[i][1]);
+    check_key("DSN", "Host=db;Password=" OLD, "Host=other;Password=" NEW,
+              "Host=other;Password=" OLD);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -115,6 +192,9 @@ int main(void)
         cmocka_unit_test(a_password_that_is_an_ordinary_word_changes_only_where_it_is_the_password),
         cmocka_unit_test(a_text_changes_but_keeps_its_random_words),
         cmocka_unit_test(a_replaced_value_is_replaced_everywhere_and_nothing_else_is),
+        cmocka_unit_test(a_setting_of_a_chart_takes_effect),
+        cmocka_unit_test(a_switch_is_not_rewritten_in_other_secrets),
+        cmocka_unit_test(what_a_chart_draws_stays),
         cmocka_unit_test(too_many_values_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
