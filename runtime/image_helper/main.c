@@ -114,13 +114,13 @@ static int run_online(char **argv, int64_t max_bytes, bool read_only,
     struct settings settings;
     struct confine confine = {
         .folder = argv[2], .read_only = read_only, .network = true, .max_file_bytes = max_bytes};
-    int rv = settings_read(INPUT_FD, &settings, err);
+    int rv = registry_settings_read(INPUT_FD, &settings, err);
     if (rv < 0)
         return rv;
     rv = enter(&confine, &fd, err);
     if (rv == 0)
         rv = work(&settings, argv[4], fd, max_bytes, err);
-    settings_release(&settings);
+    registry_settings_release(&settings);
     return rv;
 }
 

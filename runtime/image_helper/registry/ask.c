@@ -18,14 +18,14 @@ int ask_digest(const struct settings *settings, const char *name, int folder_fd,
     (void)max_bytes;
     if (rv < 0)
         return rv;
-    struct registries *set = registries_new(settings, &ref, "pull");
+    struct registries *set = registry_set_new(settings, &ref, "pull");
     rv = registry_new(set, &registry, err);
     if (rv == 0)
         rv = document_resolve(registry, ref.digest[0] ? ref.digest : ref.tag, digest, err);
     if (rv == 0)
         report_digest(digest);
     registry_free(registry);
-    registries_free(set);
+    registry_set_free(set);
     return rv;
 }
 
@@ -37,11 +37,11 @@ int ask_entry(const struct settings *settings, const char *name, int folder_fd, 
     (void)folder_fd;
     (void)max_bytes;
     str_fill(ref.registry, sizeof(ref.registry), name);
-    struct registries *set = registries_new(settings, &ref, NULL);
+    struct registries *set = registry_set_new(settings, &ref, NULL);
     int rv = registry_new(set, &registry, err);
     if (rv == 0)
         rv = registry_ping(registry, registry_count(registry) - 1, err);
     registry_free(registry);
-    registries_free(set);
+    registry_set_free(set);
     return rv;
 }

@@ -184,14 +184,14 @@ static int ask(const struct settings *settings, const char *name, enum question 
         return err->code;
     cleanup_free char *running = str_copy(ref.digest);
     ref.digest[0] = '\0'; /* errors are about the tag */
-    struct registries *set = registries_new(settings, &ref, "pull");
+    struct registries *set = registry_set_new(settings, &ref, "pull");
     int rv = registry_new(set, &registry, err);
     if (rv == 0)
         rv = question == QUESTION_TAGS      ? list(registry, err)
              : question == QUESTION_CREATED ? report_created(registry, running, err)
                                             : compare(registry, &ref, running, err);
     registry_free(registry);
-    registries_free(set);
+    registry_set_free(set);
     return rv;
 }
 

@@ -158,7 +158,7 @@ int pull_image(const struct settings *settings, const char *name, int ingest_fd,
     int rv = image_ref_parse(name, &ref, err);
     if (rv < 0)
         return rv;
-    p.set = registries_new(settings, &ref, "pull");
+    p.set = registry_set_new(settings, &ref, "pull");
     rv = get_manifest(&p, settings, &ref, &content, digest, err);
     if (rv == 0)
         rv = measure(&p, &content, max_bytes, err);
@@ -168,6 +168,6 @@ int pull_image(const struct settings *settings, const char *name, int ingest_fd,
         rv = keep_document(&p, &content, digest, err);
     if (rv == 0)
         report_image(digest, NULL);
-    registries_free(p.set);
+    registry_set_free(p.set);
     return rv;
 }

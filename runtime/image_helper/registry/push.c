@@ -231,12 +231,12 @@ int push_image(const struct settings *settings, const char *name, int blobs_fd, 
     (void)max_bytes;
     if (rv < 0 || (rv = read_manifest(&p, &content, err)) < 0)
         return rv;
-    p.set = registries_new(settings, &ref, "pull,push");
+    p.set = registry_set_new(settings, &ref, "pull,push");
     rv = send_blobs(&p, err);
     if (rv == 0)
         rv = send_manifest(&p, &ref, &content, err);
     if (rv == 0)
         report_digest(settings->push_manifest);
-    registries_free(p.set);
+    registry_set_free(p.set);
     return rv;
 }

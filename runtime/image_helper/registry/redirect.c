@@ -36,7 +36,7 @@ struct redirect *redirect_new(const struct settings *settings)
 void redirect_free(struct redirect *g)
 {
     for (size_t i = 0; g && i < g->n; i++) {
-        session_free(g->hosts[i].session);
+        registry_session_free(g->hosts[i].session);
         endpoint_release(&g->hosts[i].endpoint);
     }
     if (g)
@@ -61,7 +61,7 @@ static int add(struct redirect *g, const char *url, struct err *err)
     if (rv < 0)
         return rv;
     /* What it is asked for, it says itself: the repository may have another name there. */
-    h->session = session_new(&h->endpoint, "", "");
+    h->session = registry_session_new(&h->endpoint, "", "");
     g->n++;
     return 0;
 }

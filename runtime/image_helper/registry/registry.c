@@ -49,8 +49,8 @@ static char *make_mount_scope(const struct settings *settings)
     return buf_take(&scope);
 }
 
-struct registries *registries_new(const struct settings *settings, const struct image_ref *ref,
-                                  const char *actions)
+struct registries *registry_set_new(const struct settings *settings, const struct image_ref *ref,
+                                    const char *actions)
 {
     struct registries *set = mem_alloc(1, sizeof(*set));
     cleanup_free char *mounts = make_mount_scope(settings);
@@ -59,15 +59,15 @@ struct registries *registries_new(const struct settings *settings, const struct 
     set->guide = redirect_new(settings);
     for (size_t i = 0; i < settings->endpoints_n; i++) {
         cleanup_free char *scope = make_scope(&settings->endpoints[i], ref, actions);
-        set->sessions[i] = session_new(&settings->endpoints[i], scope, mounts);
+        set->sessions[i] = registry_session_new(&settings->endpoints[i], scope, mounts);
     }
     return set;
 }
 
-void registries_free(struct registries *set)
+void registry_set_free(struct registries *set)
 {
     for (size_t i = 0; set && i < set->settings->endpoints_n; i++)
-        session_free(set->sessions[i]);
+        registry_session_free(set->sessions[i]);
     if (set)
         redirect_free(set->guide);
     free(set);

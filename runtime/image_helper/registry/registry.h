@@ -3,7 +3,7 @@
  * registry - an image's repository, on its registry and the mirrors of it (OCI distribution
  * specification 1.1).
  *
- *     registries_new(&settings, &ref, "pull", &set);   once: who authorizes how
+ *     registry_set_new(&settings, &ref, "pull", &set);   once: who authorizes how
  *     registry_new(set, &registry, &err);              in each thread
  *     for (at = 0; at < registry_count(registry); at++)  mirrors first, in order
  *         registry_get_manifest(registry, at, ...);
@@ -28,11 +28,11 @@ struct settings;
 /* What the threads share. @actions are those of the token's scope: "pull" or "pull,push", the
  * latter with "pull" for the repositories that @settings mount from; NULL asks for none. @settings
  * and @ref are borrowed. Never NULL. */
-struct registries *registries_new(const struct settings *settings, const struct image_ref *ref,
-                                  const char *actions);
+struct registries *registry_set_new(const struct settings *settings, const struct image_ref *ref,
+                                    const char *actions);
 
 /* Free, after the last client. NULL is fine. */
-void registries_free(struct registries *set);
+void registry_set_free(struct registries *set);
 
 /* A client, for one thread at a time. */
 int registry_new(struct registries *set, struct registry **ret, struct err *err);

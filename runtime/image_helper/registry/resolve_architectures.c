@@ -70,12 +70,12 @@ static int resolve(const struct settings *settings, const char *name, bool diges
     int rv = image_ref_parse(name, &ref, err);
     if (rv < 0)
         return rv;
-    struct registries *set = registries_new(settings, &ref, "pull");
+    struct registries *set = registry_set_new(settings, &ref, "pull");
     rv = registry_new(set, &registry, err);
     if (rv == 0)
         rv = report_document(registry, ref.digest, digests, err);
     registry_free(registry);
-    registries_free(set);
+    registry_set_free(set);
     return rv;
 }
 

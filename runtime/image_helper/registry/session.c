@@ -25,7 +25,8 @@ struct session {
     int64_t expires_ms;              /* of the token, by the boot clock; 0: never */
 };
 
-struct session *session_new(const struct endpoint *endpoint, const char *scope, const char *more)
+struct session *registry_session_new(const struct endpoint *endpoint, const char *scope,
+                                     const char *more)
 {
     struct session *s = mem_alloc(1, sizeof(*s));
     s->endpoint = endpoint;
@@ -41,7 +42,7 @@ struct session *session_new(const struct endpoint *endpoint, const char *scope, 
     return s;
 }
 
-void session_free(struct session *s)
+void registry_session_free(struct session *s)
 {
     if (!s)
         return;

@@ -20,10 +20,11 @@ struct session;
 /* For @endpoint (borrowed) and the @scope of its tokens: "repository:team/app:pull", several
  * separated by spaces; "" for none. @more of the same is asked for as long as it is granted. Never
  * NULL. */
-struct session *session_new(const struct endpoint *endpoint, const char *scope, const char *more);
+struct session *registry_session_new(const struct endpoint *endpoint, const char *scope,
+                                     const char *more);
 
 /* Free, overwriting secrets. NULL is fine. */
-void session_free(struct session *session);
+void registry_session_free(struct session *session);
 
 /* The value of the Authorization header to send now, or NULL; auth_wipe() frees it. A token that
  * is about to expire is renewed first, over @http; when that fails the old one is given. */

@@ -137,7 +137,7 @@ static int read_json(int fd, json_t **ret_root, struct err *err)
     return rv;
 }
 
-int settings_read(int fd, struct settings *ret, struct err *err)
+int registry_settings_read(int fd, struct settings *ret, struct err *err)
 {
     struct settings s = {.fd = fd};
     json_t *root;
@@ -147,7 +147,7 @@ int settings_read(int fd, struct settings *ret, struct err *err)
     rv = take(root, &s, err);
     json_decref(root);
     if (rv < 0)
-        settings_release(&s);
+        registry_settings_release(&s);
     else
         *ret = s;
     return rv;
@@ -180,7 +180,7 @@ void endpoint_release(struct endpoint *e)
     *e = (struct endpoint){0};
 }
 
-void settings_release(struct settings *s)
+void registry_settings_release(struct settings *s)
 {
     for (size_t i = 0; i < s->endpoints_n; i++)
         endpoint_release(&s->endpoints[i]);

@@ -64,7 +64,7 @@ struct settings {
 };
 
 /* Read the document at @fd and the system's certificates. It is empty afterwards. */
-int settings_read(int fd, struct settings *ret, struct err *err);
+int registry_settings_read(int fd, struct settings *ret, struct err *err);
 
 /* Put the certificates that the system trusts into the empty @out. */
 void settings_system_ca(struct buf *out);
@@ -76,6 +76,6 @@ int settings_read_endpoint(const struct settings *settings, struct endpoint *ret
 void endpoint_release(struct endpoint *endpoint);
 
 /* Free what @settings holds, overwriting secrets, and zero it. */
-void settings_release(struct settings *settings);
+void registry_settings_release(struct settings *settings);
 
 #endif
