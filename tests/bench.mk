@@ -95,6 +95,11 @@ bench-wear: deps
 	$(MAKE) all $(O)/tests/bench/load
 	tests/bench/wear.sh
 
+# A clean build beside that of release 0.10.0, and the speed of both binaries.
+.PHONY: bench-compile
+bench-compile: deps
+	tests/bench/compile.sh
+
 .PHONY: bench-streams
 bench-streams: all
 	tests/bench/streams.sh
