@@ -2,22 +2,21 @@
 # shellcheck shell=bash
 # Sourced by tests that need the previous release: builds its programs from the repository's history
 # into $previous. Without the history the test is skipped.
-# $RELEASE: which release; the latest by default.
+# $RELEASE: which release; the latest by default. A script about what changed in 0.10.0 sets it to 0.9.0.
 # $WHERRY_PREVIOUS: a folder with programs to use instead, such as those of another distribution.
 
-RELEASE=${RELEASE:-0.9.0}
+RELEASE=${RELEASE:-0.10.0}
 # shellcheck disable=SC2034
 case $RELEASE in
 0.8.0) commit=22d5497 previous_level=8 ;;
 0.9.0) commit=41d6a19 previous_level=9 ;;
+0.10.0) commit=2e1982f previous_level=10 ;;
 *) echo "FAIL $name: unknown release '$RELEASE'"; exit 1 ;;
 esac
 previous=${WHERRY_PREVIOUS:-$top/build/previous/$commit}
 
 skip() {
     echo "skip $name: $*"
-    echo "0 passed, 0 failed, 1 skipped"
-    [ -z "${WHERRY_COUNTS:-}" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
     exit 0
 }
 history() { git -c safe.directory='*' -C "$top" "$@" 2>/dev/null; }
@@ -37,8 +36,8 @@ previous_build() {
     [ ! -d "$previous" ] || return 0
     rm -rf "$source" "$previous.new" && mkdir -p "$source" &&
         history archive "$commit" | tar -xC "$source" &&
-        env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL make -C "$source" -s -j"$(nproc)" CFLAGS="-O0 -g0" WARN= PAGE=no \
-            wherry wherry-shim wherry-image &&
+        env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL make -C "$source" -s -j"$(nproc)" -f "$top/tests/release/previous.mk" \
+            TOP="$top" CFLAGS="-O0 -g0" WARN=-w PAGE=no wherry wherry-shim wherry-image &&
         mkdir "$previous.new" && mv "$source"/wherry{,-shim,-image} "$previous.new" &&
         rm -rf "$source" && mv "$previous.new" "$previous"
 } 9>"$top/build/previous.lock"

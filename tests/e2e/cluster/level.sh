@@ -7,7 +7,7 @@ name=level
 . "$top/tests/release/previous.sh"
 next=$WHERRY WHERRY=$previous/wherry
 begin level 3
-old=$previous_level new=10
+old=$previous_level new=11
 
 level() { w "$1" status --json | jq '.[0].level'; }
 level_is() { [ "$(level "$1")" = "$2" ]; }
@@ -33,7 +33,7 @@ else
 fi
 joined=$(compose joined <<<'services: {a: {image: demo/web:1, scale: 0}, b: {image: demo/web:1, scale: 0, pid: "service:a"}}')
 warns_of_pid() { local out && out=$(WHERRY=$next w 1 deploy -d -f "$joined" 2>&1) && grep "version 0.10 on all nodes" <<<"$out"; }
-test_case "pid: service:NAME is still ignored with a warning" wait_for 20 "the deploy" warns_of_pid
+[ "$old" -ge 10 ] || test_case "pid: service:NAME is still ignored with a warning" wait_for 20 "the deploy" warns_of_pid
 level_stays() { for _ in 1 2 3 4 5; do everywhere $old || return 1; done; }
 test_case "the level stays while one does not know it" level_stays
 

@@ -1,11 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # A stack from git, with data and a generated password, through the life of its cluster: the upgrade from
-# the previous release, new commits, a reboot, and a restore after all machines are lost.
+# release 0.9.0, new commits, a reboot, and a restore after all machines are lost.
 # shellcheck disable=SC2317,SC2154
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
 name=git-lifecycle
+RELEASE=${RELEASE:-0.9.0}
 # shellcheck source=tests/release/previous.sh
 . "$top/tests/release/previous.sh"
 current=$WHERRY
@@ -56,7 +57,7 @@ done
 site plain v1
 test_case "an ordinary file is deployed through the new node" w 2 deploy -f "$work/plain/compose.yaml"
 test_case "and rolled out again through an old one" w 3 restart plain
-upgrade 3 && upgrade 1 && wait_for 60 "the new feature level" shows "feature level 10" w 1 status
+upgrade 3 && upgrade 1 && wait_for 60 "the new feature level" shows "feature level 11" w 1 status
 test_case "after the upgrade the source is added" add 1
 
 # --- commits and a reboot -------------------------------------------------------------------------

@@ -1,12 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# A stack from manifests in a cluster that is partly on the previous release, and through a restore.
+# A stack from manifests in a cluster that is partly on release 0.9.0, and through a restore.
 # shellcheck disable=SC2317,SC2154
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/e2e/lib/kubernetes/shop.sh
 . "$top/tests/e2e/lib/kubernetes/shop.sh"
 name=kube-restore
+RELEASE=${RELEASE:-0.9.0}
 # shellcheck source=tests/release/previous.sh
 . "$top/tests/release/previous.sh"
 next=$WHERRY WHERRY=$previous/wherry
@@ -34,7 +35,7 @@ via=2 test_case "through the old node it is refused too" says "$too_old" deploy
 via=2 test_case "there also without a secret or a volume" says "$too_old" deploy_client
 test_case "nothing of it was applied" diff <(echo "$before") <(state)
 upgrade 2
-wait_for 30 "the new level" level_is 10
+wait_for 30 "the new level" level_is 11
 
 # --- a restore ------------------------------------------------------------------------------------
 test_case "once all nodes are upgraded, it is deployed" deploy

@@ -1,10 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Nodes of the previous release report no devices: services with devices keep running through the
+# Nodes of release 0.9.0 report no devices: services with devices keep running through the
 # upgrade, and requests for GPUs are refused until it is complete.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
 name=devices-upgrade
+RELEASE=${RELEASE:-0.9.0}
 # shellcheck source=tests/release/previous.sh
 . "$top/tests/release/previous.sh"
 next=$WHERRY WHERRY=$previous/wherry

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# 'wherry upgrade' from the previous release, with daemons that start so slowly that their nodes count as
+# 'wherry upgrade' from release 0.9.0, with daemons that start so slowly that their nodes count as
 # down. That release would fail their tasks over without their data.
 # shellcheck disable=SC2317,SC2016
 # shellcheck source=tests/e2e/lib.sh
@@ -8,6 +8,7 @@
 # shellcheck source=tests/e2e/lib/machines/lib.sh
 . "$top/tests/e2e/lib/machines/lib.sh"
 name=upgradedata
+RELEASE=${RELEASE:-0.9.0}
 # shellcheck source=tests/release/previous.sh
 . "$top/tests/release/previous.sh"
 
@@ -41,7 +42,7 @@ deploy_on_b() {
         laptop node activate a && laptop node activate c &&
         laptop exec app.image sh -c 'echo kept >/data/note' && laptop exec app.path sh -c 'echo kept >/data/note'
 }
-test_case "the previous release runs tasks with data" deploy_on_b
+test_case "release 0.9.0 runs tasks with data" deploy_on_b
 task_ids() { laptop ps app --format '{id}' | sort; }
 before=$(task_ids)
 
@@ -50,7 +51,7 @@ settings_are_back() {
 }
 is_paused() { laptop node ls --format '{availability}' | grep -q pause; }
 
-# With another build of the previous release, so that the old leader has yet to see a slow restart.
+# With another build of release 0.9.0, so that the old leader has yet to see a slow restart.
 interrupt() {
     cp -r "$home/old" "$home/rebuilt" && printf '#!/bin/sh\nexec "%s" "$@"\n' "$home/old/wherry" >"$home/rebuilt/wherry"
     on 9 sh -c 'echo $$ >"$1" && exec wherry upgrade --from rebuilt --monitor 1m b' - "$LAB_DATA/upgrade.pid" 2>"$LAB_DATA/upgrade.err" &

@@ -1,12 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# A cluster of the previous release is upgraded under load and then encrypted. No request fails.
+# A cluster of release 0.9.0 is upgraded under load and then encrypted. No request fails.
 # shellcheck disable=SC2317
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/e2e/lib/network/encryption.sh
 . "$top/tests/e2e/lib/network/encryption.sh"
 name=encrypt-upgrade
+RELEASE=${RELEASE:-0.9.0}
 # shellcheck source=tests/release/previous.sh
 . "$top/tests/release/previous.sh"
 export WHERRY_WIREGUARD=userspace
@@ -23,7 +24,7 @@ upgrade_and_encrypt() {
     upgrade 2 && says "too old for encryption" w 2 network encrypt on &&
         says "too old for encryption" w 1 network encrypt on &&
         upgrade 3 && upgrade 1 &&
-        wait_for 60 "the new feature level" prints "feature level 10" w 1 status &&
+        wait_for 60 "the new feature level" prints "feature level 11" w 1 status &&
         wait_for 30 "the note" prints "n1, n2, n3 +container traffic is not encrypted" w 1 status &&
         wait_for 30 "exit status 0" w 1 status && not ip -n "$LAB-1" link show wherry1 &&
         w 1 network encrypt on

@@ -1,11 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Nodes with IPv4, IPv6 and both in one cluster, which starts out on the previous release.
+# Nodes with IPv4, IPv6 and both in one cluster, which starts out on release 0.9.0.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/e2e/lib/network/families.sh
 . "$top/tests/e2e/lib/network/families.sh"
 begin families 0
+RELEASE=${RELEASE:-0.9.0}
 # shellcheck source=tests/release/previous.sh
 . "$top/tests/release/previous.sh"
 shows() { "${@:2}" 2>&1 | tee /dev/stderr | grep -cE -- "$1" >/dev/null; }
@@ -17,7 +18,7 @@ family_up 1 46
 family_up 3 6
 w 2 init >/dev/null
 token=$(w 2 token -q)
-test_case "a node with both families joins the previous release" w 1 join "$PREFIX.2" --token "$token"
+test_case "a node with both families joins release 0.9.0" w 1 join "$PREFIX.2" --token "$token"
 test_case "... which is not confused by its two addresses" soon members_up 2 2
 test_case "... and logs no complaint" not grep -E "rejected addresses|invalid address" "$LAB_RUN/2.log"
 test_case "a node with only IPv6 is refused until all are upgraded" says "only IPv6.*upgrade the cluster first" \

@@ -4,6 +4,7 @@
 . "$(dirname "$0")/../lib.sh"
 . "$top/tests/e2e/lib/ingress/lib.sh"
 name=sites-long
+RELEASE=${RELEASE:-0.9.0}
 . "$top/tests/release/previous.sh"
 begin sites-long 0
 WHERRY=$previous/wherry host_up 1
@@ -33,7 +34,7 @@ YAML
 site_is() { w "$1" node inspect "$2" | jq -e --arg site "$3" '[.. | objects | select(.key == "site") | .value] | unique == [$site]'; }
 labels() { w 2 node label n1 site=cloud && w 2 node label n2 site=cloud && w 2 node label n3 site=cloud && w 2 node label n4 site=home; }
 if [ "$RELEASE" != 0.8.0 ]; then
-    test_case "labels are set while a node runs the previous release" labels
+    test_case "labels are set while a node runs release 0.9.0" labels
     test_case "that node knows them" soon site_is 1 n1 cloud
 fi
 test_case "prefer waits for the upgrade" says 'all nodes must support this feature first: .*n1' w 2 deploy -f "$file"

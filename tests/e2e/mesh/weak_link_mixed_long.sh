@@ -1,10 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# A node of the previous release behind a weak link neither unseats the leader nor counts as down, and
+# A node of release 0.9.0 behind a weak link neither unseats the leader nor counts as down, and
 # its links can be checked.
 . "$(dirname "$0")/../lib.sh"
 . "$top/tests/e2e/lib/network/weak_link.sh"
 name=weak-mixed
+RELEASE=${RELEASE:-0.9.0}
 . "$top/tests/release/previous.sh"
 begin weak-mixed 0
 WHERRY=$previous/wherry host_up 1

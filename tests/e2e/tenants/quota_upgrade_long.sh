@@ -1,9 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# A container that the previous release started comes under a quota without a restart.
+# A container that release 0.9.0 started comes under a quota without a restart.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
 name=quota-upgrade
+RELEASE=${RELEASE:-0.9.0}
 # shellcheck source=tests/release/previous.sh
 . "$top/tests/release/previous.sh"
 # shellcheck source=tests/e2e/lib/quota_cases.sh
@@ -16,7 +17,7 @@ projects=$LAB_RUN/projects
 cli() { w 1 "$@"; }
 eventually() { wait_for 30 "$*" "$@" || "$@"; }
 
-test_case "the previous release runs a task" deploy_text old "app: {$idle_service}"
+test_case "release 0.9.0 runs a task" deploy_text old "app: {$idle_service}"
 stop_for_upgrade 1
 WHERRY=$next
 daemon_start 1

@@ -120,6 +120,7 @@ test_case "they start when the old disks are mounted" each has_data
 [ -n "${LONG:-}" ] || finish
 
 # --- the last release -----------------------------------------------------------------------------
+RELEASE=${RELEASE:-0.9.0}
 # shellcheck source=tests/release/previous.sh
 . "$top/tests/release/previous.sh"
 current=$WHERRY

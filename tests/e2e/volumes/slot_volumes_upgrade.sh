@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# The previous release kept a VOLUME in the container and named anonymous volumes after the task.
+# Release 0.9.0 kept a VOLUME in the container and named anonymous volumes after the task.
 # The first replacement after an upgrade carries that data into slot volumes.
 # shellcheck disable=SC2317
 # shellcheck source=tests/e2e/lib.sh
@@ -8,6 +8,7 @@
 # shellcheck source=tests/e2e/lib/slot_volumes.sh
 . "$top/tests/e2e/lib/slot_volumes.sh"
 name=slotsup
+RELEASE=${RELEASE:-0.9.0}
 # shellcheck source=tests/release/previous.sh
 . "$top/tests/release/previous.sh"
 
@@ -32,7 +33,7 @@ services:
   moved: {image: "demo/notes:1", volumes: [/anon]}
 YAML
 )
-test_case "the previous release deploys" cli deploy -f "$file"
+test_case "release 0.9.0 deploys" cli deploy -f "$file"
 for service in mixed restarted crashed stuck moved; do write "app.$service" $service; done
 inside app.restarted 'rm /data/seed; chown 7:8 /var/db; chmod 700 /var/db'
 WHERRY=$current
@@ -42,8 +43,8 @@ upgrade 1
 test_case "a restart keeps the data in a mixed cluster" survives app.mixed mixed cli restart app.mixed
 test_case "a start-first update keeps slot volumes in a mixed cluster" survives app.mixed mixed cli restart app.mixed
 upgrade 2
-at_level_10() { cli events --json | grep -q "feature level 10 enabled"; }
-wait_for 30 "feature level 10" at_level_10
+at_new_level() { cli events --json | grep -q "feature level 11 enabled"; }
+wait_for 30 "feature level 11" at_new_level
 
 test_case "the first restart after the upgrade keeps the data" survives app.restarted restarted cli restart app.restarted
 test_case "deleted files, owners and modes are carried over" \

@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# make -f previous.mk TOP=THIS-TREE, in the sources of an earlier release: its own Makefile, but with most files
+# compiled in groups, as deploy/compile/objects.mk does today.
+
+GROUPED := $(filter-out %/main.c cli/machine/script.c cli/os/kit.c,$(sort $(shell find store cluster scheduler node cli -name '*.c')))
+$(shell mkdir -p $(addprefix build/groups/,$(sort $(dir $(GROUPED)))) && \
+  awk -v out=build/groups -f '$(TOP)/deploy/compile/groups.awk' $(GROUPED) >build/groups/groups.mk)
+include build/groups/groups.mk
+override obj = $(sort $(foreach source,$(1),$(O)/$(basename $(or $(GROUP_OF_$(source)),$(source))).o))
+
+include Makefile
+
+$(O)/build/groups/%.o: build/groups/%.c
+	@'$(TOP)/deploy/compile/group.sh' $< $@ $(CC) $(ALL_CFLAGS)
