@@ -3,7 +3,7 @@
 # A host loses its power and comes back; so does the leader's host; so do all.
 . "$(dirname "$0")/../lib.sh"
 
-begin lost 3
+LAB_ENCRYPT=${LAB_ENCRYPT:-on} begin lost 3
 load busybox 1 2 3
 
 file=$(compose app <<'YAML'

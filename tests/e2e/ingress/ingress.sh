@@ -3,7 +3,7 @@
 # Sites by host name and path: every rule of a route, the commands, and the life of HAProxy.
 . "$(dirname "$0")/../lib.sh"
 . "$top/tests/e2e/lib/ingress/lib.sh"
-begin ingress 2
+LAB_ENCRYPT=${LAB_ENCRYPT:-on} begin ingress 2
 load nginx 1 2
 
 # --- beside a proxy of the user's own -------------------------------------------------------------

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Names: what a container's resolver answers, of the cluster and of others.
 . "$(dirname "$0")/../lib.sh"
-begin dns 2
+LAB_ENCRYPT=${LAB_ENCRYPT:-on} begin dns 2
 load busybox 1 2
 w 1 cluster set rebalance=off >/dev/null
 

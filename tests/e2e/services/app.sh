@@ -9,6 +9,7 @@ host_up 1 --label zone=a
 host_up 2 --label zone=b
 host_up 3 --label zone=b
 cluster_form 1 2 3
+encrypt "${LAB_ENCRYPT:-on}" || exit 1
 load busybox 1 2 3
 load nginx 1 2 3
 load redis 1 2 3
