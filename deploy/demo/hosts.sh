@@ -114,7 +114,11 @@ daemon_kill() {
     wait_for 20 "the daemon of node $1 to exit" not daemon_alive "$1"
 }
 
-not() { ! "$@"; }
+not() { # not COMMAND...: it fails, but not because it cannot be run
+    local status=0
+    "$@" || status=$?
+    [[ $status != @(0|126|127) ]]
+}
 
 host_cut() { ip -n "$LAB-lan" link set "p$1" down; }
 host_heal() { ip -n "$LAB-lan" link set "p$1" up; }

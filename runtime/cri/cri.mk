@@ -41,7 +41,7 @@ cri-if-possible: $(if $(CRI_POSSIBLE),cri)
 cri-header-if-possible: $(if $(CRI_POSSIBLE),$(CRI_HEADER))
 cri-definition-if-possible:
 	@[ -e $(CRI_PROTO) ] || runtime/cri/fetch-proto.sh $(CRI_API_ROOT) || \
-	  echo "skip   wherry-cri is neither built nor tested: cannot get $(CRI_API_PACKAGE) from Debian 13's archive"
+	  echo "note   wherry-cri is neither built nor tested: cannot get $(CRI_API_PACKAGE) from Debian 13's archive"
 
 build/cri-api$(CRI_PROTO_PATH):
 	$(call say,GET $(CRI_API_PACKAGE))

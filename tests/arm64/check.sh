@@ -40,5 +40,5 @@ test_case "also the command line of this machine" says 'not part of a cluster' "
 [ "$failed" = 0 ] || cat "$work/log"
 kill "$daemon"
 wait "$daemon"
-echo "$passed passed, $failed failed, 0 skipped"
+echo "$passed passed, $failed failed"
 [ "$failed" = 0 ]

@@ -100,8 +100,9 @@ def run_case(name, target, observed, versions=None):
         recorded, title = read_recording(path), title + ", recorded"
     if not run.errors:
         problems += compare(run, recorded, target)
-    notes = "".join(f"; skipped '{glob}': {reason}" for glob, reason in run.skips.items())
-    print(f"{'FAIL' if problems else 'ok  '} {title}: {len(run.observed)} answers, {len(run.pinned)} known to differ{notes}")
+    for glob, reason in run.skips.items():
+        print(f"skip {title}, answers '{glob}': {reason}")
+    print(f"{'FAIL' if problems else 'ok  '} {title}: {len(run.observed)} answers, {len(run.pinned)} known to differ")
     for problem in problems:
         print("     " + problem.replace("\n", "\n     "))
     return 1 if problems else 0

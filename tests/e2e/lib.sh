@@ -10,6 +10,7 @@
 
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 . "$top/deploy/demo/hosts.sh"
+. "$top/tests/e2e/lib/negatives.sh"
 WHERRY=${WHERRY_PROGRAMS:-$top/build/release/bin}/wherry
 images=$top/build/images
 passed=0 failed=0
@@ -45,9 +46,11 @@ begin() { # begin NAME HOSTS
     for n in $(seq "$2"); do host_up "$n"; done
     # shellcheck disable=SC2046
     [ "$2" -eq 0 ] || cluster_form $(seq "$2") || { echo "FAIL $name: no cluster"; exit 1; }
-    [ "$2" -eq 0 ] || [ -z "${LAB_ENCRYPT:-}" ] || w 1 network encrypt "$LAB_ENCRYPT" >/dev/null || exit 1
+    [ "$2" -eq 0 ] || [ -z "${LAB_ENCRYPT:-}" ] || encrypt "$LAB_ENCRYPT" || exit 1
     [ "$2" -lt 3 ] || wait_for 30 "three voters" survives_a_loss
 }
+
+encrypt() { w 1 network encrypt "$1" >/dev/null; } # encrypt on|off|…
 
 # jq 1.6 passes with -e when it gets no input, as from a command that has failed.
 jq() {
@@ -78,8 +81,23 @@ load() { # load IMAGE HOST...
     for n; do w "$n" image load "$images/$image.tar" >/dev/null || return 1; done
 }
 
+# What a busy machine may have done to the lab since a little before TIME, so that a failure can be told from a starved node.
+disturbances() { # disturbances TIME
+    local since pid n
+    since=$(date -u -d "@$(($1 - 10))" +%FT%T)
+    echo "the case took $((EPOCHSECONDS - $1)) s, until $(date -u +%T); the load is $(cut -d' ' -f1 /proc/loadavg)"
+    [ -d "${LAB_RUN:-}" ] || return 0
+    for pid in "$LAB_RUN"/[0-9]*.pid; do
+        n=$(basename "$pid" .pid)
+        [ -S "$LAB_RUN/$n/wherry.sock" ] || continue
+        echo "stalls of n$n: $(timeout 3 "$WHERRY" -H "unix://$LAB_RUN/$n/wherry.sock" debug stalls 2>&1 | head -1 | grep . || echo no answer)"
+    done
+    cat "$LAB_RUN"/[0-9]*.log 2>/dev/null | awk -v since="$since" '$1 >= since && /node .* is down$|this node is the leader/' |
+        sort | tail -5 | grep . || echo "no node was counted as down, and none was elected"
+}
+
 test_case() {
-    local what=$1 out
+    local what=$1 out began=$EPOCHSECONDS
     shift
     if [ -n "${LAB_VM:-}" ] && grep -qxF "$name: $what" "$top/tests/e2e/lib/vm/skipped"; then
         echo "skip $name: $what"
@@ -90,6 +108,7 @@ test_case() {
         failed=$((failed + 1))
         echo "FAIL $name: $what"
         sed 's/^/     | /' <<<"$out" | tail -20
+        disturbances "$began" | sed 's/^/     ! /'
         [ -z "${STOP:-}" ] || { trap - EXIT; exit 1; }
     fi
 }
@@ -103,7 +122,7 @@ finish() {
         done
     fi
     [ -n "${KEEP:-}" ] || lab_down
-    echo "$passed passed, $failed failed, 0 skipped"
+    echo "$passed passed, $failed failed"
     [ -z "${WHERRY_COUNTS:-}" ] || echo "$passed $failed 0" >>"$WHERRY_COUNTS"
     [ $failed -eq 0 ]
     exit
@@ -188,16 +207,6 @@ fill_state() { # fill_state N: 50 services, with more in them than a message may
         } | compose "full$s" >"$LAB_RUN/full"
         w "$host" deploy -d -f "$(cat "$LAB_RUN/full")" "full$s" >/dev/null || return 1
     done
-}
-
-says() { # says PATTERN COMMAND...: fails, and its message has the pattern
-    local pattern=$1 out
-    shift
-    if out=$("$@" 2>&1); then
-        echo "it succeeded: $out"
-        return 1
-    fi
-    grep -qE -- "$pattern" <<<"$out" || { echo "it said: $out"; return 1; }
 }
 
 unwell() { # unwell PATTERN MEMBER: the status has it, and its exit status is 1

@@ -180,6 +180,6 @@ fill 500
 is "what a service needs stays when the disk is short" "$(drive room | grep -v -e bytes -e INFO)" "$registry/torture:1"
 is "it alone" "$(drive ls | cut -d' ' -f1)" docker.io/demo/redis:1
 
-echo "$passed passed, $failed failed, 0 skipped"
+echo "$passed passed, $failed failed"
 [ -n "$WHERRY_COUNTS" ] && echo "$passed $failed 0" >>"$WHERRY_COUNTS"
 [ "$failed" = 0 ]

@@ -49,7 +49,7 @@ disks_finish() {
     done
     disks_gone
     [ -n "${KEEP:-}" ] || lab_down
-    echo "$passed passed, $failed failed, 0 skipped"
+    echo "$passed passed, $failed failed"
     [ -z "${WHERRY_COUNTS:-}" ] || echo "$passed $failed 0" >>"$WHERRY_COUNTS"
     [ $failed -eq 0 ]
     exit

@@ -59,6 +59,6 @@ in_one "$churn" "$seed" 600 601 >/dev/null
 afresh 600
 is "a chain that was emptied is filled again" "$(content $one)" "$(content $two)"
 
-echo "$passed passed, $failed failed, 0 skipped"
+echo "$passed passed, $failed failed"
 [ -z "$WHERRY_COUNTS" ] || echo "$passed $failed 0" >>"$WHERRY_COUNTS"
 [ $failed -eq 0 ]

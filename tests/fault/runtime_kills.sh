@@ -94,6 +94,6 @@ else
     failed=$((failed + 1))
 fi
 
-echo "$passed passed, $failed failed, 0 skipped"
+echo "$passed passed, $failed failed"
 [ -z "$WHERRY_COUNTS" ] || echo "$passed $failed 0" >>"$WHERRY_COUNTS"
 [ $failed -eq 0 ]

@@ -19,9 +19,7 @@ pid=
 within=() devices=() # a command that runs QEMU, and more of its options
 cpu=(-accel "tcg,thread=multi" -cpu max -smp 2)
 if [ "$(dpkg --print-architecture)" != amd64 ]; then
-    echo "tests/vm: only written for amd64 yet"
-    echo "0 passed, 0 failed, 1 skipped"
-    [ -z "${WHERRY_COUNTS:-}" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
+    echo "skip tests/vm: it requires amd64"
     exit 0
 fi
 mkdir -p "$vm"
@@ -70,7 +68,7 @@ report() {
     for stage; do tr -d '\r' <"$log.$stage"; done | tee "$log"
     passed=$(grep -c '^ok ' "$log")
     failed=$(grep -c '^FAIL ' "$log")
-    echo "$passed passed, $failed failed, 0 skipped"
+    echo "$passed passed, $failed failed"
     [ -z "${WHERRY_COUNTS:-}" ] || echo "$passed $failed 0" >>"$WHERRY_COUNTS"
     [ "$failed" = 0 ]
     exit

@@ -5,12 +5,6 @@
 
 count_ps() { w 1 ps "$@" --json | jq length; }
 
-exits() { # exits STATUS COMMAND...
-    local expected=$1
-    shift
-    "$@" >/dev/null 2>&1
-    [ $? = "$expected" ]
-}
 
 names_apart() {
     [ "$(w 1 ps app.web -q | sort | xargs)" = "app.web.1 app.web.2" ] &&

@@ -254,6 +254,6 @@ is "what it had is kept" "$(find "$data/images/ingest/pull" -size +900k | wc -l)
 succeeds "a cut line is resumed by itself" pull $rogue/cut:1
 is "with the same bits" "$(drive ls | grep cut)" "$rogue/cut:1 $redis"
 
-echo "$passed passed, $failed failed, 0 skipped"
+echo "$passed passed, $failed failed"
 [ -n "$WHERRY_COUNTS" ] && echo "$passed $failed 0" >>"$WHERRY_COUNTS"
 [ "$failed" = 0 ]

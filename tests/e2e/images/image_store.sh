@@ -156,6 +156,6 @@ refuses "nor repaired where there is no registry" "not repaired" check repair
 drive load "$images/redis.tar" >/dev/null
 succeeds "until it is loaded again" check
 
-echo "$passed passed, $failed failed, 0 skipped"
+echo "$passed passed, $failed failed"
 [ -n "$WHERRY_COUNTS" ] && echo "$passed $failed 0" >>"$WHERRY_COUNTS"
 [ "$failed" = 0 ]

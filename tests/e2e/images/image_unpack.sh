@@ -167,6 +167,6 @@ drive load "$dir/many129.tar" >"$dir/out" && fail "129 are refused" || ok "129 a
 grep -q "too many layers (129, limit 128)" "$dir/out" && ok "with the limit" || fail "with the limit" "$(cat "$dir/out")"
 is "all of it is whole" "$(drive check | tail -1 | cut -d, -f1)" "5 images"
 
-echo "$passed passed, $failed failed, 0 skipped"
+echo "$passed passed, $failed failed"
 [ -n "$WHERRY_COUNTS" ] && echo "$passed $failed 0" >>"$WHERRY_COUNTS"
 [ "$failed" = 0 ]

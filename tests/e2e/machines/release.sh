@@ -7,8 +7,6 @@
 
 if [ "$(uname -m)" != x86_64 ]; then
     echo "skip release: the stored containers are for x86_64"
-    echo "0 passed, 0 failed, 1 skipped"
-    [ -z "${WHERRY_COUNTS:-}" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
     exit 0
 fi
 

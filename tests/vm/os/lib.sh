@@ -26,8 +26,7 @@ OS_CACHE=${OS_CACHE:-$top/build/os-cache}
 BOOT_SECONDS=300
 
 if [ "$(dpkg --print-architecture)" != amd64 ]; then
-    echo "0 passed, 0 failed, 1 skipped"
-    [ -z "${WHERRY_COUNTS:-}" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
+    echo "skip tests/vm: it requires amd64"
     exit 0
 fi
 

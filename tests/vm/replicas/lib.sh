@@ -24,9 +24,7 @@ WAIT_FACTOR=5
 export PGPASSWORD=test PGUSER=postgres
 
 if [ "$(dpkg --print-architecture)" != amd64 ]; then
-    echo "tests/vm: only written for amd64 yet"
-    echo "0 passed, 0 failed, 1 skipped"
-    [ -z "${WHERRY_COUNTS:-}" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
+    echo "skip tests/vm: it requires amd64"
     exit 0
 fi
 

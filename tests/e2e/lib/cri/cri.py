@@ -203,7 +203,7 @@ def finish():
     for server in _servers if _counts["FAIL"] else []:
         if server.process:
             print(f"--- {server.log_path}", *server.log().splitlines()[-15:], sep="\n")
-    print(f"{_counts['ok']} passed, {_counts['FAIL']} failed, 0 skipped")
+    print(f"{_counts['ok']} passed, {_counts['FAIL']} failed")
     if os.environ["WHERRY_COUNTS"]:
         with open(os.environ["WHERRY_COUNTS"], "a") as f:
             print(_counts["ok"], _counts["FAIL"], 0, file=f)

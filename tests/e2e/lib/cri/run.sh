@@ -10,7 +10,6 @@ export CRI_PROGRAMS=${WHERRY_PROGRAMS:-$top/build/release/bin} CRI_TOP=$top
 [ "$(id -u)" = 0 ] || { echo "run it as root: it makes namespaces"; exit 2; }
 if [ ! -e "$top/build/cri/api.proto" ]; then
     echo "skip $1: wherry-cri is not built, because the CRI's definition is missing (make cri)"
-    [ -z "${WHERRY_COUNTS:-}" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
     exit 0
 fi
 "$top/deploy/demo/images.sh" "$top/build/images" busybox >/dev/null || exit 2

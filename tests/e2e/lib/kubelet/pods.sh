@@ -13,7 +13,6 @@ CRI=${CRI:-wherry-cri}
 
 kube_skip() { # kube_skip REASON
     echo "skip $name: $1"
-    [ -z "${WHERRY_COUNTS:-}" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
     exit 0
 }
 
@@ -33,7 +32,7 @@ kube_finish() {
     [ "$failed" = 0 ] || { tail -n 15 "$KUBE_DIR/cri.log"; grep ^E "$KUBE_DIR/kubelet.log" | tail -n 5; } | cut -c1-400
     [ -n "${KEEP:-}" ] || test_case "the lab goes away" kube_down
     test_case "the machine's settings are unchanged" machine_is_unchanged
-    echo "$passed passed, $failed failed, 0 skipped"
+    echo "$passed passed, $failed failed"
     [ -z "${WHERRY_COUNTS:-}" ] || echo "$passed $failed 0" >>"$WHERRY_COUNTS"
     [ "$failed" = 0 ]
     exit

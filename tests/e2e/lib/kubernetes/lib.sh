@@ -5,7 +5,6 @@
 
 skip_all() { # skip_all REASON
     echo "skip $(basename "$0" .sh): $1"
-    [ -z "${WHERRY_COUNTS:-}" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
     exit 0
 }
 

@@ -78,7 +78,7 @@ apply() { state "$1" "${2:-$boxes}" | "$driver" apply "$(host "$1")" "${3:-1}"; 
 apply_all() { for h in A B C; do apply $h "$@" >"$dir/out" 2>&1 || { cat "$dir/out"; return 1; }; done; }
 
 count() {
-    echo "$passed passed, $failed failed, 0 skipped"
+    echo "$passed passed, $failed failed"
     [ -n "$WHERRY_COUNTS" ] && echo "$passed $failed 0" >>"$WHERRY_COUNTS"
     [ $failed = 0 ]
 }

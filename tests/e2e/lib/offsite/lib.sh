@@ -66,7 +66,6 @@ offsite_pick_remote() {
     offsite_rclone >/dev/null && return
     remote=sftp
     echo "skip $name: S3 needs rclone 1.65 or newer on PATH, or micromamba; using SFTP"
-    [ -z "${WHERRY_COUNTS:-}" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
 }
 
 offsite_pick_kinds() {

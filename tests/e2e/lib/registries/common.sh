@@ -142,7 +142,7 @@ digest_of() { # digest_of ARCHIVE: of its manifest
 }
 
 finish() {
-    echo "$passed passed, $failed failed, 0 skipped"
+    echo "$passed passed, $failed failed"
     [ -z "$WHERRY_COUNTS" ] || echo "$passed $failed 0" >>"$WHERRY_COUNTS"
     [ "$failed" = 0 ]
     exit

@@ -1,0 +1,40 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+#
+# Checks that something is absent or refused. A bare "! COMMAND | grep" also passes when the command is broken, so each
+# of these names the way in which its command must end.
+
+# lacks PATTERN COMMAND...: the command succeeds, and its output does not match the pattern.
+lacks() {
+    local out status
+    out=$("${@:2}" 2>&1) || { echo "it failed with status $?: $out"; return 1; }
+    grep -aE -- "$1" <<<"$out"
+    status=$?
+    [ $status = 1 ]
+}
+
+# says PATTERN COMMAND...: the command fails, and its message matches the pattern.
+says() {
+    local pattern=$1 out
+    shift
+    if out=$("$@" 2>&1); then
+        echo "it succeeded: $out"
+        return 1
+    fi
+    grep -qE -- "$pattern" <<<"$out" || { echo "it said: $out"; return 1; }
+}
+
+# exits STATUS COMMAND...: the command ends with this status, such as grep's 1 for "no match" or curl's 7 for "refused".
+exits() {
+    local status=0
+    "${@:2}" || status=$?
+    [ $status = "$1" ] || { echo "it exited with status $status, not $1"; return 1; }
+}
+
+# Bash calls this. A program that is not installed fails the script, even where a failure was expected.
+command_not_found_handle() {
+    echo "$1: command not found" >&2
+    echo "FAIL ${BASH_SOURCE[1]:-}:${BASH_LINENO[0]}: command not found: $1" >>/proc/$$/fd/1
+    [ -z "${WHERRY_COUNTS:-}" ] || echo "0 1 0" >>"$WHERRY_COUNTS"
+    return 127
+}
