@@ -4,6 +4,7 @@
 #   make            wherry, wherry-shim, wherry-image, wherry-vm
 #   make cri        wherry-cri, the runtime for a Kubernetes node: runtime/cri/cri.mk
 #   sudo make demo  three hosts on this machine run a Compose app; make demo-down removes it all
+#   make check-quick the checks for what you changed: tests/quick.mk
 #   sudo make check what CI runs; make check-unit, check-sim, check-e2e, check-fault: one layer;
 #                   make check-long-PART: the long tests of one area; make check-long: all parts (tests/long.mk)
 #   sudo make release                all packages and archives, for a web server: deploy/package.mk
@@ -24,7 +25,7 @@ TEST_PACKAGES = chromium dpkg-dev clang clang-format clang-tidy lld libclang-rt-
 TEST_PACKAGES += $(if $(wildcard /usr/bin/dockerd),,docker.io docker-compose $$(apt-cache pkgnames docker-cli | grep -x docker-cli))
 # Debian 12 has it in QEMU's package.
 TEST_PACKAGES += $$(apt-cache pkgnames virtiofsd | grep -x virtiofsd)
-# Tests build releases 0.8.0 and 0.9.0.
+# Tests build releases 0.8.0 and 0.9.0 with these.
 TEST_PACKAGES += libmicrohttpd-dev libhttp-parser-dev
 # The encrypted network, and links with delay and loss.
 TEST_PACKAGES += wireguard-go wireguard-tools vde-wirefilter tcpdump iperf3

@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# make check-long-PART runs the long tests of one area; make check-long runs all parts. Each part is
-# planned to end within an hour on two cores. CONTRIBUTING.md says which part to run for a change.
+#   make check-long-PART      the long tests of one area; CONTRIBUTING.md says which part to run for a change
+#   make check-long           the parts that have not passed on this commit, the stalest first; TURN=N: only the Nth
+#   make check-long-status    on which commit each part last passed
+#
+# Each part is planned to end within an hour on two cores.
 
 # Parts that run scripts, which need root. LONG=10 multiplies their kills, rounds and cycles.
 scripts = $(patsubst %,tests/%.sh,$(1))
@@ -39,7 +42,8 @@ LONG_boot = $(call scripts,vm/systemd vm/check)
 LONG_os = $(filter-out %/lib.sh,$(wildcard tests/vm/os/*.sh)) $(wildcard tests/e2e/machines/os_*.sh)
 LONG_machines = $(call scripts,e2e/machines/machine_long vm/machine)
 LONG_docs = $(call scripts,e2e/cli/guides)
-LONG_release = $(call scripts,e2e/machines/download)
+LONG_release = $(call scripts,e2e/machines/download) $(FROM_0_9_0)
+FROM_0_9_0 = $(call scripts,e2e/machines/devices_upgrade e2e/machines/upgrade_data e2e/volumes/slot_volumes_upgrade)
 # This one also gets every fault script that no other part names.
 LONG_runtime = $(call scripts,e2e/docker/docker_streams e2e/docker/docker_lost_node) \
   $(filter-out $(foreach part,$(filter-out runtime,$(SCRIPT_PARTS)),$(LONG_$(part))),$(FAULT))
@@ -47,10 +51,10 @@ SCRIPT_PARTS = cluster network storage backups apps churn services runtime docke
 LONG_SCRIPTS = $(foreach part,$(SCRIPT_PARTS),$(LONG_$(part)))
 
 # Two guests keep two processors busy.
-check-long-replicas: export CHECK_JOBS = 1
+long-replicas: export CHECK_JOBS = 1
 
 # Swap is machine-wide, and these scripts turn it on and off.
-check-long-sleep: export CHECK_JOBS = 1
+long-sleep: export CHECK_JOBS = 1
 
 # What else a part builds.
 BUILD_cri = cri $(O)/tests/unit/runtime/pod_test
@@ -58,55 +62,64 @@ BUILD_cri = cri $(O)/tests/unit/runtime/pod_test
 # What a part runs after its scripts.
 AFTER_boot = BUILDS=1 tests/vm/check.sh
 AFTER_release = tests/release/rebuild.sh build/download-test || status=1; \
-  RELEASE=0.8.0 tests/run_scripts.sh $(call scripts,e2e/machines/upgrade e2e/cluster/level e2e/images/layer_delta)
+  RELEASE=0.9.0 tests/run_scripts.sh $(FROM_ANY_RELEASE) tests/e2e/network/own_dns_server.sh || status=1; \
+  RELEASE=0.8.0 tests/run_scripts.sh $(FROM_ANY_RELEASE)
+FROM_ANY_RELEASE = $(call scripts,e2e/machines/upgrade e2e/cluster/level e2e/images/layer_delta)
 
 LONG_PARTS = unit lint sim fuzz $(SCRIPT_PARTS) debian13
 
-.PHONY: check-long $(LONG_PARTS:%=check-long-%)
+.PHONY: check-long check-long-status $(LONG_PARTS:%=check-long-%) $(LONG_PARTS:%=long-%)
 
 check-long:
-	@failed=; for part in $(LONG_PARTS:%=check-long-%); do \
-	  tests/cpu_time.py $$part $(MAKE) $$part || failed="$$failed $$part"; done; \
-	[ -z "$$failed" ] || { echo "failed:$$failed"; exit 1; }
+	@MAKE='$(MAKE)' tests/long.sh $(if $(TURN),turn $(TURN),resume) $(LONG_PARTS)
+
+check-long-status:
+	@tests/long.sh status $(LONG_PARTS)
+
+$(LONG_PARTS:%=check-long-%): check-long-%:
+	@MAKE='$(MAKE)' tests/long.sh run $*
+
+# --- what each part does ---------------------------------------------------------------------------
 
 # A name server with dynamic updates, whose service must not take port 53, and lego.
 .PHONY: deps-dns
 deps-dns: deps-test
 	@[ -e /usr/sbin/knotd ] || [ ! -d /run/systemd/system ] || systemctl mask knot.service
 	$(call install,knot lego)
-check-long-ingress: deps-dns
+long-ingress: deps-dns
 
 .PHONY: deps-os
 deps-os: deps-test
 	$(call install,mmdebstrap erofs-utils ovmf xorriso)
-check-long-os: deps-os
+long-os: deps-os
 
 # gVisor, for a runtime class.
 .PHONY: deps-runsc
 deps-runsc: deps-test
 	$(call install,runsc)
-check-long-cri: deps-runsc
+long-cri: deps-runsc
 
-$(SCRIPT_PARTS:%=check-long-%): check-long-%: deps-test
+$(SCRIPT_PARTS:%=long-%): long-%: deps-test
 	$(MAKE) -j$$(nproc) all $(DRIVERS) $(BUILD_$*)
 	status=0; LONG=10 tests/run_scripts.sh $(LONG_$*) || status=1; \
 	$(if $(AFTER_$*),$(AFTER_$*) || status=1;) exit $$status
 
 # make check runs these with sanitizers; here they run as the release is compiled.
-check-long-unit:
+long-unit:
 	$(MAKE) -j$$(nproc) check-unit
 
-check-long-lint: cri-header-if-possible
+long-lint: cri-header-if-possible
+	$(MAKE) -k -j$$(nproc) $(call alone,$(shell find base store cluster scheduler runtime node cli tests -name '*.c'))
 	LONG=10 tests/tidy.sh
 
 # The default number of runs comes first: only then does cluster_test check how many faults it injected.
-check-long-sim:
+long-sim:
 	$(MAKE) -j$$(nproc) check-sim
 	LONG=10 SIM_CLUSTER_DAYS=2000 SIM_DAYS=500 tests/run.sh $(SIM)
 
-check-long-fuzz:
+long-fuzz:
 	$(MAKE) -j$$(nproc) fuzz FUZZ_SECONDS=60
 
-check-long-debian13: deps-test
+long-debian13: deps-test
 	$(MAKE) -j$$(nproc) all $(DRIVERS)
 	tests/debian13.sh

@@ -8,7 +8,8 @@ FETCH_LIB_SRC = $(filter-out runtime/image_helper/main.c,$(FETCH))
 .PHONY: unit sim check-unit check-sim
 .SECONDARY:
 
-$(TEST_LIB): $(call obj,$(LIB_SRC) $(FETCH_LIB_SRC) $(filter-out %/main.c,$(VM_SRC)))
+TEST_LIB_OBJECTS = $(call obj,$(LIB_SRC) $(FETCH_LIB_SRC) $(filter-out %/main.c,$(VM_SRC)))
+$(TEST_LIB): $(TEST_LIB_OBJECTS)
 	$(Q)rm -f $@; ar rcs $@ $^
 
 # Where a test defines a function of the library, its own definition counts: see replaced.mk.
@@ -16,6 +17,19 @@ $(O)/tests/%_test: $(O)/tests/%_test.o $(TEST_LIB)
 	$(call say,LD $@)
 	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,-z,muldefs $(TEST_LDFLAGS) -o $@ $(filter %.o,$^) $(TEST_FIRST) $(TEST_LIB) $(LIBS) $(FETCH_LIBS) \
 	  -lcmocka
+
+# With sanitizers the library is so large that linking it into each unit test would take longer than the tests. So they
+# share it, but for those that wrap its calls.
+ifneq ($(SAN),)
+$(O)/libwherry.so: $(TEST_LIB_OBJECTS)
+	$(call say,LD $@)
+	$(Q)$(CC) $(ALL_LDFLAGS) -shared -Wl,-soname,$(@F) -o $@ $^ $(LIBS) $(FETCH_LIBS)
+
+$(filter-out %/restic_test %/conntrack_test,$(UNIT)): %: %.o | $(O)/libwherry.so
+	$(call say,LD $@)
+	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,-rpath,$(abspath $(O)) -o $@ $(filter %.o,$^) $(TEST_FIRST) $(O)/libwherry.so \
+	  $(LIBS) $(FETCH_LIBS) -lcmocka
+endif
 
 # A whole cluster in one process: its parts come before the real ones, which it sees all calls of.
 SIM_CLUSTER = $(wildcard tests/sim/cluster/*.c)
@@ -71,7 +85,7 @@ FAILURES = $(CURDIR)/build/failures
 # In check-long alone.
 ONLY_LONG = tests/e2e/machines/download.sh tests/e2e/cluster/twenty.sh
 ONLY_LONG += $(wildcard tests/e2e/vm/vm_*.sh) tests/e2e/volumes/storage_random.sh tests/e2e/cluster/churn.sh
-ONLY_LONG += tests/e2e/cli/guides.sh
+ONLY_LONG += tests/e2e/cli/guides.sh $(FROM_0_9_0)
 ONLY_LONG += $(LONG_apps) $(wildcard tests/e2e/*/*_long.sh)
 E2E = $(filter-out $(ONLY_LONG) tests/e2e/lib/%,$(wildcard tests/e2e/*/*.sh))
 FAULT = $(filter-out tests/fault/lib.sh,$(wildcard tests/fault/*.sh))
@@ -134,6 +148,14 @@ check-listed:
 	@[ -z "$(MISSING)" ] || { echo "FAILED a target runs $(MISSING), which does not exist"; exit 1; }
 	@echo "ok     every test script is run by a target"; [ -z "$$WHERRY_COUNTS" ] || echo "1 0 0" >>"$$WHERRY_COUNTS"
 
+# alone(SOURCES): targets that compile each by itself and fully optimized. A group can hide a missing include, and
+# some warnings need the optimizer.
+alone = $(patsubst %.c,build/alone/%.s,$(filter-out $(if $(CRI_POSSIBLE),,$(CRI_SRC) $(CRI_TEST_SRC)) cli/os/kit.c \
+  cli/machine/script.c runtime/shim/% deploy/%,$(1)))
+build/alone/%.s: %.c | cri-header-if-possible
+	$(Q)mkdir -p $(@D) && $(CC) $(ALL_CFLAGS) $(CRI_CFLAGS) -O2 -S -o $@ $<
+-include $(shell find build/alone -name '*.d' 2>/dev/null)
+
 # The sanitizer build has no warnings turned on.
 check-warnings: cri-header-if-possible
 	$(Q)$(CC) $(filter-out -MMD -MP,$(ALL_CFLAGS)) $(CRI_CFLAGS) -fsyntax-only \
@@ -148,10 +170,10 @@ check-unsanitized: $(UNSANITIZED)
 
 # With sanitizers, -O0 compiles in a third of the time of -O1, which saves more than the tests lose.
 # What the simulations spend their time in stays optimized; base/ also has a recursion that must fit a thread's stack.
-$(foreach dir,base cluster/raft scheduler tests/sim,build/san-quick/$(dir)/%.o): ALL_CFLAGS += -O1
+$(foreach dir,base cluster/raft scheduler tests/sim,$(call objects_in,build/san-quick,$(dir))): ALL_CFLAGS += -O1
+QUICK_SAN = SAN=address,undefined O=build/san-quick CFLAGS='-O0 -gline-tables-only'
 check-san:
-	$(MAKE) SAN=address,undefined O=build/san-quick CFLAGS='-O0 -gline-tables-only' \
-	  check-unit check-sim fuzz FUZZ_SECONDS=2 FUZZ_SEED=1
+	$(MAKE) $(QUICK_SAN) check-unit check-sim fuzz FUZZ_SECONDS=2 FUZZ_SEED=1
 
 check-e2e: all $(DRIVERS)
 	tests/run_scripts.sh $(E2E)
@@ -163,4 +185,5 @@ check-fault: all $(DRIVERS)
 check-vm: all $(DRIVERS)
 	tests/run_scripts.sh $(LONG_boot)
 
+include tests/quick.mk
 include tests/long.mk

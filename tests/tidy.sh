@@ -1,47 +1,72 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# clang-tidy on the source and test files that were added since 0.8.0, as .clang-tidy says; a renamed
-# file is not new (new_files.sh). Without the history there is nothing to compare with, and nothing is checked.
+# tidy.sh [FILE...]: clang-tidy, as .clang-tidy says, on the C files that were added since 0.8.0, or on those among FILE.
+# A renamed file is not new (new_files.sh). Without the history there is nothing to compare with, and nothing is checked.
 # LONG=10 has the analyzer follow about as many paths as by default, which takes five times as long.
-# QUICK=1 runs the analyzer only on files added since 0.9.0; older files get the other checks.
+# QUICK=1 runs the analyzer only on files that changed since the last release; the others get the other checks.
 cd "$(dirname "$0")/.." || exit 2
-since=22d5497
+since=22d5497 last_release=2e1982f
+
+skip() { echo "skip   $*" && tests/skipped.sh <<<"skip $*"; }
+
+status=0
 files=$(tests/new_files.sh $since)
-found=$?
-[ $found = 0 ] || [ $found = 3 ] || exit 2
-if [ $found = 3 ]; then
-    echo "skip   tidy: this copy has no history since $since"
-    [ -z "$WHERRY_COUNTS" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
-    exit 0
-fi
+case $? in
+0) ;;
+3) skip "tidy: this copy has no history since $since"; exit ;;
+*) exit 2 ;;
+esac
 # Each version has other checks behind the same patterns.
 version=$(clang-tidy --version | sed -n 's/.*LLVM version \([0-9]*\).*/\1/p')
-if [ "${version:-14}" != 14 ]; then
-    echo "skip   tidy: the checks are chosen for clang-tidy 14, this is $version"
-    [ -z "$WHERRY_COUNTS" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
-    exit 0
-fi
+[ "${version:-14}" = 14 ] || { skip "tidy: the checks are chosen for clang-tidy 14, this is $version"; exit; }
+files=$(grep '\.c$' <<<"$files")
+[ $# = 0 ] || files=$(grep -xF "$(printf '%s\n' "$@")" <<<"$files")
 if [ ! -e build/cri/api.pb-c.h ]; then
-    echo "skip   tidy of wherry-cri: its generated header is missing (make cri)"
-    [ -z "$WHERRY_COUNTS" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
+    skip "tidy of wherry-cri: its generated header is missing (make cri)" || status=1
     files=$(grep -vE '/cri/|/fuzz_cri_' <<<"$files")
 fi
-mapfile -t new < <(grep '\.c$' <<<"$files")
-analyzed=$files
-[ -z "${QUICK:-}" ] || analyzed=$(tests/new_files.sh 41d6a19) || exit 2
-analyzed=$(grep '\.c$' <<<"$analyzed")
-export analyzed
-run() { # run FILE
-    local out options=(--quiet)
-    grep -qxF "$1" <<<"$analyzed" || options+=('--checks=-clang-analyzer-*')
-    if out=$(clang-tidy "${options[@]}" "$1" -- -std=gnu17 -D_GNU_SOURCE -I. -isystem /usr/share/include/llhttp -isystem build/cri -include tests/tidy.h \
-        -Xclang -analyzer-config -Xclang max-nodes=$((20000 * ${LONG:-1})) 2>/dev/null); then exit 0; fi
-    printf 'FAILED tidy %s\n%s\n' "$1" "$out"
-    exit 1
+
+tidy() { # tidy FILE [OPTION...]
+    clang-tidy --quiet "${@:2}" "$1" -- -std=gnu17 -D_GNU_SOURCE -I. -isystem /usr/share/include/llhttp -isystem build/cri \
+        -include tests/tidy.h -Xclang -analyzer-config -Xclang max-nodes=$((20000 * ${LONG:-1})) 2>/dev/null
 }
-export -f run
-status=0
-[ ${#new[@]} -eq 0 ] || printf '%s\0' "${new[@]}" | xargs -0 -P "$(nproc)" -I FILE bash -c 'run FILE' || status=1
-[ $status = 1 ] || echo "ok     tidy (${#new[@]} files)"
-[ -z "$WHERRY_COUNTS" ] || echo "$((1 - status)) $status 0" >>"$WHERRY_COUNTS"
+
+check() { # check FILE [OPTION...]
+    local out
+    out=$(tidy "$@") || { printf 'FAILED tidy %s\n%s\n' "$1" "$out"; return 1; }
+}
+
+# Without the analyzer most of the time goes to the headers, so these files are read in groups, as for the compiler.
+# Whatever is found in a group is looked for again in its single files.
+check_lightly() { # check_lightly FILE-OR-GROUP
+    local file status=0 light='--checks=-clang-analyzer-*'
+    [[ $1 == build/* ]] || { check "$1" "$light"; return; }
+    tidy "$1" "$light,-bugprone-suspicious-include" --header-filter='\.c$' >/dev/null && return
+    while read -r file; do check "$file" "$light" || status=1; done < <(sed -n 's/^#include "\(.*\)"$/\1/p' "$1")
+    return $status
+}
+
+grouped() { # grouped FILE...: the files of their groups, and those that are in none
+    local product groups
+    mapfile -t product < <(printf '%s\n' "$@" | grep -v ^tests/)
+    dirname "${product[@]/#/build/tidy/}" | sort -u | xargs mkdir -p
+    groups=$(awk -v out=build/tidy -f deploy/compile/groups.awk "${product[@]}") || return 1
+    sed -n 's/.* := //p' <<<"$groups" | sort -u
+    printf '%s\n' "$@" | grep -vxF "$(sed 's/^GROUP_OF_\(.*\) := .*/\1/' <<<"$groups")"
+}
+
+each() { xargs -r -n 1 -P "$(nproc)" bash -c "$1"' "$1"' each; } # each FUNCTION: for the lines of standard input
+export -f tidy check check_lightly
+
+analyzed=$files
+if [ -n "${QUICK:-}" ]; then
+    changed=$(SINCE=$last_release tests/changed.sh files) || exit 2
+    analyzed=$(grep -xF "$changed" <<<"$files")
+    mapfile -t others < <(grep -vxF "$changed" <<<"$files")
+    light=$(grouped "${others[@]}") || exit 2
+    each check_lightly <<<"$light" || status=1
+fi
+each check <<<"$analyzed" || status=1
+[ $status = 1 ] || echo "ok     tidy ($(grep -c . <<<"$files") files)"
+[ -z "${WHERRY_COUNTS:-}" ] || echo "$((1 - status)) $status 0" >>"$WHERRY_COUNTS"
 exit $status

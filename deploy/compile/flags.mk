@@ -9,6 +9,9 @@ ARCH = $(HOST_ARCH)
 MODE := $(if $(SAN),san-$(subst $(comma),-,$(SAN)),$(if $(filter 1,$(COVERAGE)),coverage,$(if $(filter 1,$(DEBUG)),debug,release)))
 O := build/$(MODE)$(if $(filter-out $(HOST_ARCH),$(ARCH)),-$(ARCH))
 
+# objects_in(BUILD-DIRECTORY,DIRECTORY): patterns for the objects of a directory of sources.
+objects_in = $(1)/$(2)/%.o $(1)/build/groups/$(2)/%.o
+
 WARN = -Wall -Wextra -Wshadow -Wconversion -Wformat=2 -Wswitch-enum -Wvla -Wmissing-prototypes \
   -Wstrict-prototypes -Wnull-dereference -Wpointer-arith -Wcast-align $(WERROR)
 # A compiler that is newer than Debian 13's knows more warnings. They should not stop a user's build.
@@ -19,11 +22,11 @@ else ifeq ($(MODE),coverage)
 MODE_CFLAGS = -O0 --coverage -fprofile-update=atomic
 MODE_LDFLAGS = --coverage
 else ifeq ($(MODE),release)
-# Optimizing is most of the compiler's work, so only the code in which a node computes gets all of it. The rest
-# waits for the kernel and for libraries: "make bench-compile" compares both. CFLAGS='-O2 -g' applies to everything.
+# Optimizing is most of the compiler's work, so only the code in which a node computes gets all of it. The rest mostly
+# waits for the kernel and for libraries, as "make bench-compile" shows. CFLAGS='-O2 -g' applies to everything.
 OPTIMIZE = -Og
-HOT = base store scheduler
-$(foreach dir,$(HOT),$(O)/$(dir)/%.o $(O)/build/groups/$(dir)/%.o): OPTIMIZE = -O2
+HOT = base store cluster scheduler
+$(foreach dir,$(HOT),$(call objects_in,$(O),$(dir))): OPTIMIZE = -O2
 MODE_CFLAGS = -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fPIE
 MODE_LDFLAGS = -pie -Wl,-z,relro,-z,now
 else
@@ -31,7 +34,7 @@ else
 CC := $(filter ccache,$(CC)) clang
 CFLAGS ?= -O1 -gline-tables-only
 WARN = -w
-MODE_CFLAGS = -fsanitize=fuzzer-no-link,$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer \
+MODE_CFLAGS = -fsanitize=fuzzer-no-link,$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer -fPIC \
   $(if $(findstring address,$(SAN)),-D__SANITIZE_ADDRESS__) $(if $(findstring thread,$(SAN)),-D__SANITIZE_THREAD__)
 MODE_LDFLAGS = -fuse-ld=lld -fsanitize=$(SAN)
 endif

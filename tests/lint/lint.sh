@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# clang-format on all C files; shellcheck, pyflakes and ESLint on the files that are new since release 0.9.0.
+# lint.sh [FILE...]: clang-format on all C files; shellcheck, pyflakes and ESLint on the files that are new since
+# release 0.9.0. With FILE, only on those among them.
 # Each linter counts as one test: "PASSED FAILED SKIPPED" is appended to $WHERRY_COUNTS if that is set.
 cd "$(dirname "$0")/../.." || exit 2
 since=41d6a19
@@ -10,8 +11,11 @@ count() { [ -z "${WHERRY_COUNTS:-}" ] || echo "$1" >>"$WHERRY_COUNTS"; }
 
 skip() { # skip LINTER REASON
     echo "skip   $1: $2"
-    count "0 0 1"
+    tests/skipped.sh <<<"skip $1: $2" || status=1
 }
+
+wanted=$(printf '%s\n' "$@")
+chosen() { if [ -n "$wanted" ]; then grep -xF "$wanted"; else cat; fi; }
 
 lint() { # lint LINTER NUMBER-OF-FILES COMMAND...
     local linter=$1 n=$2 out
@@ -31,7 +35,7 @@ is_shell_script() { [[ $1 == *.sh ]] || head -c 40 "$1" | head -1 | grep -qaE '^
 # Each version of clang-format lays out some code differently.
 version=$(clang-format --version | sed -n 's/.*clang-format version \([0-9]*\).*/\1/p')
 if [ "${version:-14}" = 14 ]; then
-    mapfile -t sources < <(find . \( -path ./build -o -path './.*' \) -prune -o -name '*.[ch]' -print)
+    mapfile -t sources < <(find . \( -path ./build -o -path './.*' \) -prune -o -name '*.[ch]' -printf '%P\n' | chosen)
     lint clang-format ${#sources[@]} clang-format --dry-run --Werror --ferror-limit=3 "${sources[@]}"
 else
     skip clang-format "the code is formatted with version 14, this is $version"
@@ -48,10 +52,10 @@ case $? in
         *.js | *.jsx | *.mjs) javascript+=("$file") ;;
         *) ! is_shell_script "$file" || scripts+=("$file") ;;
         esac
-    done <<<"$files"
+    done < <(chosen <<<"$files")
     lint shellcheck ${#scripts[@]} shellcheck -x --source-path=SCRIPTDIR "${scripts[@]}"
     lint pyflakes ${#python[@]} pyflakes3 "${python[@]}"
-    node/ui/fetch.sh tests/lint build/lint || exit 2
+    [ ${#javascript[@]} = 0 ] || node/ui/fetch.sh tests/lint build/lint || exit 2
     lint eslint ${#javascript[@]} node build/lint/node_modules/eslint/bin/eslint.js \
         --config tests/lint/eslint.config.js --max-warnings 0 "${javascript[@]}"
     ;;
