@@ -2,7 +2,10 @@
 #include "store/offsite.h"
 
 #include "base/base.h"
+#include "base/digest.h"
 #include "store/store.h"
+
+#define RESCUE_DIRECTORY "/rescue"
 
 char *offsite_job_name(const char *target, enum offsite_kind kind, const char *item)
 {
@@ -49,6 +52,26 @@ char *offsite_path(enum offsite_kind kind, const char *item)
     return str_copy("/state");
 }
 
+char *offsite_item_of_path(const char *path)
+{
+    cleanup_buf struct buf item = BUF_INIT;
+    const char *slash = strchr(path + 1, '/');
+    if (!slash)
+        return str_copy(offsite_kind_names[OFFSITE_STATE]);
+    if (str_starts(path, "/images/"))
+        return NULL;
+    for (const char *c = slash + 1; *c; c++) {
+        unsigned char escaped = 0;
+        if (*c == '%' && c[1] && hex_decode((char[]){c[1], c[2], '\0'}, &escaped, 1)) {
+            buf_putc(&item, (char)escaped);
+            c += 2;
+        } else {
+            buf_putc(&item, *c);
+        }
+    }
+    return buf_take(&item);
+}
+
 bool offsite_snapshot_counts(const struct offsite_target *target, const char *own, const char *id,
                              const char *cluster, int64_t time_ms)
 {
@@ -59,4 +82,56 @@ bool offsite_snapshot_counts(const struct offsite_target *target, const char *ow
         if (str_equal(cluster, target->ancestors[i].cluster))
             return time_ms <= target->ancestors[i].until_ms;
     return str_equal(cluster, own);
+}
+
+int64_t offsite_resave_index(const struct offsite_target *target)
+{
+    return target->damage.index > 0 ? target->damage.index : target->repaired_index;
+}
+
+char *offsite_rescue_url(const struct offsite_target *target)
+{
+    const char *url = str_or_empty(target->url);
+    size_t len = strlen(url);
+    if (str_ends(url, RESCUE_DIRECTORY))
+        return NULL;
+    while (len > 0 && url[len - 1] == '/')
+        len--;
+    return str_printf("%.*s" RESCUE_DIRECTORY, (int)len, url);
+}
+
+bool offsite_is_rescue_of(const struct offsite_target *rescue, const struct offsite_target *target)
+{
+    cleanup_free char *url = offsite_rescue_url(target);
+    return url && str_equal(rescue->url, url);
+}
+
+bool offsite_has_rescue(struct store *store, const struct offsite_target *target)
+{
+    struct offsite_target *rows;
+    size_t n;
+    bool found = false;
+    store_list(store, TABLE_OFFSITE_TARGET, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++)
+        found |= offsite_is_rescue_of(&rows[i], target);
+    record_free_list(&offsite_target_type, rows, n);
+    return found;
+}
+
+char *offsite_damage_names(const struct offsite_damage *damage, size_t shown)
+{
+    cleanup_buf struct buf names = BUF_INIT;
+    shown = shown < damage->backups_n ? shown : damage->backups_n;
+    if (shown == 0)
+        return str_copy(damage->searched ? "none" : "not known");
+    for (size_t i = 0; i < shown; i++) {
+        const struct offsite_affected *backup = &damage->backups[i];
+        buf_printf(&names, "%s%.60s%s%.8s", i > 0 ? ", " : "", str_or_empty(backup->name),
+                   *str_or_empty(backup->name) ? " " : "", str_or_empty(backup->snapshot));
+    }
+    if (damage->backups_total > (int64_t)shown)
+        buf_printf(&names, " and %" PRId64 " more", damage->backups_total - (int64_t)shown);
+    if (!damage->searched)
+        buf_puts(&names, ", and perhaps others");
+    return buf_take(&names);
 }

@@ -220,6 +220,9 @@ bool offsite_job_is_requested(const struct offsite_job *job);
 /* The directory of an item's snapshots (runtime/restic/restic.h), as a new string. */
 char *offsite_path(enum offsite_kind kind, const char *item);
 
+/* The name of the item whose snapshots have @path, as a new string; NULL for an image. */
+char *offsite_item_of_path(const char *path);
+
 /* True when a snapshot with these properties belongs to the cluster @own or one of its ancestors,
  * and was not rejected. */
 bool offsite_snapshot_counts(const struct offsite_target *target, const char *own, const char *id,
@@ -235,6 +238,9 @@ char *offsite_rescue_url(const struct offsite_target *target);
 
 /* True when @rescue is the rescue target of @target. */
 bool offsite_is_rescue_of(const struct offsite_target *rescue, const struct offsite_target *target);
+
+/* True when one of the targets in @store is the rescue target of @target. */
+bool offsite_has_rescue(struct store *store, const struct offsite_target *target);
 
 /* Describe the first few backups of @damage for people, as a new string: "shop_db 1a2b3c4d, state
  * 5e6f7a8b and 3 more". */

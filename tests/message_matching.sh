@@ -21,7 +21,7 @@ cli/compose/yaml/text_encoding.c      | habits            | output of libfyaml
 cli/machine/ssh.c                     | said              | output of ssh
 cli/git/git_fetch.c                   | *                 | output of git and ssh
 runtime/builder/build_output.c        | *                 | output of buildah
-runtime/restic/restic_check.c         | *                 | output of restic
+runtime/restic/restic_damage.c         | *                 | output of restic
 runtime/restic/restic_errors.c        | *                 | output of restic and ssh
 runtime/restic/restic_backup.c        | no such file      | output of restic
 node/acme/lego.c                      | said              | output of lego

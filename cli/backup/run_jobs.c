@@ -25,6 +25,7 @@ struct run_options {
     const char *target;
     bool detach;
     bool read_all;
+    bool accept_loss;
     int64_t timeout_ms;
 };
 
@@ -341,7 +342,8 @@ static int run_verify(struct cli *cli, const void *options, int words_n, char **
                       struct err *err)
 {
     const struct run_options *o = options;
-    struct offsite_run_request request = {.action = OFFSITE_ACTION_VERIFY, .read_all = o->read_all};
+    struct offsite_run_request request = {
+        .action = OFFSITE_ACTION_VERIFY, .read_all = o->read_all, .accept_loss = o->accept_loss};
     if (words_n > 0)
         return err_set(err, ERR_INVALID,
                        "unexpected argument '%.60s': use --target for one target, or 'wherry "
@@ -356,13 +358,17 @@ const struct command command_backup_verify = {
     .summary = "test that the off-site backups can be restored",
     .details = "Run the weekly drill now: check each repository, read a part of its data, and\n"
                "restore one volume to a temporary directory. Nothing that runs is touched.\n"
-               "The exit status is 1 if a drill failed.",
+               "The exit status is 1 if a drill failed.\n\n"
+               "Damage is reported, and never repaired. A damaged target is not pruned until a\n"
+               "drill passes, which reads at least the data that the failed one read.",
     .examples = "  wherry backup verify\n"
                 "  wherry backup verify --read-all\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct run_options, ARG_FLAG, read_all, 0, "read-all", NULL,
                        "download and check all data"),
+            ARG_OPTION(struct run_options, ARG_FLAG, accept_loss, 0, "accept-loss", NULL,
+                       "give up missing backups, so that a prune may delete their data"),
             RUN_OPTIONS,
             ARG_END,
         },
@@ -387,7 +393,8 @@ const struct command command_backup_prune = {
     .usage = "[OPTIONS]",
     .summary = "delete off-site backups that are past their retention",
     .details = "Delete the backups that the target's --keep options do not cover, and free their\n"
-               "space. This also happens automatically. It waits for running backups first.",
+               "space. This also happens automatically. It waits for running backups first.\n"
+               "A target that is damaged is not pruned.",
     .examples = "  wherry backup prune\n",
     .options = (const struct arg_option[]){RUN_OPTIONS, ARG_END},
     .options_size = sizeof(struct run_options),

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* API methods about the jobs of off-site backups, and the snapshots that they have saved. */
 #include "base/base.h"
-#include "base/digest.h"
 #include "base/list.h"
 #include "base/reason.h"
 #include "node/api/api.h"
@@ -159,7 +158,8 @@ void api_offsite_request(struct api_call *c, const void *request)
     struct change_offsite_request change = {.target = target.name,
                                             .jobs = q->reply.jobs,
                                             .jobs_n = q->reply.jobs_n,
-                                            .read_all = r->read_all};
+                                            .read_all = r->read_all,
+                                            .accept_loss = r->accept_loss};
     propose_request(c->daemon->member->propose, &c->caller, CHANGE_OFFSITE_REQUEST, &change,
                     c->has_request_id ? c->request_id : NULL, c->begin, PROPOSE_TIMEOUT_MS,
                     on_requested, q);
@@ -207,27 +207,6 @@ static void work_list(void *arg)
     restic_snapshots(&l->repository->restic, NULL, &l->snapshots, &l->snapshots_n, &l->err);
 }
 
-/* The item whose snapshots have @path, as a new string; NULL for an image. */
-static char *item_of(const char *path)
-{
-    cleanup_buf struct buf item = BUF_INIT;
-    const char *slash = strchr(path + 1, '/');
-    if (!slash)
-        return str_copy(OFFSITE_STATE_NAME);
-    if (str_starts(path, "/images/"))
-        return NULL;
-    for (const char *c = slash + 1; *c; c++) {
-        unsigned char escaped = 0;
-        if (*c == '%' && c[1] && hex_decode((char[]){c[1], c[2], '\0'}, &escaped, 1)) {
-            buf_putc(&item, (char)escaped);
-            c += 2;
-        } else {
-            buf_putc(&item, *c);
-        }
-    }
-    return buf_take(&item);
-}
-
 /* A restic before 0.17 records no size, but the job knows that of its last backup. */
 static int64_t size_of(struct store *store, const char *target, const struct restic_snapshot *s,
                        const char *item)
@@ -246,7 +225,7 @@ static void add_snapshot(const struct listing *l, const struct offsite_target *t
                          const struct restic_snapshot *s, struct offsite_snapshots_reply *reply)
 {
     const char *stack = restic_snapshot_tag(s, "stack");
-    cleanup_free char *item = item_of(s->path);
+    cleanup_free char *item = offsite_item_of_path(s->path);
     if (!item || !is_named(l->name, item, stack) || !caller_sees(&l->call->caller, stack) ||
         !offsite_snapshot_counts(target, l->repository->cluster, s->id, s->cluster, s->time_ms))
         return;

@@ -112,6 +112,7 @@ void capture_copy(struct claim *claim, struct capture *captures, size_t n)
         const struct volume_capture copy = {.volume = c->job->item.storage,
                                             .from = c->source.path,
                                             .to = c->copy,
+                                            .ret_stamps = &c->originals,
                                             .reserve_bytes = claim->reserve_bytes,
                                             .cancel = &claim->repository->cancel};
         if (c->method == OFFSITE_SNAPSHOT)
@@ -160,7 +161,7 @@ int capture_upload(struct claim *claim, struct capture *c, struct err *err)
                                          .sources = sources,
                                          .sources_n = c->dump ? 2 : 1,
                                          .time_ms = c->time_ms ? c->time_ms : claim_now_ms(claim),
-                                         .is_copy = c->copy != NULL,
+                                         .originals = c->copy ? &c->originals : NULL,
                                          .is_live = c->method == OFFSITE_LIVE ||
                                                     c->method == OFFSITE_DUMP ||
                                                     (c->method == OFFSITE_STOP && !c->needs_hold)};
@@ -174,5 +175,6 @@ void capture_release(struct capture *capture)
     item_source_release(&capture->source);
     record_release(&backup_spec_type, &capture->backup);
     free(capture->copy);
+    free(capture->originals.files);
     free(capture->dump);
 }

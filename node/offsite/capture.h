@@ -10,6 +10,7 @@
 
 #include "node/offsite/claim.h"
 #include "node/offsite/item_source.h"
+#include "runtime/common/file_stamps.h"
 
 /* One job of the claim. */
 struct capture {
@@ -22,12 +23,13 @@ struct capture {
     /* The workers'. */
     struct err err; /* not 0: it has failed */
     enum offsite_method method;
-    bool needs_hold; /* its writers must be stopped ... */
-    bool in_place;   /* ... until it is uploaded, since there is no room for a copy */
-    int64_t bytes;   /* 0: not known */
-    int64_t time_ms; /* of its content */
-    char *copy;      /* the directory; NULL: it has none */
-    char *dump;      /* the file; NULL: it has none */
+    bool needs_hold;              /* its writers must be stopped ... */
+    bool in_place;                /* ... until it is uploaded, since there is no room for a copy */
+    int64_t bytes;                /* 0: not known */
+    int64_t time_ms;              /* of its content */
+    char *copy;                   /* the directory; NULL: it has none */
+    struct file_stamps originals; /* of the files in @copy */
+    char *dump;                   /* the file; NULL: it has none */
 };
 
 /* Open the sources, and choose their methods. It fails if that would stop a service although the

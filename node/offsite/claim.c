@@ -12,6 +12,7 @@
 #include "node/member/space.h"
 #include "node/task/volume_gate.h"
 #include "runtime/volume/volume_capture.h"
+#include "store/level.h"
 
 enum {
     WAITING_POLL_MS = 100, /* while the kind waits for tasks */
@@ -102,11 +103,12 @@ void claim_end(struct claim_job *job, const struct err *err)
     if (err->code != 0) {
         end->run.reason = str_copy(reason_name(failure_reason(job, err)));
         end->run.error = str_copy(*err->msg ? err->msg : err_text(err->code));
-        end->found_damage = err->reason == REASON_BACKUP_DAMAGED && !end->repaired;
+        end->found_damage = err->reason == REASON_BACKUP_DAMAGED;
         log_warn("backup", "job %s failed: %s", name, end->run.error);
     } else {
         log_info("backup", "job %s succeeded", name);
     }
+    record_lower(&change_offsite_end_type, end, store_level(claim->daemon->store));
     report(job);
 }
 
@@ -127,7 +129,8 @@ int claim_save(struct claim_job *job, const struct restic_backup *backup, struct
     ARRAY_ADD(tags, n) = NULL;
     full.tags = tags;
     full.cluster = claim->repository->cluster;
-    full.force = job->row.good.index < claim->target.repaired_index;
+    /* The parent snapshot may be what is damaged. */
+    full.force |= claim->target.damaged || job->row.good.index < claim->target.repaired_index;
     claim->repository->done_bytes = claim->repository->total_bytes = 0;
     claim->current = job;
     int rv = restic_backup(&claim->repository->restic, &full, &saved, err);
@@ -139,6 +142,8 @@ int claim_save(struct claim_job *job, const struct restic_backup *backup, struct
     }
     if (rv < 0)
         return rv;
+    if (claim->target.damaged && !run->note)
+        run->note = str_copy("the target is damaged, so this backup may not restore");
     run->files += saved.files;
     run->bytes += saved.bytes;
     run->added_bytes += saved.added_bytes;

@@ -2,32 +2,26 @@
 /*
  * A claim of the drill. It checks that the last good backups exist, reads a part of the
  * repository's data, and restores one volume. The part and the volume are other ones each time.
+ * Only a drill that passes ends the damage of a target (damage.h).
  */
 #include "base/base.h"
 #include "base/file.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"
-#include "node/offsite/claim.h"
+#include "node/offsite/damage.h"
+#include "node/offsite/rescue.h"
 #include "runtime/volume/volume_capture.h"
 
 enum {
-    PARTS = 13,        /* weekly drills read all data in a quarter of a year */
     FILE_BYTES = 4096, /* that a file takes beyond its size */
 };
 
 struct drill {
     struct offsite_job *jobs; /* those of the target that have a good snapshot */
     size_t jobs_n;
+    bool may_rescue;                /* damage that it finds is confirmed by that */
+    char rescue_id[RESTIC_ID_SIZE]; /* of the repository that it has created; "": none */
 };
-
-static const struct restic_snapshot *find(const struct restic_snapshot *snapshots, size_t n,
-                                          const char *id)
-{
-    for (size_t i = 0; i < n; i++)
-        if (str_starts(snapshots[i].id, id))
-            return &snapshots[i];
-    return NULL;
-}
 
 static bool is_candidate(const struct claim *claim, const struct offsite_job *job, bool away,
                          int64_t room_bytes)
@@ -60,12 +54,13 @@ static int restore(struct claim *claim, const struct restic_snapshot *snapshot, 
     return file_remove_tree(path, err);
 }
 
-static int restore_one(struct claim *claim, const struct restic_snapshot *snapshots, size_t n,
-                       struct buf *note, struct err *err)
+static int restore_one(struct claim *claim, const struct damage_view *view, struct buf *note,
+                       struct err *err)
 {
     const struct drill *drill = claim->data;
     const struct offsite_job *job = choose_volume(claim);
-    const struct restic_snapshot *snapshot = job ? find(snapshots, n, job->good.snapshot) : NULL;
+    const struct restic_snapshot *snapshot =
+        job ? damage_find_snapshot(view, job->good.snapshot) : NULL;
     if (!snapshot) {
         for (size_t i = 0; i < drill->jobs_n; i++)
             if (drill->jobs[i].kind == OFFSITE_VOLUME) {
@@ -75,50 +70,86 @@ static int restore_one(struct claim *claim, const struct restic_snapshot *snapsh
         return 0;
     }
     if (restore(claim, snapshot, "data", err) < 0 ||
-        (job->good.method == OFFSITE_DUMP && restore(claim, snapshot, "dump", err) < 0))
-        return err_wrap(err, "restore volume %.100s", job->item);
+        (job->good.method == OFFSITE_DUMP && restore(claim, snapshot, "dump", err) < 0)) {
+        err_wrap(err, "restore volume %.100s", job->item);
+        if (err->reason == REASON_BACKUP_DAMAGED)
+            damage_report_restore(claim, view, snapshot->id, err);
+        return err->code;
+    }
     claim->jobs->end.run.files = job->good.files;
     claim->jobs->end.run.bytes = job->good.bytes;
     buf_printf(note, "; restored volume %s on %s", job->item, claim->daemon->name);
     return 0;
 }
 
-static int check_all(struct claim *claim, const struct restic_snapshot *snapshots, size_t n,
-                     struct err *err)
+static int64_t choose_part(const struct claim *claim)
 {
-    const struct drill *drill = claim->data;
     const struct offsite_job *row = &claim->jobs->row;
-    int64_t parts = row->read_all ? 1 : PARTS, part = row->successes % parts + 1;
+    if (row->read_all)
+        return DAMAGE_READ_ALL;
+    return claim->target.damaged ? claim->target.damage.part : row->successes % DAMAGE_PARTS + 1;
+}
+
+static int check_all(struct claim *claim, const struct damage_view *view, struct err *err)
+{
+    int64_t part = choose_part(claim);
     cleanup_buf struct buf note = BUF_INIT;
-    for (size_t i = 0; i < drill->jobs_n; i++) {
-        const struct offsite_job *job = &drill->jobs[i];
-        if (!find(snapshots, n, job->good.snapshot))
-            return err_set_reason(err, ERR_CORRUPT, REASON_BACKUP_DAMAGED, job->item,
-                                  "the last backup of %.100s is no longer in the repository",
-                                  job->kind == OFFSITE_STATE ? "the state" : job->item);
-    }
     claim->jobs->step = "reading data";
-    if (restic_check(&claim->repository->restic, part, parts, err) < 0)
+    if (damage_check(claim, view, part, err) < 0)
         return err->code;
-    if (parts == 1)
+    if (part == DAMAGE_READ_ALL)
         buf_puts(&note, "read all data");
     else
-        buf_printf(&note, "read part %" PRId64 " of %" PRId64 " of the data", part, parts);
-    if (restore_one(claim, snapshots, n, &note, err) < 0)
+        buf_printf(&note, "read part %" PRId64 " of %d of the data", part, DAMAGE_PARTS);
+    if (restore_one(claim, view, &note, err) < 0)
         return err->code;
     claim->jobs->end.run.note = buf_take(&note);
+    claim->jobs->end.repaired = claim->target.damaged || view->accept_loss;
     return 0;
+}
+
+/* Where only snapshots are missing, new backups are intact. */
+static bool needs_rescue(const struct offsite_damage *damage)
+{
+    return !damage->searched || damage->backups_n == 0 ||
+           !damage->backups[damage->backups_n - 1].missing;
+}
+
+static void create_rescue(struct claim *claim, const struct err *found)
+{
+    struct drill *drill = claim->data;
+    struct offsite_damage *damage = &claim->jobs->end.damage;
+    struct err err;
+    claim->jobs->step = "creating a rescue repository";
+    if (rescue_create(claim, drill->rescue_id, &err) == 0)
+        return;
+    *drill->rescue_id = '\0';
+    if (damage->error) {
+        free(damage->error);
+        damage->error =
+            str_printf("%s; cannot create a rescue repository: %s", found->msg, err.msg);
+    }
 }
 
 static int work(struct claim *claim, struct err *err)
 {
+    const struct drill *drill = claim->data;
     struct restic_snapshot *snapshots;
     size_t n;
     claim->current = claim->jobs;
     if (restic_snapshots(&claim->repository->restic, NULL, &snapshots, &n, err) < 0)
         return err->code;
-    int rv = check_all(claim, snapshots, n, err);
+    const struct damage_view view = {.target = &claim->target,
+                                     .jobs = drill->jobs,
+                                     .jobs_n = drill->jobs_n,
+                                     .snapshots = snapshots,
+                                     .snapshots_n = n,
+                                     .accept_loss = claim->jobs->row.accept_loss};
+    int rv = check_all(claim, &view, err);
     record_free_list(&restic_snapshot_type, snapshots, n);
+    if (rv < 0 && err->reason == REASON_BACKUP_DAMAGED && drill->may_rescue &&
+        needs_rescue(&claim->jobs->end.damage))
+        create_rescue(claim, err);
     return rv;
 }
 
@@ -133,14 +164,20 @@ static void add_job(void *arg, const void *row)
 
 static void step(struct claim *claim, const struct err *result)
 {
-    struct err err = *result;
+    struct drill *drill = claim->data;
+    struct err err = *result, why;
     if (claim->jobs->ended)
         return;
-    if (claim->data || claim_is_canceled(claim, &err)) {
+    if (drill && *drill->rescue_id && !claim_is_canceled(claim, &why))
+        rescue_add(claim, drill->rescue_id);
+    if (drill || claim_is_canceled(claim, &err)) {
         claim_end(claim->jobs, &err);
         return;
     }
-    claim->data = mem_alloc(1, sizeof(struct drill));
+    drill = claim->data = mem_alloc(1, sizeof(*drill));
+    drill->may_rescue = claim->target.damaged &&
+                        reason_parse(claim->jobs->row.failed.reason) == REASON_BACKUP_DAMAGED &&
+                        rescue_is_possible(claim);
     store_each(claim->daemon->store, TABLE_OFFSITE_JOB, add_job, claim);
     claim_run(claim, work);
 }

@@ -72,7 +72,7 @@ static int64_t retry_ms(const struct survey *s, const struct offsite_job *job)
     int64_t max = stopped || job->kind == OFFSITE_DRILL ? 6 * HOUR_MS : HOUR_MS;
     int64_t delay = (int64_t)(stopped ? DUE_RETRY_STOP_MS : DUE_RETRY_MS)
                     << MIN(job->failures - 1, 16);
-    if (job->failed.index < s->q->retry_index)
+    if (job->failed.index < MAX(s->q->retry_index, s->q->target->repaired_index))
         return 0;
     return past(s, job->failed.ended_ms) + MIN(delay, max);
 }
@@ -175,7 +175,7 @@ static int64_t scheduled_ms(const struct survey *s, const struct offsite_item *i
         return NEVER;
     if (job->failures > 0)
         return MIN(due_ms, retry_ms(s, job));
-    if (job->good.index < target->repaired_index || has_first_data(s, item, job))
+    if (job->good.index < offsite_resave_index(target) || has_first_data(s, item, job))
         return 0;
     if (item->kind == OFFSITE_STATE && s->q->state_changed_ms != 0)
         return MIN(due_ms, s->q->state_changed_ms + DUE_STATE_DELAY_MS);
@@ -203,26 +203,12 @@ static int64_t backup_due_ms(const struct survey *s, const struct offsite_item *
 
 /* --- the prune and the drill ------------------------------------------------------------------ */
 
-bool due_jobs_is_healing(const struct offsite_target *target, const struct offsite_job *prune)
-{
-    return target->repaired_index > prune->good.index;
-}
-
 static bool is_saved_since(const struct survey *s, int64_t index)
 {
     for (size_t i = 0; i < s->jobs_n; i++)
         if (*str_or_empty(s->jobs[i].good.snapshot) && s->jobs[i].good.index > index)
             return true;
     return false;
-}
-
-static bool is_all_saved_since(const struct survey *s, int64_t index)
-{
-    for (const struct offsite_item *item = s->items; item && item < s->items + s->items_n; item++)
-        if (item->kind != OFFSITE_IMAGE && item->node_id != 0 &&
-            !str_equal(item->schedule, OFFSITE_OFF) && job_of(s, item)->good.index <= index)
-            return false;
-    return true;
 }
 
 static int64_t prune_due_ms(const struct survey *s, const struct offsite_job *job)
@@ -237,14 +223,10 @@ static int64_t prune_due_ms(const struct survey *s, const struct offsite_job *jo
             return NEVER;
     if (offsite_job_is_requested(job))
         return REQUESTED;
-    /* New backups may bring back the data that older ones lack. */
-    bool healing = due_jobs_is_healing(target, job);
-    if (healing && !is_all_saved_since(s, target->repaired_index))
-        return last_ms + DAY_MS;
+    if (target->damaged)
+        return NEVER;
     if (job->failures > 0)
         return retry_ms(s, job);
-    if (healing || target->damaged)
-        return 0;
     if (target->rejected_n > 0)
         return last_ms + MINUTE_MS;
     return is_saved_since(s, job->good.index) ? last_ms + DAY_MS : NEVER;
@@ -272,6 +254,17 @@ static int64_t drill_node(const struct survey *s, const struct offsite_job *job)
     return ids_n > 0 ? ids[(size_t)(job->successes + job->failures) % ids_n] : s->coordinator;
 }
 
+/* A disk may be back in a moment, but a drill may have to download everything. */
+static int64_t recheck_ms(const struct survey *s, const struct offsite_job *job)
+{
+    if (job->failures == 0)
+        return 0;
+    if (reason_parse(job->failed.reason) != REASON_BACKUP_DAMAGED)
+        return retry_ms(s, job);
+    int64_t delay = (int64_t)DUE_RECHECK_MS << 3 * MIN(job->failures - 1, 8);
+    return past(s, job->failed.ended_ms) + MIN(delay, WEEK_MS);
+}
+
 static int64_t drill_due_ms(const struct survey *s, const struct offsite_job *job,
                             const struct offsite_job *prune)
 {
@@ -280,7 +273,9 @@ static int64_t drill_due_ms(const struct survey *s, const struct offsite_job *jo
         return NEVER;
     if (offsite_job_is_requested(job))
         return REQUESTED;
-    if (target->damaged || due_jobs_is_healing(target, prune) || !is_saved_since(s, 0))
+    if (target->damaged)
+        return recheck_ms(s, job);
+    if (!is_saved_since(s, 0))
         return NEVER;
     if (job->failures > 0)
         return job->failed.index < prune->good.index ? 0 : retry_ms(s, job);

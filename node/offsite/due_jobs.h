@@ -17,6 +17,7 @@ enum {
     DUE_FIRST_DRILL_MS = 10 * 60000,
     DUE_RETRY_MS = 10000,           /* doubles with each failure */
     DUE_RETRY_STOP_MS = 15 * 60000, /* the same after a run that stopped a service */
+    DUE_RECHECK_MS = 30000, /* after a drill found damage; eight times as long with each one */
 };
 
 struct due_query {
@@ -45,9 +46,6 @@ void due_jobs_find(const struct due_query *query, struct due_jobs *ret);
 /* 0 unless a restore, or the move of a replicated volume, keeps @item from being backed up now.
  * Such an item is due only when it is requested, so that the user gets this error. */
 int due_jobs_check(const struct due_query *query, const struct offsite_item *item, struct err *err);
-
-/* True between a repair of @target and the next good run of its @prune, which may be zeroed. */
-bool due_jobs_is_healing(const struct offsite_target *target, const struct offsite_job *prune);
 
 /* The index of the last change to a stack, config, secret or certificate. */
 int64_t due_jobs_state_index(struct store *store);

@@ -5,14 +5,6 @@
 
 #define IMAGES "/images/"
 
-bool prune_is_lost(const struct prune_view *view, const char *id)
-{
-    for (size_t i = 0; i < view->lost_n; i++)
-        if (str_starts(id, view->lost[i]))
-            return true;
-    return false;
-}
-
 static const struct offsite_item *find_item(const struct prune_view *view, const char *path)
 {
     for (size_t i = 0; i < view->items_n; i++) {
@@ -23,14 +15,13 @@ static const struct offsite_item *find_item(const struct prune_view *view, const
     return NULL;
 }
 
-/* The next of this cluster that has the same path and is intact; NULL if there is none. */
+/* The next of this cluster that has the same path; NULL if there is none. */
 static const struct restic_snapshot *find_successor(const struct prune_view *view,
                                                     const struct restic_snapshot *snapshot)
 {
     const struct restic_snapshot *end = view->snapshots + view->snapshots_n;
     for (const struct restic_snapshot *s = snapshot + 1; s < end; s++)
-        if (str_equal(s->path, snapshot->path) && str_equal(s->cluster, view->cluster) &&
-            !prune_is_lost(view, s->id))
+        if (str_equal(s->path, snapshot->path) && str_equal(s->cluster, view->cluster))
             return s;
     return NULL;
 }
@@ -59,22 +50,13 @@ bool prune_is_unused_image(const struct prune_view *view, const struct restic_sn
     return next || !find_item(view, snapshot->path);
 }
 
-bool prune_is_replaced(const struct prune_view *view, const struct restic_snapshot *snapshot)
-{
-    if (!offsite_snapshot_counts(view->target, view->cluster, snapshot->id, snapshot->cluster,
-                                 snapshot->time_ms))
-        return false;
-    const struct offsite_item *item = find_item(view, snapshot->path);
-    return !item || str_equal(item->schedule, OFFSITE_OFF) || find_successor(view, snapshot);
-}
-
 bool prune_is_obsolete(const struct prune_view *view, const struct offsite_job *job)
 {
     cleanup_free char *path = offsite_path(job->kind, str_or_empty(job->item));
     const char *id = str_or_empty(job->good.snapshot);
     if (job->kind == OFFSITE_PRUNE || job->kind == OFFSITE_DRILL)
         return false;
-    if (!find_item(view, path) || (*id && prune_is_lost(view, id)))
+    if (!find_item(view, path))
         return true;
     for (size_t i = 0; i < view->snapshots_n; i++)
         if (str_starts(view->snapshots[i].id, id))

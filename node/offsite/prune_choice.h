@@ -10,28 +10,18 @@
 
 /* Everything is borrowed. */
 struct prune_view {
-    const struct offsite_target *target;
     const char *cluster;
     const struct offsite_item *items; /* that exist now */
     size_t items_n;
     const struct restic_snapshot *snapshots; /* of all clusters, oldest first */
     size_t snapshots_n;
-    char *const *lost; /* IDs of the snapshots that lack data */
-    size_t lost_n;
 };
-
-/* True when the snapshot @id lacks data. */
-bool prune_is_lost(const struct prune_view *view, const char *id);
 
 /* True for this cluster's snapshot of an image that nothing needs. A state of any cluster needs the
  * newest one that is not later than itself, or else the newest; so does a service. */
 bool prune_is_unused_image(const struct prune_view *view, const struct restic_snapshot *snapshot);
 
-/* True when the lost @snapshot may be forgotten: it is of this cluster or an ancestor, and what it
- * is about has a newer one that is intact, or is no longer backed up. */
-bool prune_is_replaced(const struct prune_view *view, const struct restic_snapshot *snapshot);
-
-/* True when the row of @job is to go: its item is gone, or its good snapshot is missing or lost. */
+/* True when the row of @job is to go: its item is gone, or its good snapshot is missing. */
 bool prune_is_obsolete(const struct prune_view *view, const struct offsite_job *job);
 
 #endif

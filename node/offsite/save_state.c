@@ -69,7 +69,7 @@ static int save_image(struct claim *claim, const struct offsite_image *image, co
                                              &(struct restic_source){OFFSITE_IMAGE_ENTRY, dir},
                                          .sources_n = 1,
                                          .time_ms = s->copy.header.time_ms,
-                                         .is_copy = true};
+                                         .force = true};
     int rv = claim_save(claim->jobs, &backup, err);
     free(steal(&claim->jobs->end.run.snapshot));
     return rv < 0 ? rv : 1;
@@ -80,7 +80,10 @@ static int save_images(struct claim *claim, struct err *err)
     struct saving *s = claim->data;
     struct restic_snapshot *snapshots = NULL;
     size_t n = 0;
-    bool again = claim->jobs->row.good.index < claim->target.repaired_index;
+    const struct offsite_job *row = &claim->jobs->row;
+    /* A user who is repairing the target asks for a backup to bring back what it has lost. */
+    bool again = row->good.index < offsite_resave_index(&claim->target) ||
+                 (claim->target.damaged && offsite_job_is_requested(row));
     int rv = s->copy.images_n > 0 && !again
                  ? restic_snapshots(&claim->repository->restic, NULL, &snapshots, &n, err)
                  : 0;
@@ -115,7 +118,7 @@ static int work(struct claim *claim, struct err *err)
                                          .sources = s->copy.sources,
                                          .sources_n = OFFSITE_STATE_FILES,
                                          .time_ms = s->copy.header.time_ms,
-                                         .is_copy = true};
+                                         .force = true};
     claim->jobs->step = "uploading";
     if (claim_save(claim->jobs, &backup, err) < 0)
         return err->code;

@@ -7,6 +7,10 @@
 #include "store/slot_data.h"
 #include "store/written_file.h"
 
+enum {
+    SAME_TIME_MS = 5 * 60000,
+};
+
 char *backup_search_item(const char *name, enum offsite_kind *ret_kind)
 {
     name = str_or_empty(name);
@@ -17,11 +21,14 @@ char *backup_search_item(const char *name, enum offsite_kind *ret_kind)
     return str_printf("%.*s", (int)(generation - name), name);
 }
 
+/* Of backups from about the same time, that of a damaged target is the second choice. */
 static int64_t latest_ms(struct store *store, const struct offsite_repository *repository,
                          enum offsite_kind kind, const char *item)
 {
     cleanup_of(offsite_job) struct offsite_job job = {0};
     offsite_job_find(store, repository->target.name, kind, item, &job);
+    if (job.good.started_ms > 0 && repository->target.damaged)
+        return job.good.started_ms - SAME_TIME_MS;
     return job.good.started_ms;
 }
 

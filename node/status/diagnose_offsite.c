@@ -10,6 +10,7 @@
 
 enum {
     NAMES_MAX = 3,
+    AFFECTED_MAX = 10,
     MINUTE_MS = 60 * 1000,
     HOUR_MS = 60 * MINUTE_MS,
     DAY_MS = 24 * HOUR_MS,
@@ -17,6 +18,7 @@ enum {
 
 struct subject {
     const struct offsite_target_info *target;
+    const struct offsite_target_info *rescue; /* its rescue target; NULL: it has none */
     const struct offsite_job_info **jobs; /* its own that no finding covers yet; others are NULL */
     size_t jobs_n;
     int64_t now_ms;
@@ -221,6 +223,34 @@ static void judge_job(struct subject *s, size_t at)
         judge_overdue_drill(s, job);
 }
 
+static void judge_damage(const struct subject *s)
+{
+    const struct offsite_damage *damage = &s->target->damage;
+    cleanup_free char *names = offsite_damage_names(damage, AFFECTED_MAX);
+    cleanup_buf struct buf text = BUF_INIT;
+    buf_printf(&text, "this backup target is damaged, so nothing is pruned; affected backups: %s",
+               names);
+    if (s->rescue)
+        buf_printf(&text, "; everything is also backed up to target %s", s->rescue->name);
+    if (*str_or_empty(damage->error))
+        buf_printf(&text, "; %s", damage->error);
+    diagnose_add(s->to, REASON_BACKUP_DAMAGED, FINDING_WARNING, "backup", s->target->name,
+                 "check its disks, and run 'wherry backup verify'; if that still fails, follow "
+                 "\"Repair a damaged target\" in the manual's page on backups",
+                 "%s", text.data);
+}
+
+static void judge_spare_rescue(const struct subject *s)
+{
+    cleanup_free char *advice =
+        str_printf("once you need none of its backups, run 'wherry backup target rm %s', and "
+                   "delete its files",
+                   s->rescue->name);
+    diagnose_add(s->to, REASON_BACKUP_DAMAGED, FINDING_NOTE, "backup", s->rescue->name, advice,
+                 "this rescue target still gets backups, although target %s is intact again",
+                 s->target->name);
+}
+
 static void judge_target(struct subject *s)
 {
     const char *name = s->target->name;
@@ -233,10 +263,9 @@ static void judge_target(struct subject *s)
         return;
     }
     if (s->target->damaged)
-        diagnose_add(s->to, REASON_BACKUP_DAMAGED, FINDING_WARNING, "backup", name,
-                     "check its storage; 'wherry backup prune' repairs it, and all data is then "
-                     "saved again",
-                     "this backup target has damaged data, so some backups may not restore");
+        judge_damage(s);
+    else if (s->rescue)
+        judge_spare_rescue(s);
     for (size_t i = 0; i < s->jobs_n; i++)
         if (s->jobs[i] && *str_or_empty(s->jobs[i]->live_database))
             judge_live_database(s, s->jobs[i]);
@@ -256,8 +285,12 @@ static void judge_report(const struct offsite_list_reply *report, int64_t now_ms
         for (size_t i = 0; i < report->jobs_n; i++)
             if (str_equal(report->jobs[i].target, target->name))
                 jobs[i] = &report->jobs[i];
-        judge_target(&(struct subject){
-            .target = target, .jobs = jobs, .jobs_n = report->jobs_n, .now_ms = now_ms, .to = to});
+        struct subject s = {
+            .target = target, .jobs = jobs, .jobs_n = report->jobs_n, .now_ms = now_ms, .to = to};
+        for (size_t i = 0; i < report->targets_n; i++)
+            if (str_equal(report->targets[i].rescue_of, target->name))
+                s.rescue = &report->targets[i];
+        judge_target(&s);
         record_copy(&offsite_summary_type, &target->summary, &LIST_ADD(to->backups));
     }
 }

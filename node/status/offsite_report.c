@@ -175,6 +175,19 @@ static void note_activity(void *arg, const void *row)
         r->active_ms = active_ms;
 }
 
+static void copy_damage(const struct offsite_damage *damage, const struct caller *caller,
+                        struct offsite_damage *ret)
+{
+    if (caller_sees(caller, "")) {
+        record_copy(&offsite_damage_type, damage, ret);
+        return;
+    }
+    for (size_t i = 0; i < damage->backups_n; i++)
+        if (caller_sees(caller, str_or_empty(damage->backups[i].stack)))
+            record_copy(&offsite_affected_type, &damage->backups[i], &LIST_ADD(ret->backups));
+    ret->backups_total = (int64_t)ret->backups_n;
+}
+
 static void report_target(struct reporting *r, const struct caller *caller,
                           const struct offsite_item *items, size_t n,
                           struct offsite_list_reply *reply)
@@ -188,6 +201,7 @@ static void report_target(struct reporting *r, const struct caller *caller,
                                        .created_ms = t->created_ms,
                                        .summary = {.target = str_copy(t->name)}};
     record_copy(&offsite_settings_type, &t->settings, &info.settings);
+    copy_damage(&t->damage, caller, &info.damage);
     store_each(r->store, TABLE_OFFSITE_JOB, note_activity, r);
     for (size_t i = 0; i < n; i++) {
         if (items[i].kind == OFFSITE_IMAGE || !caller_sees(caller, str_or_empty(items[i].stack)))
@@ -218,6 +232,9 @@ void offsite_report(struct store *store, const struct caller *caller, int64_t no
         struct reporting r = {
             .store = store, .now_ms = now_ms, .target = &targets[i], .coordinator = coordinator};
         report_target(&r, caller, items, items_n, ret);
+        for (size_t k = 0; k < targets_n && !ret->targets[i].rescue_of; k++)
+            if (offsite_is_rescue_of(&targets[i], &targets[k]))
+                ret->targets[i].rescue_of = str_copy(targets[k].name);
     }
     record_free_list(&offsite_item_type, items, items_n);
     record_free_list(&offsite_target_type, targets, targets_n);

@@ -30,6 +30,7 @@
 
 #include <stdatomic.h>
 
+struct file_stamps;
 struct runtime;
 
 enum {
@@ -77,9 +78,12 @@ struct restic_backup {
     const struct restic_source *sources;
     size_t sources_n;
     int64_t time_ms; /* the moment that the files are from */
-    bool is_copy;    /* their inode numbers and change times say nothing */
-    bool is_live;    /* a file may vanish meanwhile, which is no error */
-    bool force;      /* read every file, also an unchanged one */
+    /* If the only source is a copy: the stamps of its original, which may spare reading unchanged
+     * files. With NULL, a file counts as unchanged only if it has kept its inode and change time.
+     */
+    const struct file_stamps *originals;
+    bool is_live; /* a file may vanish meanwhile, which is no error */
+    bool force;   /* read every file; data that the index lists is still not uploaded again */
 };
 
 struct restic_saved {
@@ -111,6 +115,11 @@ struct restic_snapshot {
  * Free them with record_free_list(). */
 int restic_snapshots(const struct restic *r, const char *path, struct restic_snapshot **ret,
                      size_t *ret_n, struct err *err);
+
+/* All snapshots, as restic_snapshots() lists them, but one that cannot be read is an error. Use it
+ * to decide what nothing needs. */
+int restic_snapshots_strict(const struct restic *r, struct restic_snapshot **ret, size_t *ret_n,
+                            struct err *err);
 
 /* The value of the tag "@key=VALUE", or "". Borrowed. Pure. */
 const char *restic_snapshot_tag(const struct restic_snapshot *snapshot, const char *key);
@@ -157,21 +166,17 @@ int restic_forget(const struct restic *r, const char *const *ids, size_t n, stru
 /* Delete the data that no snapshot needs. BACKUP_DAMAGED while a snapshot lacks data. */
 int restic_prune(const struct restic *r, struct err *err);
 
-/* Check the repository, and read part @part (from 1) of @parts of its data. Backups may run
- * meanwhile, a prune may not. */
-int restic_check(const struct restic *r, int64_t part, int64_t parts, struct err *err);
+struct restic_affected {
+    char **ids; /* of snapshots; only the start for one that cannot be read */
+    size_t ids_n;
+    bool is_complete; /* no other snapshot needs the data that was found damaged */
+} RECORD(restic_affected);
 
-/* After BACKUP_DAMAGED: read all data, keep what is intact and remove the rest, so that backups
- * with @force save it again. *@ret_lost gets the result of restic_find_lost(). Nothing else may
- * run.
- *
- * Those backups also complete every older snapshot that lacked only data that still exists. A
- * snapshot that stays lost still has its other files, but makes restic_check() and restic_prune()
- * fail. So after the backups, forget what restic_find_lost() returns. */
-int restic_repair(const struct restic *r, char ***ret_lost, size_t *ret_n, struct err *err);
-
-/* The IDs of the snapshots that lack data. It reads no file contents. Free each and the array. */
-int restic_find_lost(const struct restic *r, char ***ret_lost, size_t *ret_n, struct err *err);
+/* Check the repository, and read part @part (from 1) of @parts of its data, or none with 0. It
+ * changes nothing. With BACKUP_DAMAGED, @ret_affected gets the snapshots that need the damaged
+ * data. Backups may run meanwhile, a prune may not. */
+int restic_check(const struct restic *r, int64_t part, int64_t parts,
+                 struct restic_affected *ret_affected, struct err *err);
 
 /* True when whoever ran restic as @holder is known to have stopped. */
 typedef bool (*restic_has_ended_cb)(void *arg, const char *holder);

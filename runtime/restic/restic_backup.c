@@ -9,6 +9,7 @@
 #include "runtime/container/mount_probe.h"
 #include "runtime/restic/restic_cache.h"
 #include "runtime/restic/restic_layout.h"
+#include "runtime/restic/restic_parent.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -147,17 +148,19 @@ static bool on_item_error(void *arg, const char *line)
 
 static void add_arguments(struct restic_run *run, const struct restic_backup *backup)
 {
-    char time[64];
+    char time[64], parent[RESTIC_ID_SIZE];
     clock_format(backup->time_ms, time, sizeof(time));
     /* In restic's time zone, which is UTC. */
     restic_run_add(run, "--time=%.10s %.12s", time, time + strlen("2006-01-02T"));
     restic_run_add(run, "--host=%s", backup->cluster);
     for (size_t i = 0; backup->tags && backup->tags[i]; i++)
         restic_run_add(run, "--tag=%s", backup->tags[i]);
-    if (backup->is_copy)
+    if (backup->originals && !backup->force && restic_parent_find(run->r, backup, parent)) {
+        restic_run_add(run, "--parent=%s", parent);
         restic_run_add(run, "--ignore-inode"); /* and the change time */
-    if (backup->force)
+    } else if (backup->originals || backup->force) {
         restic_run_add(run, "--force");
+    }
     restic_run_add(run, "%s", backup->path);
 }
 
@@ -249,5 +252,7 @@ int restic_backup(const struct restic *r, const struct restic_backup *backup,
         return rv;
     if (verified < 0 || read_back(r, ret->id, marker_path, marker, &cause) < 0)
         return err_set_from(err, &cause, cause.code, "cannot read the backup back: %s", cause.msg);
+    if (backup->originals)
+        restic_parent_keep(r, backup, ret->id);
     return 0;
 }

@@ -4,6 +4,7 @@
  *
  * It has cache/, restic's encrypted copy of the repository's metadata, and tmp/ for packs on their
  * way. Either can be deleted while no restic runs, which a lock on the directory tells.
+ * restic_parent.h keeps its files there too.
  */
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_CACHE_H
 #define WHERRY_RUNTIME_RESTIC_RESTIC_CACHE_H

@@ -65,12 +65,3 @@ void restic_seal(const struct restic_key *key, const struct buf *plain, struct b
     make_tag(key, sealed, plain->len, sealed + NONCE_BYTES + plain->len);
     buf_append(out, sealed, len);
 }
-
-bool restic_is_authentic(const struct restic_key *key, const void *sealed, size_t len)
-{
-    unsigned char tag[TAG_BYTES];
-    if (len < NONCE_BYTES + TAG_BYTES)
-        return false;
-    make_tag(key, sealed, len - NONCE_BYTES - TAG_BYTES, tag);
-    return CRYPTO_memcmp(tag, (const char *)sealed + len - TAG_BYTES, TAG_BYTES) == 0;
-}

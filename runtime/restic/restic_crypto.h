@@ -24,7 +24,4 @@ bool restic_key_parse(const char *text, struct restic_key *ret);
 /* Append @plain, sealed with a random nonce, to @out. */
 void restic_seal(const struct restic_key *key, const struct buf *plain, struct buf *out);
 
-/* True when the @len bytes at @sealed were sealed with @key. */
-bool restic_is_authentic(const struct restic_key *key, const void *sealed, size_t len);
-
 #endif

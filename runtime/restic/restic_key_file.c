@@ -60,36 +60,38 @@ static bool make_key_file(const struct restic *r, struct cost cost, struct buf *
 
 /* restic refuses to remove the key that it opened the repository with, so this fails unless the new
  * one works. */
-static void remove_other_key(const struct restic *r, const char *id)
+static void remove_key(const struct restic *r, const char *old_id, const char *new_id)
 {
-    cleanup_restic_run struct restic_run list;
-    cleanup_restic_run struct restic_run removal;
+    cleanup_restic_run struct restic_run run;
     struct err ignored;
-    restic_run_init(&list, r, RESTIC_READS | RESTIC_BRIEF, "list", "keys", "--key-hint", id, NULL);
-    restic_run_init(&removal, r, RESTIC_BRIEF, "key", "remove", "--key-hint", id, NULL);
-    if (restic_run(&list, &ignored) < 0)
-        return;
-    for (char *rest = list.out.data, *other; (other = strsep(&rest, "\n"));) {
-        if (restic_is_id(other) && !str_equal(other, id)) {
-            restic_run_add(&removal, "%s", other);
-            restic_run(&removal, &ignored);
-            return;
-        }
-    }
+    restic_run_init(&run, r, RESTIC_BRIEF, "key", "remove", "--key-hint", new_id, old_id, NULL);
+    restic_run(&run, &ignored);
+}
+
+/* A second key may be that of an older repository, whose config was only out of reach. */
+static bool find_only_key(const struct restic *r, char ret_id[RESTIC_ID_SIZE])
+{
+    cleanup_buf struct buf ids = BUF_INIT;
+    struct err ignored;
+    if (restic_list_files(r, "keys", &ids, &ignored) < 0 || ids.len != RESTIC_ID_SIZE)
+        return false;
+    str_fill(ret_id, RESTIC_ID_SIZE, ids.data);
+    return true;
 }
 
 void restic_key_file_set_cost(const struct restic *r)
 {
     cleanup_buf struct buf file = BUF_INIT;
-    char id[RESTIC_ID_SIZE];
+    char id[RESTIC_ID_SIZE], old_id[RESTIC_ID_SIZE];
     struct err ignored;
     const bool generated = fnmatch(GENERATED_KEY, r->access->recovery_key, 0) == 0;
-    if (!make_key_file(r, generated ? generated_cost : password_cost, &file))
+    if (!find_only_key(r, old_id) ||
+        !make_key_file(r, generated ? generated_cost : password_cost, &file))
         return;
     restic_file_id(&file, id);
     cleanup_free char *name = str_printf("keys/%s", id);
     if (restic_file_put(r, name, &file, &ignored) == 0)
-        remove_other_key(r, id);
+        remove_key(r, old_id, id);
     else
         restic_file_delete(r, name, &ignored);
 }

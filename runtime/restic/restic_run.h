@@ -69,7 +69,7 @@ int restic_run_watch(struct restic_run *run, pid_t pid, int out_fd, int error_fd
 /* True for the 64 hexadecimal digits of a snapshot, pack or blob. */
 bool restic_is_id(const char *text);
 
-/* The IDs of the repository's files of a @kind ("locks", "index", "snapshots"), one a line. */
+/* The IDs of the repository's files of a @kind ("locks", "index", "keys", …), one a line. */
 int restic_list_files(const struct restic *r, const char *kind, struct buf *ret, struct err *err);
 
 #endif

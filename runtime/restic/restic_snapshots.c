@@ -65,15 +65,15 @@ static bool on_unusable(void *arg, const char *line)
     return fault == RESTIC_FAULT_DAMAGED || fault == RESTIC_FAULT_NO_SNAPSHOT;
 }
 
-int restic_snapshots(const struct restic *r, const char *path, struct restic_snapshot **ret,
-                     size_t *ret_n, struct err *err)
+static int list(const struct restic *r, const char *path, restic_line_cb on_error,
+                struct restic_snapshot **ret, size_t *ret_n, struct err *err)
 {
     cleanup_restic_run struct restic_run run;
     struct restic_snapshot *snapshots = NULL, snapshot;
     size_t snapshots_n = 0;
     restic_run_init(&run, r, RESTIC_READS | RESTIC_BRIEF | RESTIC_STRICT, "snapshots", "--json",
                     NULL);
-    run.on_error = on_unusable;
+    run.on_error = on_error;
     if (path)
         restic_run_add(&run, "--path=%s", path);
     int rv = restic_run(&run, err);
@@ -100,6 +100,18 @@ int restic_snapshots(const struct restic *r, const char *path, struct restic_sna
     *ret = snapshots;
     *ret_n = snapshots_n;
     return 0;
+}
+
+int restic_snapshots(const struct restic *r, const char *path, struct restic_snapshot **ret,
+                     size_t *ret_n, struct err *err)
+{
+    return list(r, path, on_unusable, ret, ret_n, err);
+}
+
+int restic_snapshots_strict(const struct restic *r, struct restic_snapshot **ret, size_t *ret_n,
+                            struct err *err)
+{
+    return list(r, NULL, NULL, ret, ret_n, err);
 }
 
 const char *restic_snapshot_tag(const struct restic_snapshot *snapshot, const char *key)

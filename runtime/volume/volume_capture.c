@@ -2,7 +2,9 @@
 #include "runtime/volume/volume_capture.h"
 
 #include "base/base.h"
+#include "base/clock.h"
 #include "runtime/bundle/container_record.h"
+#include "runtime/common/file_stamps.h"
 #include "runtime/common/tree_copy.h"
 #include "runtime/container/container.h"
 #include "runtime/image/image.h"
@@ -102,12 +104,22 @@ static void copy_close(struct copy *copy)
     free(copy->ahead.files);
 }
 
+/* The stamps are read while nothing writes, or they would not describe the copy. */
+static int copy_finish(const struct copy *copy, const struct tree_ahead *ahead, struct err *err)
+{
+    int64_t began_ms = clock_wall_ms();
+    int rv = tree_copy_rest(copy->from, copy->to, ahead, &copy->guard, err);
+    if (rv == 0 && copy->capture->ret_stamps)
+        file_stamps_read(copy->capture->from, began_ms, copy->capture->ret_stamps);
+    return rv;
+}
+
 int volume_capture_copy(const struct volume_capture *capture, struct err *err)
 {
     struct copy copy;
     int rv = copy_open(capture, &copy, err);
     if (rv == 0)
-        rv = tree_copy_rest(copy.from, copy.to, NULL, &copy.guard, err);
+        rv = copy_finish(&copy, NULL, err);
     copy_close(&copy);
     return rv < 0 ? err_wrap(err, "copy volume %.100s", capture->volume) : 0;
 }
@@ -143,7 +155,7 @@ static int copy_rest(void *arg, struct err *err)
 {
     const struct copies *copies = arg;
     for (const struct copy *c = copies->list; c && c < copies->list + copies->n; c++)
-        if (tree_copy_rest(c->from, c->to, &c->ahead, &c->guard, err) < 0)
+        if (copy_finish(c, &c->ahead, err) < 0)
             return err_wrap(err, "snapshot of volume %.100s", c->capture->volume);
     return 0;
 }

@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 struct err;
+struct file_stamps;
 struct runtime;
 
 /* The directory for such copies, which may not exist yet. The caller frees it. Does not block. */
@@ -35,6 +36,7 @@ struct volume_capture {
     const char *to;        /* must not exist */
     int64_t reserve_bytes; /* as for volume_capture_room() */
     const atomic_bool *cancel;
+    struct file_stamps *ret_stamps; /* gets those of @from as it was copied; may be NULL */
 };
 
 /* Copy one volume that nothing writes to. */

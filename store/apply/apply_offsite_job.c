@@ -5,9 +5,11 @@
 #include "base/base.h"
 #include "base/list.h"
 #include "base/reason.h"
+#include "store/level.h"
 
 enum {
     ITEM_MAX = 512,
+    NAMES_IN_EVENT = 3,
 };
 
 static const char *label_of(const struct offsite_job *job)
@@ -45,6 +47,8 @@ int apply_offsite_request(struct apply *apply, const struct change_offsite_reque
         if (find_or_create(apply, target.name, &change->jobs[i], &job, err) < 0)
             return err->code;
         job.read_all = change->read_all || (job.read_all && offsite_job_is_requested(&job));
+        job.accept_loss =
+            change->accept_loss || (job.accept_loss && offsite_job_is_requested(&job));
         job.requested_index = apply->index;
         apply_put(apply, TABLE_OFFSITE_JOB, &job);
     }
@@ -76,6 +80,7 @@ static void finish(struct apply *apply, struct offsite_job *job, const struct of
     job->failures = failed ? job->failures + 1 : 0;
     job->successes += !failed;
     job->read_all = job->read_all && offsite_job_is_requested(job);
+    job->accept_loss = job->accept_loss && offsite_job_is_requested(job);
     apply_put(apply, TABLE_OFFSITE_JOB, job);
 }
 
@@ -85,6 +90,32 @@ static bool is_listed(char *const *list, size_t n, const char *id)
         if (str_equal(list[i], id))
             return true;
     return false;
+}
+
+/* Only a check has details, so the failure of another job leaves them alone. */
+static void record_damage(struct apply *apply, struct offsite_target *target,
+                          const struct offsite_damage *found)
+{
+    cleanup_of(offsite_damage) struct offsite_damage before = target->damage;
+    struct offsite_damage *damage = &target->damage;
+    *damage = (struct offsite_damage){0};
+    record_copy(&offsite_damage_type, *str_or_empty(found->error) ? found : &before, damage);
+    damage->index = before.index > 0 ? before.index : apply->index;
+    damage->rescued = before.rescued || offsite_has_rescue(apply->store, target);
+    if (before.index > 0 && before.backups_total == damage->backups_total)
+        return;
+    cleanup_free char *names = offsite_damage_names(damage, NAMES_IN_EVENT);
+    apply_event_as(apply, EVENT_ERROR, "cluster", target->name,
+                   "backup target is damaged, so pruning has stopped; affected backups: %s", names);
+}
+
+static void end_damage(struct apply *apply, struct offsite_target *target)
+{
+    if (target->damage.index > 0)
+        apply_event(apply, "cluster", target->name,
+                    "backup target is intact again, so pruning goes on");
+    record_release(&offsite_damage_type, &target->damage);
+    target->damaged = false;
 }
 
 static void update_target(struct apply *apply, struct offsite_target *target,
@@ -103,12 +134,15 @@ static void update_target(struct apply *apply, struct offsite_target *target,
     if (*str_or_empty(change->rejected) && kept < OFFSITE_REJECTED_MAX &&
         !is_listed(target->rejected, kept, change->rejected))
         LIST_ADD(target->rejected) = str_copy(change->rejected);
+    /* In release 0.10.0 a prune repaired the target. Now none succeeds while it is damaged. */
     bool pruned = change->job.kind == OFFSITE_PRUNE && !*str_or_empty(change->run.error);
     if (is_current && (change->repaired || pruned))
-        target->damaged = false;
+        end_damage(apply, target);
     if (is_current && change->repaired)
         target->repaired_index = apply->index;
     target->damaged |= is_current && change->found_damage;
+    if (is_current && change->found_damage && store_level(apply->store) >= OFFSITE_DAMAGE_LEVEL)
+        record_damage(apply, target, &change->damage);
     if (!record_equal(&offsite_target_type, &before, target))
         apply_put(apply, TABLE_OFFSITE_TARGET, target);
 }
@@ -135,7 +169,9 @@ int apply_offsite_end(struct apply *apply, const struct change_offsite_end *chan
     cleanup_of(offsite_target) struct offsite_target target = {0};
     cleanup_of(offsite_job) struct offsite_job job = {0};
     if (strlen(str_or_empty(change->run.error)) > OFFSITE_ERROR_MAX ||
-        strlen(str_or_empty(change->run.note)) > OFFSITE_ERROR_MAX)
+        strlen(str_or_empty(change->run.note)) > OFFSITE_ERROR_MAX ||
+        strlen(str_or_empty(change->damage.error)) > OFFSITE_ERROR_MAX ||
+        change->damage.backups_n > OFFSITE_AFFECTED_MAX)
         return err_set(err, ERR_TOOBIG, "the report of a backup job is too long");
     if (offsite_target_get(apply, change->target, &target, err) < 0)
         return err->code;

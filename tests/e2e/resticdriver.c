@@ -8,7 +8,7 @@
  *     backup PATH [NAME=SOURCE | tag:TAG | live | force | at:MILLISECONDS]...
  *     snapshots
  *     restore ID PATH ENTRY DESTINATION | dump ID PATH ENTRY | ls ID PATH ENTRY
- *     forget ID... | forget-old DAYS | prune | check | repair | lost
+ *     forget ID... | forget-old DAYS | prune | check
  *     unlock ENDED-HOLDER...
  *
  * The environment has the rest: KEY, SSH_KEY, KNOWN_HOSTS, CA, the AWS variables, HOLDER, STALL_MS
@@ -121,15 +121,15 @@ static int read_snapshot(const struct restic *r, char **words, struct err *err)
     return rv < 0 ? rv : print_records(&restic_entry_type, entries, n);
 }
 
-static int list_lost(const struct restic *r, bool repairs, struct err *err)
+/* Prints the affected snapshots, and "incomplete" if there may be others. */
+static int check_all(const struct restic *r, struct err *err)
 {
-    cleanup_free char **lost = NULL;
-    size_t n = 0;
-    int rv = (repairs ? restic_repair : restic_find_lost)(r, &lost, &n, err);
-    for (size_t i = 0; i < n; i++) {
-        puts(lost[i]);
-        free(lost[i]);
-    }
+    cleanup_of(restic_affected) struct restic_affected affected = {0};
+    int rv = restic_check(r, 1, 1, &affected, err);
+    for (size_t i = 0; i < affected.ids_n; i++)
+        puts(affected.ids[i]);
+    if (rv < 0 && !affected.is_complete)
+        puts("incomplete");
     return rv;
 }
 
@@ -158,9 +158,7 @@ static int run(const struct restic *r, char **words, size_t n, struct err *err)
     if (str_equal(command, "prune"))
         return restic_prune(r, err);
     if (str_equal(command, "check"))
-        return restic_check(r, 1, 1, err);
-    if (str_equal(command, "repair") || str_equal(command, "lost"))
-        return list_lost(r, str_equal(command, "repair"), err);
+        return check_all(r, err);
     if (str_equal(command, "unlock"))
         return restic_unlock(r, is_named, words + 1, err);
     return n >= 4 ? read_snapshot(r, words, err) : err_set(err, ERR_INVALID, "invalid command");

@@ -44,6 +44,18 @@ test_case "a stopped service has finished writing" equal "$(saved app_cache data
 runs_again() { wait_for 20 "the task" running_is 1 app.cache 1 && equal "$(task_field app.cache id)" "$task" && w 1 status; }
 test_case "it runs again as the same task, despite 'restart: no', and nothing is reported" runs_again
 
+# As 'cp -p' and reproducible builds do.
+saves_hidden_change() { # saves_hidden_change VOLUME
+    local text
+    for text in old new; do
+        echo "$text" >"$volumes/$1/same" && touch -d 2020-01-01 "$volumes/$1/same" && w 1 backup now "$1" || return 1
+    done
+    equal "$(saved "$1" data/same)" new
+}
+test_case "a copy's file that changes but keeps its size and time is saved again" saves_hidden_change app_cache
+snapshots() { find "$(offsite_dir $kind)/snapshots" -type f | wc -l; }
+before=$(snapshots)
+
 rm "$volumes/app_db/table"
 test_case "a failure in the dump's pipe fails the backup, with the command's message" \
     says "dump command failed.*can't open '/data/table'" w 1 backup now app_db
@@ -52,6 +64,6 @@ test_case "an empty dump fails the backup" says "wrote nothing to stdout" w 1 ba
 
 mv "$volumes/app_files" "$volumes/away" && mkdir "$volumes/app_files"
 test_case "a volume that has lost its data is not backed up" says "has held data" w 1 backup now app_files
-test_case "the failures have saved no snapshot" equal "$(find "$(offsite_dir $kind)/snapshots" -type f | wc -l)" 3
+test_case "the failures have saved no snapshot" equal "$(snapshots)" "$before"
 test_case "no temporary files stay" wait_for 10 "the cleanup" has_no_leftovers 1
 finish

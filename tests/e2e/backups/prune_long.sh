@@ -45,7 +45,8 @@ test_case "and the last backup of a removed volume" count_is /volumes/old_files 
 offsite_restic $kind "$LAB_RUN/key" -q forget "$first_state" "$(ids /volumes/app_files)"
 test_case "a drill notices that a last backup is gone" says "app_files is no longer in the repository" w 1 backup verify
 test_case "that volume is backed up again by itself" wait_for 60 "the backup" has_run_since volume/app_files 1
-test_case "the prune has deleted the image that nothing needs" images_are 1
-test_case "the drill passes again by itself" recovers 1 drill/
+test_case "the drill still misses the older backup" says "no longer in the repository" w 1 backup verify
+test_case "it passes once a user gives that backup up" w 1 backup verify --accept-loss
+test_case "the prune then deletes the image that nothing needs" prunes_to 1
 test_case "nothing is reported" w 1 status
 finish

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# runtime/restic with the restic on PATH, on each protocol: every error reason, and repairs.
+# runtime/restic with the restic on PATH, on each protocol: every error reason, and damage.
 # KINDS="s3 sftp" picks protocols, and ONLY="damage" groups of cases.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -22,7 +22,14 @@ with() { export "${1?}" && "${@:2}"; } # in the subshell of a case
 ids_are() { diff <(r snapshots | jq -r '.[].id') <(printf '%s\n' "$@"); }
 spoil() { printf 'damaged!' | dd of="$1" bs=1 seek=20 conv=notrunc status=none; }
 packs() { find "$(offsite_dir "$kind")/data" -type f -printf '%s %p\n' | sort -n | cut -d' ' -f2; }
-keeps_a_file() { restores "$first" data/a "$work/first/a" || restores "$first" data/b "$work/first/b"; }
+files() { (cd "$(offsite_dir "$kind")" && find . -type f -exec cksum {} + | sort); }
+# affects LINE...: a check finds damage, prints these lines, and changes nothing
+affects() {
+    local before found
+    before=$(files)
+    ! found=$(r check 2>"$work/check.log") && grep backup_damaged "$work/check.log" &&
+        diff <(sort <<<"$found") <(printf '%s\n' "$@" | sort) && [ "$(files)" = "$before" ]
+}
 heals() { local id; id=$(save force) && restores "$id" data "$work/volume" && r check; }
 
 group_access() {
@@ -116,21 +123,18 @@ outages_of_server() {
 group_damage() {
     fresh pack
     offsite_damage "$kind" >/dev/null
-    test_case "$kind: a check finds a damaged pack" says backup_damaged r check
+    test_case "$kind: a check names the backup that needs a damaged pack" affects "$first"
     test_case "$kind: a restore from it fails" says backup_damaged r restore "$first" /volumes/v data "$work/none"
-    test_case "$kind: the repair names the backup that lacks data" prints "^$first\$" r repair
-    test_case "$kind: the repair keeps the intact file of that pack" keeps_a_file
-    test_case "$kind: a prune refuses to run until the data is back" says backup_damaged r prune
-    heals_first() { heals && restores "$first" data "$work/first"; }
-    test_case "$kind: a forced backup completes the old one too" heals_first
+    second=$(save force)
+    test_case "$kind: a forced backup needs that pack too" affects "$first" "$second"
 
     fresh snapshot
     second=$(save)
     spoil "$(offsite_dir "$kind")/snapshots/$first"
     rm -rf "$work/node/restic"
     test_case "$kind: a damaged snapshot does not hide the others" ids_are "$second"
-    repairs_snapshot() { says backup_damaged r check && r repair && save && r check; }
-    test_case "$kind: backups go on after a damaged snapshot is repaired" repairs_snapshot
+    test_case "$kind: a check names a damaged snapshot" affects "${first:0:10}"
+    test_case "$kind: forced backups go on beside it" save force
 }
 
 # These do not depend on the protocol.
@@ -139,28 +143,31 @@ group_losses() {
     pack=$(packs | tail -1)
     rm "$work/volume/a" "$work/volume/b" && noise "$work/volume/c" 1000
     second=$(save)
-    rm "$pack"
-    loses_first() { says backup_damaged r check && [ "$(r repair)" = "$first" ] && save force && [ "$(r lost)" = "$first" ]; }
-    test_case "$kind: a missing pack loses only the backup that needs it" loses_first
+    mv "$pack" "$work/pack"
+    test_case "$kind: a missing pack affects only the backup that needs it" affects "$first"
+    offsite_restic "$kind" "$work/key" -q rebuild-index
+    test_case "$kind: so does data that is in no index" affects "$first"
     forgets() { r forget "$first" "$no_id" && r prune && r check && restores "$second" data "$work/volume"; }
     test_case "$kind: the check passes once that backup is forgotten" forgets
 
     fresh short
     truncate -s -100000 "$(packs | tail -1)"
-    test_case "$kind: a pack that was cut short is repaired" prints "^$first\$" r repair
-    test_case "$kind: its intact file is kept" keeps_a_file
+    test_case "$kind: a check names the backup that needs a pack that was cut short" affects "$first"
 
     fresh trees
     spoil "$(packs | head -1)"
-    rm -rf "$work/node/restic"
-    repairs_trees() { [ "$(r repair)" = "$first" ] && heals; }
-    test_case "$kind: a damaged pack of directories is repaired" repairs_trees
+    test_case "$kind: a check names the backup that needs a damaged pack of directories" affects "$first"
 
     fresh index
     spoil "$(echo "$(offsite_dir "$kind")"/index/*)"
     test_case "$kind: a backup that cannot be read back fails, although the cache is intact" says 'backup_damaged.*read the backup back' save
-    repairs_index() { [ -z "$(r repair)" ] && restores "$first" data "$work/first" && r check; }
-    test_case "$kind: a damaged index is repaired without loss" repairs_index
+    test_case "$kind: a damaged index may affect any backup" affects incomplete
+
+    fresh config
+    key=$(echo "$(offsite_dir "$kind")"/keys/*)
+    mv "$(offsite_dir "$kind")/config" "$work/config"
+    r create &>/dev/null
+    test_case "$kind: creating a repository over one whose config is away keeps its key" test -e "$key"
 }
 
 group_local() {

@@ -84,6 +84,18 @@ of_one_moment() {
 test_case "two volumes of one writer are of one moment" of_one_moment
 test_case "the backup leaves no snapshot that users see" equal "$(w 1 volume snapshot ls --json | jq length)" 0
 
+# The volume has a file that is being written all the time, and one whose time says nothing.
+same=$LAB_DATA/1/volumes/app_a/same
+is_settled() { [ $(($(date +%s) - $(stat -c %Z "$same"))) -gt 2 ]; }
+put_same() { echo "$1" >"$same" && touch -d 2020-01-01 "$same" && wait_for 10 "an old change time" is_settled && w 1 backup now app_a; }
+has_parent() { plain snapshots --json --path /volumes/app_a | jq 'sort_by(.time) | last | has("parent")'; }
+trusts_parent() { put_same old && put_same longer && equal "$(has_parent)" true; }
+test_case "a snapshot's unchanged files are not read again" trusts_parent
+saves_hidden_change() { put_same LONGER && equal "$(saved app_a data/same)" LONGER; }
+test_case "a snapshot's file that changes but keeps its size and time is saved again" saves_hidden_change
+reads_all() { rm -r "$LAB_DATA"/1/restic/*/stamps-1 && w 1 backup now app_a && equal "$(has_parent)" false; }
+test_case "a backup without stamps, as from release 0.10.0, is not trusted as a parent" reads_all
+
 touch "$volumes/app_db/endless"
 test_case "a dump may not fill the disk" says "would fill this node's disk" w 1 backup now app_db
 stopped_needs_no_dump() { w 1 stop app.db && w 1 backup now app_db && methods | grep -w app_db=stop; }

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# A backup target is down, hangs, is slow, is full, has another key or has a damaged pack.
+# A backup target is down, hangs, is slow, is full, or has another key.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/e2e/lib/offsite/jobs.sh
@@ -51,12 +51,6 @@ mv "$keys" "$keys.right" && cp -r "$LAB_RUN/other/keys" "$keys" && chmod -R a+rX
 test_case "a repository that no longer accepts the key is named" says "recovery key" w 1 backup now app_db
 rm -r "$keys" && mv "$keys.right" "$keys"
 test_case "the next run with the key accepted succeeds by itself" recovers 1 volume/app_db
-
-pack=$(offsite_damage $kind)
-test_case "a drill finds a damaged pack" says "damaged" w 1 backup verify --read-all
-test_case "the repository is repaired and the drill passes, by themselves" wait_for 60 "the repair" job_says 1 drill/ succeeded
-is_healed() { [ ! -e "$pack" ] && plain check --read-data && saved app_db data/noise | cmp - "$data/noise"; }
-test_case "plain restic finds no damage, and has the data" is_healed
 
 offsite_start directory
 w 1 backup target set --name second --schedule off --key-file "$LAB_RUN/key" "$(offsite_url directory)" >/dev/null

@@ -196,26 +196,49 @@ static void a_prune_waits_for_running_jobs_and_for_new_backups(void **state)
     assert_string_equal(due(w, 1), "never");
 }
 
-static void damage_is_repaired_then_all_is_saved_again_and_then_pruned(void **state)
+static void find_damage(struct world *w, int64_t node_id, enum offsite_kind kind)
 {
-    struct world *w = *state;
-    save_all(w);
-    struct change_offsite_end end = claim(w, 3, OFFSITE_DRILL, "");
+    struct change_offsite_end end = claim(w, node_id, kind, "");
     end.run.error = "damaged";
+    end.run.reason = "backup_damaged";
     end.found_damage = true;
     must(w, CHANGE_OFFSITE_END, &end);
-    assert_string_equal(due(w, 1), "prune/");
-    end = claim(w, 1, OFFSITE_PRUNE, "");
+}
+
+static void damage_stops_the_prune_until_a_drill_passes(void **state)
+{
+    struct world *w = *state;
+    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){.level = OFFSITE_DAMAGE_LEVEL});
+    save_all(w);
+    w->now_ms += DAY_MS;
+    save_all(w);
+    find_damage(w, 1, OFFSITE_PRUNE);
+    assert_string_equal(due(w, 2), "volume/app_a volume/app_b");
+    save_all(w);
+    assert_string_equal(due(w, 1), "drill/");
+    find_damage(w, 1, OFFSITE_DRILL);
+    assert_string_equal(due(w, 1), "+3600000");
+    assert_string_equal(due(w, 3), "+30000");
+    find_damage(w, 3, OFFSITE_DRILL);
+    assert_string_equal(due(w, 1), "+240000");
+    struct change_offsite_end end = claim(w, 1, OFFSITE_DRILL, "");
     end.repaired = true;
     must(w, CHANGE_OFFSITE_END, &end);
     assert_string_equal(due(w, 2), "volume/app_a volume/app_b");
-    assert_string_equal(due(w, 3), "never");
-    run_job(w, 1, OFFSITE_STATE, "", "");
-    assert_string_equal(due(w, 1), "+3600000");
     save_all(w);
     assert_string_equal(due(w, 1), "prune/");
-    run_job(w, 1, OFFSITE_PRUNE, "", "");
-    assert_string_equal(due(w, 3), "drill/");
+}
+
+static void damage_stops_the_prune_during_an_upgrade_too(void **state)
+{
+    struct world *w = *state;
+    save_all(w);
+    w->now_ms += DAY_MS;
+    save_all(w);
+    find_damage(w, 3, OFFSITE_DRILL);
+    cleanup_of(offsite_target) struct offsite_target target = get_target(w);
+    assert_int_equal(target.damage.index, 0);
+    assert_string_equal(due(w, 1), "+3600000");
 }
 
 static void an_empty_volume_is_backed_up_as_soon_as_it_has_data(void **state)
@@ -247,7 +270,8 @@ int main(void)
         TEST(the_state_is_not_backed_up_while_an_image_is_being_restored),
         TEST(the_drill_runs_on_another_node_soon_and_then_weekly),
         TEST(a_prune_waits_for_running_jobs_and_for_new_backups),
-        TEST(damage_is_repaired_then_all_is_saved_again_and_then_pruned),
+        TEST(damage_stops_the_prune_until_a_drill_passes),
+        TEST(damage_stops_the_prune_during_an_upgrade_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -30,6 +30,7 @@
 
 static const struct caller admin = {.trusted = true};
 static struct buf text;
+static struct offsite_damage damage; /* that jobs report */
 
 static void set_target(char *schedule, struct bytes access)
 {
@@ -56,6 +57,7 @@ static void run_job(enum offsite_kind kind, char *item, struct offsite_run run)
            &(struct change_offsite_end){.target = "vault",
                                         .job = key,
                                         .run = run,
+                                        .damage = damage,
                                         .found_damage = str_equal(run.reason, "backup_damaged")});
 }
 
@@ -83,6 +85,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     buf_release(&text);
+    damage = (struct offsite_damage){0};
     return cluster_teardown(state);
 }
 
@@ -255,6 +258,25 @@ static void damage_is_reported_once_and_outlasts_the_failed_drill(void **state)
     assert_findings(0, "backup_damaged vault");
     save_all();
     assert_findings(0, "backup_damaged vault");
+}
+
+static void a_limited_token_sees_only_its_own_damaged_backups(void **state)
+{
+    const struct caller own = {
+        .token = {.role = TOKEN_DEPLOYER, .stacks = (char *[]){"app"}, .stacks_n = 1}};
+    struct offsite_affected backups[] = {{.snapshot = "1b", .name = "bank_db", .stack = "bank"},
+                                         {.snapshot = "2a", .name = "app_a", .stack = "app"}};
+    cleanup_of(offsite_list_reply) struct offsite_list_reply report = {0};
+    (void)state;
+    damage = (struct offsite_damage){
+        .error = "of bank_db", .backups = backups, .backups_n = 2, .backups_total = 2};
+    fail_job(OFFSITE_DRILL, "", "backup_damaged");
+    assert_findings(0, "backup_damaged vault");
+    assert_non_null(strstr(text.data, "affected backups: bank_db 1b, app_a 2a"));
+    offsite_report(lab.store, &own, 0, &report);
+    assert_int_equal(report.targets->damage.backups_total, 1);
+    assert_string_equal(report.targets->damage.backups->name, "app_a");
+    assert_string_equal(str_or_empty(report.targets->damage.error), "");
 }
 
 static void a_drill_is_overdue_after_eight_days(void **state)
@@ -505,6 +527,7 @@ int main(void)
         TEST(a_dead_target_is_one_finding),
         TEST(each_failure_of_another_cause_has_its_own_finding),
         TEST(damage_is_reported_once_and_outlasts_the_failed_drill),
+        TEST(a_limited_token_sees_only_its_own_damaged_backups),
         TEST(a_drill_is_overdue_after_eight_days),
         TEST(a_target_without_credentials_is_one_finding),
         TEST(a_database_that_was_copied_live_is_reported_until_it_is_dumped),

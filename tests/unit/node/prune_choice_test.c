@@ -10,15 +10,13 @@
 #include <cmocka.h>
 
 static char *needs_aa[] = {"image=aa"};
-static const struct offsite_target target = {0};
 static const struct offsite_item items[] = {{.kind = OFFSITE_STATE, .item = ""},
                                             {.kind = OFFSITE_VOLUME, .item = "db"},
                                             {.kind = OFFSITE_IMAGE, .item = "sha256:bb"}};
 
 static struct prune_view view_of(const struct restic_snapshot *snapshots, size_t n)
 {
-    return (struct prune_view){.target = &target,
-                               .cluster = "own",
+    return (struct prune_view){.cluster = "own",
                                .items = items,
                                .items_n = ARRAY_SIZE(items),
                                .snapshots = snapshots,
@@ -49,22 +47,6 @@ static void a_state_keeps_the_version_of_an_image_from_its_own_time(void **state
     assert_false(prune_is_unused_image(&view, &all[1]));
 }
 
-static void a_damaged_backup_stays_until_it_has_an_intact_successor(void **state)
-{
-    const struct restic_snapshot all[] = {{"1", "/volumes/db", "own", 1, 0, NULL, 0},
-                                          {"2", "/volumes/gone", "other", 1, 0, NULL, 0},
-                                          {"3", "/volumes/db", "own", 2, 0, NULL, 0},
-                                          {"4", "/volumes/db", "own", 3, 0, NULL, 0}};
-    struct prune_view view = view_of(all, 3);
-    (void)state;
-    view.lost = (char *[]){"1", "2", "3"};
-    view.lost_n = 3;
-    assert_false(prune_is_replaced(&view, &all[0]));
-    view.snapshots_n = 4;
-    assert_true(prune_is_replaced(&view, &all[0]));
-    assert_false(prune_is_replaced(&view, &all[1]));
-}
-
 static void a_row_goes_with_its_item_or_its_snapshot(void **state)
 {
     const struct restic_snapshot all[] = {{"1", "/volumes/db", "own", 1, 0, NULL, 0}};
@@ -75,9 +57,6 @@ static void a_row_goes_with_its_item_or_its_snapshot(void **state)
     assert_true(
         prune_is_obsolete(&view, &(struct offsite_job){.kind = OFFSITE_VOLUME, .item = "x"}));
     assert_false(prune_is_obsolete(&view, &(struct offsite_job){.kind = OFFSITE_DRILL}));
-    view.lost = (char *[]){"1"};
-    view.lost_n = 1;
-    assert_true(prune_is_obsolete(&view, &job));
     job.good.snapshot = "2";
     assert_true(prune_is_obsolete(&view, &job));
 }
@@ -87,7 +66,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_image_stays_while_a_service_or_a_state_of_any_cluster_needs_it),
         cmocka_unit_test(a_state_keeps_the_version_of_an_image_from_its_own_time),
-        cmocka_unit_test(a_damaged_backup_stays_until_it_has_an_intact_successor),
         cmocka_unit_test(a_row_goes_with_its_item_or_its_snapshot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -85,19 +85,16 @@ static void a_run_has_its_nodes_time_even_if_the_states_is_ahead(void **state)
     assert_int_equal(job.good.started_ms, end.run.started_ms);
 }
 
-static void a_prune_clears_damage_rejected_snapshots_and_obsolete_rows(void **state)
+static void a_prune_clears_rejected_snapshots_and_obsolete_rows(void **state)
 {
     struct world *w = *state;
     struct offsite_job_key obsolete[] = {volume_a, {OFFSITE_VOLUME, "b"}};
     struct change_offsite_end end = claim(w, 1, OFFSITE_VOLUME, "a");
-    end.run.error = "damaged";
+    end.run.error = "no luck";
     end.rejected = "bad1";
-    end.found_damage = true;
     must(w, CHANGE_OFFSITE_END, &end);
     run_job(w, 1, OFFSITE_VOLUME, "b", "");
-    run_job(w, 1, OFFSITE_PRUNE, "", "no luck");
     cleanup_of(offsite_target) struct offsite_target before = get_target(w);
-    assert_true(before.damaged);
     end = claim(w, 1, OFFSITE_PRUNE, "");
     request(w, obsolete[1]);
     end.forgotten = before.rejected;
@@ -107,11 +104,40 @@ static void a_prune_clears_damage_rejected_snapshots_and_obsolete_rows(void **st
     must(w, CHANGE_OFFSITE_END, &end);
     cleanup_of(offsite_target) struct offsite_target after = get_target(w);
     cleanup_of(offsite_job) struct offsite_job wanted = get_job(w, OFFSITE_VOLUME, "b");
-    assert_false(after.damaged);
     assert_int_equal(after.rejected_n, 0);
     assert_int_equal(get_job(w, OFFSITE_VOLUME, "a").id, 0);
     assert_true(offsite_job_is_requested(&wanted));
     assert_int_equal(wanted.good.index, 0);
+}
+
+static void damage_keeps_the_details_of_its_last_check_until_a_drill_passes(void **state)
+{
+    struct world *w = *state;
+    struct offsite_affected backup = {.snapshot = "abcd", .name = "a"};
+    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){.level = OFFSITE_DAMAGE_LEVEL});
+    struct change_offsite_end end = claim(w, 1, OFFSITE_DRILL, "");
+    end.run.error = "damaged";
+    end.found_damage = true;
+    end.damage = (struct offsite_damage){
+        .part = 3, .error = "a pack", .backups = &backup, .backups_n = 1, .backups_total = 1};
+    must(w, CHANGE_OFFSITE_END, &end);
+    cleanup_of(offsite_target) struct offsite_target found = get_target(w);
+    assert_int_equal(found.damage.index, w->index);
+    assert_int_equal(found.damage.part, 3);
+    end = claim(w, 1, OFFSITE_VOLUME, "a");
+    end.run.error = "damaged";
+    end.found_damage = true;
+    must(w, CHANGE_OFFSITE_END, &end);
+    run_job(w, 1, OFFSITE_VOLUME, "a", "");
+    must(w, CHANGE_OFFSITE_SET, &(struct change_offsite_set){.target = main_target()});
+    cleanup_of(offsite_target) struct offsite_target later = get_target(w);
+    assert_true(later.damaged && record_equal(&offsite_damage_type, &found.damage, &later.damage));
+    end = claim(w, 2, OFFSITE_DRILL, "");
+    end.repaired = true;
+    must(w, CHANGE_OFFSITE_END, &end);
+    cleanup_of(offsite_target) struct offsite_target intact = get_target(w);
+    assert_false(intact.damaged || intact.damage.backups_n > 0);
+    assert_int_equal(offsite_resave_index(&intact), w->index);
 }
 
 static void jobs_start_again_only_with_another_repository(void **state)
@@ -183,7 +209,8 @@ int main(void)
         OFFSITE_TEST(a_failure_keeps_the_last_good_run),
         OFFSITE_TEST(a_run_that_began_before_a_request_does_not_answer_it),
         OFFSITE_TEST(a_run_has_its_nodes_time_even_if_the_states_is_ahead),
-        OFFSITE_TEST(a_prune_clears_damage_rejected_snapshots_and_obsolete_rows),
+        OFFSITE_TEST(a_prune_clears_rejected_snapshots_and_obsolete_rows),
+        OFFSITE_TEST(damage_keeps_the_details_of_its_last_check_until_a_drill_passes),
         OFFSITE_TEST(jobs_start_again_only_with_another_repository),
         OFFSITE_TEST(a_new_cluster_key_must_reseal_every_target),
         OFFSITE_TEST(a_lock_is_stale_once_its_node_has_said_so_or_is_removed),
