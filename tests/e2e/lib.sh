@@ -90,7 +90,7 @@ disturbances() { # disturbances TIME
     for pid in "$LAB_RUN"/[0-9]*.pid; do
         n=$(basename "$pid" .pid)
         [ -S "$LAB_RUN/$n/wherry.sock" ] || continue
-        echo "stalls of n$n: $(timeout 3 "$WHERRY" -H "unix://$LAB_RUN/$n/wherry.sock" debug stalls 2>&1 | head -1 | grep . || echo no answer)"
+        echo "stalls of n$n: $(timeout 3 "$WHERRY" -H "unix://$LAB_RUN/$n/wherry.sock" debug stalls 2>/dev/null | head -1 | grep . || echo no answer)"
     done
     cat "$LAB_RUN"/[0-9]*.log 2>/dev/null | awk -v since="$since" '$1 >= since && /node .* is down$|this node is the leader/' |
         sort | tail -5 | grep . || echo "no node was counted as down, and none was elected"

@@ -3,7 +3,9 @@
 # make -f previous.mk TOP=THIS-TREE, in the sources of an earlier release: its own Makefile, but with most files
 # compiled in groups, as deploy/compile/objects.mk does today.
 
-GROUPED := $(filter-out %/main.c cli/machine/script.c cli/os/kit.c,$(sort $(shell find store cluster scheduler node cli -name '*.c')))
+# Only what goes into "wherry" alone, and has no options of its own.
+OTHERS = %/main.c cli/machine/script.c cli/os/kit.c $(addsuffix /%,$(addprefix runtime/,cri shim vm image_helper image/format))
+GROUPED := $(filter-out $(OTHERS),$(sort $(shell find store cluster scheduler runtime node cli -name '*.c')))
 $(shell mkdir -p $(addprefix build/groups/,$(sort $(dir $(GROUPED)))) && \
   awk -v out=build/groups -f '$(TOP)/deploy/compile/groups.awk' $(GROUPED) >build/groups/groups.mk)
 include build/groups/groups.mk

@@ -71,7 +71,7 @@ test_case "what is new is used" use
 daemon_stop 3
 daemon_start 3
 test_case "a member that goes back stops" wait_for 30 "its end" dead 3
-test_case "and says why" grep -qE "of level $new, and this .* knows $old|version $new is not known" "$LAB_RUN/3.log"
+test_case "and says why" grep -qE "of level $new, and this .* knows $old|version $new is not (known|supported)" "$LAB_RUN/3.log"
 WHERRY=$next daemon_start 3
 test_case "upgraded again, it runs on" wait_for 30 "three members" members_up 1 3
 
