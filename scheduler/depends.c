@@ -2,6 +2,7 @@
 #include "scheduler/depends.h"
 
 #include "base/mem.h"
+#include "store/task_standing.h"
 
 #include <stdio.h>
 #include <sys/param.h>
@@ -27,7 +28,7 @@ static bool is_serving(const struct lookup *lookup, const struct service_tasks *
     bool job = mode_is_job(service->service->spec.mode);
     for (size_t i = 0; i < service->n; i++) {
         const struct task *task = service->tasks[i];
-        if (!job && is_rolling(service->service) && task->revision != service->service->revision)
+        if (!job && is_rolling(service->service) && task_is_outdated(service->service, task))
             continue;
         bool done = task->state == TASK_COMPLETE && task->desired == DESIRED_RUN;
         if (done && (job || !healthy))
@@ -60,7 +61,7 @@ static bool is_completed(const struct lookup *lookup, const struct service_tasks
         if (task->desired != DESIRED_RUN || (!global && task->slot > spec->replicas))
             continue;
         wanted++;
-        bool current = task->revision == service->service->revision;
+        bool current = !task_is_outdated(service->service, task);
         if (current && task->state == TASK_COMPLETE)
             completed++;
         if (current && task->state == TASK_FAILED)
@@ -92,13 +93,15 @@ static const char *lacks(const struct lookup *lookup, const struct service_tasks
 }
 
 /* True when waiting for @on is of no use. */
-static bool has_failed(const struct service_tasks *on)
+static bool has_failed(const struct lookup *lookup, const struct service_tasks *on)
 {
     if (!on || on->service->removed || on->service->stopped)
         return true;
+    const struct job_run *last_run = lookup_last_run(lookup, on->service);
     for (size_t i = 0; i < on->n; i++) {
         const struct task *task = on->tasks[i];
         if (task->desired == DESIRED_RUN &&
+            task_standing(on->service, last_run, task) != STANDING_HISTORY &&
             (task->state == TASK_FAILED || task->health == HEALTH_UNHEALTHY || task->attempts > 1))
             return true;
     }
@@ -149,7 +152,7 @@ static bool are_there(const struct lookup *lookup, const struct service_tasks *s
             what = "to be updated";
         else if (is_coming_up(lookup, on))
             what = lacks(lookup, on, depends->condition);
-        if (what && !(depends->optional && has_failed(on))) {
+        if (what && !(depends->optional && has_failed(lookup, on))) {
             snprintf(ret_waits_for, WAITS_FOR_BYTES, "%s.%s %s", str_or_empty(row->stack), name,
                      what);
             return false;
@@ -180,7 +183,7 @@ int64_t depends_progress_ms(const struct lookup *lookup, const struct service_ta
         const struct depends_spec *depends = &row->spec.depends_on[i];
         const struct service_tasks *on =
             lookup_service(lookup, row, str_or_empty(depends->service));
-        if (has_failed(on))
+        if (has_failed(lookup, on))
             continue;
         /* A rollout has its own deadline, and a migration takes as long as it takes. */
         bool busy = is_rolling(on->service);

@@ -7,6 +7,7 @@
 
 #include "base/mem.h"
 #include "base/plural.h"
+#include "store/task_standing.h"
 
 #include <inttypes.h>
 
@@ -30,8 +31,7 @@ static bool keeps_failing(const struct planner *planner, const struct service *s
     int64_t doublings = task->hops < ELSEWHERE_DOUBLINGS_MAX ? task->hops : ELSEWHERE_DOUBLINGS_MAX;
     size_t place;
     return task->desired == DESIRED_RUN && task->state == TASK_WAITING &&
-           task->revision == service->revision &&
-           task->attempts >= ELSEWHERE_ATTEMPTS << doublings &&
+           !task_is_outdated(service, task) && task->attempts >= ELSEWHERE_ATTEMPTS << doublings &&
            lookup_node(&planner->lookup, task->node_id, &place) &&
            planner->view->nodes[place].status == NODE_UP;
 }

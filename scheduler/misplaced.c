@@ -8,6 +8,7 @@
 #include "scheduler/slot_home.h"
 
 #include "base/mem.h"
+#include "store/task_standing.h"
 
 static bool has_steps(const struct plan *plan, const struct service *service)
 {
@@ -30,8 +31,7 @@ static const struct task *pick(const struct planner *planner, const struct servi
         const struct node *node = &planner->view->nodes[place];
         if (node->status != NODE_UP)
             continue;
-        if (task->desired != DESIRED_RUN || task->move_to != 0 ||
-            task->revision != service->revision)
+        if (task->desired != DESIRED_RUN || task->move_to != 0 || task_is_outdated(service, task))
             return NULL;
         if (filter_constraints(&service->spec, node)) {
             /* Perhaps it has just moved. If it never gets healthy, the others keep serving. */

@@ -12,6 +12,7 @@
 
 #include "base/mem.h"
 #include "store/storage.h"
+#include "store/task_standing.h"
 
 /* True while a task is on its way somewhere. One that ends again and again goes nowhere. */
 static bool is_moving(const struct planner *planner, const struct task *task)
@@ -111,7 +112,7 @@ static const struct task *pick(const struct view *view, const struct service_tas
     for (size_t i = service->n; i-- > 0;) {
         const struct task *task = service->tasks[i];
         if (task->node_id == node_id && task->desired == DESIRED_RUN && task_is_healthy(task) &&
-            task->revision == service->service->revision &&
+            !task_is_outdated(service->service, task) &&
             !slot_has_data(view, service->service, task->slot))
             return task;
     }

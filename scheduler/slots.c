@@ -12,6 +12,7 @@
 
 #include "base/base.h"
 #include "scheduler/ordered.h"
+#include "store/task_standing.h"
 
 enum {
     MOVED_STEADY_MS = 1000, /* what ran elsewhere has less to show */
@@ -46,7 +47,7 @@ bool slots_node_of(const struct slots *slots, const struct slot *slot, int64_t *
 
 static bool is_current(const struct slots *slots, const struct task *task)
 {
-    return task->revision == slots_service(slots)->revision;
+    return !task_is_outdated(slots_service(slots), task);
 }
 
 /* --- the list ---------------------------------------------------------------------------- */

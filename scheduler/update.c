@@ -7,6 +7,7 @@
 
 #include "base/base.h"
 #include "scheduler/ordered.h"
+#include "store/task_standing.h"
 
 enum {
     STEADY_MS = 700, /* that a task without a health check must run to show that it starts at all */
@@ -23,7 +24,7 @@ struct progress {
 
 static bool is_outdated(const struct slots *slots, const struct slot *slot)
 {
-    return slot->task->revision != slots_service(slots)->revision;
+    return task_is_outdated(slots_service(slots), slot->task);
 }
 
 static bool is_leaving(const struct slots *slots, const struct slot *slot)

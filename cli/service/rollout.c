@@ -42,6 +42,13 @@ static bool has_message(const struct task_info *task)
     return *str_or_empty(task->message);
 }
 
+/* A node of release 0.10.0 or older does not report a task's standing. */
+static bool is_current(const struct task_info *task, int64_t revision)
+{
+    return *str_or_empty(task->standing) ? str_equal(task->standing, "current")
+                                         : task->revision == revision;
+}
+
 /* The first of its kind is the one that is shown. */
 static void note(const struct task_info **slot, const struct task_info *task)
 {
@@ -57,18 +64,18 @@ static int64_t restarts_allowed(const struct rollout *r, const struct task_info 
 }
 
 /* One that runs now, of either revision. */
-static void count_steady(const struct rollout *r, const struct task_info *t, int64_t revision,
+static void count_steady(const struct rollout *r, const struct task_info *t, bool current,
                          struct evidence *e)
 {
     bool same = t->slot == r->ended_slot && r->ended_task != 0; /* or what came after it */
-    bool again = t->revision == revision && (t->restarts > r->restarts || same);
+    bool again = current && (t->restarts > r->restarts || same);
     bool healthy = !str_equal(t->health, "starting") && !str_equal(t->health, "unhealthy");
     e->again |= again;
     e->steady += healthy && !again;
-    e->fresh += healthy && !again && t->revision == revision;
+    e->fresh += healthy && !again && current;
 }
 
-static void weigh(const struct rollout *r, const struct task_info *t, int64_t revision,
+static void weigh(const struct rollout *r, const struct task_info *t, bool current,
                   struct evidence *e)
 {
     bool ready = legacy_task_reason(t->reason, t->message) == REASON_READY;
@@ -76,7 +83,7 @@ static void weigh(const struct rollout *r, const struct task_info *t, int64_t re
     if ((waits_for == REASON_WAITING_FOR_DATA || waits_for == REASON_RESTORING ||
          waits_for == REASON_HELD_FOR_BACKUP) &&
         !is_state(t, "running") && has_message(t) && !t->away && !str_equal(t->desired, "end")) {
-        e->old += t->id != 0 && t->revision != revision;
+        e->old += t->id != 0 && !current;
         note(&e->waiting, t); /* copying or mounting takes its time, and is no failure */
         return;
     }
@@ -87,13 +94,13 @@ static void weigh(const struct rollout *r, const struct task_info *t, int64_t re
         note(reason == REASON_WAITING_FOR_DEPENDENCY ? &e->depends : &e->unfit, t);
         return;
     }
-    if (t->revision == revision && legacy_task_reason(t->reason, t->message) == REASON_STOPPED &&
+    if (current && legacy_task_reason(t->reason, t->message) == REASON_STOPPED &&
         str_equal(t->desired, "run"))
         return;
     if (t->away) /* another takes its place, or nothing is asked for there now */
         return;
     bool held = str_equal(t->desired, "ready");
-    if (held && t->revision == revision && is_state(t, "waiting") && has_message(t) && !ready)
+    if (held && current && is_state(t, "waiting") && has_message(t) && !ready)
         note(&e->unready, t);
     else if (held && t->id == r->stuck_task)
         note(&e->tried, t);
@@ -104,12 +111,12 @@ static void weigh(const struct rollout *r, const struct task_info *t, int64_t re
     if (!str_equal(t->desired, "run"))
         return;
     if (is_state(t, "running"))
-        count_steady(r, t, revision, e);
-    if (t->revision == revision && is_state(t, "waiting") && t->run > 0)
+        count_steady(r, t, current, e);
+    if (current && is_state(t, "waiting") && t->run > 0)
         note(&e->ended, t);
-    if (t->revision == revision && is_state(t, "running") && str_equal(t->health, "unhealthy"))
+    if (current && is_state(t, "running") && str_equal(t->health, "unhealthy"))
         note(&e->unhealthy, t);
-    if (t->revision != revision)
+    if (!current)
         e->old++;
     else if (is_state(t, "failed"))
         note(&e->failed, t);
@@ -241,15 +248,21 @@ static bool is_scheduled(const struct service_info *s)
     return str_ends(s->mode, "-job") && *str_or_empty(s->spec.job.schedule);
 }
 
-/* A run that exceeds its deadline fails without a task that has failed. */
+/* A run that exceeds its deadline or is canceled ends without a task that has failed. */
 static void judge_run(struct rollout *r, const struct service_info *s, const struct evidence *e)
 {
+    const bool canceled = str_equal(s->state, "canceled");
     if (r->verdict != VERDICT_GOING || !str_ends(s->mode, "-job") ||
-        !str_equal(s->state, "failed") || e->old > 0 || e->ending > 0)
+        !(canceled || str_equal(s->state, "failed")) || e->old > 0 || e->ending > 0)
         return;
     r->verdict = VERDICT_FAILED;
-    snprintf(r->reason, sizeof(r->reason), "%s: its run failed: %s", r->name,
-             str_or_empty(s->message));
+    if (canceled)
+        snprintf(r->reason, sizeof(r->reason),
+                 "%.130s: its run was canceled; run 'wherry job run %.130s' to run it again",
+                 r->name, r->name);
+    else
+        snprintf(r->reason, sizeof(r->reason), "%s: its run failed: %s", r->name,
+                 str_or_empty(s->message));
 }
 
 /* With 'on-unhealthy: keep', and with an image's check, only the timeout ends the wait. */
@@ -370,7 +383,7 @@ static void begin(struct rollout *r, const struct task_info *tasks, size_t n, in
 {
     r->since_ms = now_ms;
     for (size_t i = 0; i < n; i++)
-        if (str_equal(tasks[i].service, r->name) && tasks[i].revision == r->revision &&
+        if (str_equal(tasks[i].service, r->name) && is_current(&tasks[i], r->revision) &&
             tasks[i].restarts > r->restarts)
             r->restarts = tasks[i].restarts;
 }
@@ -392,10 +405,10 @@ void rollout_judge(struct rollout *r, const struct service_info *s, const struct
         return;
     }
     for (size_t i = 0; i < tasks_n; i++)
-        if (str_equal(tasks[i].service, s->name))
-            weigh(r, &tasks[i], s->revision, &e);
+        if (str_equal(tasks[i].service, s->name) && !str_equal(tasks[i].standing, "history"))
+            weigh(r, &tasks[i], is_current(&tasks[i], s->revision), &e);
     if (is_scheduled(s)) /* its runs are not started by the change that is waited for */
-        e.failed = e.looping = e.ended = NULL;
+        e = (struct evidence){.ending = e.ending};
     judge_ended(r, &e);
     r->updating |= e.old > 0;
     judge_tasks(r, str_ends(s->mode, "-job"), &e, now_ms);

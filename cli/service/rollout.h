@@ -13,6 +13,9 @@
  * that a task needs (its image) cannot be had. What waits for another service is not judged by its
  * waiting.
  *
+ * The node says which tasks count (store/task_standing.h). A job with a schedule is done at once,
+ * since a deploy starts none of its runs.
+ *
  * A task that has never been healthy is not restarted, so that has failed after
  * ROLLOUT_UNHEALTHY_MS of being unhealthy.
  */

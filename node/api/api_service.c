@@ -7,11 +7,13 @@
 #include "node/common/daemon.h"
 #include "node/leader/leader.h"
 #include "node/status/diagnose.h"
+#include "node/status/diagnose_jobs.h"
 #include "node/status/diagnose_lost.h"
 #include "node/status/git_describe.h"
 #include "node/status/task_condition.h"
 #include "node/task/sleep_status.h"
 #include "scheduler/filter.h"
+#include "store/task_standing.h"
 
 /* The whole picture: rows, and what the scheduler says of the slots that have no task. Any member
  * can ask it: it is a pure function of the state. */
@@ -92,16 +94,6 @@ static int read_filter(const struct picture *p, const char *text, struct object_
 
 /* --- services --------------------------------------------------------------------------------- */
 
-/* What is shown of a job is its last run. */
-static const struct job_run *last_run(const struct picture *p, const struct service *s)
-{
-    const struct job_run *last = NULL;
-    for (size_t i = 0; i < p->view.runs_n; i++)
-        if (p->view.runs[i].service_id == s->id && p->view.runs[i].state != JOB_SKIPPED)
-            last = &p->view.runs[i];
-    return last;
-}
-
 /* True when @s has a task on @node that is to run. */
 static bool has_task_on(const struct picture *p, const struct service *s, const struct node *node)
 {
@@ -127,7 +119,8 @@ static int64_t count_nodes(const struct picture *p, const struct service *s)
 static void count_tasks(const struct picture *p, const struct service *s, struct service_info *info,
                         bool *ret_old, bool *ret_failed, const char **ret_message)
 {
-    const struct job_run *run = mode_is_job(s->spec.mode) ? last_run(p, s) : NULL;
+    /* What is shown of a job is its last run. */
+    const struct job_run *run = mode_is_job(s->spec.mode) ? diagnose_job_last_run(&p->view, s) : NULL;
     for (size_t i = 0; i < p->view.tasks_n; i++) {
         const struct task *t = &p->view.tasks[i];
         if (t->service_id != s->id || t->desired != DESIRED_RUN || (run && t->job_id != run->id))
@@ -135,7 +128,7 @@ static void count_tasks(const struct picture *p, const struct service *s, struct
         bool down = is_down(p, t->node_id);
         if (down && s->spec.mode == MODE_GLOBAL)
             continue; /* none is asked for there now */
-        bool current = t->revision == s->revision || run;
+        bool current = run || !task_is_outdated(s, t);
         bool healthy = !down && task_is_healthy(t);
         info->running += !down && t->state == TASK_RUNNING;
         info->healthy += healthy;
@@ -260,7 +253,7 @@ static void describe_service(const struct picture *p, const struct service *s, b
             unplaced_explain(u, &why);
         waiting = true;
     }
-    const struct job_run *run = last_run(p, s);
+    const struct job_run *run = diagnose_job_last_run(&p->view, s);
     bool job = mode_is_job(s->spec.mode) && !s->removed && !s->stopped;
     info->state = str_copy(job ? job_state_of(s, run, info, waiting)
                                : state_of(s, info, old, failed, waiting));
@@ -408,13 +401,14 @@ static void describe_task(const struct picture *p, const struct task *t, const s
                           struct task_info *info)
 {
     const struct node *node = node_of(p, t->node_id);
+    const struct job_run *last_run = t->job_id ? diagnose_job_last_run(&p->view, s) : NULL;
     *info = (struct task_info){
         .id = t->id,
         .name = str_printf("%s.%s.%lld", t->stack, t->service, (long long)t->slot),
         .service = str_printf("%s.%s", t->stack, t->service),
         .slot = t->slot,
         .node = str_copy(node ? node->name : ""),
-        .image = str_copy(s ? spec_of(p, s, t->revision)->image : ""),
+        .image = str_copy(spec_of(p, s, t->revision)->image),
         .desired = str_copy(task_desired_names[t->desired]),
         .state = str_copy(task_state_names[t->state]),
         .health = str_copy(task_health_names[t->health]),
@@ -430,11 +424,12 @@ static void describe_task(const struct picture *p, const struct task *t, const s
         .move_reason = str_copy(str_or_empty(t->move_reason)),
         .away = is_down(p, t->node_id),
         .sleeping = sleep_status_is_asleep(p->daemon, t),
+        .standing = str_copy(task_standing_names[task_standing(s, last_run, t)]),
     };
     describe_failure(p, t, info);
     if (info->sleeping)
         info->sleeping_ms = sleep_status_find(p->daemon, t)->since_ms;
-    if (s && t->network_task)
+    if (t->network_task)
         info->network_of =
             str_printf("%s.%s.%lld", spec_network_stack(spec_of(p, s, t->revision), t->stack),
                        str_or_empty(spec_of(p, s, t->revision)->network_of), (long long)t->slot);
@@ -459,6 +454,7 @@ static void describe_unplaced(const struct unplaced *u, const struct service *s,
         .message = buf_take(&why),
         .reason = str_copy(reason_name(unplaced_reason(u))),
         .revision = s->revision,
+        .standing = str_copy(task_standing_names[STANDING_CURRENT]),
     };
 }
 

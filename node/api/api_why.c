@@ -17,6 +17,7 @@
 #include "node/status/diagnose.h"
 #include "node/status/diagnose_copies.h"
 #include "node/status/diagnose_disk_quota.h"
+#include "node/status/diagnose_jobs.h"
 #include "node/status/diagnose_lost.h"
 #include "node/status/diagnose_quotas.h"
 #include "node/status/task_condition.h"
@@ -26,6 +27,7 @@
 #include "node/task/sleep_status.h"
 #include "node/task/sleep_text.h"
 #include "scheduler/why.h"
+#include "store/task_standing.h"
 
 enum {
     ITEMS_MAX = 1000, /* more are cut: one asks for less then */
@@ -215,13 +217,14 @@ static void look_at_sleep(struct asking *a, const struct service *s, const struc
 
 static void look_at_tasks(struct asking *a, const struct service *s)
 {
+    const struct job_run *last_run = diagnose_job_last_run(&a->view, s);
     for (size_t i = 0; i < a->view.tasks_n; i++) {
         const struct task *t = &a->view.tasks[i];
         const struct node *node = node_of(a, t->node_id);
         bool down = !node || node->status == NODE_DOWN;
         bool well = task_is_healthy(t) || t->state == TASK_COMPLETE || t->state == TASK_ENDED;
         if (t->service_id != s->id || (a->name.slot && t->slot != a->name.slot) ||
-            t->state == TASK_ENDED)
+            t->state == TASK_ENDED || task_standing(s, last_run, t) == STANDING_HISTORY)
             continue;
         enum task_condition condition = task_condition(&a->view, t);
         /* Between two runs, and when it is unhealthy, its state says that it is not well. */

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "node/status/diagnose_jobs.h"
+#include "store/task_standing.h"
 
 static const struct service *find_service(const struct view *view, const char *stack,
                                           const char *name)
@@ -23,7 +24,7 @@ static bool has_exited(const struct view *view, const struct service *service)
         const struct task *task = &view->tasks[i];
         if (task->service_id != service->id || task->desired == DESIRED_END)
             continue;
-        if (task->state != TASK_COMPLETE || task->revision != service->revision)
+        if (task->state != TASK_COMPLETE || task_is_outdated(service, task))
             return false;
         any = true;
     }

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/task_standing.h"
 #include "store/written_file.h"
 
 static const struct host_path *find_row(const struct view *view, const char *name)
@@ -20,7 +21,7 @@ static const char *find_stray(const struct view *view, const struct service *ser
     for (size_t i = 0; i < view->tasks_n; i++) {
         const struct task *task = &view->tasks[i];
         if (task->service_id != service->id || task->desired != DESIRED_RUN ||
-            task->state != TASK_RUNNING || task->revision != service->revision)
+            task->state != TASK_RUNNING || task_is_outdated(service, task))
             continue;
         for (size_t k = 0; k < view->nodes_n; k++)
             if (view->nodes[k].id == task->node_id &&

@@ -16,6 +16,7 @@
 #include "runtime/image/format/image_tag_version.h"
 #include "store/held_task.h"
 #include "store/replication.h"
+#include "store/task_standing.h"
 
 /* One service, looked at. */
 struct looked {
@@ -85,8 +86,12 @@ static void look(const struct plan *plan, struct looked *l)
     const struct view *view = l->view;
     const struct service *s = l->service;
     int64_t tasks = 0;
-    for (size_t i = 0; i < view->tasks_n; i++)
-        tasks += view->tasks[i].service_id == s->id && count_task(l, &view->tasks[i]);
+    const struct job_run *last_run = diagnose_job_last_run(view, s);
+    for (size_t i = 0; i < view->tasks_n; i++) {
+        const struct task *t = &view->tasks[i];
+        if (t->service_id == s->id && task_standing(s, last_run, t) != STANDING_HISTORY)
+            tasks += count_task(l, t);
+    }
     for (size_t i = 0; i < plan->unplaced_n; i++) {
         const struct unplaced *u = &plan->unplaced[i];
         if (u->service_id != s->id)
@@ -224,7 +229,7 @@ static bool is_paused(const struct service *s)
 static bool has_paused_rollout(const struct looked *l)
 {
     const struct service *s = l->service;
-    return l->failing && !l->waits && l->failing->revision == s->revision &&
+    return l->failing && !l->waits && !task_is_outdated(s, l->failing) &&
            s->rollout == ROLLOUT_PAUSED && !str_equal(s->rollout_message, CAUSE_MANUAL);
 }
 

@@ -8,6 +8,7 @@
 #include "node/docker/swarm/swarm_spec.h"
 #include "node/leader/leader.h"
 #include "scheduler/scheduler.h"
+#include "store/task_standing.h"
 
 struct listing {
     struct docker_request *q;
@@ -18,6 +19,7 @@ struct listing {
 
     /* Of the service whose tasks are being added. */
     const struct service *service;
+    const struct job_run *last_run; /* NULL: it has none */
     json_t *spec;
 };
 
@@ -118,6 +120,11 @@ static bool is_meant(const json_t *filters, const char *key, const char *id, con
     return json_array_size(values) == 0;
 }
 
+static bool is_current(const struct listing *l, const struct task *t)
+{
+    return task_standing(l->service, l->last_run, t) == STANDING_CURRENT;
+}
+
 static void add_task(struct listing *l, const struct task *t)
 {
     struct daemon *d = l->q->daemon;
@@ -134,7 +141,7 @@ static void add_task(struct listing *l, const struct task *t)
         !docker_filter(f, "name", DOCKER_PREFIX, name) ||
         !is_meant(f, "node", node_id.text, node.name) ||
         !docker_filter(f, "desired-state", DOCKER_EXACT, desired_of(t)) ||
-        (json_object_get(f, "_up-to-date") && t->revision != l->service->revision))
+        (json_object_get(f, "_up-to-date") && !is_current(l, t)))
         return;
     json_t *json = swarm_object(id.text, t->modified_index, t->created_ms, t->state_ms);
     json_object_update_new(json,
@@ -189,20 +196,28 @@ static void add_service(struct listing *l, const struct service *s)
     if (!docker_filter_labels(q->filters, docker_get(spec, "Labels")))
         return;
     struct task *tasks;
-    size_t n;
+    struct job_run *runs = NULL;
+    size_t n, runs_n = 0;
     int64_t placed = 0;
     l->service = s;
     l->spec = spec;
+    l->last_run = NULL;
+    if (mode_is_job(s->spec.mode))
+        store_list(q->daemon->store, TABLE_JOB_RUN, BY_SERVICE_ID, s->id, &runs, &runs_n);
+    for (size_t i = 0; i < runs_n; i++)
+        if (runs[i].state != JOB_SKIPPED)
+            l->last_run = &runs[i];
     store_list(q->daemon->store, TABLE_TASK, BY_SERVICE_ID, s->id, &tasks, &n);
     for (size_t i = 0; i < n; i++) {
         add_task(l, &tasks[i]);
-        placed += tasks[i].desired == DESIRED_RUN && tasks[i].revision == s->revision;
+        placed += tasks[i].desired == DESIRED_RUN && is_current(l, &tasks[i]);
     }
     record_free_list(&task_type, tasks, n);
     /* Proxies ask for every service every few seconds, and a plan reads the whole state. */
     if (!s->removed && !s->stopped &&
         placed < (mode_is_global(s->spec.mode) ? 1 : s->spec.replicas))
         add_pending(l);
+    record_free_list(&job_run_type, runs, runs_n);
 }
 
 static json_t *collect(struct docker_request *q)
