@@ -5,6 +5,7 @@
 
 #include "base/base.h"
 #include "store/held_task.h"
+#include "store/task_summary.h"
 
 #include <sys/param.h>
 
@@ -128,9 +129,10 @@ bool supervise(struct slots *slots, const struct rollout_tally *tally)
         return !rollout_is_paused(service);
     if (too_many_failed(slots, tally)) {
         const struct task *task = tally->culprit;
+        cleanup_free char *summary = task_summary(task, task->message);
         snprintf(reason, sizeof(reason), "%" PRId64 " of %" PRId64 " failed: %s.%" PRId64 ": %.90s",
                  tally->failed, tally->slots, str_or_empty(service->name), task->slot,
-                 *str_or_empty(task->message)       ? task->message
+                 *summary                           ? summary
                  : task->health == HEALTH_UNHEALTHY ? "unhealthy"
                                                     : task_state_names[task->state]);
         if (!on_failure(slots, reason))

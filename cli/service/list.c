@@ -138,7 +138,7 @@ static void add_task(struct table *table, const struct task_info *t)
         table_addf(table, "shared with %s", t->network_of);
     else
         table_add(table, t->addresses_n ? t->addresses[0] : "");
-    table_add(table, t->message);
+    table_add(table, *str_or_empty(t->summary) ? t->summary : t->message);
 }
 
 static void print_tasks(const struct cli *cli, const struct task_list_reply *reply)

@@ -209,7 +209,11 @@ static void judge_ended(struct rollout *r, struct evidence *e)
 /* How the last run of @t ended: also when the next one has begun. */
 static const char *last_end(const struct rollout *r, const struct task_info *t)
 {
-    return has_message(t) ? message_of(t) : *r->cause ? why_of(r->cause) : EXITS_CLEANLY;
+    if (has_message(t))
+        return message_of(t);
+    if (t->exit_code != 0 && *str_or_empty(t->last_failure))
+        return t->last_failure;
+    return *r->cause ? why_of(r->cause) : EXITS_CLEANLY;
 }
 
 static void judge_tasks(struct rollout *r, bool job, const struct evidence *e, int64_t now_ms)

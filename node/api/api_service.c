@@ -14,6 +14,7 @@
 #include "node/task/sleep_status.h"
 #include "scheduler/filter.h"
 #include "store/task_standing.h"
+#include "store/task_summary.h"
 
 /* The whole picture: rows, and what the scheduler says of the slots that have no task. Any member
  * can ask it: it is a pure function of the state. */
@@ -117,10 +118,11 @@ static int64_t count_nodes(const struct picture *p, const struct service *s)
 }
 
 static void count_tasks(const struct picture *p, const struct service *s, struct service_info *info,
-                        bool *ret_old, bool *ret_failed, const char **ret_message)
+                        bool *ret_old, bool *ret_failed, char **ret_message)
 {
     /* What is shown of a job is its last run. */
-    const struct job_run *run = mode_is_job(s->spec.mode) ? diagnose_job_last_run(&p->view, s) : NULL;
+    const struct job_run *run =
+        mode_is_job(s->spec.mode) ? diagnose_job_last_run(&p->view, s) : NULL;
     for (size_t i = 0; i < p->view.tasks_n; i++) {
         const struct task *t = &p->view.tasks[i];
         if (t->service_id != s->id || t->desired != DESIRED_RUN || (run && t->job_id != run->id))
@@ -138,7 +140,7 @@ static void count_tasks(const struct picture *p, const struct service *s, struct
         *ret_old |= !current;
         *ret_failed |= t->state == TASK_FAILED;
         if (!*ret_message && *str_or_empty(t->message) && !task_is_healthy(t))
-            *ret_message = t->message;
+            *ret_message = task_summary(t, t->message);
         info->replicas += s->spec.mode == MODE_GLOBAL_JOB;
     }
 }
@@ -224,7 +226,7 @@ static void describe_service(const struct picture *p, const struct service *s, b
     bool old = false;
     bool failed = false;
     bool waiting = false;
-    const char *message = NULL;
+    cleanup_free char *message = NULL;
     cleanup_buf struct buf why = BUF_INIT;
     *info = (struct service_info){
         .id = s->id,
@@ -258,7 +260,7 @@ static void describe_service(const struct picture *p, const struct service *s, b
     info->state = str_copy(job ? job_state_of(s, run, info, waiting)
                                : state_of(s, info, old, failed, waiting));
     if (job && run && run->state != JOB_RUNNING && !message && *str_or_empty(run->message))
-        message = run->message;
+        message = str_copy(run->message);
     bool paused = str_equal(info->state, "paused") && *str_or_empty(s->rollout_message);
     info->message = str_copy(paused    ? s->rollout_message
                              : waiting ? why.data
@@ -395,6 +397,8 @@ static void describe_failure(const struct picture *p, const struct task *t, stru
     free(info->reason);
     info->reason = str_copy(reason_name(task_condition_cause(&p->view, t, &cause)));
     info->message = buf_take(&cause);
+    free(info->summary);
+    info->summary = str_copy(info->message);
 }
 
 static void describe_task(const struct picture *p, const struct task *t, const struct service *s,
@@ -426,6 +430,8 @@ static void describe_task(const struct picture *p, const struct task *t, const s
         .sleeping = sleep_status_is_asleep(p->daemon, t),
         .standing = str_copy(task_standing_names[task_standing(s, last_run, t)]),
     };
+    info->last_failure = str_copy(str_or_empty(t->last_failure));
+    info->summary = task_summary(t, info->message);
     describe_failure(p, t, info);
     if (info->sleeping)
         info->sleeping_ms = sleep_status_find(p->daemon, t)->since_ms;
@@ -441,7 +447,7 @@ static void describe_task(const struct picture *p, const struct task *t, const s
 static void describe_unplaced(const struct unplaced *u, const struct service *s,
                               struct task_info *info)
 {
-    struct buf why = BUF_INIT;
+    cleanup_buf struct buf why = BUF_INIT;
     unplaced_explain(u, &why);
     *info = (struct task_info){
         .name = str_printf("%s.%s.%lld", s->stack, s->name, (long long)u->slot),
@@ -451,7 +457,8 @@ static void describe_unplaced(const struct unplaced *u, const struct service *s,
         .desired = str_copy("run"),
         .state = str_copy("pending"),
         .health = str_copy("none"),
-        .message = buf_take(&why),
+        .message = str_copy(why.data),
+        .summary = str_copy(why.data),
         .reason = str_copy(reason_name(unplaced_reason(u))),
         .revision = s->revision,
         .standing = str_copy(task_standing_names[STANDING_CURRENT]),

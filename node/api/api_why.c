@@ -28,6 +28,7 @@
 #include "node/task/sleep_text.h"
 #include "scheduler/why.h"
 #include "store/task_standing.h"
+#include "store/task_summary.h"
 
 enum {
     ITEMS_MAX = 1000, /* more are cut: one asks for less then */
@@ -154,15 +155,17 @@ static char *cause_of(const struct task *t, const struct node *node)
         return str_copy("its node is down");
     if (t->desired == DESIRED_END)
         return str_printf("it is being stopped%s%s", *message ? ": " : "", message);
-    if (t->run > 1 && !*message && t->exit_code != 0)
+    if (!*message && t->run <= 1)
+        message = t->state == TASK_FETCHING ? "pulling its image" : task_state_names[t->state];
+    cleanup_free char *summary = task_summary(t, message);
+    if (t->run <= 1)
+        return steal(&summary);
+    /* Below feature level 11 a task has no last failure. */
+    if (!*summary && t->exit_code != 0)
         return str_printf("its last run exited with code %" PRId64 "; restarted %" PRId64 " time%s",
                           t->exit_code, t->run - 1, plural(t->run - 1));
-    if (t->run > 1)
-        return str_printf("%s%srestarted %" PRId64 " time%s", message, *message ? "; " : "",
-                          t->run - 1, plural(t->run - 1));
-    if (!*message && t->state == TASK_FETCHING)
-        return str_copy("pulling its image");
-    return str_copy(*message ? message : task_state_names[t->state]);
+    return str_printf("%s%srestarted %" PRId64 " time%s", summary, *summary ? "; " : "", t->run - 1,
+                      plural(t->run - 1));
 }
 
 /* The reason that goes with cause_of(). */

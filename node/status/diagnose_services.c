@@ -17,6 +17,7 @@
 #include "store/held_task.h"
 #include "store/replication.h"
 #include "store/task_standing.h"
+#include "store/task_summary.h"
 
 /* One service, looked at. */
 struct looked {
@@ -33,6 +34,7 @@ struct looked {
     const struct task *failing; /* the one in the worst condition, if that is degraded or worse */
     enum task_condition worst;
     const struct task *held;      /* one that waits for a backup or restore */
+    const struct task *restarted; /* one that is starting again after a failure */
     const struct unplaced *waits; /* a slot that no member takes, the first */
     const struct unplaced *after; /* one that waits for another service */
 };
@@ -72,6 +74,8 @@ static bool count_task(struct looked *l, const struct task *t)
         return false;
     if (task_is_held(t))
         l->held = t;
+    if (condition == CONDITION_STARTING && *str_or_empty(t->last_failure))
+        l->restarted = t;
     l->away += condition == CONDITION_AWAY;
     if (condition == CONDITION_AWAY)
         l->down = node_of(l->view, t->node_id);
@@ -317,8 +321,9 @@ static void say_starts(const struct looked *l, struct health_reply *to)
     else
         buf_puts(&text, l->well > 0 ? "the others are starting" : "starting");
     int reason = l->held ? reason_parse(l->held->reason) : REASON_STARTING;
+    cleanup_free char *summary = l->restarted ? task_summary(l->restarted, text.data) : NULL;
     diagnose_add(to, l->after ? unplaced_reason(l->after) : reason, FINDING_NOTE, "service",
-                 l->name, "", "%s", text.data);
+                 l->name, "", "%s", summary ? summary : text.data);
 }
 
 /* What became of the newest revision, beside how its tasks are. */

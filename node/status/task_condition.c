@@ -9,6 +9,7 @@
 #include "base/reason.h"
 #include "scheduler/quota_cap.h"
 #include "store/held_task.h"
+#include "store/task_summary.h"
 
 static bool is_up(const struct view *view, int64_t node_id)
 {
@@ -140,7 +141,7 @@ static int put_stuck(const struct task *task, struct buf *out)
     return REASON_TIMEOUT;
 }
 
-int task_condition_cause(const struct view *view, const struct task *task, struct buf *out)
+static int put_cause(const struct view *view, const struct task *task, struct buf *out)
 {
     const char *message = str_or_empty(task->message);
     const struct network *network = disabled_network(view, task);
@@ -156,9 +157,10 @@ int task_condition_cause(const struct view *view, const struct task *task, struc
                    network->name, network->prefix, node_inside(view, network)->name);
         return REASON_NETWORK_DISABLED;
     }
-    /* What keeps it from starting now matters more than how it crashed before. */
+    /* What keeps it from starting now matters more than how it crashed before. A task that was just
+     * released still says that it is ready. */
     bool blocked = task->state == TASK_WAITING && *message && !task->ready &&
-                   reason != reason_parse(task->problem.reason);
+                   reason != REASON_READY && reason != reason_parse(task->problem.reason);
     if (has_problem(task) && !over && !unhealthy && !blocked)
         return put_problem(&task->problem, out);
     if (!over && !unhealthy && !blocked && task->attempts <= 1)
@@ -168,6 +170,15 @@ int task_condition_cause(const struct view *view, const struct task *task, struc
     if (!over && !unhealthy && task->attempts > 0)
         buf_printf(out, " (tried %" PRId64 " time%s)", task->attempts, plural(task->attempts));
     return reason != REASON_NONE ? reason : unhealthy ? REASON_UNHEALTHY : REASON_FAILED;
+}
+
+int task_condition_cause(const struct view *view, const struct task *task, struct buf *out)
+{
+    cleanup_buf struct buf cause = BUF_INIT;
+    const int reason = put_cause(view, task, &cause);
+    cleanup_free char *summary = task_summary(task, cause.data);
+    buf_puts(out, summary);
+    return reason;
 }
 
 /* Such as a server that puts itself in the background. */

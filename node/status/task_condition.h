@@ -30,8 +30,8 @@ enum task_condition task_condition(const struct view *view, const struct task *t
 /* The word for it: "failing". */
 const char *task_condition_word(enum task_condition condition);
 
-/* Append the cause of a condition that is degraded or worse to @out, and return its reason
- * (base/reason.h). */
+/* Append the cause of a condition that is degraded or worse to @out, with the task's last
+ * failure, and return its reason (base/reason.h). */
 int task_condition_cause(const struct view *view, const struct task *task, struct buf *out);
 
 /* The remedy for a cause of @reason, as a new string. */

@@ -62,7 +62,7 @@ struct agent *agent_new(struct daemon *d, const struct task *task, const struct 
     a->said_health = task->health;
     a->reason = (unsigned short)legacy_task_reason(task->reason, task->message);
     str_fill(a->message, sizeof(a->message), str_or_empty(task->message));
-    agent_problem_init(&a->problem, &task->problem, clock_boot_ms());
+    agent_problem_init(&a->problem, task, clock_boot_ms());
     return a;
 }
 
@@ -215,13 +215,19 @@ void agent_report(struct agent *a)
                                    .state_ms = a->state_ms,
                                    .attempts = a->attempts + a->failures,
                                    .ready = a->ready,
-                                   .problem = a->problem.reported});
+                                   .problem = a->problem.reported,
+                                   .last_failure = a->problem.last_failure});
 }
 
-/* Returns true if the task's problem has changed. */
+/* Returns true if the task's problem or its last failure has changed. */
 static bool update_problem(struct agent *a)
 {
-    return agent_problem_update(&a->problem, a->phase == AGENT_RUN, clock_boot_ms());
+    const int64_t now = clock_boot_ms();
+    const bool runs = a->phase == AGENT_RUN;
+    const bool serves = runs && a->state == TASK_RUNNING &&
+                        (a->health == HEALTH_NONE || a->health == HEALTH_HEALTHY);
+    const bool changed = agent_problem_update(&a->problem, runs, now);
+    return (serves && agent_problem_on_serving(&a->problem, now)) || changed;
 }
 
 /* A problem that comes or goes is no change of state: state_ms stays, which rollouts go by. */

@@ -35,14 +35,17 @@ static void describe(struct task_problem *problem, int reason, const char *messa
     problem->message = str_copy(message);
 }
 
-void agent_problem_init(struct agent_problem *p, const struct task_problem *stored, int64_t now_ms)
+void agent_problem_init(struct agent_problem *p, const struct task *stored, int64_t now_ms)
 {
+    const struct task_problem *problem = &stored->problem;
     *p = (struct agent_problem){.calm_since_ms = now_ms, .ports_since_ms = now_ms};
-    if (!is_set(stored))
+    if (*str_or_empty(stored->last_failure))
+        p->last_failure = str_copy(stored->last_failure);
+    if (!is_set(problem))
         return;
-    assign(&p->reported, stored);
-    p->looping = stored->crashes > 0;
-    assign(p->looping ? &p->crashes : stored->port > 0 ? &p->ports : &p->health, stored);
+    assign(&p->reported, problem);
+    p->looping = problem->crashes > 0;
+    assign(p->looping ? &p->crashes : problem->port > 0 ? &p->ports : &p->health, problem);
 }
 
 void agent_problem_release(struct agent_problem *p)
@@ -51,6 +54,7 @@ void agent_problem_release(struct agent_problem *p)
     clear(&p->health);
     clear(&p->ports);
     clear(&p->reported);
+    free(steal(&p->last_failure));
 }
 
 void agent_problem_on_start(struct agent_problem *p, int64_t now_ms)
@@ -75,6 +79,10 @@ void agent_problem_on_crash(struct agent_problem *p, int reason, const char *mes
     describe(&p->crashes, reason, message);
     p->looping = p->crashes.crashes > 1;
     p->calm_since_ms = now_ms;
+    if (!survived) {
+        free(p->last_failure);
+        p->last_failure = str_copy(message);
+    }
     if (reason == REASON_UNHEALTHY)
         agent_problem_on_health(p, message);
 }
@@ -131,5 +139,13 @@ bool agent_problem_update(struct agent_problem *p, bool running, int64_t now_ms)
         record_equal(&task_problem_type, now, &p->reported))
         return false;
     assign(&p->reported, now);
+    return true;
+}
+
+bool agent_problem_on_serving(struct agent_problem *p, int64_t now_ms)
+{
+    if (!p->last_failure || p->looping || now_ms - p->calm_since_ms < CRASH_QUIET_MIN_MS)
+        return false;
+    free(steal(&p->last_failure));
     return true;
 }

@@ -10,6 +10,7 @@
  *   minute stays reported between its crashes.
  * - A health check that has not passed in time, or not since the task was restarted for it.
  * - A port that nothing listens on.
+ * - Why a run last failed, even once, until the task has recovered (task.last_failure).
  *
  * Times are boot times of this node, so no other clock matters. Nothing here does I/O; the agent
  * reports the result. Loop thread.
@@ -39,10 +40,11 @@ struct agent_problem {
     int64_t ports_since_ms; /* the grace times count from then */
     bool ports_missed;      /* by the last check: one miss may be a reload */
     struct task_problem reported;
+    char *last_failure; /* NULL: it has not failed, or has recovered */
 };
 
 /* Continue from @stored: what an earlier daemon, or the slot's previous task, has reported. */
-void agent_problem_init(struct agent_problem *p, const struct task_problem *stored, int64_t now_ms);
+void agent_problem_init(struct agent_problem *p, const struct task *stored, int64_t now_ms);
 
 /* Free what @p holds. */
 void agent_problem_release(struct agent_problem *p);
@@ -68,5 +70,9 @@ void agent_problem_on_new_spec(struct agent_problem *p, int64_t now_ms);
 
 /* Set p->reported to the worst problem. Returns true if that has changed. */
 bool agent_problem_update(struct agent_problem *p, bool running, int64_t now_ms);
+
+/* The task runs and is healthy. Forget its last failure if this run has lasted CRASH_QUIET_MIN_MS
+ * and no crash loop is reported. Returns true if it was forgotten now. */
+bool agent_problem_on_serving(struct agent_problem *p, int64_t now_ms);
 
 #endif

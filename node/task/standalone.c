@@ -61,7 +61,7 @@ struct standalone_item *standalone_add(struct standalone *all, struct standalone
                                               .held = record.held,
                                               .stop_grace_ms = record.stop_grace_ms,
                                               .wanted = record.wanted};
-    agent_problem_init(&it->problem, &(struct task_problem){0}, clock_boot_ms());
+    agent_problem_init(&it->problem, &(struct task){0}, clock_boot_ms());
     it->next = all->items;
     all->items = it;
     return it;

@@ -123,6 +123,10 @@ static void take_observation(struct task *task, const struct task_observation *s
     task->attempts = seen->attempts;
     task->ready = seen->ready;
     take_problem(&task->problem, &seen->problem);
+    free(task->last_failure);
+    /* The message of a task that has ended says how. */
+    const bool has_failure = seen->last_failure && !task_is_terminal(seen->state);
+    task->last_failure = has_failure ? cut_message(seen->last_failure) : NULL;
     if (back)
         return;
     task->run = seen->run;

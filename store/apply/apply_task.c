@@ -165,8 +165,8 @@ int task_take_address(struct apply *apply, struct task *task, const struct attac
     return rv;
 }
 
-/* A task that replaces one which failed on its node inherits how often that was so, and the crash
- * loop: moving has not fixed anything yet. */
+/* A task that replaces one which failed on its node inherits how often that was so, the cause
+ * and the crash loop: moving has not fixed anything yet. */
 static void inherit_failures(struct apply *apply, struct task *heir)
 {
     sqlite3_stmt *stmt = sql(&apply->store->sql, SQL_TASK_IN_SLOT);
@@ -178,6 +178,8 @@ static void inherit_failures(struct apply *apply, struct task *heir)
         if (task.move_to == 0 || task.attempts == 0 || task.revision != heir->revision)
             continue;
         heir->hops = task.hops + 1;
+        free(heir->last_failure);
+        heir->last_failure = steal(&task.last_failure);
         if (task.problem.crashes > 0) {
             record_release(&task_problem_type, &heir->problem);
             record_copy(&task_problem_type, &task.problem, &heir->problem);

@@ -9,6 +9,7 @@
 #include "node/leader/leader.h"
 #include "scheduler/scheduler.h"
 #include "store/task_standing.h"
+#include "store/task_summary.h"
 
 struct listing {
     struct docker_request *q;
@@ -57,8 +58,9 @@ static json_t *status_of(struct daemon *d, const struct task *t, bool away)
         json_pack("{so ss so s{}}", "Timestamp",
                   docker_time(t->state_ms ? t->state_ms : t->created_ms), "State", state, "Message",
                   docker_text(*str_or_empty(message) ? message : state), "PortStatus");
-    if (!well && *str_or_empty(message))
-        swarm_put(json, "Err", docker_text(message));
+    cleanup_free char *summary = task_summary(t, message);
+    if (!well && *summary)
+        swarm_put(json, "Err", docker_text(summary));
     docker_id(d, "container", t->id, id);
     if (t->run > 0)
         swarm_put(json, "ContainerStatus",

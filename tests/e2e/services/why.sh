@@ -19,7 +19,7 @@ services:
     <<: *b
     command: ["sh", "-c", "mkdir /data/ran && exit 9; sleep 100000"]
     volumes: [/data]
-    healthcheck: {test: [CMD, "false"], start_period: 1h}
+    healthcheck: {test: [CMD, test, -e, /data/well], start_period: 1h}
   lost: {<<: *b, image: "demo/none:1"}
   idle: {<<: *b}
 YAML
@@ -37,7 +37,21 @@ test_case "an OCI runtime" wait_for 20 "the reason" because app.other.1 n1 no "h
 test_case "a dependency" because app.late.1 "" waits "waits for app.big to be started"
 crashes() { w 1 why app.crash --json | jq -e '[.[] | select(.state == "waiting" and (.cause | test("exited with code 7; restarted")))] | length > 0' >/dev/null; }
 test_case "a crash loop" wait_for 30 "a restart" crashes
-test_case "a restarted task names its last exit code" wait_for 30 "the restart" eval 'w 1 why app.once | grep "last run exited with code 9; restarted 1 time"'
+shows() { # shows PATTERN ARGUMENT...: in the output of wherry, whatever its exit status
+    local out
+    out=$(w 1 "${@:2}" 2>&1)
+    grep -q -- "$1" <<<"$out" || { echo "it said: $out"; return 1; }
+}
+# The message of its first health check replaces the one of its exit.
+checked() { tasks 1 app.once | jq -e 'any(.run == 2 and .reason == "health_check_pending")'; }
+test_case "a restarted task fails its first health check" wait_for 30 "the check" checked
+both="health check exited with code 1.*; last failure: exited with code 9"
+test_case "a restarted task names its last exit code" shows "$both; restarted 1 time" why app.once
+test_case "ps names it too" shows "$both" ps app.once
+test_case "status names it too" shows "app.once.*last failure: exited with code 9" status
+test_case "the task can become healthy" w 1 exec app.once touch /data/well
+recovered() { tasks 1 app.once | jq -e 'any(.run == 2 and .health == "healthy" and .last_failure == "" and .summary == "")'; }
+test_case "the failure is forgotten when the task has recovered" wait_for 30 "that" recovered
 lost() { w 1 why app.lost --json | jq -e '[.[] | select(.cause | test("demo/none:1"))] | length > 0' >/dev/null; }
 test_case "an image that is not there" wait_for 30 "the image" lost
 test_case "a service that was stopped" because app.idle "" stopped "by hand"

@@ -16,6 +16,12 @@ told() { # told PATH problems|resolved TEXT [MOST]: at least once, about or with
     jq -se --arg path "$1" --arg text "$3" \
         "[.[] | select(.path == \$path) | .body.$2[] | select(.about + \": \" + .text | contains(\$text))] | length >= 1 and length <= ${4:-infinite}" "$inbox"
 }
+or_inbox() { # or_inbox COMMAND...: if it fails, prints what has arrived, a line for each recipient
+    "$@" && return
+    jq -sc 'group_by(.path // .to)[] | [.[0].path // .[0].to, map(.body | .text? // .)]' "$inbox"
+    return 1
+}
+inbox_case() { test_case "$1" or_inbox "${@:2}"; }
 notifier() { w 1 notify ls --json | jq -e ".[] | select(.name == \"$1\") | $2"; } # notifier NAME CONDITION
 add() { w 1 notify add --after 1s "$@" >/dev/null; }
 
@@ -31,7 +37,7 @@ test_case "port 465 starts with TLS" try_mail --to a@x.test --ca "$LAB_RUN/mail.
 test_case "the URL's path is the name in EHLO" says "504 5.5.2 need a fully" try_mail --to a@x.test "smtp://$here:2525/short"
 test_case "a refused recipient is named" says "sent, but .* nobody@x.test: 550 5.1.1 no such user" \
     try_mail --to nobody@x.test --to c@x.test "smtp://$here:2525"
-test_case "the other recipient gets the mail" got '.to == ["c@x.test"]'
+inbox_case "the other recipient gets the mail" got '.to == ["c@x.test"]'
 w 1 notify rm try >/dev/null
 
 add_chats() { # add_chats STACK
@@ -78,7 +84,7 @@ YAML
 wait_for 30 "the cause" unwell "blog.web.*<!here>" 1 >/dev/null
 add_chats blog
 add --replace --stack blog "${mail[@]}" <<<"pass word"
-form() { test_case "$1" wait_for 20 "it" got "$2"; }
+form() { inbox_case "$1" wait_for 20 "it" got "$2"; }
 form "a webhook gets the problem and its remedy" '.path == "/all" and .body.level == "broken" and (.body.text | test("What to do: run .wherry why shop.web"))'
 form ntfy '.path == "/topic" and .headers.Title == "Wherry: blog.web is broken" and .headers.Authorization == "Bearer tk_1" and (.body | test("é"))'
 form Gotify '.path == "/message?token=hush" and .body.priority == 8 and (.body.message | test("no tasks running"))'
@@ -90,7 +96,7 @@ form Telegram '.path == "/bot1:key/sendMessage" and .body.chat_id == "-42" and .
 form mail '.to == ["a@x.test", "b@x.test"] and .login and .subject == "Wherry: blog.web is broken" and (.body | test("<!here>`é"))'
 test_case "a message that may have arrived is not tried again" wait_for 20 "that" notifier mute '.state == "failed"'
 if [ "${LONG:-}" ]; then
-    test_case "mail reaches a server that greets after more than 30 s" wait_for 150 "the retry" got '.to == ["slow@x.test"]'
+    inbox_case "mail reaches a server that greets after more than 30 s" wait_for 150 "the retry" got '.to == ["slow@x.test"]'
     w 1 notify rm slow
 fi
 w 1 notify rm ntfy gotify slack discord matrix telegram mail
@@ -101,31 +107,31 @@ w 1 rm blog >/dev/null
 test_case "the end of a problem is told" wait_for 30 "it" notifier all '.state == "ok" and all(.alerts[]; .about != "blog.web")'
 lost=$(leader 1)
 daemon_kill "$lost"
-test_case "the loss of the leader is told" wait_for 30 "it" told /all problems "n$lost: down for"
+inbox_case "the loss of the leader is told" wait_for 30 "it" told /all problems "n$lost: down for"
 daemon_start "$lost"
-test_case "and its return" wait_for 30 "it" told /all resolved "n$lost: down for"
-test_case "no node calls a server that has asked for a pause" told /busy problems shop.web 1
+inbox_case "and its return" wait_for 30 "it" told /all resolved "n$lost: down for"
+inbox_case "no node calls a server that has asked for a pause" told /busy problems shop.web 1
 w 1 notify rm busy >/dev/null
-test_case "the next leader has repeated nothing" eval 'told /all problems shop.web 1 && told /mute problems shop.web 1'
+inbox_case "the next leader has repeated nothing" eval 'told /all problems shop.web 1 && told /mute problems shop.web 1'
 
 touch "$LAB_RUN/refuse.$PREFIX".{1,2,3}
 w 1 rm shop >/dev/null
 test_case "status shows a notifier that refuses" wait_for 20 "it" unwell "notifications to .* are failing" 1
 test_case "and the list says why" wait_for 20 "it" notifier all '.problem | test("HTTP status 503")'
 rm "$LAB_RUN/refuse.$PREFIX.$(follower 1 2 3)"
-test_case "another member delivers what the leader cannot" wait_for 30 "it" told /all resolved shop.web
+inbox_case "another member delivers what the leader cannot" wait_for 30 "it" told /all resolved shop.web
 rm "$LAB_RUN"/refuse.*
 
 alone="running containers are not affected. It cannot reach n1, n2"
 daemon_kill 1
 daemon_kill 2
-test_case "the last member says that there is no leader" wait_for 30 "it" told /all problems "$alone"
+inbox_case "the last member says that there is no leader" wait_for 30 "it" told /all problems "$alone"
 daemon_stop 3
 LD_PRELOAD=/nonexistent/libx.so daemon_start 3 # the loader warns on the stderr of every child
 daemon_start 1
 daemon_start 2
-test_case "and, though restarted, that it is over" wait_for 30 "it" got 'any(.body.resolved[]; .text | test("n3 cannot find a leader"))'
-test_case "all of it once" eval 'told /all problems "$alone" 1 && told /all resolved shop.web 1'
-test_case "nothing for other stacks, or in quiet hours" not got '.path == "/other" or .path == "/asleep"'
+inbox_case "and, though restarted, that it is over" wait_for 30 "it" got 'any(.body.resolved[]; .text | test("n3 cannot find a leader"))'
+inbox_case "all of it once" eval 'told /all problems "$alone" 1 && told /all resolved shop.web 1'
+inbox_case "nothing for other stacks, or in quiet hours" not got '.path == "/other" or .path == "/asleep"'
 test_case "a warning on the stderr of wherry-image does not fail a notification" w 3 notify test all
 finish

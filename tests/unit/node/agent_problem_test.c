@@ -20,7 +20,7 @@ static int set_up(void **state)
 {
     (void)state;
     now_ms = 1000000;
-    agent_problem_init(&problem, &(struct task_problem){0}, now_ms);
+    agent_problem_init(&problem, &(struct task){0}, now_ms);
     agent_problem_on_start(&problem, now_ms);
     return 0;
 }
@@ -104,7 +104,8 @@ static void a_restarted_daemon_continues_a_crash_loop(void **state)
 {
     (void)state;
     agent_problem_init(
-        &problem, &(struct task_problem){.reason = "exited", .crashes = 4, .interval_ms = 12000},
+        &problem,
+        &(struct task){.problem = {.reason = "exited", .crashes = 4, .interval_ms = 12000}},
         now_ms);
     assert_false(agent_problem_update(&problem, true, now_ms + 35000));
     crash_after(12000, REASON_EXITED, false);
@@ -159,6 +160,25 @@ static void a_wrong_port_or_address_is_named(void **state)
     assert_non_null(strstr(check_after(1, "::1", 8080), "8080 only on ::1"));
 }
 
+static void a_failure_is_kept_until_the_task_has_recovered(void **state)
+{
+    (void)state;
+    crash_after(100, REASON_OUT_OF_MEMORY, true);
+    assert_null(problem.last_failure); /* no run has ended */
+    crash_after(60000, REASON_EXITED, false);
+    after(CRASH_QUIET_MIN_MS);
+    assert_false(agent_problem_on_serving(&problem, now_ms)); /* it is still in a crash loop */
+    assert_string_equal(after(180000), "");
+    agent_problem_on_start(&problem, now_ms);
+    assert_false(agent_problem_on_serving(&problem, now_ms + CRASH_QUIET_MIN_MS - 1));
+    assert_string_equal(problem.last_failure, "it crashed");
+    assert_true(agent_problem_on_serving(&problem, now_ms + CRASH_QUIET_MIN_MS));
+    assert_null(problem.last_failure);
+    agent_problem_release(&problem);
+    agent_problem_init(&problem, &(struct task){.last_failure = "before"}, now_ms);
+    assert_string_equal(problem.last_failure, "before"); /* from an earlier daemon */
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -169,6 +189,7 @@ int main(void)
         TEST(a_killed_process_that_takes_its_task_along_is_one_crash),
         TEST(a_new_spec_clears_a_crash_loop),
         TEST(a_restarted_daemon_continues_a_crash_loop),
+        TEST(a_failure_is_kept_until_the_task_has_recovered),
         TEST(a_task_restarted_as_unhealthy_fails_until_it_is_healthy),
         TEST(a_slow_server_has_time_to_open_its_port),
         TEST(a_wrong_port_or_address_is_named),

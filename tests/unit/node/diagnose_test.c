@@ -431,6 +431,30 @@ static void a_crash_loop_is_reported_while_its_task_runs(void **state)
                "recently) -> see 'wherry logs app.web.1'\n");
 }
 
+static void a_task_that_moves_keeps_the_cause_of_its_failure(void **state)
+{
+    struct one o;
+    struct task *task = &o.tasks[0];
+    (void)state;
+    one_init(&o);
+    task->state = TASK_WAITING;
+    task->run = 0;
+    task->reason = "ready";
+    task->message = "ready; waiting for its turn";
+    task->problem =
+        (struct task_problem){.reason = "exited", .message = "exited with code 1", .crashes = 3};
+    const char *failing = "broken service app.web: no tasks running: app.web.1 on n1 is failing: "
+                          "exited with code 1 (3 times recently) -> see 'wherry logs app.web.1'\n";
+    assert_one(&o, "broken", failing);
+    task->last_failure = "exited with code 1";
+    assert_one(&o, "broken", failing);
+    task->reason = "waiting_for_lease";
+    task->message = "waits for its lease";
+    assert_one(&o, "broken",
+               "broken service app.web: no tasks running: app.web.1 on n1 is failing: waits for "
+               "its lease; last failure: exited with code 1 -> see 'wherry logs app.web.1'\n");
+}
+
 static void a_task_whose_only_network_is_disabled_is_failing(void **state)
 {
     struct network networks[] = {
@@ -656,6 +680,7 @@ int main(void)
         cmocka_unit_test(test_volumes_of_one_service_on_different_nodes_are_named),
         cmocka_unit_test(a_global_service_expects_no_task_on_a_node_that_is_down),
         cmocka_unit_test(a_crash_loop_is_reported_while_its_task_runs),
+        cmocka_unit_test(a_task_that_moves_keeps_the_cause_of_its_failure),
         cmocka_unit_test(a_task_whose_only_network_is_disabled_is_failing),
         cmocka_unit_test(a_start_without_progress_is_reported_after_ten_minutes),
         cmocka_unit_test(a_hung_run_that_blocks_the_schedule_is_reported),

@@ -41,7 +41,7 @@ const COLUMNS = [
     (t) => (
       <>
         <Name of={t.name} />
-        <small title={t.message}>{t.message || t.move_reason || t.image}</small>
+        <small title={t.summary}>{t.summary || t.move_reason || t.image}</small>
       </>
     ),
   ],
@@ -85,7 +85,7 @@ export function Tasks({ name, node }) {
   const rows = useMemo(
     () =>
       (list.data?.tasks ?? [])
-        .filter((t) => (!node || t.node === node) && matches(filter, t.name, t.node, taskState(t), t.image, t.message))
+        .filter((t) => (!node || t.node === node) && matches(filter, t.name, t.node, taskState(t), t.image, t.summary))
         .sort((a, b) => rank(taskState(a)) - rank(taskState(b))),
     [list.data, filter],
   );
@@ -134,7 +134,7 @@ export function OneTask({ name, tab, service }) {
           </Action>
         )}
       </Head>
-      {task?.message && <p class="notice warn">{task.message}</p>}
+      {task?.summary && <p class="notice warn">{task.summary}</p>}
       <Loaded from={list}>
         {() =>
           task ? (

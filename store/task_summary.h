@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * task_summary - what a task is doing now, together with why it last failed. Pure.
+ */
+#ifndef WHERRY_STORE_TASK_SUMMARY_H
+#define WHERRY_STORE_TASK_SUMMARY_H
+
+struct task;
+
+/* Return a new string: @now, which describes @task and may be empty or NULL, followed by the task's
+ * last failure. The failure is left out if @now begins with it. */
+char *task_summary(const struct task *task, const char *now);
+
+#endif
