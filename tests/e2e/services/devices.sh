@@ -19,8 +19,9 @@ install_driver() { # install_driver N GROUP
     mknod -m 660 "$dir/render" c 1 5 && chgrp "$2" "$dir/render"
     mknod -m 666 "$dir/control" c 1 200
     echo "driver of n$1" >"$dir/libgpu.so.1"
+    # Before 1.17, crun fails with EPIPE if a hook exits before crun has written its input.
     # shellcheck disable=SC2016 # for the hook's shell
-    printf '#!/bin/sh\necho "$1 ${LD_PRELOAD:-clean}" >>%s/hooks.log\n' "$dir" >"$dir/hook"
+    printf '#!/bin/sh\nwhile read -r _; do :; done\necho "$1 ${LD_PRELOAD:-clean}" >>%s/hooks.log\n' "$dir" >"$dir/hook"
     chmod +x "$dir/hook"
 }
 
