@@ -5,6 +5,13 @@
 #ifndef WHERRY_BASE_OPEN_INSIDE_H
 #define WHERRY_BASE_OPEN_INSIDE_H
 
+struct open_how;
+
+/* Call openat2(2), and return the descriptor or -1 with errno set. Use it wherever RESOLVE_BENEATH
+ * or RESOLVE_IN_ROOT may meet "..", also in a link: a rename or mount anywhere on the machine makes
+ * such a call fail with EAGAIN, and this repeats it. */
+int open_resolved(int top, const char *path, const struct open_how *how);
+
 /* Open @path with @flags as if the directory @top were the root. -1 with errno on failure. */
 int open_inside(int top, const char *path, int flags);
 

@@ -5,13 +5,13 @@
 #include "base/base64.h"
 #include "base/file.h"
 #include "base/json_path.h"
+#include "base/open_inside.h"
 #include "cli/import/commands.h"
 #include "store/model.h"
 
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 static int inspect_all(const char *kind, json_t **ret, struct err *err)
@@ -130,7 +130,7 @@ static bool read_inside(const json_t *container, const char *path, struct buf *o
     cleanup_free char *root =
         str_printf("/proc/%lld/root", json_integer_value(inspected_get(container, "State/Pid")));
     cleanup_close int root_fd = open(root, O_PATH | O_DIRECTORY | O_CLOEXEC);
-    cleanup_close int fd = (int)syscall(SYS_openat2, root_fd, path, &how, sizeof(how));
+    cleanup_close int fd = open_resolved(root_fd, path, &how);
     if (fd < 0 || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode))
         return false;
     cleanup_free char *opened = str_printf("/proc/self/fd/%d", fd);

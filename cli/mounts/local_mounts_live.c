@@ -2,11 +2,12 @@
 /* A copy of what another service keeps writing would soon be out of date. */
 #include "base/base.h"
 #include "base/list.h"
+#include "base/open_inside.h"
 #include "cli/mounts/local_mounts_internal.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 static bool overlap(const char *a, const char *b)
@@ -26,8 +27,8 @@ static bool has_relative_links(const struct source *outer, const char *part)
 {
     struct open_how how = {.flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_BENEATH};
     cleanup_close int root = open(outer->path, O_PATH | O_DIRECTORY | O_CLOEXEC);
-    cleanup_close int fd = root < 0 ? -1 : (int)syscall(SYS_openat2, root, part, &how, sizeof(how));
-    return fd >= 0;
+    cleanup_close int fd = root < 0 ? -1 : open_resolved(root, part, &how);
+    return fd >= 0 || errno == EAGAIN; /* if in doubt, the node checks where it leads */
 }
 
 /* A link in the volume is left for the node to follow: certbot points it at each new certificate.

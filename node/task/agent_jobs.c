@@ -628,6 +628,8 @@ static void start_prepared(struct agent_job *job, char *const *paths)
     if (!options_have_vm(&job->spec.options) &&
         container_set_deadline(job->runtime, job->id, job->deadline_ms, &job->err) < 0)
         return;
+    if (task_files_follow_links(&job->beside, paths, &job->err) < 0)
+        return;
     task_storage_note(job->runtime, &job->storage);
     task_files_note(&job->beside);
     image_healthcheck_fill_for(job->runtime, job->id, &job->spec.health);

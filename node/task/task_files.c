@@ -6,6 +6,7 @@
 #include "base/fileset.h"
 #include "base/reason.h"
 #include "node/common/volume_files.h"
+#include "runtime/container/subpath.h"
 #include "runtime/volume/files_copy.h"
 #include "runtime/volume/volume.h"
 #include "store/written_file.h"
@@ -99,6 +100,11 @@ static char *resolve_links(const char *folder, const char *subpath)
     return str_copy(*str_or_empty(part) ? part : subpath);
 }
 
+static bool follows_links(const struct mount_spec *m)
+{
+    return m->read_only && *str_or_empty(m->subpath);
+}
+
 int task_files_mount(const struct task_files *task, size_t i, char **ret_path, struct err *err)
 {
     const struct mount_spec *m = &task->spec->mounts[i];
@@ -109,11 +115,22 @@ int task_files_mount(const struct task_files *task, size_t i, char **ret_path, s
         return rv;
     if (*str_or_empty(m->subpath)) {
         cleanup_free char *subpath =
-            m->read_only ? resolve_links(folder, m->subpath) : str_copy(m->subpath);
+            follows_links(m) ? resolve_links(folder, m->subpath) : str_copy(m->subpath);
         return volume_subpath(folder, subpath, ret_path, err);
     }
     *ret_path = steal(&folder);
     return 0;
+}
+
+int task_files_follow_links(const struct task_files *task, char *const *paths, struct err *err)
+{
+    int rv = 0;
+    for (size_t i = 0; i < task->spec->mounts_n && rv == 0; i++) {
+        const struct mount_spec *m = &task->spec->mounts[i];
+        if (task_files_has(task, i) && follows_links(m) && paths[i] && m->step == 0)
+            rv = subpath_set_source(task->runtime, task->id, m->target, paths[i], err);
+    }
+    return rv;
 }
 
 int task_files_prepare(const struct task_files *task, struct err *err)

@@ -34,6 +34,10 @@ int task_files_mount(const struct task_files *task, size_t i, char **ret_path, s
 /* The same for all such mounts. */
 int task_files_prepare(const struct task_files *task, struct err *err);
 
+/* Before a start, point the container's mounts at the files that their links lead to now. @paths
+ * has the result of task_files_mount() for each mount. */
+int task_files_follow_links(const struct task_files *task, char *const *paths, struct err *err);
+
 /* Note that the container has the files of its spec. True when it had others until now and is to
  * get its on_change signal. */
 bool task_files_note(const struct task_files *task);

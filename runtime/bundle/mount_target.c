@@ -2,13 +2,13 @@
 #include "runtime/bundle/mount_target.h"
 
 #include "base/base.h"
+#include "base/open_inside.h"
 #include "runtime/bundle/container_spec.h"
 
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/openat2.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 enum {
@@ -76,7 +76,7 @@ static int open_in(int root_fd, const char *path, int flags)
 {
     struct open_how how = {.flags = (unsigned)(flags | O_PATH | O_CLOEXEC),
                            .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS};
-    return (int)syscall(SYS_openat2, root_fd, path, &how, sizeof(how));
+    return open_resolved(root_fd, path, &how);
 }
 
 static bool is_same(const struct stat *a, const struct stat *b)

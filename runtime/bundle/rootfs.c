@@ -3,13 +3,13 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/open_inside.h"
 #include "runtime/bundle/idmap.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 enum {
@@ -23,7 +23,7 @@ static int open_in(int root_fd, const char *path, int flags)
         .flags = (unsigned long long)(flags | O_CLOEXEC),
         .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS,
     };
-    int fd = (int)syscall(SYS_openat2, root_fd, path, &how, sizeof(how));
+    int fd = open_resolved(root_fd, path, &how);
     return fd < 0 ? -errno : fd;
 }
 

@@ -3,13 +3,13 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "base/open_inside.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
@@ -42,7 +42,7 @@ static int open_source(const char *source, size_t trusted)
     int base_fd = open(base, O_PATH | O_DIRECTORY | O_CLOEXEC);
     if (base_fd < 0)
         return -errno;
-    int fd = (int)syscall(SYS_openat2, base_fd, rest, &how, sizeof(how));
+    int fd = open_resolved(base_fd, rest, &how);
     int rv = fd < 0 ? -errno : fd;
     close(base_fd);
     return rv;

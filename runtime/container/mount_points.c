@@ -2,6 +2,7 @@
 #include "runtime/container/mount_points.h"
 
 #include "base/base.h"
+#include "base/open_inside.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/bundle/rootfs.h"
 #include "runtime/container/subpath.h"
@@ -10,7 +11,6 @@
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 static bool is_below(const char *path, const char *folder)
@@ -42,7 +42,7 @@ static int make_file(int root_fd, const char *path, struct err *err)
     int rv = *folder ? rootfs_mkdirs(root_fd, folder, 0, 0, 0, err) : 0;
     if (rv < 0)
         return rv;
-    cleanup_close int fd = (int)syscall(SYS_openat2, root_fd, path, &how, sizeof(how));
+    cleanup_close int fd = open_resolved(root_fd, path, &how);
     return fd < 0 ? err_errno(err, errno, "create file %s", path) : 0;
 }
 

@@ -2,6 +2,7 @@
 #include "runtime/container/mount_replaced.h"
 
 #include "base/base.h"
+#include "base/open_inside.h"
 #include "runtime/container/mount_probe.h"
 #include "runtime/container/root.h"
 
@@ -9,7 +10,6 @@
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
@@ -44,7 +44,7 @@ bool mount_is_replaced(struct runtime *rt, const char *id, const char *source, c
     if (rv == 0 && !root.apart) {
         struct open_how how = {.flags = O_PATH | O_CLOEXEC,
                                .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS};
-        cleanup_close int fd = (int)syscall(SYS_openat2, root.fd, target, &how, sizeof(how));
+        cleanup_close int fd = open_resolved(root.fd, target, &how);
         if (fd >= 0)
             identify(fd, "", seen);
     } else if (rv != ERR_NOTFOUND && seen->inode == 0) {

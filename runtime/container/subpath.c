@@ -3,8 +3,11 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/fileset.h"
+#include "runtime/bundle/container_record.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/common/internal.h"
+#include "runtime/container/container.h"
 #include "runtime/shim/beneath.h"
 #include "runtime/shim/protocol.h"
 
@@ -58,6 +61,29 @@ int subpath_open(const struct container_mount *mount, struct err *err)
                        "remove the link",
                        mount->target);
     return fd < 0 ? err_errno(err, errno, "mount source %s", mount->source) : fd;
+}
+
+int subpath_set_source(const struct runtime *rt, const char *id, const char *target,
+                       const char *source, struct err *err)
+{
+    cleanup_record struct container_record record = {0};
+    cleanup_of(container_spec) struct container_spec found = {0};
+    int rv = container_record_load(rt, id, &record, err);
+    if (rv < 0)
+        return rv;
+    record_copy(&container_spec_type, &record.spec, &found);
+    subpath_find_bases(rt, &found);
+    for (size_t i = 0; i < found.mounts_n; i++) {
+        const struct container_mount *m = &found.mounts[i];
+        if (!str_equal(m->target, target) || str_equal(m->source, source) ||
+            !*str_or_empty(m->base) || !fileset_below(source, m->base))
+            continue;
+        free(record.spec.mounts[i].source);
+        record.spec.mounts[i].source = str_copy(source);
+        cleanup_free char *path = container_file_path(rt, id, "spec.json");
+        return container_record_save(path, &record.spec, record.image_digest, err);
+    }
+    return 0;
 }
 
 int subpath_write_list(const struct container_spec *spec, const char *state_dir, struct err *err)

@@ -23,6 +23,11 @@ void subpath_find_bases(const struct runtime *rt, struct container_spec *spec);
  * a link leads out of its base. */
 int subpath_open(const struct container_mount *mount, struct err *err);
 
+/* Make @source the source of the mount at @target for the next runs of container @id, durably.
+ * Nothing is written if it is the source already, or if the mount has no base that contains it. */
+int subpath_set_source(const struct runtime *rt, const char *id, const char *target,
+                       const char *source, struct err *err);
+
 /* Write SHIM_FILE_SUBPATHS for @spec into @state_dir, or remove it. */
 int subpath_write_list(const struct container_spec *spec, const char *state_dir, struct err *err);
 

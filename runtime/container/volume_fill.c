@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/open_inside.h"
 #include "runtime/common/quota.h"
 #include "runtime/common/tree_copy.h"
 
@@ -13,7 +14,6 @@
 #include <linux/openat2.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
@@ -25,7 +25,7 @@ static int open_below(int root_fd, const char *path)
 {
     struct open_how how = {.flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC,
                            .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS};
-    return (int)syscall(SYS_openat2, root_fd, path, &how, sizeof(how));
+    return open_resolved(root_fd, path, &how);
 }
 
 static bool is_empty(int fd)

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/open_inside.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/tree_copy.h"
@@ -16,7 +17,6 @@
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 /* What one layer has at a path. */
@@ -31,7 +31,7 @@ static int open_in(int root_fd, const char *path, uint64_t resolve)
 {
     struct open_how how = {.flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC,
                            .resolve = RESOLVE_IN_ROOT | resolve};
-    return (int)syscall(SYS_openat2, root_fd, path, &how, sizeof(how));
+    return open_resolved(root_fd, path, &how);
 }
 
 static enum content content_of(const char *layer, const char *target)

@@ -3,12 +3,12 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/open_inside.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
@@ -49,12 +49,8 @@ static int open_in_root(const struct tree *tree, const char *path, int flags)
         .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS |
                    (tree->crosses ? 0U : (unsigned)RESOLVE_NO_XDEV),
     };
-    long fd;
-    int tries = 0;
-    do
-        fd = syscall(SYS_openat2, tree->root_fd, path, &how, sizeof(how));
-    while (fd < 0 && (errno == EAGAIN || errno == EINTR) && ++tries < 100);
-    return fd < 0 ? -errno : (int)fd;
+    int fd = open_resolved(tree->root_fd, path, &how);
+    return fd < 0 ? -errno : fd;
 }
 
 int tree_open_folder(const struct tree *tree, const char *path, int *ret_fd, struct err *err)

@@ -2,6 +2,7 @@
 #include "runtime/image_helper/unpack/tarball.h"
 
 #include "base/base.h"
+#include "base/open_inside.h"
 #include "base/reason.h"
 #include "base/tar_write.h"
 #include "runtime/image_helper/common/report.h"
@@ -95,12 +96,8 @@ static int open_in_tree(const char *path, int flags)
 {
     struct open_how how = {.flags = (unsigned)(flags | O_CLOEXEC),
                            .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS};
-    long fd;
-    int tries = 0;
-    do
-        fd = syscall(SYS_openat2, TARBALL_TREE_FD, path, &how, sizeof(how));
-    while (fd < 0 && (errno == EAGAIN || errno == EINTR) && ++tries < 100);
-    return fd < 0 ? -errno : (int)fd;
+    int fd = open_resolved(TARBALL_TREE_FD, path, &how);
+    return fd < 0 ? -errno : fd;
 }
 
 /* The folder that holds @path, and the last name in it: "." for a path that ends with a folder. */

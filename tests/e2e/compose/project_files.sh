@@ -67,7 +67,11 @@ mkdir "$server/tls/le/live"
 ln -s ../archive/cert1.pem "$server/tls/le/live/cert.pem"
 ln -s le/archive "$server/tls/alias"
 w 1 deploy -d -f "$server/player/compose.yaml" >/dev/null
-test_case "a new writer is told of another stack's copy" prints 'player.web has a copy of' w 1 deploy -f "$server/tls/compose.yaml"
+# A rename or mount anywhere on a busy machine makes openat2() fail when it follows the link.
+interrupted() {
+    WHERRY_HOST=unix://$LAB_RUN/1/wherry.sock strace -o /dev/null -e trace=openat2 -e inject=openat2:error=EAGAIN:when=1..20 "$WHERRY" "$@"
+}
+test_case "a new writer is told of another stack's copy" prints 'player.web has a copy of' interrupted deploy -f "$server/tls/compose.yaml"
 test_case "a read-only mount of another stack's directory is not copied" prints 'another service writes to it' w 1 deploy -f "$server/player/compose.yaml"
 inside tls.certbot 'echo 2 >/media/two; echo renewed >/le/archive/cert2.pem; ln -sf ../archive/cert2.pem /le/live/cert.pem'
 test_case "a reader sees what another stack writes" reads player.web /media/two 2
@@ -80,6 +84,11 @@ restart_renews() {
     return 1
 }
 test_case "a restart follows a link to the renewed certificate" restart_renews
+inside tls.certbot 'echo third >/le/archive/cert3.pem; ln -sf ../archive/cert3.pem /le/live/cert.pem; rm /le/archive/cert2.pem'
+inside tls.web 'kill 1'
+runs_again() { tasks 1 tls.web | jq -e 'any(.run == 2 and .state == "running")'; }
+test_case "a task restarts although the link's old target is gone" wait_for 15 "its second run" runs_again
+test_case "a task that has crashed follows the link too" reads tls.web /cert.pem third
 mkdir "$LAB_DATA/laptop/player" && cp "$server/player/compose.yaml" "$LAB_DATA/laptop/player"
 test_case "a remote deploy keeps the live directory" prints 'No changes' from "$LAB_DATA/laptop/player"
 project "$LAB_DATA/laptop/viewer" <<<'  web: {<<: *box, volumes: ["../app/storage:/storage:ro"]}'
