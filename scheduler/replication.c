@@ -258,6 +258,10 @@ static bool replace_second(const struct subject *s, const struct node *to)
     const struct node *node = to && to != s->second && has_room(s, to) ? to : NULL;
     if (!is_up(s->home) || s->r->primary.failed || s->r->handover != HANDOVER_NONE)
         return false;
+    /* The new primary has yet to report whether it can mount the volume. */
+    if (s->second && !s->r->second.failed && s->r->failover_ms != 0 &&
+        !has_waited(s, s->r->failover_ms, COPY_RETRY_MS))
+        return false;
     /* A copy that fails where the group belongs is tried again there, or it would go to and fro. */
     if (!node && !(to && to == s->second))
         node = needs_second(s) ? choose_second(s) : find_more_room(s);

@@ -15,6 +15,9 @@
  *     while the copy is behind.
  *  5. It is current again after SYNCED and CAUGHT_UP. Each node reads the generation before it
  *     looks at DRBD, so a late message cannot undo a newer ALONE or STALE.
+ *  6. A copy can be damaged without DRBD's knowing. So a node becomes the primary disconnected, and
+ *     connects only while it has the file system mounted. Until then no resync overwrites the other
+ *     copy. If the mount fails, the volume waits, and a user may FORCE it back to that copy.
  *
  * node/volume/copy_steps.h is the nodes' side, and tests/sim/volumes_test.c checks each step.
  * Pure functions; any thread.

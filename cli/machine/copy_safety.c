@@ -63,7 +63,8 @@ int copy_safety_check_wipe(const struct volume_locate_reply *list, const char *c
         bool wipes_primary = is_listed(nodes, n, volume->node);
         bool wipes_second = is_listed(nodes, n, second);
         bool current = is_in_state(volume, COPIES_CURRENT) || is_in_state(volume, COPIES_SWITCHING);
-        bool keeps = (!wipes_primary && is_listed(up, list->nodes_n, volume->node)) ||
+        bool sound = !volume->copies.failed && is_listed(up, list->nodes_n, volume->node);
+        bool keeps = (!wipes_primary && sound) ||
                      (!wipes_second && current && is_listed(up, list->nodes_n, second));
         if ((wipes_primary || wipes_second) && !keeps)
             return err_set(err, ERR_CONFLICT,

@@ -51,7 +51,13 @@ static void judge_lost_primary(const struct subject *s)
         buf_printf(&text, "its primary copy is on %s, which is down", s->home->name);
     cleanup_free char *way_out =
         diagnose_copies_way_out(&s->groups->lookup->view->volumes[s->at], s->second);
-    buf_printf(&advice, "bring that node or its disk back%s", str_or_empty(way_out));
+    if (is_up(s->home) && way_out && r->second_state != COPY_CURRENT)
+        buf_printf(&advice,
+                   "fix that on %s, or go back to the other copy with 'wherry volume promote %s "
+                   "%s'; neither copy is overwritten meanwhile",
+                   s->home->name, s->name, s->second->name);
+    else
+        buf_printf(&advice, "bring that node or its disk back%s", str_or_empty(way_out));
     if (is_up(s->second) && r->second_state == COPY_CURRENT) {
         buf_printf(&text, "; the copy on %s is current", s->second->name);
     } else if (s->second && r->second_state != COPY_CURRENT) {

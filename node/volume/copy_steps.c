@@ -81,6 +81,12 @@ static enum copy_step with_permit(enum copy_step step, const struct copy_facts *
     return f->permit ? step : COPY_STEP_ALONE;
 }
 
+/* Connecting begins a resync, which overwrites the second copy: step 6 of the safety argument. */
+static bool may_connect(const struct replication *r, const struct copy_facts *f)
+{
+    return f->has_peer && (replication_has_data(r) ? f->mounted : f->peer_up);
+}
+
 static enum copy_step keep_second(const struct replication *r, const struct copy_facts *f)
 {
     const struct drbd_status *drbd = &f->drbd;
@@ -91,8 +97,7 @@ static enum copy_step keep_second(const struct replication *r, const struct copy
         return COPY_STEP_ALONE;
     if (drbd->link != DRBD_STANDALONE && (!f->peer_matches || incomplete))
         return with_permit(COPY_STEP_DISCONNECT, f);
-    /* After a failover, mounting comes first. */
-    if (drbd->link == DRBD_STANDALONE && f->has_peer && (f->peer_up || f->mounted))
+    if (drbd->link == DRBD_STANDALONE && may_connect(r, f))
         return with_permit(COPY_STEP_CONNECT, f);
     if (f->image_bytes < r->size_bytes)
         return COPY_STEP_EXTEND;

@@ -334,6 +334,7 @@ static void on_reported(void *arg, const struct change_result *result)
 
 static struct volume_copy make_report(struct local_copy *copy)
 {
+    const struct replication *r = &copy->row.replication;
     struct volume_copy report = {.reserved_bytes = copy->facts.reserved_bytes};
     for (size_t i = COPY_LANES; i-- > 0;) {
         struct lane *lane = &copy->lanes[i];
@@ -341,8 +342,14 @@ static struct volume_copy make_report(struct local_copy *copy)
             continue;
         report.error = lane->error;
         report.failed = lane->failed == COPY_STEP_FAIL || lane->failed == COPY_STEP_CREATE ||
-                        lane->failed == COPY_STEP_ATTACH ||
+                        lane->failed == COPY_STEP_ATTACH || lane->failed == COPY_STEP_MOUNT ||
                         (lane->failed == COPY_STEP_EXTEND && !copy->facts.drbd.primary);
+    }
+    /* Only a mount shows that a failed primary works again. A restart has just lost the count. */
+    if (!report.failed && r->primary.failed && copy->facts.role == COPY_ROLE_PRIMARY &&
+        replication_has_data(r) && !copy->facts.mounted) {
+        report.failed = true;
+        report.error = report.error ? report.error : r->primary.error;
     }
     return report;
 }

@@ -65,7 +65,7 @@ static int mount_at(const struct replica *replica, const char *path, struct err 
         return err_errno(err, errno, "create %s", path);
     if (mount(device, path, "xfs", 0, NULL) == 0)
         return 0;
-    int rv = err_errno(err, errno, "mount %s", device);
+    int rv = err_errno(err, errno, "cannot mount the file system on %s", device);
     rmdir(path);
     return rv;
 }

@@ -5,7 +5,8 @@
  * It follows Linux's drivers/block/drbd, including the ways in which a primary goes on without
  * asking: after a link to an inconsistent peer breaks, and when a rebooted peer connects to a
  * frozen one. Each side notices a broken link in its own time. A write that the peer has
- * acknowledged may still be in its disk's cache.
+ * acknowledged may still be in its disk's cache. A copy can be damaged so that its file system does
+ * not mount. DRBD does not notice that, and a resync passes the damage on.
  */
 #ifndef WHERRY_TESTS_SIM_DRBD_MODEL_H
 #define WHERRY_TESTS_SIM_DRBD_MODEL_H
@@ -29,6 +30,7 @@ struct device {
     /* What survives a power cut. */
     struct writes durable;
     bool inconsistent;
+    bool unmountable;
     bool diverged; /* it has a data generation that the peer has not seen */
 };
 
@@ -202,6 +204,7 @@ static inline void model_finish_resync(struct pair_of_devices *p, int side)
         return;
     if (d->inconsistent) {
         d->data = d->durable = peer->data;
+        d->unmountable |= peer->unmountable; /* only the blocks that have changed are sent */
         d->inconsistent = d->diverged = false;
     } else {
         d->diverged = false;

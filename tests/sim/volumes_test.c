@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A replicated volume under power cuts, killed daemons, partitions and late messages: no
- * acknowledged write is lost.
+ * A replicated volume under power cuts, killed daemons, partitions, late messages and a copy that
+ * does not mount: no acknowledged write is lost.
  *
  * Real are the row's rules (store/replication.h) and the nodes' steps (node/volume/copy_steps.h).
  * DRBD is a model. Raft is one row that takes changes in any order and after any delay, and that
@@ -22,6 +22,7 @@ enum {
     RUNS = 1000,
     RUNS_TO_FAIL = 200000,
     EVENTS = 4000,
+    WAITING_EVENTS = 2000,
     HEALING_EVENTS = 20000,
     MESSAGES_MAX = 16,
     BYTES = 1 << 30,
@@ -37,6 +38,7 @@ enum precaution {
     WITHOUT_STALE, /* before the second copy attaches or connects */
     WITHOUT_REVOKE,
     WITHOUT_GENERATION,
+    WITHOUT_MOUNT, /* before the primary connects */
 };
 
 struct sim_node {
@@ -68,6 +70,8 @@ static struct {
     int messages_n;
     int64_t last_id;
     int failovers, switches;
+    bool may_damage; /* one copy, once */
+    int failed_mounts;
 } sim;
 
 static int draw(int n)
@@ -82,6 +86,7 @@ static void begin_run(uint64_t seed, enum precaution without)
     memset(&sim, 0, sizeof(sim));
     sim.without = without;
     sim.random = seed * 0x9e3779b97f4a7c15U;
+    sim.may_damage = seed % 4 == 0;
     sim.row = (struct volume){.home_node_id = 1,
                               .replication = {.phase = REPLICATION_ACTIVE,
                                               .generation = 1,
@@ -168,6 +173,8 @@ static void begin_step(int side, bool calm)
     struct change_copy change = {.node_id = side + 1, .copy_id = side + 1};
     node->step_row = node->row.replication;
     node->step_facts = read_facts(side, calm);
+    if (sim.without == WITHOUT_MOUNT && node->step_row.handover == HANDOVER_NONE)
+        node->step_facts.mounted = true;
     node->step = copy_step_next(COPY_LANE_DEVICE, &node->step_row, &node->step_facts);
     if (sim.without == WITHOUT_STALE && node->step == COPY_STEP_STALE)
         node->step = node->step_facts.attached ? COPY_STEP_NONE : COPY_STEP_ATTACH;
@@ -239,7 +246,9 @@ static void step_files(int side)
     enum copy_step step = copy_step_next(COPY_LANE_FILES, &node->row.replication, &facts);
     const struct writes none = {0};
     bool flushed = writes_contain(&none, &sim.drbd.devices[side].pending);
-    if (step == COPY_STEP_MOUNT && node->step != COPY_STEP_SECONDARY)
+    if (step == COPY_STEP_MOUNT && sim.drbd.devices[side].unmountable)
+        sim.failed_mounts++;
+    else if (step == COPY_STEP_MOUNT && node->step != COPY_STEP_SECONDARY)
         node->mounted = true;
     else if (step == COPY_STEP_UNMOUNT && flushed)
         node->mounted = false;
@@ -257,6 +266,23 @@ static void kill_daemon(int side)
 
 /* --- events ----------------------------------------------------------------------------------- */
 
+static bool is_whole(const struct device *device)
+{
+    return !device->inconsistent && !device->unmountable &&
+           writes_contain(&device->data, &sim.drbd.acknowledged);
+}
+
+/* Only a copy that is not in use, and only while the other one has everything on its disk. */
+static void damage(int side)
+{
+    struct device *device = &sim.drbd.devices[side], *other = &sim.drbd.devices[!side];
+    if (!sim.may_damage || device->status.primary || !is_whole(other))
+        return;
+    other->durable = other->data;
+    device->unmountable = true;
+    sim.may_damage = false;
+}
+
 static void inject_fault(int side)
 {
     struct sim_node *node = &sim.nodes[side];
@@ -271,6 +297,8 @@ static void inject_fault(int side)
         sim.drbd.session = false;
     } else if (kind <= 8) {
         hand_over(kind <= 6 ? HANDOVER_FAILOVER : kind == 7 ? HANDOVER_PLANNED : HANDOVER_NONE);
+    } else if (draw(4) == 0) {
+        damage(side);
     } else {
         sim.drbd.devices[side].durable = sim.drbd.devices[side].data;
     }
@@ -325,7 +353,8 @@ static bool invariant_holds(void)
     bool promotable =
         sim.row.replication.second_state == COPY_CURRENT && second->status.disk == DRBD_UP_TO_DATE;
     return !primary->inconsistent && writes_contain(&primary->data, &sim.drbd.acknowledged) &&
-           (!promotable || writes_contain(&second->data, &sim.drbd.acknowledged));
+           (!promotable || writes_contain(&second->data, &sim.drbd.acknowledged)) &&
+           (is_whole(primary) || is_whole(second));
 }
 
 /* Returns false as soon as a write is lost. */
@@ -353,14 +382,24 @@ static bool is_healed(void)
            sim.row.replication.handover == HANDOVER_NONE;
 }
 
-static bool heal(void)
+static void run_calmly(int events)
 {
     sim.drbd.cut = false;
-    for (int i = 0; i < HEALING_EVENTS && invariant_holds() && !is_healed(); i++) {
+    for (int i = 0; i < events && invariant_holds() && !is_healed(); i++) {
         if (i % 64 == 0 && sim.row.replication.handover == HANDOVER_FAILOVER)
             hand_over(HANDOVER_NONE);
         run_event(true, -1);
     }
+}
+
+/* A primary that does not mount waits, with its peer in reach, until somebody repairs it. */
+static bool heal(void)
+{
+    run_calmly(WAITING_EVENTS);
+    if (!invariant_holds())
+        return false;
+    sim.drbd.devices[0].unmountable = sim.drbd.devices[1].unmountable = false;
+    run_calmly(HEALING_EVENTS);
     return invariant_holds() && is_healed();
 }
 
@@ -370,6 +409,7 @@ static void no_acknowledged_write_is_lost_and_both_copies_become_current_again(v
 {
     (void)state;
     int runs = getenv("LONG") ? 100 * RUNS : RUNS, failovers = 0, switches = 0, writes = 0;
+    int unmountable = 0;
     for (int seed = 1; seed <= runs; seed++) {
         begin_run((uint64_t)seed, ALL_PRECAUTIONS);
         if (!run_faults())
@@ -379,15 +419,18 @@ static void no_acknowledged_write_is_lost_and_both_copies_become_current_again(v
         failovers += sim.failovers;
         switches += sim.switches;
         writes += sim.drbd.writes_n;
+        unmountable += sim.failed_mounts > 0;
     }
-    print_message("%d failovers, %d switches, %d writes\n", failovers, switches, writes);
+    print_message("%d failovers, %d switches, %d writes, %d primaries that did not mount\n",
+                  failovers, switches, writes, unmountable);
+    assert_true(unmountable > runs / 50);
     assert_true(failovers > runs / 4 && switches > runs / 20 && writes > 10 * runs);
 }
 
 static void every_precaution_is_needed(void **state)
 {
     (void)state;
-    for (enum precaution without = WITHOUT_HELPER; without <= WITHOUT_GENERATION; without++) {
+    for (enum precaution without = WITHOUT_HELPER; without <= WITHOUT_MOUNT; without++) {
         int seed = 0;
         do
             begin_run((uint64_t)++seed, without);

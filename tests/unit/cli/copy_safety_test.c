@@ -56,6 +56,15 @@ static void the_second_copy_is_not_wiped_while_the_primary_is_down(void **state)
     assert_true(may_wipe(&list, "n3", NULL));
 }
 
+static void the_second_copy_is_not_wiped_while_the_primary_has_failed(void **state)
+{
+    (void)state;
+    struct volume_locate_reply list = cluster_with(COPIES_BEHIND);
+    assert_true(may_wipe(&list, "n2", NULL));
+    volumes[0].copies.failed = true;
+    assert_false(may_wipe(&list, "n2", NULL));
+}
+
 static void a_restart_waits_only_for_the_nodes_of_a_copy_that_catches_up(void **state)
 {
     (void)state;
@@ -84,6 +93,7 @@ int main(void)
         TEST(one_of_two_current_copies_may_be_wiped),
         TEST(the_primary_is_not_wiped_while_the_second_copy_catches_up),
         TEST(the_second_copy_is_not_wiped_while_the_primary_is_down),
+        TEST(the_second_copy_is_not_wiped_while_the_primary_has_failed),
         TEST(a_restart_waits_only_for_the_nodes_of_a_copy_that_catches_up),
         TEST(only_the_restart_of_a_primary_could_cause_a_failover),
     };

@@ -595,6 +595,41 @@ static void the_cluster_is_not_well_while_a_volume_has_one_good_copy(void **stat
     assert_well("app");
 }
 
+static void the_old_copy_is_kept_and_offered_while_the_new_primary_does_not_mount(void **state)
+{
+    (void)state;
+    deploy_active();
+    int64_t good = read_row("app_a")->primary.id;
+    set_status(1, NODE_DOWN);
+    let_time_pass(2 * (int64_t)COPY_REPLACE_MS);
+    const struct replication *r = read_row("app_a");
+    /* Without settle(), which would skip the wait for the new primary's report. */
+    change(CHANGE_COPY, &(struct change_copy){.volume_id = row.id,
+                                              .operation = COPY_OP_PROMOTE,
+                                              .node_id = 2,
+                                              .copy_id = r->second.id,
+                                              .generation = r->generation});
+    struct view view;
+    struct plan plan = {0};
+    view_read(lab.store, store_time_ms(lab.store), &view);
+    scheduler_plan(&view, &plan);
+    for (size_t i = 0; i < plan.steps_n; i++)
+        assert_int_not_equal(plan.steps[i].kind, STEP_COPY);
+    plan_release(&plan);
+    view_release(&view);
+    PRIMARY_SAYS("app_a", COPY_OP_REPORT, .report = {.failed = true, .error = "cannot mount"});
+    let_time_pass(2 * (int64_t)COPY_REPLACE_MS);
+    set_status(1, NODE_UP);
+    assert_int_equal(read_row("app_a")->second.id, good);
+    cleanup_of(health_reply) struct health_reply health = health_of("app");
+    assert_string_equal(finding(), "volume_unavailable");
+    assert_contains(health.findings[0].text, "its primary copy on n2 failed: cannot mount");
+    assert_contains(health.findings[0].advice, "other copy with 'wherry volume promote app_a n1'");
+    SECOND_SAYS("app_a", COPY_OP_FORCE, .number = GIB);
+    assert_int_equal(read_row("app_a")->primary.id, good);
+    assert_on("db", "1");
+}
+
 static void a_planned_switch_is_not_reported_as_a_failover(void **state)
 {
     (void)state;
@@ -728,6 +763,7 @@ int main(void)
         TEST(a_volume_that_loses_its_node_in_a_conversion_can_start_empty),
         TEST(a_resync_is_no_longer_shown_once_the_primary_is_down),
         TEST(the_cluster_is_not_well_while_a_volume_has_one_good_copy),
+        TEST(the_old_copy_is_kept_and_offered_while_the_new_primary_does_not_mount),
         TEST(a_planned_switch_is_not_reported_as_a_failover),
         TEST(a_notifier_of_the_stack_hears_once_of_a_failover_and_once_of_its_end),
         TEST(removing_a_node_says_when_it_has_the_last_good_copy),
