@@ -355,7 +355,6 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
     d->join->log_damaged = false;
     int64_t raft_id;
     bool expected;
-    space_make_room(d);
     if (repair_log(d, &raft_id, &expected, err) < 0)
         return err->code;
     d->store = store_new();
@@ -448,6 +447,7 @@ static void on_consensus_stopped(void *arg)
 {
     struct daemon *d = arg;
     d->consensus = NULL;
+    space_reclaim(d);
     if (!d->waiters) { /* it failed before the parts were made */
         stop_carriers(d);
         return;
@@ -643,7 +643,7 @@ static int open_parts(struct daemon *d, struct err *err)
         return err->code;
     cleanup_free char *identity_dir = str_printf("%s/identity", d->data_dir);
     cleanup_free char *socket = str_printf("%s/wherry.sock", d->run_dir);
-    space_make_room(d);
+    space_open(d);
     d->trust->registries = registries_new(d);
     if (witness_open(d, err) < 0 || (!d->witness && open_runtime(d, err) < 0) ||
         leave_resume(d->data_dir, err) < 0 || identity_open(identity_dir, &d->identity, err) < 0 ||

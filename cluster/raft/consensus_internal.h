@@ -487,6 +487,9 @@ void fsm_load(struct consensus *consensus, const struct raft_snapshot *snapshot,
               const struct raft_entry *entries, size_t n);
 /* When libraft has started: it need not apply them again. ERR_CORRUPT: the log lacks some. */
 int fsm_pass_known(struct consensus *consensus, struct err *err);
+/* Return true if the disk has room for a snapshot of about @bytes. One that cannot be written is
+ * fatal, so it is put off until there is room. */
+bool fsm_snapshot_fits(const struct consensus *consensus, int64_t bytes);
 /* @n changes were applied since the last count, 0: a snapshot begins. Says to libraft when the next
  * one is due. */
 void fsm_count_changes(struct consensus *consensus, size_t n);

@@ -11,12 +11,15 @@
 
 #include "base/base.h"
 
+#include <sys/statvfs.h>
+
 /* A snapshot is due after so many changes, however few entries they came in: to apply them takes a
  * start a third of a second. */
 enum {
     SNAPSHOT_CHANGES = 32768,
     SNAPSHOT_ENTRIES = 8192, /* at the latest, when the configuration says nothing else */
     SNAPSHOT_TRAILING = 2048,
+    SNAPSHOT_HEADROOM_BYTES = 24 << 20, /* ext4 counts up to 16 MiB that nobody may use */
     BUSY_ENTRY_BYTES = 1024,
 };
 
@@ -64,6 +67,13 @@ void fsm_count_changes(struct consensus *c, size_t n)
     }
     c->changes_since_snapshot = n == 0 ? 0 : c->changes_since_snapshot + n;
     raft_set_snapshot_threshold(&c->raft, snapshot_threshold(c));
+}
+
+bool fsm_snapshot_fits(const struct consensus *c, int64_t bytes)
+{
+    struct statvfs fs;
+    return !c->own_disk || statvfs(c->dir, &fs) < 0 ||
+           (int64_t)(fs.f_bfree * fs.f_frsize) >= 2 * bytes + SNAPSHOT_HEADROOM_BYTES;
 }
 
 void fsm_forget_results(struct consensus *c)
@@ -142,7 +152,7 @@ static int on_snapshot(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigne
         return RAFT_BUSY;
     apply_queue_finish(c);
     /* The store may lack what libraft takes for applied. */
-    if (c->failed)
+    if (c->failed || !fsm_snapshot_fits(c, c->snapshot_bytes))
         return RAFT_BUSY;
     c->taking = true;
     fsm_advance(c);

@@ -146,7 +146,7 @@ static bool check_snapshot(struct consensus *c, const struct raft_message *m)
     if (p->term < r->current_term)
         return true;
     /* 0.22 crashes on one that comes while it takes its own. */
-    if (c->no_room || c->taking)
+    if (c->no_room || c->taking || !fsm_snapshot_fits(c, (int64_t)p->data.len))
         return false;
     const void *payload;
     size_t len;

@@ -3,9 +3,9 @@
  * service.halt: stop a service that has filled this member's disk.
  *
  * The member takes no changes, so it would never hear of a stop, and the service would use up any
- * room that we made. So the order is reversed: the tasks end first, then the spare room is released
- * (space.h), and then the caller's stop goes through the log as usual. If that stop never comes,
- * the tasks are replaced like any that were killed.
+ * room that we made. So the order is reversed: the tasks end first, then the node takes changes
+ * again (space.h), and then the caller's stop goes through the log as usual. If that stop never
+ * comes, the tasks are replaced like any that were killed.
  */
 #include "base/base.h"
 #include "cluster/raft/consensus.h"
@@ -56,7 +56,7 @@ void api_service_halt(struct api_call *c, const void *request)
         halt_tasks(c, r, &reply);
     /* The spare room can be used once, so a member that is not needed for this stop keeps it. */
     if (reply.done && (reply.tasks > 0 || consensus_leader(d->consensus) == d->id))
-        space_release_spare(d);
+        space_allow_stop(d);
     reply.disk_full = space_is_short(d);
     api_reply(c, &reply);
 }

@@ -3,7 +3,6 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "base/file.h"
 #include "base/log.h"
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
@@ -11,11 +10,9 @@
 #include "node/member/daemon_parts.h"
 #include "node/member/heartbeat.h"
 #include "node/member/members.h"
+#include "node/member/reserve.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <sys/statvfs.h>
-#include <unistd.h>
 
 enum {
     LOOK_MS = 250,
@@ -26,6 +23,10 @@ enum {
     HEARD_MS = 1500,   /* in which all that are up have sent a heartbeat */
     MIB = 1 << 20,
     SPARE_LEAVES_BYTES = 288 * MIB, /* enough for the reserve, and to load images */
+    STOP_MS = 30000,                /* in which a stop and its consequences are written */
+    STOP_MIN_BYTES = 4 * MIB,       /* free or set aside: the log keeps three files open */
+    PROBE_MS = 2000,                /* in which a task that still fills the disk shows itself, */
+    PROBE_USED_BYTES = 3 * MIB / 4, /* by using this much */
 };
 
 struct space {
@@ -34,6 +35,10 @@ struct space {
     int64_t free_bytes;      /* for us, who are root … */
     int64_t available_bytes; /* … and as df says it */
     bool is_short;
+    bool stepped;        /* a step of the reserve was released since the disk is full */
+    int64_t stop_ms;     /* until when changes are taken although it is; 0: they are not */
+    int64_t probe_ms;    /* when the spare file is released; 0: it is not, */
+    int64_t probe_bytes; /* nor if less than this is free by then */
     int64_t spare_bytes; /* that the spare file was last asked to have */
     int transfers;       /* attempts since we are short and lead */
     int64_t transfer_ms;
@@ -61,35 +66,6 @@ static int64_t needed(const struct daemon *d)
     return SPACE_MIN_BYTES + 2 * consensus_snapshot_bytes(d->consensus);
 }
 
-static char *reserve_path(const struct daemon *d)
-{
-    return str_printf("%s/reserve", d->data_dir);
-}
-
-static void give_up_reserve(const struct daemon *d, int64_t free_bytes)
-{
-    cleanup_free char *path = reserve_path(d);
-    if (unlink(path) == 0)
-        log_warn("space", "%s has %" PRId64 " MiB free: releasing the %d MiB reserve", d->data_dir,
-                 free_bytes / MIB, SPACE_RESERVE_BYTES / MIB);
-}
-
-/* Where the file system cannot allocate without writing there is none. */
-static void make_reserve(const struct daemon *d)
-{
-    cleanup_free char *path = reserve_path(d);
-    if (file_exists(path))
-        return;
-    cleanup_close int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (fd >= 0 && fallocate(fd, 0, 0, SPACE_RESERVE_BYTES) < 0 && errno == ENOSPC)
-        unlink(path);
-}
-
-static char *spare_path(const struct daemon *d)
-{
-    return str_printf("%s/spare", d->data_dir);
-}
-
 /* It grows with the state, and only while that leaves plenty. A witness has no tasks to end. */
 static void make_spare(struct space *s, int64_t free_bytes)
 {
@@ -97,17 +73,28 @@ static void make_spare(struct space *s, int64_t free_bytes)
     if (s->daemon->witness || size <= s->spare_bytes || free_bytes < size + SPARE_LEAVES_BYTES)
         return;
     s->spare_bytes = size;
-    cleanup_free char *path = spare_path(s->daemon);
-    cleanup_close int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (fd < 0 || fallocate(fd, 0, 0, size) < 0)
-        log_info("space", "cannot reserve spare disk space in %s: %s", path, strerror(errno));
+    reserve_fill_spare(size);
 }
 
-void space_make_room(const struct daemon *d)
+/* The free bytes alone do not tell: ext4 counts up to 16 MiB that not even root may use. */
+static bool is_exhausted(int64_t free_bytes, int64_t available_bytes)
+{
+    return free_bytes >= 0 && free_bytes < SPACE_MIN_BYTES && available_bytes < RESERVE_STEP_BYTES;
+}
+
+void space_open(const struct daemon *d)
+{
+    reserve_open(d->data_dir);
+    int64_t available_bytes = 0, free_bytes = look(d, &available_bytes);
+    if (is_exhausted(free_bytes, available_bytes))
+        reserve_release_step();
+}
+
+void space_reclaim(const struct daemon *d)
 {
     int64_t free_bytes = look(d, NULL);
-    if (free_bytes >= 0 && free_bytes < SPACE_LAST_BYTES)
-        give_up_reserve(d, free_bytes);
+    if (free_bytes >= 0 && free_bytes < SPACE_MIN_BYTES && reserve_bytes() > 0)
+        reserve_fill();
 }
 
 /* --- acting ----------------------------------------------------------------------------------- */
@@ -159,10 +146,45 @@ static void hand_on(struct space *s)
     consensus_transfer_to(d->consensus, heir);
 }
 
+static bool has_room_for_stop(const struct space *s)
+{
+    return s->available_bytes + reserve_bytes() >= STOP_MIN_BYTES;
+}
+
+static void end_probe(struct space *s)
+{
+    const struct daemon *d = s->daemon;
+    s->probe_ms = 0;
+    if (!s->is_short)
+        return;
+    if (look(d, NULL) < s->probe_bytes)
+        log_warn("space", "something still fills the disk of %s: keeping the spare disk space",
+                 d->data_dir);
+    else if (reserve_release_spare())
+        log_warn("space", "released %s/spare so that this node can accept changes", d->data_dir);
+}
+
+static void tend_reserve(struct space *s, int64_t need)
+{
+    if (is_exhausted(s->free_bytes, s->available_bytes) && !s->stepped) {
+        s->stepped = true;
+        reserve_release_step();
+    } else if (s->free_bytes >= need + SPACE_MORE_BYTES + RESERVE_BYTES) {
+        reserve_fill();
+    }
+    if (s->is_short)
+        s->spare_bytes = 0; /* the log may use some */
+    else
+        s->stepped = false;
+    make_spare(s, s->free_bytes);
+}
+
 static void on_timer(uv_timer_t *timer)
 {
     struct space *s = timer->data;
     struct daemon *d = s->daemon;
+    if (s->probe_ms != 0 && clock_boot_ms() >= s->probe_ms)
+        end_probe(s);
     int64_t free_bytes = look(d, &s->available_bytes), need = needed(d);
     bool roomy = free_bytes >= need + (int64_t)ROOMY_MIB * MIB;
     tick_next(timer, on_timer, roomy ? LOOK_ROOMY_MS : LOOK_MS);
@@ -172,7 +194,6 @@ static void on_timer(uv_timer_t *timer)
     bool is_short = free_bytes < need + (s->is_short ? SPACE_MORE_BYTES : 0);
     if (is_short != s->is_short) {
         s->is_short = is_short;
-        consensus_set_no_room(d->consensus, is_short);
         if (is_short)
             log_warn("space",
                      "%s has %" PRId64 " MiB free but needs %" PRId64
@@ -183,27 +204,25 @@ static void on_timer(uv_timer_t *timer)
                      d->data_dir, free_bytes / MIB);
         heartbeat_now(d->member->heartbeat);
     }
-    if (free_bytes < SPACE_LAST_BYTES)
-        give_up_reserve(d, free_bytes);
-    else if (free_bytes >= need + SPACE_MORE_BYTES + SPACE_RESERVE_BYTES)
-        make_reserve(d);
-    make_spare(s, free_bytes);
+    if (s->stop_ms != 0 && (clock_boot_ms() >= s->stop_ms || !has_room_for_stop(s)))
+        s->stop_ms = 0;
+    consensus_set_no_room(d->consensus, space_refuses_changes(d));
+    tend_reserve(s, need);
     hand_on(s);
 }
 
-void space_release_spare(struct daemon *d)
+void space_allow_stop(struct daemon *d)
 {
     struct space *s = d->member->space;
-    cleanup_free char *path = spare_path(d);
-    if (!s)
+    if (!s || !s->is_short)
         return;
-    on_timer(&s->timer);
-    /* Truncated, because XFS frees the blocks of a deleted file only later. */
-    if (!s->is_short || truncate(path, 0) < 0)
-        return;
-    unlink(path);
-    log_warn("space", "deleted %s so that this node can accept changes", path);
-    s->spare_bytes = 0;
+    s->stop_ms = clock_boot_ms() + STOP_MS;
+    int64_t free_bytes = look(d, NULL);
+    if (s->probe_ms == 0 && reserve_release_step()) {
+        s->stepped = true;
+        s->probe_ms = clock_boot_ms() + PROBE_MS;
+        s->probe_bytes = free_bytes + RESERVE_STEP_BYTES - PROBE_USED_BYTES;
+    }
     on_timer(&s->timer);
 }
 
@@ -211,6 +230,7 @@ struct space *space_new(struct daemon *d)
 {
     struct space *s = mem_alloc(1, sizeof(*s));
     s->daemon = d;
+    s->stepped = true; /* by space_open() */
     uv_timer_init(&d->loop, &s->timer);
     s->timer.data = s;
     uv_timer_start(&s->timer, on_timer, 0, 0);
@@ -228,7 +248,7 @@ void space_free(struct space *s)
 int space_check(const struct daemon *d, struct err *err)
 {
     const struct space *s = d->member->space;
-    if (!s || !s->is_short)
+    if (!space_refuses_changes(d))
         return 0;
     if (s->transfers < TRANSFERS)
         return err_set(err, ERR_BUSY, "a leadership transfer is in progress");
@@ -252,6 +272,11 @@ int64_t space_free_bytes(const struct daemon *d)
 bool space_is_short(const struct daemon *d)
 {
     return d->member->space && d->member->space->is_short;
+}
+
+bool space_refuses_changes(const struct daemon *d)
+{
+    return space_is_short(d) && d->member->space->stop_ms == 0;
 }
 
 void space_explain(struct daemon *d, struct buf *out)

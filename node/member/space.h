@@ -5,12 +5,18 @@
  * libraft does not survive a full disk. So below SPACE_MIN_BYTES and two snapshots a member takes
  * no more entries: a follower drops them (it stays in touch and reads go on), a leader hands
  * leadership to a voter that has room, or, where there is none, refuses changes with the reason. It
- * goes on by itself once there is room again. A reserve (DATA/reserve) is given up when almost
- * nothing is left, so that the daemon can start and others' containers do not take the last block,
- * and made again later. Nothing of this is in the log: members say it in their heartbeats.
+ * goes on by itself once there is room again. Nothing of this is in the log: members say it in
+ * their heartbeats.
  *
- * A second file (DATA/spare) holds enough room to take changes again. It is only released after
- * the tasks that filled the disk were ended (api_stop_on_full_disk.c), since they would use it up.
+ * The task that has filled the disk takes whatever is freed, so what is set aside (reserve.h) is
+ * released only like this:
+ *
+ *  - The log gets what it needs, when it needs it. So the daemon starts on a full disk.
+ *  - One step is freed for other small writes when the disk runs out, at a start, and at a stop.
+ *  - After tasks were halted (api_stop_on_full_disk.c), the node takes changes for a short while
+ *    although its disk is full. So a stop works, whichever service it is for.
+ *  - If nothing uses up the free space for two seconds, the spare file is released, which is enough
+ *    to take changes again.
  *
  * Loop thread.
  */
@@ -28,12 +34,13 @@ struct space;
 enum {
     SPACE_MIN_BYTES = 32 << 20, /* dozens of the log's files, a MiB each */
     SPACE_MORE_BYTES = 8 << 20, /* it goes on with so much more */
-    SPACE_LAST_BYTES = 8 << 20, /* below it the reserve is given up */
-    SPACE_RESERVE_BYTES = 16 << 20,
 };
 
-/* Before the log is opened: give the reserve up if the log could not be. */
-void space_make_room(const struct daemon *d);
+/* Call this before the daemon writes to its data directory, which must exist. */
+void space_open(const struct daemon *d);
+
+/* Call this after the log was closed. On a full disk, it sets aside the space that this freed. */
+void space_reclaim(const struct daemon *d);
 
 /* Begin to watch. */
 struct space *space_new(struct daemon *d);
@@ -41,8 +48,11 @@ struct space *space_new(struct daemon *d);
 /* End; its memory is gone some turns of the loop later. NULL is fine. */
 void space_free(struct space *space);
 
-/* Look at the disk now, and release the spare room if it is still full. */
-void space_release_spare(struct daemon *d);
+/* Tasks were halted for a stop. Take changes for a short while, even if the disk is full. */
+void space_allow_stop(struct daemon *d);
+
+/* Return true while this node takes no entries for its log, because its disk is full. */
+bool space_refuses_changes(const struct daemon *d);
 
 /* May we, who lead, take changes? 0; ERR_BUSY: leadership is being handed on, try again;
  * ERR_NOSPACE: no, and *err names machine, folder, what is free and what is needed. */

@@ -31,8 +31,10 @@ leads_not() { [ -n "$(leader "$1")" ] && [ "$(leader "$1")" != "$2" ]; }
 alike() { [ "$(index 1)" = "$(index 2)" ] && [ "$(index 2)" = "$(index 3)" ]; }
 listed_full() { [ "$(w "$1" node ls --json 2>/dev/null | jq -r '[.[] | select(.disk_full) | .name] | join(" ")')" = "$2" ]; }
 
+has_reserve() { [ "$(stat -c %s "$LAB_DATA/$1/reserve")" = $((16 << 20)) ]; }
+
 test_case "there is room" write 1 first
-test_case "a reserve was made" wait_for 30 "the reserve" [ -s "$LAB_DATA/1/reserve" ]
+test_case "a reserve was made" wait_for 30 "the reserve" has_reserve 1
 test_case "all have it" wait_for 30 "the same index" alike
 
 # --- the leader's ---
@@ -74,7 +76,7 @@ test_case "and says why it stands still" wait_for 30 "the warning" warned "$one"
 rm -f "$LAB_DATA/$one/filler2"
 room "$one"
 test_case "with room again it has all" wait_for 60 "the same index" alike
-test_case "its reserve is there again" wait_for 30 "the reserve" [ -s "$LAB_DATA/$one/reserve" ]
+test_case "its reserve is there again" wait_for 30 "the reserve" has_reserve "$one"
 
 # --- all of them ---
 for n in 1 2 3; do leave $n 20000; done
