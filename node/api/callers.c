@@ -4,6 +4,8 @@
  *                              │   ▲                    └──look──► cut: its token is bad now
  *                     bad token▼   │known after all
  *                             in `refused`, for some time ──tick──► refused
+ *
+ * While the state is in doubt, a call with a good token first waits in confirm_later().
  */
 #include "node/api/callers.h"
 
@@ -12,6 +14,7 @@
 #include "base/hostport.h"
 #include "base/log.h"
 #include "base/reason.h"
+#include "cluster/raft/consensus.h"
 #include "cluster/rpc/server.h"
 #include "cluster/source.h"
 #include "node/api/api.h"
@@ -20,7 +23,10 @@
 #include "node/common/tick.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/heartbeat.h"
+#include "node/member/propose.h"
 #include "node/member/space.h"
+#include "node/peers/daemon_parts.h"
+#include "node/peers/read.h"
 
 enum {
     TICK_MS = 100,     /* while refusals wait */
@@ -34,6 +40,7 @@ enum {
     KEPT_BODY_MAX = 64 << 10, /* a larger call is not kept for a second look */
     LOG_MS = 1000,
     GUESSERS_MAX = 256,
+    CONFIRM_BRIEF_MS = 2000, /* where waiting out an election is of no use */
 };
 
 /* A machine whose tokens were bad. */
@@ -49,6 +56,7 @@ struct refused {
     struct api_call *c;
     struct call call; /* a copy; without a body when that was too large */
     bool whole;
+    bool certain; /* the token was unknown to a state that was current */
     int64_t at_ms;
     char source[SOURCE_TEXT];
     struct err err;
@@ -67,6 +75,67 @@ struct callers {
     int64_t logged_ms;
     int suppressed;
 };
+
+/* --- whether the state can be trusted --------------------------------------------------------- */
+
+static int explain_stale(struct daemon *d, struct err *err)
+{
+    int64_t away = heartbeat_unsynced_ms(d->member->heartbeat);
+    char host[HOSTPORT_HOST_MAX];
+    hostport_host(d->address, host);
+    if (space_is_short(d))
+        return err_set_reason(err, ERR_UNAVAILABLE, REASON_DISK_FULL, d->name,
+                              "the disk on %s is full, so it cannot check tokens and serves only "
+                              "its local socket; run 'ssh %s wherry status'",
+                              d->name, host);
+    if (consensus_leader(d->consensus) != 0)
+        return err_set_reason(err, ERR_UNAVAILABLE, REASON_NO_LEADER, host,
+                              "%s has not caught up with the leader, so it cannot check tokens and "
+                              "serves only its local socket; try again, or use another node",
+                              d->name);
+    cleanup_free char *since = away == INT64_MAX ? str_copy("since its daemon started")
+                                                 : str_printf("for %lld s", (long long)away / 1000);
+    return err_set_reason(err, ERR_UNAVAILABLE, REASON_NO_LEADER, host,
+                          "no majority: %s has had no leader %s, so it cannot check tokens and "
+                          "serves only its local socket; start the other nodes, or run 'ssh %s "
+                          "wherry status'",
+                          host, since, host);
+}
+
+int callers_check_state(struct daemon *d, struct err *err)
+{
+    struct heartbeat *h = d->member->heartbeat;
+    bool stuck = space_refuses_changes(d) && heartbeat_behind(h) > 0;
+    return stuck || heartbeat_unsynced_ms(h) > CALLERS_STALE_MS ? explain_stale(d, err) : 0;
+}
+
+/* A follower with a full disk hears of what it has missed only with the next heartbeat. */
+static bool has_current_state(const struct daemon *d)
+{
+    return daemon_is_synced(d) && (!space_refuses_changes(d) || consensus_is_ready(d->consensus));
+}
+
+/* It reads, and neither keys nor the files of containers and backups. */
+static bool only_looks(const struct call *call)
+{
+    const struct verb *verb = api_verb(str_or_empty(call->verb));
+    return verb && verb_only_reads(verb) &&
+           ((verb->flags & VERB_VIEWER) || str_ends(verb->name, ".list"));
+}
+
+/* This is how a full node gets room again, and the node that passed it on has checked the token. */
+static bool is_forwarded_halt(const struct api_call *c, const struct call *call)
+{
+    return c->from != 0 && str_equal(call->verb, "service.halt");
+}
+
+static bool needs_confirming(const struct daemon *d, const struct call *call)
+{
+    if (has_current_state(d))
+        return false;
+    bool leaderless = !daemon_is_synced(d) && heartbeat_behind(d->member->heartbeat) == 0;
+    return !leaderless || !only_looks(call);
+}
 
 /* --- those who are served --------------------------------------------------------------------- */
 
@@ -94,27 +163,6 @@ void callers_done(struct api_call *c)
     c->watcher = NULL;
 }
 
-static int check_contact(const struct callers *callers, struct err *err)
-{
-    int64_t away = heartbeat_unsynced_ms(callers->daemon->member->heartbeat);
-    if (away <= CALLERS_STALE_MS)
-        return 0;
-    char host[HOSTPORT_HOST_MAX];
-    hostport_host(callers->daemon->address, host);
-    if (space_is_short(callers->daemon))
-        return err_set_reason(err, ERR_UNAVAILABLE, REASON_DISK_FULL, callers->daemon->name,
-                              "the disk on %s is full, so it cannot check tokens and serves only "
-                              "its local socket; run 'ssh %s wherry status'",
-                              callers->daemon->name, host);
-    cleanup_free char *since = away == INT64_MAX ? str_copy("since its daemon started")
-                                                 : str_printf("for %lld s", (long long)away / 1000);
-    return err_set_reason(err, ERR_UNAVAILABLE, REASON_NO_LEADER, host,
-                          "no majority: %s has had no leader %s, so it cannot check tokens and "
-                          "serves only its local socket; start the other nodes, or run 'ssh %s "
-                          "wherry status'",
-                          host, since, host);
-}
-
 /* A number for the secret that a connection showed. */
 static int64_t tag_of(const struct token *token)
 {
@@ -122,6 +170,13 @@ static int64_t tag_of(const struct token *token)
     size_t len = token->hash.len < sizeof(tag) ? token->hash.len : sizeof(tag);
     memcpy(&tag, token->hash.data, len);
     return tag ? tag : 1;
+}
+
+static void let_in(struct callers *callers, struct api_call *c)
+{
+    if (c->server)
+        server_tag(c->server, tag_of(&c->caller.token));
+    watch(callers, c);
 }
 
 /* Read when the first connection is looked at. */
@@ -145,15 +200,20 @@ static bool is_over(void *arg, int64_t tag)
     return true;
 }
 
+static void explain_revoked(struct err *err)
+{
+    err_set_reason(err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
+                   "the token was revoked or has expired");
+}
+
 /* End the calls whose token is not good any more, and the connections that showed it. */
 static void look(struct callers *callers)
 {
     struct daemon *d = callers->daemon;
     struct err stale = {0};
     struct err gone;
-    bool served = check_contact(callers, &stale) == 0;
-    err_set_reason(&gone, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
-                   "the token was revoked or has expired");
+    bool served = callers_check_state(d, &stale) == 0;
+    explain_revoked(&gone);
     for (struct api_call *c = callers->watched, *next; c; c = next) {
         next = c->next;
         if (!caller_is_valid(d->store, &c->caller, daemon_now_ms(d)))
@@ -310,16 +370,19 @@ static bool settle(struct callers *callers, struct refused *r, int64_t now)
 {
     struct daemon *d = callers->daemon;
     struct err err;
-    if (r->whole && !d->stopping && check_contact(callers, &err) == 0 &&
+    bool current = !d->stopping && has_current_state(d);
+    r->certain |= current;
+    if (r->whole && current &&
         caller_from_token(d->store, r->call.token, daemon_now_ms(d), &r->c->caller, &err) == 0) {
-        if (r->c->server)
-            server_tag(r->c->server, tag_of(&r->c->caller.token));
-        watch(callers, r->c);
+        let_in(callers, r->c);
         api_dispatch(r->c, &r->call);
         return true;
     }
     if (now < r->at_ms && !d->stopping)
         return false;
+    /* It may be a new token that this node has not heard of. */
+    if (r->err.reason == REASON_INVALID_TOKEN && !r->certain && !d->stopping)
+        explain_stale(d, &r->err);
     api_fail(r->c, &r->err);
     return true;
 }
@@ -343,17 +406,66 @@ static void settle_all(struct callers *callers)
 
 /* --- those who come --------------------------------------------------------------------------- */
 
+/* A call whose token was good by a state that may be stale. */
+struct unconfirmed {
+    struct callers *callers;
+    struct api_call *c;
+    struct call call; /* a copy */
+};
+
+static void on_confirmed(void *arg, const struct err *failed)
+{
+    cleanup_free struct unconfirmed *u = arg;
+    struct api_call *c = u->c;
+    struct daemon *d = c->daemon;
+    struct err err = *failed;
+    if (d->stopping)
+        err_set(&err, ERR_UNAVAILABLE, "this node is shutting down");
+    else if (err.code == ERR_UNAVAILABLE)
+        explain_stale(d, &err);
+    else if (err.code == 0 && !caller_is_valid(d->store, &c->caller, daemon_now_ms(d)))
+        explain_revoked(&err);
+    if (err.code != 0) {
+        api_fail(c, &err);
+    } else {
+        let_in(u->callers, c);
+        api_dispatch(c, &u->call);
+    }
+    record_release(&call_type, &u->call);
+}
+
+/* A change waits as long as it would for its turn in the log. Returns as callers_admit(). */
+static int confirm_later(struct callers *callers, struct api_call *c, const struct call *call,
+                         struct err *err)
+{
+    struct daemon *d = callers->daemon;
+    int64_t timeout_ms = only_looks(call) || space_refuses_changes(d) ? CONFIRM_BRIEF_MS
+                         : propose_is_hopeless(d)                     ? PROPOSE_HOPELESS_MS
+                                                                      : PROPOSE_TIMEOUT_MS;
+    struct unconfirmed *u = mem_alloc(1, sizeof(*u));
+    *u = (struct unconfirmed){.callers = callers, .c = c};
+    if (read_barrier_wait(d->reach->read, timeout_ms, on_confirmed, u) < 0) {
+        free(u);
+        return explain_stale(d, err);
+    }
+    record_copy(&call_type, call, &u->call);
+    return ERR_DENIED;
+}
+
 int callers_admit(struct callers *callers, struct api_call *c, const struct call *call,
                   struct err *err)
 {
     struct daemon *d = callers->daemon;
-    if (check_contact(callers, err) < 0)
+    if (d->stopping)
+        return err_set(err, ERR_UNAVAILABLE, "this node is shutting down");
+    bool checked = is_forwarded_halt(c, call);
+    if (!checked && callers_check_state(d, err) < 0)
         return ERR_UNAVAILABLE;
     int rv = caller_from_token(d->store, call->token, daemon_now_ms(d), &c->caller, err);
+    if (rv == 0 && !checked && needs_confirming(d, call))
+        return confirm_later(callers, c, call, err);
     if (rv == 0) {
-        if (c->server)
-            server_tag(c->server, tag_of(&c->caller.token));
-        watch(callers, c);
+        let_in(callers, c);
         return 0;
     }
     if (rv == ERR_INVALID && !*str_or_empty(call->token))

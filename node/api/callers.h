@@ -8,8 +8,18 @@
  * are closed without an answer. A token that was made a moment ago on another member may become
  * known in that while: then the call goes on.
  *
- * Without contact to a leader for CALLERS_STALE_MS nobody from elsewhere is served: this member
- * could not know which tokens were taken back. Loop thread.
+ * A token may have been revoked, so it is checked only against a state that is current. Every way
+ * in (nng, HTTP, the web UI, Docker's API, the registry, other nodes, each piece of a stream) comes
+ * through callers_admit(), which applies the first row that fits:
+ *
+ *     this node                                                a call with a token
+ *     has not been in sync for CALLERS_STALE_MS, or ever       is refused, and open ones are cut
+ *     is behind, and its full disk keeps it so                 likewise
+ *     leads, or is in sync and has room                        is served
+ *     has lost its leader, and knows of nothing that it lacks  is served if it only looks
+ *     otherwise                                                waits for the read barrier
+ *
+ * The local socket needs no token, so an admin can always repair the node. Loop thread.
  */
 #ifndef WHERRY_NODE_API_CALLERS_H
 #define WHERRY_NODE_API_CALLERS_H
@@ -35,12 +45,16 @@ struct callers *callers_new(struct daemon *d);
 /* End: refusals that wait are said now. Its memory is gone some turns of the loop later. */
 void callers_free(struct callers *callers);
 
-/* Who made @call, which came from elsewhere? 0: c->caller is filled in, and the call is watched
- * until callers_done(). ERR_UNAVAILABLE: nobody is served now, the call is still the caller's to
- * answer. ERR_DENIED: the token is bad, and the call is taken over; api_dispatch() follows if the
- * token turns out to be good. */
+/* Find out who made @call, which came from elsewhere. 0: c->caller is filled in, and the call is
+ * watched until callers_done(). ERR_UNAVAILABLE: nobody is served now, the call is still the
+ * caller's to answer. ERR_DENIED: the token is bad, or must be confirmed first, and the call is
+ * taken over; api_dispatch() follows if the token turns out to be good. */
 int callers_admit(struct callers *callers, struct api_call *c, const struct call *call,
                   struct err *err);
+
+/* Return ERR_UNAVAILABLE, with the reason, while this node's state is too stale for any token. This
+ * is for what goes on without further calls. The node must be part of a cluster. */
+int callers_check_state(struct daemon *d, struct err *err);
 
 /* @c is answered. Fine when it is not watched. */
 void callers_done(struct api_call *c);

@@ -308,6 +308,10 @@ static void put_member(struct daemon *d, struct buf *out)
             "1 while the cluster is idle and Raft heartbeats are suspended.",
             consensus_is_quiesced(d->consensus));
     put_one(out, "wherry_cluster_level", "gauge", "Feature level in use.", store_level(d->store));
+}
+
+static void put_cluster(struct daemon *d, struct buf *out)
+{
     put_backups(d, out);
     put_paths(d, out);
     put_nodes(d, out);
@@ -526,15 +530,17 @@ static void done(void *arg)
     free(m);
 }
 
-void web_metrics(struct daemon *d, struct http_request *r)
+void web_metrics(struct daemon *d, struct http_request *r, bool node_only)
 {
     struct measuring *m = mem_alloc(1, sizeof(*m));
     m->request = r;
     m->daemon = d;
-    m->runtime = d->runtime;
+    m->runtime = node_only ? NULL : d->runtime;
     m->out = (struct buf)BUF_INIT;
     put_member(d, &m->out);
-    if (d->runtime)
+    if (d->waiters && !node_only)
+        put_cluster(d, &m->out);
+    if (m->runtime)
         list_containers(m);
     jobs_run(d->call_jobs, work, done, m);
 }

@@ -7,6 +7,7 @@
 #include "base/reason.h"
 #include "cluster/raft/consensus.h"
 #include "node/api/api.h"
+#include "node/api/callers.h"
 #include "node/auth/rights.h"
 #include "node/auth/unix_user.h"
 #include "node/common/daemon.h"
@@ -253,6 +254,15 @@ static bool may_measure(const struct web *web, struct http_request *r)
     return rv == 0 && !scoped;
 }
 
+/* The token may have been revoked. Monitoring must still learn what is wrong with the node. */
+static bool is_in_doubt(const struct web *web)
+{
+    struct daemon *d = web->daemon;
+    struct err err;
+    return !http_is_local_address(web->listen) &&
+           (d->stopping || !d->waiters || callers_check_state(d, &err) < 0);
+}
+
 static bool is_get(struct http_request *r)
 {
     if (strcmp(http_method(r), "GET") == 0 || strcmp(http_method(r), "HEAD") == 0)
@@ -311,7 +321,7 @@ static void route(struct web *web, struct http_request *r)
     else if (strcmp(path, "/metrics") != 0)
         http_refuse(r, 404, ERR_NOTFOUND, "no such path: see /v1/openapi.json");
     else if (may_measure(web, r))
-        web_metrics(d, r);
+        web_metrics(d, r, is_in_doubt(web));
 }
 
 static void on_request(void *arg, struct http_request *r)

@@ -39,8 +39,9 @@ void web_refuse(struct http_request *r, const struct err *err);
 /* Answer @r if it asks for the web page or logs in to it (ui_files.c). False: it does not. */
 bool web_ui_files(struct daemon *d, struct http_request *r);
 
-/* What is at /metrics (metrics.c), and at /v1/openapi.json (openapi.c). */
-void web_metrics(struct daemon *d, struct http_request *r);
+/* What is at /metrics (metrics.c), and at /v1/openapi.json (openapi.c). With @node_only, the
+ * metrics say how this node is, and nothing of other nodes or of stacks. */
+void web_metrics(struct daemon *d, struct http_request *r, bool node_only);
 void web_openapi(struct http_request *r);
 
 #endif

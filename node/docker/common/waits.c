@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a request waits for: a verb's reply, a change of the state, the clock. */
 #include "node/api/api.h"
+#include "node/api/callers.h"
 #include "node/docker/common/internal.h"
 #include "node/docker/common/viewer.h"
 #include "node/docker/docker.h"
@@ -74,9 +75,12 @@ static void on_due(uv_timer_t *timer)
 {
     struct docker_wait *w = timer->data;
     struct docker_request *q = w->request;
+    struct err stale;
     wait_close(w);
+    /* The reply to a call says by itself that the state is stale. */
     if (q->caller.token.id != 0 &&
-        !caller_is_valid(q->daemon->store, &q->caller, daemon_now_ms(q->daemon)))
+        (!caller_is_valid(q->daemon->store, &q->caller, daemon_now_ms(q->daemon)) ||
+         (w->step && callers_check_state(q->daemon, &stale) < 0)))
         docker_abort(q);
     else if (w->step)
         w->step(w->request);

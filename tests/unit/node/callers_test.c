@@ -14,7 +14,11 @@ enum {
 };
 
 static int64_t boot_ms;
-static int64_t unsynced_ms;
+static int64_t unsynced_ms, behind, leader;
+static bool full;
+static const char *method;
+static read_barrier_cb barrier_cb;
+static void *barrier_arg;
 static const char *source;
 static int dispatched, failed, cut, hung_up, ended_connections;
 static struct err last_err;
@@ -43,10 +47,47 @@ int64_t heartbeat_unsynced_ms(struct heartbeat *h)
     (void)h;
     return unsynced_ms;
 }
-bool space_is_short(const struct daemon *daemon)
+int64_t heartbeat_behind(const struct heartbeat *h)
+{
+    (void)h;
+    return behind;
+}
+bool daemon_is_synced(const struct daemon *daemon)
+{
+    (void)daemon;
+    return leader != 0 && unsynced_ms == 0 && behind == 0;
+}
+int64_t consensus_leader(const struct consensus *consensus)
+{
+    (void)consensus;
+    return leader;
+}
+bool consensus_is_ready(const struct consensus *consensus)
+{
+    (void)consensus;
+    return false;
+}
+bool propose_is_hopeless(struct daemon *daemon)
 {
     (void)daemon;
     return false;
+}
+int read_barrier_wait(struct read_barrier *b, int64_t timeout_ms, read_barrier_cb cb, void *arg)
+{
+    (void)b, (void)timeout_ms;
+    assert_null(barrier_cb);
+    barrier_cb = cb;
+    barrier_arg = arg;
+    return 0;
+}
+bool space_is_short(const struct daemon *daemon)
+{
+    (void)daemon;
+    return full;
+}
+bool space_refuses_changes(const struct daemon *daemon)
+{
+    return space_is_short(daemon);
 }
 const char *server_source(const struct server_call *handle)
 {
@@ -78,9 +119,19 @@ static void answered(struct api_call *c)
     caller_release(&c->caller);
     free(c);
 }
+const struct verb *api_verb(const char *name)
+{
+#define X(verb, request, reply, handler, verb_flags) {.name = (verb), .flags = (verb_flags)},
+    static const struct verb verbs[] = {API_METHODS(X)};
+#undef X
+    for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+        if (str_equal(verbs[i].name, name))
+            return &verbs[i];
+    return NULL;
+}
 void api_dispatch(struct api_call *c, const struct call *call)
 {
-    assert_string_equal(call->verb, "service.list");
+    assert_string_equal(call->verb, method);
     (void)c;
     dispatched++;
 }
@@ -105,6 +156,7 @@ void api_hang_up(struct api_call *c)
 static struct world *world;
 static struct daemon d;
 static struct member_parts member_parts;
+static struct reach_parts reach_parts;
 static struct callers *callers;
 
 static int setup(void **state)
@@ -115,8 +167,14 @@ static int setup(void **state)
     log_set_level(LOG_LEVEL_ERROR);
     memset(&d, 0, sizeof(d));
     d.member = &member_parts;
+    d.reach = &reach_parts;
+    d.name = (char *)(uintptr_t) "n3";
     boot_ms = 1000000;
-    unsynced_ms = 0;
+    unsynced_ms = behind = 0;
+    leader = 1;
+    full = false;
+    method = "service.list";
+    barrier_cb = NULL;
     source = "10.0.0.9";
     dispatched = failed = cut = hung_up = ended_connections = 0;
     tags_n = 0;
@@ -167,7 +225,7 @@ static struct api_call *call_with(char letter)
     static int server; /* its address alone counts */
     struct err err;
     cleanup_free char *text = token_text(letter);
-    struct call call = {.verb = (char[]){"service.list"}, .token = text};
+    struct call call = {.verb = (char *)(uintptr_t)method, .token = text};
     struct api_call *c = mem_alloc(1, sizeof(*c));
     c->daemon = &d;
     c->server = (struct server_call *)(void *)&server;
@@ -313,6 +371,7 @@ static void out_of_contact_nobody_is_served(void **state)
     (void)state;
     add_token('1', 0);
     struct api_call *c = call_with('1');
+    leader = 0;
     unsynced_ms = CALLERS_STALE_MS;
     tick(LOOK_MS);
     assert_int_equal(cut, 0);
@@ -329,8 +388,87 @@ static void out_of_contact_nobody_is_served(void **state)
     unsynced_ms = INT64_MAX; /* never since the start */
     assert_null(call_with('1'));
     assert_non_null(strstr(last_err.msg, "since its daemon started"));
+    leader = 1;
+    assert_null(call_with('1'));
+    assert_non_null(strstr(last_err.msg, "n3 has not caught up with the leader"));
     unsynced_ms = 0;
     answered(call_with('1'));
+}
+
+static void end_barrier(int code)
+{
+    read_barrier_cb cb = barrier_cb;
+    assert_non_null(cb);
+    barrier_cb = NULL;
+    cb(barrier_arg, &(struct err){.code = code});
+}
+
+static void a_full_node_asks_the_leader_and_refuses_once_it_is_behind(void **state)
+{
+    (void)state;
+    add_token('1', 0);
+    full = true;
+    assert_null(call_with('1'));
+    end_barrier(0);
+    assert_int_equal(dispatched, 1);
+    struct api_call *served = callers->watched;
+    behind = 1;
+    assert_null(call_with('1'));
+    assert_int_equal(last_err.reason, REASON_DISK_FULL);
+    assert_null(call_with('2'));
+    assert_int_equal(failed, 2);
+    assert_int_equal(last_err.reason, REASON_DISK_FULL);
+    tick(LOOK_MS);
+    assert_int_equal(cut, 1);
+    answered(served);
+}
+
+static void a_node_that_is_behind_checks_the_token_after_it_has_caught_up(void **state)
+{
+    (void)state;
+    int64_t id = add_token('1', 0);
+    behind = 1;
+    assert_null(call_with('1'));
+    take_back(id);
+    end_barrier(0);
+    assert_int_equal(dispatched, 0);
+    assert_int_equal(last_err.code, ERR_DENIED);
+}
+
+static void without_a_leader_a_token_may_only_look(void **state)
+{
+    (void)state;
+    static const char *const looks[] = {"cluster.health", "logs.read", "token.list"};
+    static const char *const acts[] = {"exec.start",  "session.write",  "port.write",  "lock.key",
+                                       "backup.read", "container.read", "service.halt"};
+    add_token('1', 0);
+    leader = 0;
+    unsynced_ms = 1000;
+    for (size_t i = 0; i < ARRAY_SIZE(looks); i++) {
+        method = looks[i];
+        struct api_call *c = call_with('1');
+        assert_non_null(c);
+        answered(c);
+    }
+    for (size_t i = 0; i < ARRAY_SIZE(acts); i++) {
+        method = acts[i];
+        assert_null(call_with('1'));
+        end_barrier(ERR_UNAVAILABLE);
+        assert_int_equal(last_err.reason, REASON_NO_LEADER);
+    }
+    assert_int_equal(failed, ARRAY_SIZE(acts));
+    assert_int_equal(dispatched, 0);
+}
+
+static void a_node_out_of_sync_does_not_call_an_unknown_token_invalid(void **state)
+{
+    (void)state;
+    leader = 0;
+    unsynced_ms = 1000;
+    assert_null(call_with('1'));
+    tick(REFUSE_MS);
+    assert_int_equal(last_err.code, ERR_UNAVAILABLE);
+    assert_non_null(strstr(last_err.msg, "cannot check tokens"));
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -346,6 +484,10 @@ int main(void)
         TEST(another_secret_ends_the_old_ones_calls),
         TEST(the_end_of_a_token_ends_its_calls),
         TEST(out_of_contact_nobody_is_served),
+        TEST(a_full_node_asks_the_leader_and_refuses_once_it_is_behind),
+        TEST(a_node_that_is_behind_checks_the_token_after_it_has_caught_up),
+        TEST(without_a_leader_a_token_may_only_look),
+        TEST(a_node_out_of_sync_does_not_call_an_unknown_token_invalid),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
