@@ -94,7 +94,7 @@ bool reserve_release_spare(void)
     return freed;
 }
 
-/* The log's files are one step large. A swap file is larger, and must not use the reserve up. */
+/* The log's files are one step large. Nothing larger may use the reserve up. */
 static bool may_use_reserve(int fd, off_t len)
 {
     struct stat st;

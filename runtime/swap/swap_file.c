@@ -195,7 +195,8 @@ static int allocate(const char *path, int64_t bytes, struct err *err)
         return err_errno(err, errno, "create %s", path);
     add_flag(fd, FS_NODUMP_FL);
     add_flag(fd, FS_NOCOW_FL); /* btrfs takes it only while the file is empty */
-    int error = posix_fallocate(fd, 0, bytes);
+    /* The daemon has its own posix_fallocate(), for its log. */
+    int error = posix_fallocate64(fd, 0, bytes);
     return error ? err_errno(err, error, "allocate %s", path) : 0;
 }
 
