@@ -178,7 +178,7 @@ setpriv --pdeathsig TERM /usr/bin/python3 "$top/tests/e2e/lib/notify/inbox.py" "
 wait_for 20 "the inbox" grep -q ready "$inbox"
 
 test_case "the rows that start healthy are deployed" deploy "$first"
-test_case "a mistyped run fails" not w 1 run --node n1 --name typo demo/busybox:1 sh -c 'ecoh hello'
+test_case "a mistyped run fails" exits 127 w 1 run --node n1 --name typo demo/busybox:1 sh -c 'ecoh hello'
 test_case "all is well before anything breaks" wait_for 20 "it" w 1 status
 for command in "${steps[@]}"; do eval "$command" >/dev/null; done
 # The lost node's tasks move first, so that the update does not race with that.
