@@ -32,7 +32,7 @@ static int listen_on(const struct addrinfo *a)
 
 static void name_address(int fd, char *out, size_t size)
 {
-    struct sockaddr_storage at;
+    struct sockaddr_storage at = {0};
     socklen_t len = sizeof(at);
     char host[64] = "", port[8] = "";
     if (getsockname(fd, (struct sockaddr *)&at, &len) == 0)
