@@ -67,11 +67,8 @@ $(O)/tests/unit/store/marks_test: $(O)/build/records/tests/unit/store/marks.o
 $(O)/tests/unit/runtime/restic_test: TEST_LDFLAGS = -Wl,--wrap=flock
 $(O)/tests/unit/runtime/conntrack_test: TEST_LDFLAGS = -Wl,--wrap=netlink_dump_run
 
-# Runs the real programs.
-$(O)/tests/unit/runtime/container_test $(O)/tests/unit/runtime/options_test \
-  $(O)/tests/unit/runtime/pod_test $(O)/tests/unit/runtime/exec_test: \
-  | $(O)/bin/wherry-shim $(O)/bin/wherry-image
-$(O)/tests/unit/runtime/image_load_test $(O)/tests/unit/node/offsite_content_test: | $(O)/bin/wherry-image
+# What unit tests need when they run, but need not be linked again for.
+unit test quick-unit check-unsanitized $(if $(COVERAGE),coverage): | $(if $(CROSS),,$(O)/bin/wherry-shim $(O)/bin/wherry-image) $(if $(SAN),$(O)/libwherry.so)
 
 include tests/fuzz.mk
 include tests/docs/docs.mk
