@@ -11,6 +11,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/open_inside.h"
 #include "base/reason.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/image_helper.h"
@@ -22,7 +23,6 @@
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
@@ -96,8 +96,8 @@ static int open_in_layer(int root_fd, const char *path, uint64_t resolve)
 {
     struct open_how how = {.flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC,
                            .resolve = resolve | RESOLVE_NO_MAGICLINKS | RESOLVE_NO_XDEV};
-    long fd = syscall(SYS_openat2, root_fd, path, &how, sizeof(how));
-    return fd < 0 ? -errno : (int)fd;
+    int fd = open_resolved(root_fd, path, &how);
+    return fd < 0 ? -errno : fd;
 }
 
 static int mark_opaque(int root_fd, const struct paths *paths, struct err *err)
