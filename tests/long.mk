@@ -42,7 +42,7 @@ LONG_boot = $(call scripts,vm/systemd vm/check)
 LONG_os = $(filter-out %/lib.sh,$(wildcard tests/vm/os/*.sh)) $(wildcard tests/e2e/machines/os_*.sh)
 LONG_machines = $(call scripts,e2e/machines/machine_long vm/machine)
 LONG_docs = $(call scripts,e2e/cli/guides)
-LONG_release = $(call scripts,e2e/machines/download) $(FROM_0_9_0)
+LONG_release = $(call scripts,e2e/machines/download e2e/machines/upgrade_stored_long) $(FROM_0_9_0)
 FROM_0_9_0 = $(call scripts,e2e/machines/devices_upgrade e2e/machines/upgrade_data e2e/volumes/slot_volumes_upgrade)
 # This one also gets every fault script that no other part names.
 LONG_runtime = $(call scripts,e2e/docker/docker_streams e2e/docker/docker_lost_node) \

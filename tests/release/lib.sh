@@ -9,6 +9,7 @@
 release=$top/tests/release
 export LC_ALL=C # lines are compared in this order
 . "$release/routes.sh"
+. "$release/tenants.sh"
 . "$top/tests/e2e/lib/machines/lib.sh"
 
 # --- a stored cluster -----------------------------------------------------------------------------
@@ -24,6 +25,7 @@ stored_start() { daemon_start "$@" --label "zone=z$1" --resource gpu=2 --docker-
 stored_open() {
     local n
     tar -C "$LAB_DATA" --xattrs --xattrs-include='*' --numeric-owner --warning=no-timestamp -xJf "$1" || return 1
+    ! has_tenants || servers_start || return 1
     for n in 1 2 3; do
         # Records of containers name files of their machine, which had the usual folders.
         find "$LAB_DATA/$n/containers" -name spec.json -exec \
@@ -45,7 +47,7 @@ stored_runs() {
     running_is 1 shop.web 2 && running_is 1 shop.rows 1 &&
         w 1 ps shop.web --json | jq -e 'all(.desired == "end" or .health == "healthy")' &&
         w 2 container ls --json | jq -e 'map(select(.state == "running").name) | contains(["cache", "full"])' &&
-        { ! has_sites || sites_run; }
+        { ! has_sites || sites_run; } && { ! has_tenants || tenants_run; }
 }
 
 # Sites, and all else that came with 0.9.0.
@@ -89,6 +91,7 @@ cluster inspect | --json
 config inspect | site
 config ls | --json
 dns ls | --json
+egress ls | --json
 events | -n 4000 --json --until $(cat "$LAB_DATA/files/until")
 history | shop.web --json
 history | shop.web 1 --json
@@ -99,6 +102,7 @@ ls | --json
 network inspect | shared shop_default every_front every_link
 network ls | --json
 notify ls | --json
+quota ls | --json
 registry inspect | registry.example:5000 --json
 registry ls | --json
 secret inspect | password
@@ -162,6 +166,7 @@ ui | --no-browser --json
 volume prune | --all --dry-run --node n2 --json
 why | --json
 COMMANDS
+    of_tenants
 }
 
 # of_restoring: … and what host 4, which is in no cluster, says while it becomes one of the backup
@@ -219,6 +224,7 @@ unsteady='^(far )?node [a-z]*\[.*\.(arch|clock_offset_ms|cpu_milli|disk_free_byt
 \.labels\[wherry\.(runs-too|runtimes)\]
 ^container inspect\[.*\]\.(mounts|oci_runtime)
 ^ingress .*\.holder =
+^(far )?(ls|ps|inspect)\[[^]]*\]\.(advice|condition|failing|problem|reason|severity|sleeping) =
 \.(message|restarts|run|size_bytes|unpacked_bytes) ='
 
 # without_prose <LINES: free text is no promise, only that its field is there and not empty

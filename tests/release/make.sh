@@ -142,6 +142,7 @@ step w 1 token create --join --ttl 7300d machines
 XDG_CONFIG_HOME=$files step in_host 1 "$WHERRY" login --name home --token "$(cat "$files/token.admin")" "$PREFIX.2"
 
 . "$release/make_sites.sh"
+. "$release/make_tenants.sh"
 
 step w 1 ca rotate # what was given out before names the old one, and goes on working
 
@@ -171,6 +172,7 @@ for n in 1 2 3 5; do
 done
 wait
 for n in 1 2 3 5; do host_reap $n; host_unmount $n; done
+for n in 202 211; do daemon_kill $n; done
 for server in unbound front pebble; do kill "$(cat "$world/$server.pid")"; done
 find "$LAB_DATA" -name spec.json -exec \
     sed -Ei "s|\"$LAB_DATA/[0-9]/|\"/var/lib/wherry/|; s|\"$LAB_RUN/[0-9]/|\"/run/wherry/|" {} +

@@ -122,9 +122,11 @@ restored() {
     of_restoring >>"$LAB_RUN/said"
     new() { w 4 status --json | jq -e '.[0].cluster != ""'; }
     test_case "… its backup makes a new cluster" new
-    # Their images are not there yet. Released versions called such services "starting" however often they failed.
-    of_state | said 4 | values | sed 's/\.state = "failing"$/.state = "starting"/' >"$LAB_RUN/restored"
-    test_case "… that has all of its state" keeps "$(stored restored)" "$LAB_RUN/restored"
+    # Their images are not there yet, so services are "starting" at first and "failing" a moment later.
+    as_starting() { sed 's/\.state = "failing"$/.state = "starting"/'; }
+    of_state | said 4 | values | as_starting >"$LAB_RUN/restored"
+    as_starting <"$(stored restored)" >"$LAB_RUN/restored.wanted"
+    test_case "… that has all of its state" keeps "$LAB_RUN/restored.wanted" "$LAB_RUN/restored"
     # But secrets, which are in no backup.
     for secret in password other; do printf new | w 4 secret update -q $secret -; done
     test_case "… an image archive is loaded" w 4 image load "$LAB_DATA/files/hold.tar"
@@ -149,6 +151,7 @@ for version in $releases; do
     stored_network
     opened
     ! has_sites || sites_opened
+    ! has_tenants || tenants_cases "$version"
     restored
     ! has_sites || bundles_installed
 done

@@ -3,12 +3,17 @@ name: offline
 pools:
   edge: {labels: {zone: z6}, resources: {gpu: 1}, runtime: runc, role: member, availability: active}
   unused: {role: witness}
+  swapping: {swap: 1g}
 machines:
   far: {host: root@10.63.80.6, pool: edge, address: 10.63.80.6, advertise: 10.63.80.6, labels: {rack: r1}}
 settings:
   address_pool: 10.208.0.0/12
   spread: zone
   rebalance: off
+  docker: viewer
+  copies: 1
+  encryption: off
+  sleep_reservation: 50%
   backup: {schedule: "0 3 1 1 *", zone: Europe/Berlin, keep: 3, folder: /root/backups}
 registries:
   registry.example:5000: {mirrors: ["https://mirror.example"], plain_http: true}

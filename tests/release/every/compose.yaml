@@ -248,6 +248,88 @@ services:
     image: release/hold:1
     x-ports: ["uncloud.every.lan:8000/http"]
     deploy: {placement: {constraints: *nowhere}}
+  # Since 0.10.0.
+  scaled:
+    image: release/hold:1
+    gpus: [{driver: nvidia, count: 1, capabilities: [gpu]}]
+    deploy: {placement: {constraints: *nowhere}}
+    x-wherry:
+      autoscale: {min: 1, max: 4, cpu: 70, requests: 50, up-delay: 20s, down-delay: 10m, warm-up: 1m}
+      prefer: site
+      egress: [api.example.com:443, 192.0.2.0/24]
+      ingress:
+        host: signed.every.lan
+        port: 8000
+        path: /app
+        strip: true
+        add-slash: true
+        strip-auth: true
+        certificate: cluster
+        forward-auth: {service: routed, provider: authelia, port: 9091, path: /verify, headers: [Remote-*], callback: /auth, exempt: [/app/open]}
+  sleepy:
+    image: release/hold:1
+    ports: ["18200:80"]
+    networks: {front: {mac_address: "02:42:ac:11:00:02"}}
+    deploy: {placement: {constraints: *nowhere}}
+    x-wherry: {sleep: {after: 10m, mode: stop, ignore-ports: [9100]}}
+  numbered:
+    image: release/hold:1
+    environment: {ADDRESS: $(task.address)}
+    pre_start:
+      - {command: [say, once], image: "release/hold:1", user: "1000", environment: {A: b}, working_dir: /data, privileged: true}
+      - command: [say, each]
+        per_replica: true
+        x-wherry:
+          name: own
+          inherit: false
+          entrypoint: [/hold]
+          volumes: ["each:/each"]
+          scratch: [{name: shared, target: /shared}]
+          configs: [text]
+          secrets: [password]
+          cap_add: [CHOWN]
+          cap_drop: [NET_RAW]
+          group_add: ["4000"]
+          security_opt: ["no-new-privileges:true"]
+          read_only: true
+          mem_limit: 32m
+          cpus: 0.5
+    volumes: [{type: volume, source: each, target: /each, x-wherry: {uid: 1000, gid: 1000, mode: "0750"}}]
+    secrets:
+      - {source: generated, x-wherry: {env: DATABASE_URL, format: "postgres://app:{secret}@db"}}
+      - kept
+      - encrypted
+    deploy: {placement: {constraints: *nowhere}}
+    x-wherry:
+      stateful: {start: parallel, first: 1}
+      expand: true
+      scratch: [{name: shared, target: /shared, subpath: part, read_only: true}, {name: fast, target: /fast, memory: true, size: 8m, gid: 1000}]
+      startup: {tcp: {port: 8000}, retries: 30}
+      readiness: {http: {port: 8443, path: /ready, scheme: https, headers: {X-Probe: a}}, interval: 5s, timeout: 2s, successes: 2, delay: 1s}
+      liveness: {command: [/hold]}
+      service-ports: ["80:8000", {port: 53, target: 5353, protocol: udp, name: dns}]
+      names: [db.every.internal, {name: all.every.internal, answer: all-tasks}, {name: far.every.internal, cname: example.com}]
+      domains: every.internal
+      backup: {schedule: "0 3 1 1 *", dump: [/hold, cat, /each/rows], restore: [/hold]}
+  helper:
+    image: release/hold:1
+    network_mode: service:numbered
+    pid: service:numbered
+    ipc: service:numbered
+    deploy: {placement: {constraints: *nowhere}}
+    x-wherry: {sidecar: true}
+  copied:
+    image: release/hold:1
+    volumes: ["once:/data"]
+    deploy:
+      placement: {constraints: *nowhere}
+      resources: {reservations: {devices: [{driver: cdi, device_ids: [example.com/device=one], capabilities: [gpu]}]}}
+    x-wherry: {backup: {stop: true}}
+  watcher:
+    image: release/hold:1
+    volumes: ["/var/run/docker.sock:/var/run/docker.sock", "/srv/logs:/logs"]
+    deploy: {placement: {constraints: *nowhere}}
+    x-wherry: {docker: viewer, affinity: false}
 
 networks:
   front:
@@ -271,6 +353,8 @@ volumes:
     labels: {kind: data}
     driver_opts: {type: tmpfs, device: tmpfs, o: size=1m}
   theirs: {external: true, name: kept}
+  each: {x-wherry: {per-replica: true}}
+  once: {x-wherry: {copies: 1, backup: "0 3 1 1 *"}}
 configs:
   site: {file: every.env, name: site-of-every, labels: {kind: site}}
   text: {content: "level ${LEVEL:-info}"}
@@ -279,3 +363,6 @@ configs:
 secrets:
   password: {environment: EVERY_TEXT}
   staff: {file: every.users}
+  generated: {x-wherry: {generate: 32}}
+  kept: {file: every.users, x-wherry: {keep: true}}
+  encrypted: {file: every.json, x-wherry: {decrypt: false}}

@@ -1,0 +1,53 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The stored cluster of 0.10.0 uses backups, git, sleep, quotas, manifests and the encrypted network. It runs on the binaries of
+# that release, and is upgraded node by node while clients ask it and a backup runs.
+# shellcheck source=tests/e2e/lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/release/lib.sh
+. "$top/tests/release/lib.sh"
+name=upgrade-stored RELEASE=0.10.0
+# shellcheck source=tests/release/previous.sh
+. "$top/tests/release/previous.sh"
+
+begin upgrade-stored 0
+stored_network
+WHERRY=$previous/wherry test_case "release $RELEASE opens its cluster" stored_open "$release/$RELEASE/stored.tar.xz"
+test_case "its services run" wait_for 30 "its services" stored_runs
+all_answer() { serves_on 8082 "the sleeping page" && serves_on 8083 "the first commit" && visit_site acme.test 2; }
+test_case "and answer" wait_for 30 "the sites" all_answer
+[ "$failed" = 0 ] || finish
+
+# Every twentieth round leaves the sleeper time to fall asleep.
+ask() {
+    local n=0
+    until [ -e "$LAB_RUN/stop" ]; do
+        all_answer >"$LAB_RUN/answer" 2>&1 || { date +%T.%N && cat "$LAB_RUN/answer"; } >>"$LAB_RUN/unanswered"
+        n=$((n + 1))
+        [ $((n % 20)) != 0 ] || sleep 1.5
+    done
+    echo $n >"$LAB_RUN/asked"
+}
+running_tasks() { w 1 ps --json | jq -c 'map(select(.state == "running") | [.id, .run]) | sort'; }
+before=$(running_tasks)
+ask &
+client=$!
+
+upgrade() { stop_for_upgrade "$1" && daemon_start "$1" && wait_for 60 "three nodes" members_up "$1" 3; }
+at_level() { w 1 status --json | jq -e ".[0].level $1"; }
+test_case "n2 is upgraded" upgrade 2
+test_case "old and new nodes make a backup together" w 2 backup now tenant
+test_case "and check it" w 2 backup verify
+w 1 backup now --detach shop >/dev/null
+for n in 3 1; do test_case "n$n is upgraded" upgrade $n; done
+test_case "the feature level rises" wait_for 30 "the new level" at_level "> $previous_level"
+
+touch "$LAB_RUN/stop"
+wait $client
+all_were_answered() { [ ! -e "$LAB_RUN/unanswered" ] || { cat "$LAB_RUN/unanswered" && return 1; }; [ "$(cat "$LAB_RUN/asked")" -ge 20 ]; }
+test_case "no request failed" all_were_answered
+test_case "no task was restarted" prints_exactly "$before" running_tasks
+tenants_cases "after the upgrade"
+test_case "everything is backed up again" w 1 backup now
+test_case "and all backups are intact" w 1 backup verify --read-all
+finish
