@@ -84,6 +84,8 @@ int bundle_deploy(struct cli *cli, const char *root, struct err *err)
     for (size_t i = 0; i < project.services_n; i++)
         if (check_mounts(&project.services[i].spec, root, err) < 0)
             return err->code;
+    cleanup_free char *mark = str_printf("%s/manifests", root);
+    project.manifests = file_exists(mark);
     free(project.file);
     project.file = str_printf("%s/project/compose.yaml", root);
     return load_images(cli, root, err) < 0 ? err->code

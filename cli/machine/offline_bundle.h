@@ -9,6 +9,7 @@
  *     packages.tar   an apt repository with crun and the programs' libraries; may be missing
  *     images/N.tar   from 0 on
  *     stack          the struct compose_project as it was read, with variables and secrets
+ *     manifests      an empty file, if the stack was read from Kubernetes manifests
  *     project/       the files and folders that it mounts
  *     cluster.yaml   may be missing
  *

@@ -195,6 +195,9 @@ static int add_stack(struct compose_project *p, const char *root, struct err *er
     int rv = file_mkdirs(folder, 0755, err);
     for (size_t i = 0; i < p->services_n && rv == 0; i++)
         rv = add_mounts(p, &p->services[i].spec, root, err);
+    cleanup_free char *mark = str_printf("%s/manifests", root);
+    if (rv == 0 && p->manifests)
+        rv = file_write_fast(mark, "", 0, 0600, err);
     struct compose_project packed = *p; /* shallow */
     packed.skipped_n = 0;               /* older releases refuse the field */
     record_encode(&compose_project_type, &packed, &bytes);

@@ -147,6 +147,7 @@ void project_request(const struct compose_project *project, struct deploy_reques
         .own_volumes_n = project->own_volumes_n,
         .contents = project->contents,
         .contents_n = project->contents_n,
+        .kept_by_user = !project->manifests && replace_secrets_look_like_keys(project),
     };
     for (size_t i = 0; i < project->services_n; i++)
         ret->services[i] = (struct deploy_spec){.name = project->services[i].name,
@@ -199,6 +200,13 @@ int project_call(struct cli *cli, const char *verb, const struct deploy_request 
                  void *ret_reply, struct err *err)
 {
     int rv = cli_call(cli, verb, request, ret_reply, err);
+    /* Release 0.10.0 keeps every marked secret, and need not be told to. */
+    struct deploy_request untold = *request;
+    untold.kept_by_user = false;
+    if (rv < 0 && request->kept_by_user && err->reason == REASON_UNKNOWN_FIELD) {
+        request = &untold;
+        rv = cli_call(cli, verb, request, ret_reply, err);
+    }
     /* The stored files only serve the web UI, and must not keep a deploy from working. */
     struct deploy_request bare = *request;
     bare.stored = (struct bytes){0};

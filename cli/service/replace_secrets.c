@@ -28,6 +28,14 @@ void replace_secrets_fill(const struct arg_texts *replaced, struct deploy_reques
     }
 }
 
+bool replace_secrets_look_like_keys(const struct compose_project *project)
+{
+    for (size_t i = 0; i < project->contents_n; i++)
+        if (is_marked(&project->contents[i]) && strchr(project->contents[i].base, '.'))
+            return true;
+    return false;
+}
+
 int replace_secrets_check(const struct arg_texts *replaced, const struct compose_project *project,
                           struct err *err)
 {

@@ -15,6 +15,9 @@
  * the stack's, or the part before a dot: the name of a Kubernetes Secret. */
 void replace_secrets_fill(const struct arg_texts *replaced, struct deploy_request *request);
 
+/* True if a marked secret of @project has a dot in its name, as the keys of a chart have. */
+bool replace_secrets_look_like_keys(const struct compose_project *project);
+
 /* ERR_INVALID if one of the @replaced names is no secret of @project that has a value. */
 int replace_secrets_check(const struct arg_texts *replaced, const struct compose_project *project,
                           struct err *err);

@@ -381,6 +381,9 @@ struct deploy_request {
     /* Secrets among @contents, by base, whose stored value wins (node/trust/kept_secrets.h). */
     char **kept_secrets;
     size_t kept_secrets_n;
+    /* A user has marked the kept secrets, so none of them may be a setting of a chart. It only
+     * matters for names with a dot, and release 0.10.0 refuses it. */
+    bool kept_by_user;
 } RECORD(deploy_request);
 
 struct deploy_reply {

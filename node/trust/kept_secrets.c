@@ -88,7 +88,7 @@ int kept_secrets_apply(struct daemon *d, struct deploy_request *request, struct 
         struct kept_secret *s = &secrets[n];
         contents[n++] = given;
         const char *dot = strchr(str_or_empty(given->base), '.');
-        s->key = dot ? dot + 1 : NULL;
+        s->key = dot && !request->kept_by_user ? dot + 1 : NULL;
         buf_append(&s->given, given->data.data, given->data.len);
         s->rule = rule_of(request, given, s);
         rv = open_stored(d, request->name, given->base, s, err);

@@ -9,8 +9,9 @@
  * - a text follows the deploy, but each word in it that looks random stays as it is stored, if the
  *   stored text has such a word of the same length after the same context.
  *
- * A secret whose name has the form NAME.KEY may be a setting that a client marked on suspicion, so
- * its single value stays only if it looks drawn (base/drawn_secret.h).
+ * The reader of Kubernetes manifests marks secrets, named NAME.KEY, on suspicion. Such a value
+ * stays only if it looks drawn (base/drawn_secret.h). That goes for every name with a dot unless
+ * the request has `kept_by_user`, which a client of release 0.10.0 never sets.
  *
  * Wherever another secret of the deploy has a drawn value that was dropped, it gets the stored one
  * too, so that all agree. Any thread that owns the store.
@@ -35,7 +36,7 @@ enum kept_rule {
 
 struct kept_secret {
     enum kept_rule rule;
-    const char *key; /* what follows the first dot of its name, or NULL */
+    const char *key; /* its name in a chart's Secret; NULL: it is not from a chart */
     struct buf given;
     struct buf stored; /* empty: there is none */
     struct buf result;

@@ -96,6 +96,21 @@ test_case "by another one" test "$second" != "$first"
 test_case "in all secrets" agree_on "$second"
 test_case "while other drawn values stay" has "^$session\$" config
 
+# --- a Compose secret that is named like a key of a chart
+by_compose() { # by_compose VALUE
+    local file
+    file=$(
+        compose own <<'YAML'
+services:
+  app: {image: "demo/busybox:1", command: [sleep, "100000"], stop_grace_period: 0s, secrets: [db.password]}
+secrets: {db.password: {environment: VALUE, x-wherry: {keep: true}}}
+YAML
+    )
+    VALUE=$1 w 1 deploy -f "$file" own
+}
+stays() { by_compose changeme && by_compose database && has "^changeme$" w 1 exec own.app cat /run/secrets/db.password; }
+test_case "'keep' in a Compose file keeps a value that does not look random" stays
+
 # --- a command that failed before the pipe
 cut_off() { render | sed '/templates\/web.yaml/,$d'; }
 from() { "$1" | w 1 deploy -f - "${@:2}"; }
