@@ -4,12 +4,13 @@
  *
  * Nobody sends orders. Each node works out which jobs are its own and due (offsite_items.h), claims
  * one with BEGIN, and reports with END. Raft orders the claims, so a job runs once at a time, and a
- * prune runs alone. The list of snapshots is not in the state: the repository has it.
+ * prune runs alone. The repository has the list of snapshots, and the state only their short IDs.
  */
 #ifndef WHERRY_STORE_OFFSITE_H
 #define WHERRY_STORE_OFFSITE_H
 
 #include "store/model.h"
+#include "store/offsite_ledger.h"
 
 struct store;
 
@@ -56,10 +57,10 @@ struct offsite_ancestor {
 /* A backup that needs damaged data, or whose snapshot is missing. */
 struct offsite_affected {
     char *snapshot;
-    char *name; /* of its item; "": its snapshot cannot be read */
+    char *name; /* of its item; "": its snapshot cannot be read, or is missing */
     char *stack;
     int64_t at_ms;
-    bool missing; /* it was the last backup of its item, and the repository no longer lists it */
+    bool missing; /* the repository no longer lists it */
 } RECORD(offsite_affected);
 
 /* What the last check of a damaged target has found. */
@@ -88,6 +89,7 @@ struct offsite_target {
     bool damaged; /* a job found damaged data: nothing is deleted until a drill passes */
     struct offsite_damage damage FIELD(.since = 11); /* empty if it was found at level 10 */
     int64_t repaired_index;                          /* when the last damage ended */
+    struct offsite_ledger ledger FIELD(.since = 11);
     int64_t created_ms;
     int64_t created_index;
     int64_t modified_index;
@@ -205,6 +207,10 @@ struct change_offsite_end {
     size_t forgotten_n;
     struct offsite_job_key *obsolete; /* jobs whose rows can go, unless they run */
     size_t obsolete_n;
+    struct offsite_ledger_update ledger FIELD(.since = 11);
+    /* The run goes on, and only @ledger and @obsolete count. ERR_CONFLICT if the job has gone on
+     * without it. */
+    bool interim FIELD(.since = 11);
 } RECORD(change_offsite_end);
 
 /* "TARGET/KIND/ITEM", as a new string. */

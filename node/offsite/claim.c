@@ -142,6 +142,7 @@ int claim_save(struct claim_job *job, const struct restic_backup *backup, struct
     }
     if (rv < 0)
         return rv;
+    short_ids_add(&job->end.ledger.added.own, saved.id);
     if (claim->target.damaged && !run->note)
         run->note = str_copy("the target is damaged, so this backup may not restore");
     run->files += saved.files;

@@ -44,8 +44,8 @@ static void add(struct offsite_damage *damage, const struct offsite_affected *ba
         record_copy(&offsite_affected_type, backup, &LIST_ADD(damage->backups));
 }
 
-/* A repair deletes damaged snapshots, and the cluster that this one was restored from may have
- * pruned those that its state names. */
+/* This also covers backups that the ledger lacks, because they are from before level 11. Those that
+ * were gone when the last damage ended have been given up. */
 static bool must_exist(const struct offsite_target *target, const struct offsite_job *job)
 {
     const struct offsite_run *good = &job->good;
@@ -54,7 +54,55 @@ static bool must_exist(const struct offsite_target *target, const struct offsite
     for (size_t i = 0; i < target->ancestors_n; i++)
         if (good->started_ms <= target->ancestors[i].until_ms)
             return false;
-    return good->index > target->repaired_index && !find_backup(&target->damage, good->snapshot);
+    return good->index > target->repaired_index;
+}
+
+/* A cluster that goes on after it was restored elsewhere, as in a rehearsal, prunes its backups. */
+static bool has_live_ancestor(const struct damage_view *view)
+{
+    const struct offsite_target *target = view->target;
+    for (size_t i = 0; i < target->ancestors_n; i++)
+        for (size_t k = 0; k < view->snapshots_n; k++)
+            if (str_equal(view->snapshots[k].cluster, target->ancestors[i].cluster) &&
+                view->snapshots[k].time_ms > target->ancestors[i].until_ms)
+                return true;
+    return false;
+}
+
+void damage_ledger_update(const struct damage_view *view, struct offsite_ledger_update *ret)
+{
+    const struct offsite_ledger *ledger = &view->target->ledger;
+    const bool inherits = !has_live_ancestor(view);
+    cleanup_of(offsite_ledger) struct offsite_ledger listed = {0};
+    for (size_t i = 0; i < view->snapshots_n; i++) {
+        const struct restic_snapshot *s = &view->snapshots[i];
+        if (!offsite_snapshot_counts(view->target, view->cluster, s->id, s->cluster, s->time_ms))
+            continue;
+        if (str_equal(s->cluster, view->cluster))
+            short_ids_add(&listed.own, s->id);
+        else if (inherits)
+            short_ids_add(&listed.inherited, s->id);
+    }
+    record_release(&offsite_ledger_update_type, ret);
+    short_ids_subtract(&listed.own, &ledger->own, &ret->added.own);
+    short_ids_subtract(&ledger->own, &listed.own, &ret->removed.own);
+    short_ids_subtract(&listed.inherited, &ledger->inherited, &ret->added.inherited);
+    short_ids_subtract(&ledger->inherited, &listed.inherited, &ret->removed.inherited);
+}
+
+static void list_unlisted(const struct damage_view *view, const struct bytes *expected,
+                          const struct restic_affected *affected, struct offsite_damage *damage)
+{
+    struct bytes listed = {0}, unlisted = {0};
+    char id[SHORT_ID_SIZE];
+    for (size_t i = 0; i < view->snapshots_n; i++)
+        short_ids_add(&listed, view->snapshots[i].id);
+    short_ids_subtract(expected, &listed, &unlisted);
+    for (size_t i = 0; short_ids_get(&unlisted, i, id); i++)
+        if (!is_affected(affected, id))
+            add(damage, &(struct offsite_affected){.snapshot = id, .missing = true});
+    free(listed.data);
+    free(unlisted.data);
 }
 
 static void list_missing(const struct damage_view *view, const struct restic_affected *affected,
@@ -74,6 +122,9 @@ static void list_missing(const struct damage_view *view, const struct restic_aff
                                            .at_ms = job->good.started_ms,
                                            .missing = true});
     }
+    list_unlisted(view, &view->target->ledger.own, affected, damage);
+    if (!has_live_ancestor(view))
+        list_unlisted(view, &view->target->ledger.inherited, affected, damage);
 }
 
 static void add_snapshot(struct offsite_damage *damage, const struct restic_snapshot *snapshot)
@@ -109,6 +160,34 @@ static void report(struct claim *claim, struct offsite_damage *damage, const str
     *damage = (struct offsite_damage){0};
 }
 
+static int explain_missing(const struct offsite_affected *backup, struct err *err)
+{
+    const char *name = str_or_empty(backup->name);
+    return err_set_reason(err, ERR_CORRUPT, REASON_BACKUP_DAMAGED, backup->name,
+                          "backup %.8s%s%.80s is no longer in the repository; if it is gone for "
+                          "good, run 'wherry backup verify --accept-loss'",
+                          backup->snapshot, *name ? " of " : "", name);
+}
+
+static int check_missing(struct claim *claim, const struct damage_view *view, int64_t part,
+                         struct err *err)
+{
+    cleanup_of(offsite_damage) struct offsite_damage damage = {0};
+    damage_list(view, &(struct restic_affected){0}, &damage);
+    if (damage.backups_n == 0)
+        return 0;
+    damage.searched = true;
+    damage.part = part;
+    int rv = explain_missing(damage.backups, err);
+    report(claim, &damage, err);
+    return rv;
+}
+
+int damage_check_missing(struct claim *claim, const struct damage_view *view, struct err *err)
+{
+    return check_missing(claim, view, 1, err);
+}
+
 int damage_check(struct claim *claim, const struct damage_view *view, int64_t part, struct err *err)
 {
     cleanup_of(restic_affected) struct restic_affected affected = {0};
@@ -117,18 +196,14 @@ int damage_check(struct claim *claim, const struct damage_view *view, int64_t pa
     int rv = part == DAMAGE_READ_ALL ? restic_check(r, 1, 1, &affected, err)
                                      : restic_check(r, part == DAMAGE_READ_NONE ? 0 : part,
                                                     DAMAGE_PARTS, &affected, err);
-    if (rv < 0 && err->reason != REASON_BACKUP_DAMAGED)
+    part = part == DAMAGE_READ_NONE ? 1 : part;
+    if (rv == 0)
+        return check_missing(claim, view, part, err);
+    if (err->reason != REASON_BACKUP_DAMAGED)
         return rv;
     damage_list(view, &affected, &damage);
-    if (rv == 0 && damage.backups_n == 0)
-        return 0;
-    damage.searched = rv == 0 || affected.is_complete;
-    damage.part = part == DAMAGE_READ_NONE ? 1 : part;
-    if (rv == 0)
-        rv = err_set_reason(err, ERR_CORRUPT, REASON_BACKUP_DAMAGED, damage.backups->name,
-                            "backup %.8s of %.80s is no longer in the repository; if it is gone "
-                            "for good, run 'wherry backup verify --accept-loss'",
-                            damage.backups->snapshot, damage.backups->name);
+    damage.searched = affected.is_complete;
+    damage.part = part;
     report(claim, &damage, err);
     return rv;
 }

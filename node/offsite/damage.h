@@ -23,8 +23,9 @@ enum {
 
 /* Everything is borrowed. */
 struct damage_view {
-    const struct offsite_target *target;
-    const struct offsite_job *jobs; /* of all targets, read before the snapshots were listed */
+    const char *cluster;
+    const struct offsite_target *target; /* read before the snapshots were listed */
+    const struct offsite_job *jobs;      /* of all targets, read before the snapshots were listed */
     size_t jobs_n;
     const struct restic_snapshot *snapshots; /* oldest first */
     size_t snapshots_n;
@@ -34,11 +35,18 @@ struct damage_view {
 /* The snapshot of @view whose ID starts with @id, or NULL. Pure. */
 const struct restic_snapshot *damage_find_snapshot(const struct damage_view *view, const char *id);
 
-/* List in @ret the backups that are missing, and those that restic has found @affected. A last good
- * backup that the repository does not list stays missing when a newer one is made, since a prune
- * would delete its data. Pure. */
+/* List in @ret the backups that are missing, and those that restic has found @affected. A backup is
+ * missing if the repository does not list it, although it is in the target's ledger or is the last
+ * good one of a job. Pure. */
 void damage_list(const struct damage_view *view, const struct restic_affected *affected,
                  struct offsite_damage *ret);
+
+/* Replace @ret with what makes the target's ledger agree with the snapshots of @view. Use it only
+ * if none is missing. Pure. */
+void damage_ledger_update(const struct damage_view *view, struct offsite_ledger_update *ret);
+
+/* As damage_check(), but it only looks for missing backups, and does not run restic. */
+int damage_check_missing(struct claim *claim, const struct damage_view *view, struct err *err);
 
 /* Check the repository of @claim, and read @part (from 1) of its data, all of it or none. With
  * REASON_BACKUP_DAMAGED, the report of the claim's job has the details. From a claim_work_cb. */

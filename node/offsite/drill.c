@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A claim of the drill. It checks that the last good backups exist, reads a part of the
+ * A claim of the drill. It checks that no backup is missing, reads a part of the
  * repository's data, and restores one volume. The part and the volume are other ones each time.
  * Only a drill that passes ends the damage of a target (damage.h).
  */
@@ -104,6 +104,7 @@ static int check_all(struct claim *claim, const struct damage_view *view, struct
     if (restore_one(claim, view, &note, err) < 0)
         return err->code;
     claim->jobs->end.run.note = buf_take(&note);
+    damage_ledger_update(view, &claim->jobs->end.ledger);
     claim->jobs->end.repaired = claim->target.damaged || view->accept_loss;
     return 0;
 }
@@ -139,7 +140,8 @@ static int work(struct claim *claim, struct err *err)
     claim->current = claim->jobs;
     if (restic_snapshots(&claim->repository->restic, NULL, &snapshots, &n, err) < 0)
         return err->code;
-    const struct damage_view view = {.target = &claim->target,
+    const struct damage_view view = {.cluster = claim->repository->cluster,
+                                     .target = &claim->target,
                                      .jobs = drill->jobs,
                                      .jobs_n = drill->jobs_n,
                                      .snapshots = snapshots,

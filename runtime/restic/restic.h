@@ -150,16 +150,6 @@ int restic_list(const struct restic *r, const struct restic_snapshot *snapshot, 
 
 /* --- maintenance ------------------------------------------------------------------------------ */
 
-struct restic_retention {
-    int64_t hourly, daily, weekly, monthly;
-};
-
-/* Forget the snapshots of @cluster that @keep does not cover, for each path. The newest one, all of
- * the 24 hours before it, and those below /images stay. Periods are in UTC. Forget failed snapshots
- * first, or they take the place of good ones. */
-int restic_forget_old(const struct restic *r, const char *cluster,
-                      const struct restic_retention *keep, struct err *err);
-
 /* Forget these snapshots. Unknown ones are fine. */
 int restic_forget(const struct restic *r, const char *const *ids, size_t n, struct err *err);
 

@@ -3,9 +3,7 @@
 #include "runtime/restic/restic_run.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/reason.h"
-#include "runtime/restic/restic_retention.h"
 
 enum {
     BATCH = 2000,
@@ -36,21 +34,6 @@ int restic_forget(const struct restic *r, const char *const *ids, size_t n, stru
     int rv = 0;
     for (size_t at = 0; at < n && rv == 0; at += BATCH)
         rv = forget_batch(r, ids + at, n - at < BATCH ? n - at : BATCH, err);
-    return rv;
-}
-
-int restic_forget_old(const struct restic *r, const char *cluster,
-                      const struct restic_retention *keep, struct err *err)
-{
-    struct restic_snapshot *snapshots;
-    size_t n, expired_n;
-    int rv = restic_snapshots(r, NULL, &snapshots, &n, err);
-    if (rv < 0)
-        return rv;
-    cleanup_free const char **expired =
-        restic_retention_expired(snapshots, n, cluster, keep, clock_wall_ms(), &expired_n);
-    rv = restic_forget(r, expired, expired_n, err);
-    record_free_list(&restic_snapshot_type, snapshots, n);
     return rv;
 }
 

@@ -9,9 +9,16 @@
 
 #include "runtime/restic/restic.h"
 
-/* The IDs that restic_forget_old() forgets among the @n @snapshots, which are oldest first. They
- * are borrowed; the caller frees the array. Snapshots from after @now_ms stay, and displace none.
- */
+struct restic_retention {
+    int64_t hourly, daily, weekly, monthly;
+};
+
+/* The IDs of the snapshots of @cluster that @keep does not cover, for each path, among the @n
+ * @snapshots, which are oldest first. They are borrowed; the caller frees the array.
+ *
+ * The newest one, all of the 24 hours before it, and those below /images stay. Periods are in UTC.
+ * Snapshots from after @now_ms stay, and displace none. Leave out failed snapshots, or they take
+ * the place of good ones. */
 const char **restic_retention_expired(const struct restic_snapshot *snapshots, size_t n,
                                       const char *cluster, const struct restic_retention *keep,
                                       int64_t now_ms, size_t *ret_n);

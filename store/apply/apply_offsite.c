@@ -134,6 +134,18 @@ int apply_offsite_remove(struct apply *apply, const struct change_offsite_remove
     return 0;
 }
 
+void offsite_targets_clear_ledgers(struct apply *apply)
+{
+    struct offsite_target *rows;
+    size_t n;
+    store_list(apply->store, TABLE_OFFSITE_TARGET, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        record_release(&offsite_ledger_type, &rows[i].ledger);
+        apply_put(apply, TABLE_OFFSITE_TARGET, &rows[i]);
+    }
+    record_free_list(&offsite_target_type, rows, n);
+}
+
 static const struct sealed *find_resealed(const struct change_key_set *change,
                                           const struct offsite_target *row)
 {

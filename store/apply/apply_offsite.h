@@ -21,6 +21,9 @@ int backup_spec_validate(const struct spec *spec, const char *object, struct err
 int offsite_targets_reseal(struct apply *apply, const struct change_key_set *change,
                            struct err *err);
 
+/* Empty the targets' ledgers in a restored state, whose cluster may have pruned after saving it. */
+void offsite_targets_clear_ledgers(struct apply *apply);
+
 /* True while a restore needs @target. */
 bool offsite_restore_reads(struct apply *apply, const char *target);
 

@@ -134,6 +134,9 @@ static void update_target(struct apply *apply, struct offsite_target *target,
     if (*str_or_empty(change->rejected) && kept < OFFSITE_REJECTED_MAX &&
         !is_listed(target->rejected, kept, change->rejected))
         LIST_ADD(target->rejected) = str_copy(change->rejected);
+    /* A late report may name a snapshot that a prune has forgotten since. */
+    if (is_current)
+        offsite_ledger_apply(&target->ledger, &change->ledger);
     /* In release 0.10.0 a prune repaired the target. Now none succeeds while it is damaged. */
     bool pruned = change->job.kind == OFFSITE_PRUNE && !*str_or_empty(change->run.error);
     if (is_current && (change->repaired || pruned))
@@ -178,6 +181,15 @@ int apply_offsite_end(struct apply *apply, const struct change_offsite_end *chan
     offsite_job_find(apply->store, target.name, change->job.kind, change->job.item, &job);
     bool is_current = job.running.index != 0 && job.running.index == change->run.index &&
                       job.running.node_id == change->run.node_id;
+    if (change->interim && !is_current)
+        return err_set_reason(err, ERR_CONFLICT, REASON_BACKUP_INTERRUPTED, NULL,
+                              "the cluster went on without this run");
+    if (change->interim) {
+        offsite_ledger_apply(&target.ledger, &change->ledger);
+        apply_put(apply, TABLE_OFFSITE_TARGET, &target);
+        delete_obsolete(apply, change);
+        return 0;
+    }
     update_target(apply, &target, change, is_current);
     if (is_current) {
         finish(apply, &job, &change->run);

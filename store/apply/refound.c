@@ -261,6 +261,7 @@ static int refound_all(struct apply *apply, const struct refound *refound,
     store_list(apply->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     drop_requests(apply);
     drop_rows(apply, TABLE_OFFSITE_JOB);
+    offsite_targets_clear_ledgers(apply);
     drop_rows(apply, TABLE_DISK_REPORT);
     for (size_t i = 0; i < n; i++)
         storage_marks_assume(apply, &nodes[i], level_of(old.level));

@@ -19,7 +19,7 @@
 #include "base/reason.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/mount_probe.h"
-#include "runtime/restic/restic.h"
+#include "runtime/restic/restic_retention.h"
 
 #include <signal.h>
 #include <unistd.h>
@@ -100,6 +100,20 @@ static int print_records(const struct record_type *type, void *records, size_t n
     return 0;
 }
 
+static int forget_old(const struct restic *r, int64_t days, struct err *err)
+{
+    struct restic_snapshot *snapshots;
+    size_t n, expired_n;
+    if (restic_snapshots(r, NULL, &snapshots, &n, err) < 0)
+        return err->code;
+    cleanup_free const char **expired =
+        restic_retention_expired(snapshots, n, CLUSTER, &(struct restic_retention){.daily = days},
+                                 clock_wall_ms(), &expired_n);
+    int rv = restic_forget(r, expired, expired_n, err);
+    record_free_list(&restic_snapshot_type, snapshots, n);
+    return rv;
+}
+
 static int list_snapshots(const struct restic *r, struct err *err)
 {
     struct restic_snapshot *snapshots;
@@ -153,8 +167,7 @@ static int run(const struct restic *r, char **words, size_t n, struct err *err)
     if (str_equal(command, "forget"))
         return restic_forget(r, (const char *const *)words + 1, n - 1, err);
     if (str_equal(command, "forget-old"))
-        return restic_forget_old(r, CLUSTER, &(struct restic_retention){.daily = number(words[1])},
-                                 err);
+        return forget_old(r, number(words[1]), err);
     if (str_equal(command, "prune"))
         return restic_prune(r, err);
     if (str_equal(command, "check"))

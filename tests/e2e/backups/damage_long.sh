@@ -52,6 +52,14 @@ test_case "the prune goes on" w 1 backup prune --target main
 test_case "the older backup still has its file" gets old "$LAB_RUN/old" --at "$older"
 test_case "nothing is reported any more" wait_for 60 "the end of the report" w 1 status
 
+# Only the snapshot of the older backup is out of reach.
+snapshot=$(echo "$repo/snapshots/$older"*)
+mv "$snapshot" "$LAB_RUN/snapshot" || exit 1
+test_case "a prune notices that an older backup is missing" says "backup $older is no longer" w 1 backup prune --target main
+mv "$LAB_RUN/snapshot" "$snapshot"
+is_back() { w 1 backup verify --target main && w 1 backup prune --target main && gets old "$LAB_RUN/old" --at "$older"; }
+test_case "it has its file once it is back" is_back
+
 # Only snapshots are out of reach, so their data looks unused.
 w 1 backup now -q --target main && remember && mkdir "$LAB_RUN/away" && mv "$repo"/snapshots/* "$LAB_RUN/away" || exit 1
 test_case "a prune notices that snapshots are missing" says "no longer in the repository" w 1 backup prune --target main
@@ -91,7 +99,7 @@ repairs_snapshots() {
     else
         says damaged w 1 backup verify --target main &&
             mapfile -t ids < <(w 1 backup target ls --json | jq -r '.[].damage.backups[]?.snapshot') && by_hand forget "${ids[@]}"
-    fi && w 1 backup verify --target main
+    fi && w 1 backup verify --target main --accept-loss
 }
 test_case "the rest of the repair ends the damage" repairs_snapshots
 test_case "'status' says that the rescue target can go" wait_for 60 "the note" prints "target rm main-rescue" w 1 status

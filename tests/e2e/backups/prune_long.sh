@@ -48,5 +48,6 @@ test_case "that volume is backed up again by itself" wait_for 60 "the backup" ha
 test_case "the drill still misses the older backup" says "no longer in the repository" w 1 backup verify
 test_case "it passes once a user gives that backup up" w 1 backup verify --accept-loss
 test_case "the prune then deletes the image that nothing needs" prunes_to 1
+test_case "a drill does not miss what the prune has forgotten" w 1 backup verify
 test_case "nothing is reported" w 1 status
 finish

@@ -140,6 +140,28 @@ static void damage_keeps_the_details_of_its_last_check_until_a_drill_passes(void
     assert_int_equal(offsite_resave_index(&intact), w->index);
 }
 
+static void the_ledger_follows_the_reports_of_current_runs(void **state)
+{
+    struct world *w = *state;
+    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){.level = OFFSITE_DAMAGE_LEVEL});
+    struct change_offsite_end backup = claim(w, 1, OFFSITE_VOLUME, "a");
+    backup.ledger.added.own = BYTES("aaaabbbb");
+    must(w, CHANGE_OFFSITE_END, &backup);
+    struct change_offsite_end interim = claim(w, 1, OFFSITE_PRUNE, "");
+    interim.interim = true;
+    interim.ledger.removed.own = BYTES("aaaa");
+    must(w, CHANGE_OFFSITE_END, &interim);
+    assert_int_equal(try_claim(w, 2, volume_a).err.code, ERR_BUSY);
+    set_status(w, 1, NODE_DOWN);
+    claim(w, 2, OFFSITE_VOLUME, "a");
+    interim.ledger.removed.own = BYTES("bbbb");
+    refused(w, CHANGE_OFFSITE_END, &interim, ERR_CONFLICT, "went on without");
+    must(w, CHANGE_OFFSITE_END, &backup);
+    cleanup_of(offsite_target) struct offsite_target target = get_target(w);
+    assert_int_equal(target.ledger.own.len, SHORT_ID_BYTES);
+    assert_memory_equal(target.ledger.own.data, "bbbb", SHORT_ID_BYTES);
+}
+
 static void jobs_start_again_only_with_another_repository(void **state)
 {
     struct world *w = *state;
@@ -211,6 +233,7 @@ int main(void)
         OFFSITE_TEST(a_run_has_its_nodes_time_even_if_the_states_is_ahead),
         OFFSITE_TEST(a_prune_clears_rejected_snapshots_and_obsolete_rows),
         OFFSITE_TEST(damage_keeps_the_details_of_its_last_check_until_a_drill_passes),
+        OFFSITE_TEST(the_ledger_follows_the_reports_of_current_runs),
         OFFSITE_TEST(jobs_start_again_only_with_another_repository),
         OFFSITE_TEST(a_new_cluster_key_must_reseal_every_target),
         OFFSITE_TEST(a_lock_is_stale_once_its_node_has_said_so_or_is_removed),

@@ -546,11 +546,38 @@ static void a_restore_from_a_file_drops_the_restores_that_were_under_way(void **
     assert_home("app_data", 0, "the backup target");
 }
 
+static void the_ledger_is_dropped_because_the_old_cluster_may_have_pruned_since(void **state)
+{
+    struct world *w = *state;
+    struct offsite_job_key key = {.kind = OFFSITE_STATE};
+    cleanup_of(offsite_target) struct offsite_target target = {0};
+    for (int64_t id = 1; id <= 3; id++) {
+        cleanup_of(change_node_update) struct change_node_update update = {.node_id = id,
+                                                                           .set_self = true};
+        assert_int_equal(store_get(w->store, TABLE_NODE, id, &update.node), 0);
+        update.node.level = OFFSITE_DAMAGE_LEVEL;
+        must(w, CHANGE_NODE_UPDATE, &update);
+    }
+    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){.level = OFFSITE_DAMAGE_LEVEL});
+    must(
+        w, CHANGE_OFFSITE_BEGIN,
+        &(struct change_offsite_begin){.target = "vault", .jobs = &key, .jobs_n = 1, .node_id = 1});
+    must(w, CHANGE_OFFSITE_END,
+         &(struct change_offsite_end){.target = "vault",
+                                      .job = key,
+                                      .run = {.index = w->index, .node_id = 1},
+                                      .ledger.added.own = BYTES("aaaa")});
+    RESTORE_ON(w, "a");
+    assert_int_equal(store_find(restored, TABLE_OFFSITE_TARGET, "vault", &target), 0);
+    assert_int_equal(target.ledger.own.len, 0);
+}
+
 int main(void)
 {
 #define TEST(fn) cmocka_unit_test_setup_teardown(fn, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(the_target_gets_the_new_access_and_the_old_cluster_as_an_ancestor),
+        TEST(the_ledger_is_dropped_because_the_old_cluster_may_have_pruned_since),
         TEST(a_volume_is_restored_on_any_node_also_from_a_backup_newer_than_the_state),
         TEST(a_volume_that_held_data_and_has_no_backup_waits),
         TEST(a_volume_that_never_held_data_starts_empty),
