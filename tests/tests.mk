@@ -112,10 +112,8 @@ test-images:
 
 # What mostly waits.
 SCRIPTS = $(LONGEST) $(filter-out $(LONGEST),$(E2E) $(FAULT))
-# Its guests get the processors first, and would starve other scripts.
-ALONE = tests/vm/replicas/failover.sh
 check-scripts: all $(DRIVERS)
-	status=0; tests/run_scripts.sh $(ALONE) || status=1; tests/run_scripts.sh $(SCRIPTS) && exit $$status
+	tests/run_scripts.sh $(SCRIPTS)
 
 # What keeps the processors busy.
 COMPUTED = check-layers check-symbols check-docs check-lint check-listed check-warnings check-unsanitized check-tidy-quick check-san
@@ -138,7 +136,7 @@ check-tidy-quick: cri-header-if-possible
 
 # Every script is run by make check or by a part of check-long, or is a helper of other scripts.
 HELPERS = %/lib.sh tests/e2e/lib/% $(patsubst %,tests/vm/%.sh,debian debian_guest guest replicas/guest image package)
-UNLISTED = $(filter-out $(HELPERS) $(ALONE) $(SCRIPTS) $(LONG_SCRIPTS),$(shell find tests/e2e tests/fault tests/vm -name '*.sh'))
+UNLISTED = $(filter-out $(HELPERS) $(SCRIPTS) $(LONG_SCRIPTS),$(shell find tests/e2e tests/fault tests/vm -name '*.sh'))
 MISSING = $(filter-out $(wildcard $(SCRIPTS) $(LONG_SCRIPTS)),$(SCRIPTS) $(LONG_SCRIPTS))
 check-listed:
 	@[ -z "$(UNLISTED)" ] || { echo "FAILED no target runs $(UNLISTED): see tests/tests.mk and tests/long.mk"; exit 1; }
