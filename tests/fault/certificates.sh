@@ -185,7 +185,7 @@ restored() {
     before=$(orders)
     w 1 rm shop && site 1 shop shop.test:80 && # no task: these machines have no image
         w 1 ingress key >"$world/key" && w 1 key rotate && w 1 backup "$world/backup" &&
-        ! grep -aq "PRIVATE KEY" "$world/backup" && tr 0-9 1-90 <"$world/key" >"$world/wrong" &&
+        exits 1 grep -aq "PRIVATE KEY" "$world/backup" && tr 0-9 1-90 <"$world/key" >"$world/wrong" &&
         says "does not match the backup" w 4 restore --site-key "$world/wrong" "$world/backup" &&
         w 4 restore --site-key "$world/key" "$world/backup" | grep "site certificates kept" &&
         served shop.test 4 && served any.zone.test 4 && roots=$world/two.crt served own.test 4 &&
@@ -207,13 +207,13 @@ pebble_start 1200 true
 forgotten() {
     w 1 ingress renew shop.test && complains "requires an external account" &&
         renewed shop.test w 1 ingress set --eab shop <<<"$eab_key" && roots=$world/root served shop.test 1 &&
-        ! w 1 ingress ca --json | grep "$eab_key"
+        lacks "$eab_key" w 1 ingress ca --json
 }
 test_case "a CA that forgot the account gets a new one, bound to an external account" forgotten
 
 rotated() {
-    renewed shop.test w 1 ingress key --rotate && ! w 1 ingress key | cmp - "$world/key" &&
-        w 1 ingress ca >"$world/new.crt" && ! cmp "$world"/{site,new}.crt && roots=$world/new.crt served nas.test 1 2 3
+    renewed shop.test w 1 ingress key --rotate && w 1 ingress key >"$world/new.key" && exits 1 cmp "$world"/{,new.}key &&
+        w 1 ingress ca >"$world/new.crt" && exits 1 cmp "$world"/{site,new}.crt && roots=$world/new.crt served nas.test 1 2 3
 }
 long_case "a new site key replaces every certificate" rotated
 

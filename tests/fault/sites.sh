@@ -10,7 +10,7 @@ give_ipv6() { local net; for net in fe80 fd00:5; do ip -n "$LAB-$1" addr add "$n
 for n in 1 2 3 9; do give_ipv6 $n; done
 
 others() { tr ' ' '\n' <<<"1 2 3" | grep -vx "$1"; }
-holders() { for n in 1 2 3; do ! ip -n "$LAB-$n" addr | grep -qF " $PREFIX.$moving/" || echo $n; done; }
+holders() { for n in 1 2 3; do if ip -n "$LAB-$n" addr | grep -qF " $PREFIX.$moving/"; then echo $n; fi; done; }
 one_holder() { [[ $(holders) == [123] && $(holders) != "${1:-}" ]]; } # one_holder [BUT]
 is_holder() { [ "$(holders)" = "$1" ]; }
 no_holder() { [ -z "$(holders)" ]; }

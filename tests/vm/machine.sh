@@ -69,4 +69,4 @@ test_case "with wherry-vm" marked next
 test_case "the daemon has kept its options" prints '^vm$' laptop node ls -q --filter label=zone=a
 test_case "the container ran on" [ "$(there pidof sleep)" = "${container:-none}" ]
 test_case "it is removed" laptop machine rm --yes vm
-test_case "nothing is left" there '! pidof sleep && ! find /etc /usr /var /run -iname "*wherry*" | grep .'
+test_case "nothing is left" lacks '^left ' there '! pidof sleep && find /etc /usr /var /run -ignore_readdir_race -iname "*wherry*" -printf "left %p\n"'

@@ -85,7 +85,7 @@ test_case "the damaged repository has lost nothing" has_deleted_nothing
 
 # As the manual says.
 by_hand() { (cd "$LAB_RUN" && offsite_restic "$kind" "$LAB_RUN/key" "$@"); }
-can_repair() { ! restic version | grep -qE '^restic 0\.1[4-6]\.'; }
+can_repair() { lacks '^restic 0\.1[4-6]\.' restic version >/dev/null; }
 repairs_pack() {
     wait_for 60 "the end of the jobs" is_idle || return 1
     if can_repair; then by_hand repair packs "${pack##*/}"; else mv "$pack" "$LAB_RUN/pack" && by_hand rebuild-index; fi &&

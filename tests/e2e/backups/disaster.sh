@@ -74,7 +74,7 @@ set_target() { # set_target KIND OPTION...
 
 no_commit_is_lost() {
     sql 'select id from orders' | sort >"$LAB_RUN/restored" && [ -s "$LAB_RUN/before" ] &&
-        ! sort "$LAB_RUN/before" | comm -23 - "$LAB_RUN/restored" | grep .
+        lacks . comm -23 <(sort "$LAB_RUN/before") "$LAB_RUN/restored"
 }
 
 check_shop() { # check_shop WHEN HOST
@@ -119,11 +119,10 @@ machine_up 3 a
 machine_up 4 b
 machine_up 5 c
 machines=("root@$PREFIX".{3,4,5})
-has_wherry() { on "$1" test -e /usr/local/lib/wherry; }
 
 echo 'not the recovery key' >"$home/wrong.key"
 KEY=$home/wrong.key long_case "a wrong key is named" says '^wherry: [^{]*recovery key' restore "$remote" "${machines[@]}"
-long_case "a wrong key leaves all machines but the first untouched" not has_wherry 4
+long_case "a wrong key leaves all machines but the first untouched" on 4 test ! -e /usr/local/lib/wherry
 on 5 mount -o remount,noexec /var
 long_case "no service starts while a machine has not joined" says 'no service starts until' restore "$remote" "${machines[@]}"
 long_case "no task has been placed meanwhile" prints '^true$' eval "laptop ps --json | jq 'all(.id == 0)'"

@@ -55,7 +55,7 @@ test_case "a wrong recovery key is named as such" wrong_key
 own_directory() { URL=$work says 'overlaps' r create; }
 test_case "a target that contains the node's data is refused" own_directory
 
-unmounted() { offsite_stop "$kind" && says 'no_repository.*mounted' save && [ -z "$(ls -A "$LAB_DATA/203/share")" ]; }
+unmounted() { offsite_stop "$kind" && says 'no_repository.*mounted' save && lacks . ls -A "$LAB_DATA/203/share"; }
 test_case "nothing is written to an unmounted share" unmounted
 offsite_start $kind
 
@@ -75,7 +75,7 @@ is_confined() {
     for space in mnt pid ipc uts; do [ "$(readlink "/proc/$restic/ns/$space")" != "$(readlink "/proc/self/ns/$space")" ] || return 1; done
     # CAP_DAC_OVERRIDE and CAP_FOWNER
     [ "$(grep -cP '^(Cap(Eff|Bnd):\t0+a|NoNewPrivs:\t1|Seccomp:\t2)$' "/proc/$restic/status")" = 4 ] &&
-        [ "$(ps -o ni= -p "$restic")" -eq 19 ] && ! grep -q "$KEY" "/proc/$restic/cmdline" && ! grep -rq "$KEY" "$work/node" &&
+        [ "$(ps -o ni= -p "$restic")" -eq 19 ] && exits 1 grep -q "$KEY" "/proc/$restic/cmdline" && no_file_has -F "$KEY" "$work/node" &&
         diff <(awk '$4 ~ /^rw/ {print $2}' "/proc/$restic/mounts" | sort) <(printf '%s\n' /cache /repository /tmp) &&
         [ ! -e "/proc/$restic/root/$work" ] && [ ! -e "/proc/$restic/root/run" ] && [ ! -e "/proc/$restic/root/proc" ]
 }

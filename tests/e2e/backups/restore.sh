@@ -87,7 +87,7 @@ restores_a_copy() {
     grep 'published port 8080' <<<"$out" && grep 'host path /mnt' <<<"$out" && grep 'report: .*scheduled job' <<<"$out" &&
         await_running old.web &&
         prints '^one slot only-a-test a big sub$' inside old.web 'echo $(cat /data/a /scratch/s /run/secrets/token /tmp/starts)' &&
-        prints '^three$' web 'cat /data/a' && [ "$(web 'cat /tmp/starts')" = "$starts" ] && not w 1 inspect old.report
+        prints '^three$' web 'cat /data/a' && [ "$(web 'cat /tmp/starts')" = "$starts" ] && exits 3 w 1 inspect old.report
 }
 test_case "a stack is restored under another name, with its data from the start, and the original runs on" restores_a_copy
 
@@ -223,7 +223,7 @@ follows_the_advice() {
     volume=$({ w 1 why lost.slot || true; } | grep -o 'restore _lost[^ ]*') &&
         w 1 volume restore "${volume#* }" --at latest && await_output '^kept$' inside lost.slot 'cat /data/a' &&
         w 1 volume restore lost_data --at latest --node n1 && await_output '^kept$' inside lost.named 'cat /data/a' &&
-        prints '^kept$' w 1 backup get lost:./conf -o - && not unwell 'started without its data' 1 &&
+        prints '^kept$' w 1 backup get lost:./conf -o - && lacks 'started without its data' allowing 1 w 1 status &&
         w 1 backup now -q "${volume#* }"
 }
 test_case "the advised commands bring the data back" follows_the_advice

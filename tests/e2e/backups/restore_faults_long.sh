@@ -122,7 +122,7 @@ stops_during_downloads() {
     n=$(home) && web 'head -c 9000000 /dev/urandom >/data/noise' && w 1 backup now -q shop_data || return 1
     w "$n" backup get shop_data noise -o - | head -c 1 >/dev/null
     offsite_slow sftp 2000 && w 1 volume restore -d shop_data --at latest && await_restore shop_data '.node != ""' &&
-        daemon_stop "$n" && not grep 'still hang' "$LAB_RUN/$n.log" && offsite_slow sftp 0 && daemon_start "$n" &&
+        daemon_stop "$n" && exits 1 grep 'still hang' "$LAB_RUN/$n.log" && offsite_slow sftp 0 && daemon_start "$n" &&
         await_restore shop_data '.phase == "done" and .failures == 0' && has_data one
 }
 test_case "a daemon stops during downloads, and the restore continues afterwards" stops_during_downloads

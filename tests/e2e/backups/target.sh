@@ -53,7 +53,7 @@ first_set() {
     set_target --schedule off --key-out key "$url" | tee set.out &&
         grep -q "new repository" set.out && grep -q "and 1 volume (" set.out &&
         grep -q "host path $LAB_DATA/media of shop.db" set.out && grep -q "shop_cache (backup: false)" set.out &&
-        ! grep -qf key set.out && [ "$(stat -c %a key)" = 600 ]
+        exits 1 grep -qf key set.out && [ "$(stat -c %a key)" = 600 ]
 }
 test_case "setting a target says what is backed up, and writes the key for its owner alone" first_set
 test_case "running it again shows the same key" prints "^    $(<key)\$" set_target "$url"
@@ -96,7 +96,7 @@ test_case "the metrics have its time" prints '^wherry_offsite_last_success_times
 
 no_secrets() {
     w 1 support bundle.tar && grep -qa "$url" bundle.tar &&
-        not grep -rqaf key bundle.tar "$LAB_RUN/1.log" "$LAB_DATA/1/raft" && grep -q "offsite.key: done" "$LAB_RUN/1.log"
+        no_file_has -F "$(cat key)" bundle.tar "$LAB_RUN/1.log" "$LAB_DATA/1/raft" && grep -q "offsite.key: done" "$LAB_RUN/1.log"
 }
 test_case "the key is in no log or support bundle, and reading it is logged" no_secrets
 

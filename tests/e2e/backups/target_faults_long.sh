@@ -75,7 +75,7 @@ mv "$data" "$data.old" && cp -a "$data.old" "$data" && rm "$data/marker"
 offsite_slow $kind 0
 wait
 test_case "a backup fails if its volume is replaced meanwhile" grep "removed or replaced" "$LAB_RUN/replaced.out"
-is_pruned() { w 1 backup prune --target main && plain find marker table >"$LAB_RUN/found" && grep table "$LAB_RUN/found" && not grep marker "$LAB_RUN/found"; }
+is_pruned() { w 1 backup prune --target main && plain find marker table >"$LAB_RUN/found" && grep table "$LAB_RUN/found" && exits 1 grep marker "$LAB_RUN/found"; }
 test_case "the next prune deletes the snapshot that it left" is_pruned
 recovers 1 volume/app_db && wait_for 10 "the cleanup" has_no_leftovers 1
 
@@ -83,7 +83,7 @@ offsite_freeze $kind
 w 1 backup now --target main app_db >/dev/null 2>&1 &
 wait_for 30 "the upload" is_uploading
 daemon_stop 1
-test_case "a target that hangs does not keep the daemon from stopping" not grep "still hang" "$LAB_RUN/1.log"
+test_case "a target that hangs does not keep the daemon from stopping" exits 1 grep "still hang" "$LAB_RUN/1.log"
 test_case "the run is reported as interrupted" job_says 1 volume/app_db "was stopped during the run"
 offsite_thaw $kind
 daemon_start 1

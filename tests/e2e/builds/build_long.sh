@@ -147,7 +147,7 @@ w 1 build >"$shown" 2>&1 &
 client=$!
 wait_for 60 "the step" showed ' begun$'
 daemon_kill 1
-is_empty() { ! host_cgroup_dirs 1 | sed -n 's|/build$|&/cgroup.procs|p' | xargs cat | grep .; }
+is_empty() { host_cgroup_dirs 1 | sed -n 's|/build$|&/cgroup.procs|p' | lacks . xargs -r cat; }
 test_case "a build dies with its daemon" wait_for 20 "its end" is_empty
 daemon_start 1
 wait $client

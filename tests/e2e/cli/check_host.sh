@@ -12,7 +12,7 @@ test_case "this machine can be one" look
 for what in kernel overlayfs "control groups" network "OCI runtime" disk address ports firewall; do
     test_case "$what" is "$(result "$what")" ok
 done
-nothing() { [ "$(in_host 1 ip -o link | wc -l)" = 2 ] && [ -z "$(in_host 1 nft list tables)" ] && [ ! -e "$LAB_DATA/1/containers" ]; }
+nothing() { [ "$(in_host 1 ip -o link | wc -l)" = 2 ] && lacks . in_host 1 nft list tables && [ ! -e "$LAB_DATA/1/containers" ]; }
 test_case "nothing was changed" nothing
 
 like_a_pi() { # like_a_pi FILE...: without the memory controller, and with these in /boot

@@ -249,7 +249,7 @@ a restore into a cluster         | a# wherry backup b && wherry restore b    | 4
 an archive that is none          | a# wherry image load app.yaml             | 10 | archive
 TABLE
 kill "$squatter"
-test_case "a refused restore creates no volume" not grep -E 'app.yaml|new' <(w 1 volume ls -q)
+test_case "a refused restore creates no volume" lacks 'app.yaml|new' w 1 volume ls -q
 w 1 registry set 127.0.0.1:5998 --mirror "http://$HUB"
 for tag in typo other; do echo "services: {web: {image: '127.0.0.1:5998/shop:$tag'}}" >"$tag.yaml"; done
 w 1 plan -f typo.yaml typo &>/dev/null

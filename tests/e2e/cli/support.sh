@@ -30,7 +30,7 @@ test_case "of the machine" has machine-os-release.txt machine-meminfo.txt
 json() { local f; for f in "$got"/*.list.json "$got"/cluster.*.json; do jq -e . "$f" >/dev/null || return 1; done; jq -s -e 'length > 3' "$got/events.json" >/dev/null; }
 test_case "as JSON" json
 test_case "with the names of variables" grep -q '"PASSWORD=\*\*\*"' "$got/service.list.json"
-none() { ! grep -rqE "hunter2|geheim|PRIVATE KEY|${token#wherry1-c-}" "$got"; }
+none() { no_file_has -E "hunter2|geheim|PRIVATE KEY|${token#wherry1-c-}" "$got"; }
 test_case "without their values, secrets, keys and tokens" none
 test_case "no file is written over" says "choose another name" w 1 support "$LAB_RUN/s.tar"
 test_case "for nobody else to read" [ "$(stat -c %a "$LAB_RUN/s.tar")" = 600 ]

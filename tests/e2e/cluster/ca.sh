@@ -73,7 +73,7 @@ renewed() { [ "$(info 1 .members_before)" = 1 ] && has_certificates 1 2; }
 test_case "the others show the new one alone" wait_for 30 "renewal" renewed
 test_case "so does the witness, which asks another for it" wait_for 30 "its certificate" has_certificates 4 2
 test_case "a token of the CA before is good for nothing" says 'certificate does not match the token' call "$token" 1
-test_case "it is gone from the list" eval '! w 1 token ls | grep -q init'
+test_case "it is gone from the list" lacks init w 1 token ls
 test_case "a token of the new one is" call "$fresh" 1
 until=$(openssl x509 -enddate -noout -in "$LAB_DATA/3/identity/node.crt" | cut -d= -f2)
 over() { [ "$(date +%s)" -gt "$(date -d "$until" +%s)" ]; }

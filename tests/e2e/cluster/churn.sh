@@ -96,7 +96,7 @@ churn() {
 
 clean_up() {
     local n
-    ! w 1 ls -q | grep -q '^shop' || w 1 rm shop || return 1
+    lacks '^shop' w 1 ls -q >/dev/null || w 1 rm shop || return 1
     sleep 3 # until the nodes have noted that no service needs its files
     # Like images, files that were sent with a deploy stay in a cache until they are pruned.
     for n in 1 2 3; do w "$n" volume prune --all --node "n$n" && w "$n" image prune --all && load redis "$n" || return 1; done

@@ -64,7 +64,11 @@ test_case "and how the member is" wait_for 10 "the status" told '^STATUS=n1 at .
 beats() { [ "$(grep -ao WATCHDOG=1 "$LAB_RUN/told" | wc -l)" -ge "$1" ]; }
 test_case "and that its loop turns" wait_for 10 "the watchdog" beats 5
 w 1 scale app.count=3 >/dev/null
-nobody_else() { ! grep -al NOTIFY_SOCKET $(cat /sys/fs/cgroup/*/"$(host_cgroup 1)"/{shim,container/*}/cgroup.procs 2>/dev/null | sed 's,.*,/proc/&/environ,'); }
+nobody_else() { # processes come and go, but some must have been read
+    cat /sys/fs/cgroup/*/"$(host_cgroup 1)"/{shim,container/*}/cgroup.procs 2>/dev/null | sed 's,.*,/proc/&/environ,' |
+        xargs -r cat >"$LAB_RUN/environments"
+    grep -qa PATH= "$LAB_RUN/environments" && exits 1 grep -ao NOTIFY_SOCKET "$LAB_RUN/environments"
+}
 test_case "no container is told of it" nobody_else
 w 1 scale app.count=2 >/dev/null
 kill $manager

@@ -16,7 +16,7 @@ key_only_in_its_file() {
     local hex
     hex=$(tail -1 "$(identity 1)/cluster.key" | cut -d' ' -f2)
     [ ${#hex} = 64 ] && [ "$(grep -rlaF "$hex" "$LAB_DATA" "$LAB_RUN" | grep -vc '/identity/cluster.key$')" = 0 ] &&
-        ! grep -rqP "$(sed 's/../\\x&/g' <<<"$hex")" "$LAB_DATA" "$LAB_RUN"
+        no_file_has -P "$(sed 's/../\\x&/g' <<<"$hex")" "$LAB_DATA" "$LAB_RUN"
 }
 joins() { # joins N VIA
     local token

@@ -109,5 +109,5 @@ test_case "and takes changes" w "$last" scale --detach app.web=1
 test_case "the last one cannot leave" says 'last node' w "$last" leave --yes
 active() { [ "$(w "$last" node inspect "n$last" | jq -r '.[0].availability')" = active ]; }
 test_case "and was not drained for it" active
-test_case "daemons ended with nothing left behind" not grep -h 'still has open handles' "$LAB_RUN"/*.log
+test_case "daemons ended with nothing left behind" exits 1 grep -h 'still has open handles' "$LAB_RUN"/*.log
 finish

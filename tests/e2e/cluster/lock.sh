@@ -13,7 +13,7 @@ all_on_disk() { [ "$(on_disk)" = 3 ]; }
 state() { w "$1" status --json | jq -r '.[0].lock'; }
 state_is() { [ "$(state "$1")" = "$2" ]; }
 not_on_any_disk() { # not_on_any_disk HEX: neither as text nor as bytes
-    ! grep -rqaF "$1" "$LAB_DATA" && ! grep -rqP "$(sed 's/../\\x&/g' <<<"$1")" "$LAB_DATA"
+    no_file_has -F "$1" "$LAB_DATA" && no_file_has -P "$(sed 's/../\\x&/g' <<<"$1")" "$LAB_DATA"
 }
 web() {
     compose app <<'YAML'

@@ -25,7 +25,7 @@ test_case "one that is up is not removed by mistake" says 'is up' w 1 node rm n4
 # It stands still while it is removed, so it hears of nothing, and then goes on talking.
 kill -STOP "$(daemon_pid 4)"
 test_case "with --force it is" w 1 node rm --force n4
-cut_off() { for n in 1 2 3; do [ -z "$(in_host $n ss -Htn state established dst "$PREFIX.4")" ] || return 1; done; }
+cut_off() { for n in 1 2 3; do lacks . in_host $n ss -Htn state established dst "$PREFIX.4" || return 1; done; }
 test_case "its connections are cut" wait_for 10 "cut" cut_off
 kill -CONT "$(daemon_pid 4)"
 refused() { grep -q 'key does not belong to any node\|n4 is no longer in the cluster' "$LAB_RUN"/[123].log; }

@@ -32,7 +32,7 @@ as_the_state_says() {
     for n in 1 2 3; do
         [ "$(processes $n)" = "$(w "$l" ps --json | jq "[.[] | select(.state == \"running\" and .node == \"n$n\")] | length")" ] || return 1
     done
-    running_is "$l" app.web 4 && running_is "$l" new.web 3 && ! w "$l" ps old
+    running_is "$l" app.web 4 && running_is "$l" new.web 3 && exits 3 w "$l" ps old
 }
 
 w 1 deploy -f "$app" >/dev/null

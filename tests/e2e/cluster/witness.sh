@@ -40,9 +40,9 @@ test_case "a global service is on the other two" running_is 1 app.everywhere 2
 greets() { grep -q hello <(w 3 logs app.web); }
 test_case "logs are read through it" wait_for 20 "a line" greets
 test_case "it has no images" says 'is a witness and has no images' w 3 image ls
-test_case "it has no keys but its own" [ -z "$(ls "$LAB_DATA/3/identity" | grep -E '^(ca\.key|cluster)')" ]
+test_case "it has no keys but its own" lacks '^(ca\.key|cluster)' ls "$LAB_DATA/3/identity"
 test_case "the cluster key is somewhere else" [ -n "$(ls "$LAB_DATA/2/identity" | grep -E '^cluster')" ]
-test_case "it has no network of containers" not in_host 3 ip link show wherry0
+test_case "it has no network of containers" lacks ' wherry0[:@]' in_host 3 ip -o link
 test_case "the others have" in_host 2 ip link show wherry0
 # Of its own, without the libraries, which are shared.
 memory() { awk '/^RssAnon/ {print $2}' "/proc/$(daemon_pid "$1")/status"; }
@@ -95,5 +95,5 @@ daemon_start 3
 wait_for 30 "three" members_up 3 3
 test_case "the witness leaves" w 3 leave --yes
 test_case "one voter remains" wait_for 20 "one voter" eval '[ "$(w 1 node ls --json | jq "[.[] | select(.votes)] | length")" = 1 ]'
-test_case "daemons ended with nothing left behind" not grep -h 'still has open handles' "$LAB_RUN"/*.log
+test_case "daemons ended with nothing left behind" exits 1 grep -h 'still has open handles' "$LAB_RUN"/*.log
 finish

@@ -112,7 +112,7 @@ test_case "those of another are the default" [ "$(status plain CapEff)" = 000000
 test_case "no new privileges" [ "$(status full NoNewPrivs)" = 1 ]
 test_case "the default filter of system calls" [ "$(status full Seccomp)" = 2 ]
 test_case "a group more" [ "$(status full Groups | grep -cw 4000)" = 1 ]
-test_case "its root is read-only" not inside full touch /x
+test_case "its root is read-only" says 'Read-only file system' inside full touch /x
 test_case "a sysctl of its own" [ "$(inside full cat /proc/sys/net/core/somaxconn)" = 777 ]
 listens() { # as a user other than root, until it is ended
     nsenter -t "$(pid_of plain)" -m -n -S 1000 -G 1000 timeout 1 nc -l -p 80

@@ -42,7 +42,7 @@ by_hand() {
     deploy >"$dir/out" 2>&1
     grep -q "config site not found: create it first with 'wherry config create site FILE'" "$dir/out" || return 1
     printf 'listen 80;' | w 2 config create -l tier=front site - | grep -qx 'site, version 1' || return 1
-    ! printf x | w 2 config create site - 2>/dev/null || return 1
+    printf x | exits 4 w 2 config create site - || return 1
     w 3 config inspect site | jq -e '.[0].data == "listen 80;" and .[0].labels[0].key == "tier"'
 }
 
@@ -55,7 +55,7 @@ in_place() {
         [ "$(show app.web.$n /run/secrets/api_token)" = s3cr3t-token ] || return 1
         [ "$(w 1 exec app.web.$n stat -c '%u %a' /etc/site.conf)" = "101 440" ] || return 1
         [ "$(w 1 exec app.web.$n stat -c '%u %a' /run/secrets/api_token)" = "0 400" ] || return 1
-        ! w 1 exec app.web.$n sh -c 'echo x >/run/secrets/password' 2>/dev/null || return 1
+        says 'Read-only file system' w 1 exec app.web.$n sh -c 'echo x >/run/secrets/password' || return 1
     done
 }
 
@@ -63,10 +63,10 @@ in_place() {
 sealed() {
     local n
     for n in 1 2 3; do
-        ! grep -rqs -e hunter2 -e s3cr3t-token "$LAB_DATA/$n" || return 1
+        no_file_has -E 'hunter2|s3cr3t-token' "$LAB_DATA/$n" || return 1
     done
-    ! w 1 secret inspect app_password | grep -q hunter2 || return 1
-    ! w 1 inspect app.web | grep -q hunter2 || return 1
+    lacks hunter2 w 1 secret inspect app_password || return 1
+    lacks hunter2 w 1 inspect app.web || return 1
     w 2 secret ls | grep -q '^app_password  *1 .*app.web'
 }
 
@@ -141,7 +141,7 @@ collected() {
     w 1 rm --yes app >/dev/null 2>&1 || w 1 rm app >/dev/null || return 1
     wait_for 30 "it" sh -c "[ \"\$($WHERRY -H unix://$LAB_RUN/1/wherry.sock secret ls -q | wc -l)\" = 0 ]" || return 1
     wait_for 30 "one config" eval '[ "$(w 1 config ls -q)" = site ]' || return 1
-    w 1 config rm site >/dev/null && [ -z "$(w 1 config ls -q)" ]
+    w 1 config rm site >/dev/null && lacks . w 1 config ls -q
 }
 
 write_file hunter2 hello

@@ -59,7 +59,7 @@ interrupted() {
     wait_for 30 "its task" running_is 1 shop 1
     kill $!
     wait $!
-    [ $? = 12 ] && in_docker 1 && [ -z "$(w 1 ls -q)" ]
+    [ $? = 12 ] && in_docker 1 && lacks . w 1 ls -q
 }
 test_case "an interrupted import goes back" interrupted
 

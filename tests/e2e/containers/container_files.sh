@@ -105,7 +105,7 @@ if [ -e "$tmp/evil.tar" ]; then
     sh -c "$WHERRY -H 'unix://$LAB_RUN/1/wherry.sock' container cp - box.box:/root <'$tmp/evil.tar'" >/dev/null 2>&1
     test_case "an archive that goes through a link of its own plants nothing here" [ ! -e "$tmp/planted" ]
 fi
-test_case "no mounts of it stay" not grep -q "$LAB_RUN/2/\(copy\|empty\)" /proc/self/mounts
+test_case "no mounts of it stay" exits 1 grep -q "$LAB_RUN/2/\(copy\|empty\)" /proc/self/mounts
 
 # --- diff and commit -----------------------------------------------------------------------------------
 inside rm /bin/vi

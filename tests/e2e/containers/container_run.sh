@@ -13,7 +13,7 @@ exits_with() { local want=$1 rv=0; shift; "$@" || rv=$?; is "$rv" "$want"; }
 state() { c inspect "$1" | jq -r '.[0].state.status'; }
 run_of() { c inspect "$1" | jq -r '.[0].state.run'; }
 state_is() { [ "$(state "$1")" = "$2" ]; }
-gone() { ! c ls --json | jq -e --arg id "$1" '.[] | select(.id == $id)' >/dev/null; }
+gone() { c ls --json | jq -e --arg id "$1" 'all(.id != $id)' >/dev/null; }
 
 # --- on a machine that is no member of a cluster ------------------------------------------------------
 host_up 3

@@ -94,7 +94,7 @@ said_so() { tasks 1 logs.greedy | jq -e '.[0].message | test("out of memory")'; 
 test_case "a child killed for want of memory is told of, the container lives on" greedy
 
 kept() { w 1 logs logs.count.1 | cmp - <(all_lines); }
-none_kept() { [ -z "$(ls "$LAB_DATA/2/stopped")" ]; }
+none_kept() { lacks . ls "$LAB_DATA/2/stopped"; }
 test_case "two services are stopped" w 1 stop logs.count logs.small
 test_case "their logs can still be read" kept
 test_case "also among those of their stack" grep -q 'small 5000$' <<<"$(w 1 logs --tail 1 logs)"

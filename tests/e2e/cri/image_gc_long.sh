@@ -23,5 +23,5 @@ kube_kill kubelet
 KUBELET_OPTIONS='--image-gc-high-threshold=1 --image-gc-low-threshold=0 --minimum-image-ttl-duration=0s' kubelet_start
 test_case "a kubelet that is short of disk frees that space" kube_wait 200 "the collection" images_at_most $((before + 100))
 test_case "the image in use stays" kube_wait 30 "the node's images" node_has_images "$busybox"
-test_case "the kubelet did not try to remove it" not grep RemoveImage: "$KUBE_DIR/cri.log"
+test_case "the kubelet did not try to remove it" exits 1 grep RemoveImage: "$KUBE_DIR/cri.log"
 kube_finish

@@ -109,11 +109,11 @@ YAML
 check_outputs
 
 share_all_but_processes() {
-    local script
+    local script outside
     script=$(namespaces net ipc uts)
     pod_ready apart && same "$(k exec apart -c a -- sh -c "$script")" "$(k exec apart -c b -- sh -c "$script")" &&
-        ! kube_enter sh -c "$script" | grep -Fx "$(k exec apart -c a -- sh -c "$script")" &&
-        same shared "$(k exec apart -c b -- cat /dev/shm/f)" && ! k exec apart -c b -- ps | grep 'sleep 1001'
+        outside=$(kube_enter sh -c "$script") && exits 1 grep -Fx "$(k exec apart -c a -- sh -c "$script")" <<<"$outside" &&
+        same shared "$(k exec apart -c b -- cat /dev/shm/f)" && lacks 'sleep 1001' k exec apart -c b -- ps
 }
 test_case "containers of a pod share network, IPC, host name and /dev/shm, but not processes" share_all_but_processes
 
@@ -142,7 +142,7 @@ test_case "hostNetwork listens on the node's address" kube_wait 30 "port 8081" f
 
 host_port_works() {
     kube_wait 30 "port 8082" fetch "http://$KUBE_ADDRESS:8082/hostname" &&
-        same on-port "$(fetch "http://$KUBE_ADDRESS:8082/hostname")" && pod_delete on-port && ! kube_enter iptables-save | grep 8082
+        same on-port "$(fetch "http://$KUBE_ADDRESS:8082/hostname")" && pod_delete on-port && lacks 8082 kube_enter iptables-save
 }
 test_case "hostPort leads to the pod, and its rules go with the pod" host_port_works
 

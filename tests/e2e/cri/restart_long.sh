@@ -54,7 +54,7 @@ test_case "containers serve without it" serves
 
 things_happen() {
     touch "$signals/go" && kube_wait 20 "the log line" test -e "$signals/logged" &&
-        kube_wait 20 "two containers to end" eval '! kube_enter ps -eo args | grep -E "^(sh -c until|dd if)"'
+        kube_wait 20 "two containers to end" lacks '^(sh -c until|dd if)' kube_enter ps -eo args
 }
 test_case "meanwhile one writes to its log, one exits, and one runs out of memory" things_happen
 test_case "wherry-cri starts again" cri_start

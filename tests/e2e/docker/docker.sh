@@ -51,7 +51,7 @@ test_case "a missing command" prints "^127$" eval "d run -d --name none $image n
 test_case "--rm" eval "d run -d --rm --name gone $image true && soon 'No such' d container inspect gone"
 test_case "in the foreground" prints "^in5$" eval "printf in | d run -i --rm -l wherry.node=n2 $image sh -c 'cat; exit 5'; echo \$?"
 test_case "prune by label" prints "^none second web $" eval "d container prune -f --filter label=old && d ps -a --format '{{.Names}}' | tr '\n' ' '"
-test_case "stopped containers are no trouble" not prints "docker-run.(second|none)|[0-9] waiting" w 1 status
+test_case "stopped containers are no trouble" lacks "docker-run.(second|none)|[0-9] waiting" allowing 1 w 1 status
 test_case "wherry's prune" prints "^web $" eval "w 1 container prune && d ps -a --format '{{.Names}}' | tr '\n' ' '"
 
 # --- networks -------------------------------------------------------------------------------------
@@ -100,7 +100,7 @@ test_case "a deploy does not duplicate Compose's containers" says "Compose has a
 test_case "a volume on another node than a host path is named" says "volume shop_data is on n2.*--label wherry.node=n2" \
     d run --rm -v shop_data:/data -v "$LAB_RUN/projects:/out" $image true
 test_case "down" dc down -v
-test_case "leaves nothing" not prints 'shop|[0-9a-f]{64}' eval 'd ps -a; d network ls; d volume ls'
+test_case "leaves nothing" lacks 'shop|[0-9a-f]{64}' eval 'd ps -a && d network ls && d volume ls'
 
 # --- the socket in a container, at another path, and TLS ------------------------------------------
 
@@ -138,7 +138,8 @@ test_case "so does the link" soon " web$" d -H "unix://$link" ps
 test_case "disable" eval "w 1 docker disable && [ ! -L $link ]"
 test_case "a viewer lists over TLS" soon " web$" remote ps
 test_case "and may not stop" soon "admin" remote stop web
-test_case "no answer without a certificate" not curl -sS -m 20 --cacert "$LAB_RUN/viewer/ca.pem" "https://$PREFIX.1:2376/_ping"
+# How curl learns of the refused handshake depends on timing. An unreachable port or a missing file has another code.
+test_case "no answer without a certificate" says '^curl: \((16|35|52|55|56)\)' curl -sS -m 20 --cacert "$LAB_RUN/viewer/ca.pem" "https://$PREFIX.1:2376/_ping"
 test_case "a revoked one" eval 'w 1 token rm laptop && soon revoked remote ps'
 
 # --- a member's reboot ----------------------------------------------------------------------------

@@ -62,7 +62,7 @@ hidden() {
         echo "$path"
         prints "$secret" call "$socket" "$path" || return 1
         call "$viewer" "$path" >"$LAB_RUN/out" || return 1
-        not grep -E "$secret" "$LAB_RUN/out" || return 1
+        exits 1 grep -E "$secret" "$LAB_RUN/out" || return 1
     done
 }
 test_case "environments and configs are hidden on the viewer socket only" hidden
@@ -102,7 +102,7 @@ on_node() {
         has viewer local && has admin local-admin
 }
 test_case "a label gives a container without a network the viewer socket" on_node
-closed_to_nobody() { test -S "$1" && ! setpriv --reuid 65534 --regid 65534 --clear-groups test -w "$1"; }
+closed_to_nobody() { test -S "$1" && setpriv --reuid 65534 --regid 65534 --clear-groups test ! -w "$1"; }
 test_case "a container's user need not be root for the viewer socket" w 1 exec -u nobody tools.proxy.1 test -w /s
 test_case "the node's users cannot reach it" closed_to_nobody "$LAB_RUN/1/viewer/docker.sock"
 

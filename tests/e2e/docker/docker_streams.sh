@@ -13,7 +13,6 @@ d() { timeout 120 docker "$@"; }
 api() { curl -sS -m 120 --expect100-timeout 120 --unix-socket "$LAB_RUN/1/docker.sock" "http://localhost$1" "${@:2}"; }
 is() { diff <(echo "$1") <("${@:2}"); }
 status() { api "$@" -o /dev/null -w '%{http_code}\n'; }
-exits() { "${@:2}"; is "$1" echo $?; }
 late() { sleep 1 && cat; }
 # Its input stays open until the command has ended.
 terminal() { timeout 120 script -qec "stty rows 33 cols 99; docker $*" /dev/null <>"$dir/keys"; }

@@ -109,7 +109,7 @@ stack() {
         wait_for 20 "Swarm's name" is first w 1 exec shop.web.1 timeout 5 wget -qO- http://shop_web/word &&
         deploy "$shop" shop && is 1 jq ".[0].revision" <(w 1 inspect shop.web --json) &&
         is "shop 1" d stack ls --format '{{.Name}} {{.Services}}' && is shop_web.1 d stack ps shop --format '{{.Name}}' &&
-        not shows Data d secret inspect shop_word && says 'in use' d secret rm shop_word || return 1
+        lacks Data d secret inspect shop_word && says 'in use' d secret rm shop_word || return 1
     echo second >"${shop%/*}/word"
     deploy "$shop" shop && wait_for 30 "the new secret" is second page 8082/word && d stack rm shop &&
         is '' d secret ls -q && is '' d config ls -q && is '' d network ls -q -f name=shop && is shop_data d volume ls -q

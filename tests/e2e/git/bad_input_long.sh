@@ -114,7 +114,7 @@ push shop && w 1 git sync shop >/dev/null
 test_case "a commit does not start a stopped service" shows "shop.extra.*stopped" w 1 ls
 site shop v3 && push shop && w 1 git sync shop >/dev/null
 test_case "a service that left the file stays" shows shop.extra w 1 ls
-test_case "until --prune is set" eval 'w 1 git set shop --prune && not shows shop.extra w 1 ls'
+test_case "until --prune is set" eval 'w 1 git set shop --prune && lacks shop.extra w 1 ls'
 
 for tag in v1.9 v1.10-rc1 v1.10; do site shop $tag && push shop && git -C "$shop" tag -am $tag $tag; done
 git -C "$shop" push -q --tags

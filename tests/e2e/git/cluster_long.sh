@@ -29,7 +29,7 @@ changes_unnoticed() { # changes_unnoticed FROM TO
     local status=$?
     touch "$LAB_RUN/enough"
     wait
-    [ "$status" = 0 ] && ! grep -vxE "$1|$2" "$LAB_RUN/answers"
+    [ "$status" = 0 ] && exits 1 grep -vxE "$1|$2" "$LAB_RUN/answers"
 }
 test_case "a source is added by ssh" w 2 git add shop "$ssh:shop" --ssh-key "$LAB_RUN/key" --interval 1s
 test_case "a push changes the site with no failed request" changes_unnoticed v0 v1

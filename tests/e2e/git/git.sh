@@ -18,7 +18,8 @@ test_case "status names the failure" unwell "shop.*new commits are not deployed"
 test_case "with the token it is deployed" w 1 git set shop --token-stdin <"$server/token"
 test_case "the site answers" serves shop.test v1
 test_case "ls shows the commit" shows "shop.web.* $(head_of private | cut -c1-7)" w 1 ls
-test_case "the token is in no reply and on no disk" not grep -raF "$(cat "$server/token")" "$LAB_DATA/1/raft" "$LAB_RUN/1.log" <(w 1 git inspect shop)
+is_hidden() { lacks "$1" w 1 git inspect shop && no_file_has -F "$1" "$LAB_DATA/1/raft" "$LAB_RUN/1.log"; }
+test_case "the token is in no reply and on no disk" is_hidden "$(cat "$server/token")"
 
 secret=$(w 1 git webhook shop --json | jq -r '.[0].webhook_secret')
 becomes shop '.polling == false'
@@ -52,8 +53,8 @@ test_case "production is unchanged" serves shop.test v3
 git -C "$work/private" push -q origin :Feature/Cart
 w 1 git sync shop >/dev/null
 test_case "the preview goes with its branch" becomes shop '.previews == []'
-test_case "its stack is gone" not shows feature-cart w 1 ls
-test_case "no token of a deploy is left" not shows 'git\.' w 1 token ls
+test_case "its stack is gone" lacks feature-cart w 1 ls
+test_case "no token of a deploy is left" lacks 'git\.' w 1 token ls
 test_case "the source is removed" w 1 git rm shop
 test_case "its stack stays" serves shop.test v3
 finish

@@ -52,9 +52,9 @@ nothing_left() { diff "$LAB_RUN/before" <(inventory); }
 branch a
 test_case "a branch becomes a preview" preview_is a '.state == "deployed"'
 test_case "it has its own address" serves a.test a
-test_case "it sees none of production's data" not w 1 exec shop-a.db sh -c 'cat /*/file 2>/dev/null | grep .'
+test_case "it sees none of production's data" w 1 exec shop-a.db sh -c '[ "$(cat /*/file 2>/dev/null | grep -c .)" = 0 ]'
 test_case "it has its own image and config" shows "^a a$" w 1 exec shop-a.db sh -c 'echo $(cat /built /settings)'
-test_case "it publishes no port" not shows 5432 w 1 ls shop-a
+test_case "it publishes no port" lacks 5432 w 1 ls shop-a
 git switch -q a && git commit -q --amend -m again && echo a2 >www/index.html && push shop -f HEAD && git switch -q main
 w 1 git sync shop >/dev/null
 test_case "a preview follows a force push" serves a.test a2

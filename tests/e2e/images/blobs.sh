@@ -58,7 +58,7 @@ test_case "one member has an image that bears a name of the registry" \
 test_case "pull_policy never runs it on all" w 1 deploy -f "$(service never "$local_image" 3 'pull_policy: never')"
 test_case "three of it run" running_is 1 never.web 3
 test_case "the others have it from that member" eval 'has 2 team/local && has 3 team/local'
-test_case "the registry was not asked" not grep -q team/local "$LAB_RUN/registry.log"
+test_case "the registry was not asked" exits 1 grep -q team/local "$LAB_RUN/registry.log"
 test_case "it was asked about others" grep -q team/once "$LAB_RUN/registry.log"
 
 # --- by digest, all of it from members ---

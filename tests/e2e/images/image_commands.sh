@@ -14,7 +14,6 @@ shows() { # shows PATTERN COMMAND...: whatever its status
     out=$("$@" 2>&1)
     grep -q -- "$want" <<<"$out" || { echo "$out"; return 1; }
 }
-not() { ! "$@"; }
 within() { # within SECONDS COMMAND...
     local i
     for i in $(seq $(($1 * 4))); do
@@ -50,11 +49,11 @@ test_case "history has a line for each layer" \
 test_case "tag gives a further name" [ "$(w 1 image tag demo/redis:1 mine:2)" = docker.io/library/mine:2 ]
 test_case "by digits too" [ "$(w 1 image tag "${digest:7:12}" mine:3)" = docker.io/library/mine:3 ]
 test_case "save to a file" w 1 image save -o "$dir/a.tar" mine:2 demo/busybox:1
-test_case "which is not replaced" not w 1 image save -o "$dir/a.tar" mine:2
+test_case "which is not replaced" exits 4 w 1 image save -o "$dir/a.tar" mine:2
 test_case "save to standard output, the same" cmp "$dir/a.tar" <(w 1 image save mine:2 demo/busybox:1)
 test_case "skopeo finds the same digest in it" \
     [ "$(skopeo inspect --raw "oci-archive:$dir/a.tar:docker.io/library/mine:2" | sha256sum | cut -d' ' -f1)" = "${digest#*:}" ]
-test_case "another member saves too" not w 2 image save -o "$dir/b.tar" mine:2
+test_case "another node does not have it" exits 3 w 2 image save -o "$dir/b.tar" mine:2
 test_case "through this one, by --node" w 2 image save --node n1 -o "$dir/b.tar" mine:2 demo/busybox:1
 test_case "the same bytes" cmp "$dir/a.tar" "$dir/b.tar"
 test_case "nothing is left of a save that failed" [ "$(cd "$dir" && ls ./*.tar)" = "./a.tar

@@ -59,7 +59,7 @@ test_case "a plan through n2 neither" grep -q 'No changes' <(w 2 plan -f "$(app 
 test_case "with --pull nobody answers, and what is here is used" says 'using the image that the nodes have under that name' \
     eval 'w 2 deploy --pull -f "$(app 3)" && false'
 test_case "which on n2 is the other one" bits_are "2 2 2"
-test_case "with pull_policy never no registry is asked" not grep -q 'registry' <(w 1 deploy -f "$(app 3 'pull_policy: never')" 2>&1)
+test_case "with pull_policy never no registry is asked" lacks registry w 1 deploy -f "$(app 3 'pull_policy: never')"
 unknown() { sed "s|demo/busybox:1|demo/nobody:1|" "$(app 3)" >"$LAB_RUN/projects/app/unknown.yaml"; echo "$LAB_RUN/projects/app/unknown.yaml"; }
 test_case "an image that nobody has is warned of" grep -q 'the tag is not pinned' \
     <(w 1 deploy --detach -f "$(unknown)" 2>&1)

@@ -72,7 +72,7 @@ bits() { # the bits of all replicas: "1 1 1"
     done | sort | paste -sd' '
 }
 bits_are() { [ "$(bits)" = "$1" ] || { bits; return 1; }; }
-nobody_has_it_in_plain() { ! grep -rqaF "$password" "$LAB_DATA" "$LAB_RUN"; }
+nobody_has_it_in_plain() { no_file_has -F "$password" "$LAB_DATA" "$LAB_RUN"; }
 ids() { tasks 1 app.web | jq -c '[.[].id]'; }
 fetching_says() { tasks 1 app.web | jq -r '.[].message' | grep -q "$1"; }
 
@@ -94,7 +94,11 @@ test_case "a wrong password is not kept" says 'denied|not accept|credentials|una
 test_case "nobody is logged in" [ "$(w 2 registry ls --json | jq -r '.[0].login')" = none ]
 test_case "the right one is taken, on one member" login 1 "$password"
 test_case "another member knows of it" [ "$(w 3 registry inspect "$registry" | jq -r '.[0].username')" = ann ]
-test_case "the password is shown nowhere" not grep -qF "$password" <(w 1 registry ls --json; w 1 registry inspect "$registry")
+is_not_shown() {
+    local out
+    out=$(w 1 registry ls --json && w 1 registry inspect "$registry") && exits 1 grep -F "$password" <<<"$out"
+}
+test_case "the password is shown nowhere" is_not_shown
 test_case "nor is it on a disk" nobody_has_it_in_plain
 test_case "nor does a caller have it sent over plain HTTP" \
     says 'refusing to send the credentials .* over plain HTTP' w 1 image pull --plain-http "$registry" "$registry/team/app:1"

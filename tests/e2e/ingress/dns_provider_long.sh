@@ -100,7 +100,7 @@ previews() {
         site 2 two two.preview.shop.test:80 && served two.preview.shop.test 1 2 &&
         [ "$(serial one.preview.shop.test 1)" = "$(serial two.preview.shop.test 2)" ] &&
         [ "$(orders one.preview.shop.test)$(orders two.preview.shop.test)" = 00 ] &&
-        w 1 ingress ls | grep "two.preview.* until 20" && ! grep "asking the CA anyway" "$LAB_RUN"/[12].log &&
+        w 1 ingress ls | grep "two.preview.* until 20" && exits 1 grep "asking the CA anyway" "$LAB_RUN"/[12].log &&
         says "shares a wildcard certificate" w 1 ingress renew one.preview.shop.test &&
         renewed one.preview.shop.test w 1 ingress renew '*.preview.shop.test'
 }
@@ -153,7 +153,7 @@ test_case "lego: an unknown provider, a wrong key, then a name and its wildcard"
 hidden() {
     w 1 backup "$world/backup" && { w 1 ingress set && w 1 ingress ca --json && w 1 events; } >"$world/shown" &&
         grep "dns-provider *lego:rfc2136" "$world/shown" &&
-        ! cat "$world/backup" "$world/shown" "$LAB_RUN"/[12].log | grep -aF -e "$secret" -e "$token"
+        exits 1 grep -aF -e "$secret" -e "$token" "$world/backup" "$world/shown" "$LAB_RUN"/[12].log
 }
 test_case "credentials are in no output, log or backup" hidden
 finish

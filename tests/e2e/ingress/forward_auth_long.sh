@@ -45,7 +45,7 @@ YAML
 )"
 }
 
-lacks() { # lacks PATTERN N URL [CURL-OPTION...]: the site answers, without it
+omits() { # omits PATTERN N URL [CURL-OPTION...]: the site answers, without it
     local out
     out=$(ask "${@:2}") && echo "$out" && grep -q "^the site" <<<"$out" && ! grep -iE -- "$1" <<<"$out"
 }
@@ -81,7 +81,7 @@ test_case "a host in another spelling is checked under its own name" answers "^x
 test_case "a host that reads as another one is refused" status_is 400 1 http://shop.test/ -H 'Host: shop.test:@open.test' -b do=pass
 test_case "refreshed cookies reach the client" answers "^set-cookie: two=2" 1 https://shop.test/ -b do=pass
 test_case "the auth service sees the client's credentials, and replaces them" answers "^authorization: Basic YW5u" 1 https://shop.test/ -H 'Authorization: Bearer right'
-test_case "only listed headers are copied" lacks "x-other" 1 https://shop.test/ -b do=pass
+test_case "only listed headers are copied" omits "x-other" 1 https://shop.test/ -b do=pass
 head -c 3000000 /dev/zero >"$LAB_RUN/upload"
 test_case "an upload passes" answers "body of 3000000" 1 https://shop.test/up -T "$LAB_RUN/upload" -b do=pass
 test_case "an upload is checked" status_is 401 1 https://shop.test/up -T "$LAB_RUN/upload" --http1.1
@@ -106,9 +106,9 @@ for header in Remote-User remote_user REMOTE.USER Remote-Groups X-Team x_team X-
     forged+=(-H "$header: mallory")
 done
 forgeries() {
-    lacks mallory 1 https://shop.test/ -b do=pass "${forged[@]}" --http1.1 &&
-        lacks mallory 1 https://shop.test/public/x "${forged[@]}" &&
-        lacks mallory 1 https://paths.test/ "${forged[@]}" && lacks mallory 1 https://open.test/ "${forged[@]}"
+    omits mallory 1 https://shop.test/ -b do=pass "${forged[@]}" --http1.1 &&
+        omits mallory 1 https://shop.test/public/x "${forged[@]}" &&
+        omits mallory 1 https://paths.test/ "${forged[@]}" && omits mallory 1 https://open.test/ "${forged[@]}"
 }
 test_case "identity headers of clients are removed, also on exempt paths and open routes" forgeries
 test_case "an exempt path keeps the client's own credentials" answers "^authorization: Bearer app" 1 https://shop.test/public -H 'Authorization: Bearer app'
@@ -122,7 +122,7 @@ behind_proxy() {
     local before
     before=$(proxy_pid 1)
     w 1 ingress set --trust "$PREFIX.0/24" --access-log syslog && wait_for 30 "a reload" reloaded "$before" &&
-        described && lacks mallory 1 https://shop.test/public/x "${forged[@]}"
+        described && omits mallory 1 https://shop.test/public/x "${forged[@]}"
 }
 reloaded() { local now && now=$(proxy_pid 1) && [ -n "$now" ] && [ "$now" != "$1" ]; }
 test_case "a trusted proxy cannot pass on a forged host, path or user either" behind_proxy
@@ -146,7 +146,7 @@ without_lua() {
             "$LAB_RUN/1/ingress/haproxy.cfg" >"$folder/haproxy.cfg" &&
         in_host 1 haproxy -D -C "$folder" -f haproxy.cfg -p "$folder/pid" || return 1
     pid=$(cat "$folder/pid")
-    answers "sign-in service" 1 http://shop.test:8080/ -b do=pass && lacks mallory 1 http://shop.test:8080/public "${forged[@]}"
+    answers "sign-in service" 1 http://shop.test:8080/ -b do=pass && omits mallory 1 http://shop.test:8080/public "${forged[@]}"
     status=$?
     kill "$pid"
     return "$status"
@@ -184,7 +184,7 @@ signs_in() {
     local jar=(-b "$LAB_RUN/jar" -c "$LAB_RUN/jar")
     answers "^the site: GET /orders\?page=2$" 1 'https://real.test/orders?page=2' -L "${jar[@]}" &&
         soon answers "^x-auth-request-email: ann@example.org" 2 https://real.test/ "${jar[@]}" &&
-        lacks mallory 1 https://real.test/ "${jar[@]}" "${forged[@]}" &&
+        omits mallory 1 https://real.test/ "${jar[@]}" "${forged[@]}" &&
         status_is 302 1 https://real.test/oauth2/sign_out "${jar[@]}" && status_is 302 1 https://real.test/ "${jar[@]}"
 }
 

@@ -235,8 +235,8 @@ test_case "in the same process" test "$(proxy_pid 1)" = "$pid"
 rm "$LAB_RUN/1/ingress/control"
 w 1 scale blog.web=1 >/dev/null
 test_case "one that is out of reach is replaced" soon status_is 200 1 https://news.test/
-test_case "HAProxy took every command" not grep "HAProxy rejected" "$LAB_RUN"/[12].log
+test_case "HAProxy took every command" exits 1 grep "HAProxy rejected" "$LAB_RUN"/[12].log
 w 1 rm -d shop blog >/dev/null
 test_case "it ends with the last route" soon test ! -e "$LAB_RUN/1/ingress"
-test_case "and frees the ports" not shows ":(80|443) " in_host 1 ss -ltn
+test_case "and frees the ports" lacks ":(80|443) " in_host 1 ss -ltn
 finish

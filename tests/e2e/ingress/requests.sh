@@ -210,5 +210,5 @@ daemon_kill 2
 host_heal 1
 host_heal 2
 test_case "nodes that answer again get requests, even without their daemons" soon serves 3 3
-test_case "HAProxy took every command" not grep "HAProxy rejected" "$LAB_RUN"/[123].log
+test_case "HAProxy took every command" exits 1 grep "HAProxy rejected" "$LAB_RUN"/[123].log
 finish

@@ -30,7 +30,10 @@ test_case "the database accepts the rendered password" sql "$password" "INSERT I
 test_case "and no other" says "password authentication failed" sql wrong "SELECT 1"
 test_case "nginx stores an upload" status_is 201 2 http://notes.test/uploads/list -X PUT -d eggs
 
-keeps_the_secret() { ! { w 1 inspect notes.db && w 1 inspect notes.web && w 1 convert -f "$manifests" notes; } | grep -F "$password"; }
+keeps_the_secret() {
+    local out
+    out=$(w 1 inspect notes.db && w 1 inspect notes.web && w 1 convert -f "$manifests" notes) && exits 1 grep -F "$password" <<<"$out"
+}
 test_case "inspect and convert do not show the password" keeps_the_secret
 test_case "the output of convert plans as nothing to do" converts_to_the_same "$manifests" notes
 

@@ -65,7 +65,6 @@ has() { # has PATTERN COMMAND...: succeeds, and prints the pattern
         return 1
     fi
 }
-lacks() { ! "${@:2}" 2>&1 | grep -E -- "$1"; }
 piped() { render "${LEVEL:-}" | w 1 "$@" -f -; }
 variable() { w 1 exec "${2:-shop.web}" sh -c "echo \"\$$1\""; }
 config() { w 1 exec shop.web cat /conf/app.ini; }

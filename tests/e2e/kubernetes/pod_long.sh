@@ -110,7 +110,7 @@ for slot in 1 2; do
     test_case "its sidecar started after them" inside pod.side.$slot 'grep -q two /fast/seen && [ -e /fast/made ]'
     test_case "and has its partner's directory" is "$(inside pod.main.$slot 'hostname -i')" inside pod.side.$slot 'cat /www/address'
 done
-test_case "the main container has no secret or file of a step" inside pod.main.1 '[ ! -e /run/secrets/key ] && [ ! -e /own ] && ! tr "\0" "\n" </proc/1/environ | grep -E "KEY|OWN"'
+test_case "the main container has no secret or file of a step" inside pod.main.1 '[ ! -e /run/secrets/key ] && [ ! -e /own ] && [ "$({ env; tr "\0" "\n" </proc/1/environ; } | grep -cE "KEY|OWN")" = 0 ]'
 test_case "a subpath can be a file that a step wrote" shows nginx inside pod.main.1 'cat /tmp/file'
 test_case "or a new directory that every user can write" inside pod.main.1 'touch /part/x && [ -e /s/part/x ]'
 test_case "one in memory has its size" says "No space" inside pod.main.1 'head -c 2000000 /dev/zero | dd of=/fast/big'

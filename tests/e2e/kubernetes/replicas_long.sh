@@ -171,8 +171,8 @@ test_case "without expand, the text stays as it is" equal "$(inside env.plain 'e
 
 keeps_the_secret() {
     prints 'arguments hidden' w 1 container top env.app.1 && prints 'sleep 1d' w 1 container top env.side.1 &&
-        ! { w 1 container top env.app.1; w 1 inspect env.app; w 1 container inspect env.app.1; w 1 history env.app 1; } | grep -F -- -a-test &&
-        ! grep -rlF --exclude=argument -D skip --exclude-dir=rootfs -- -a-test "$LAB_DATA/2"
+        lacks -a-test eval 'w 1 container top env.app.1 && w 1 inspect env.app && w 1 container inspect env.app.1 && w 1 history env.app 1' &&
+        [ -d "$LAB_DATA/2" ] && lacks . allowing 1 allowing 2 grep -rlsF --exclude=argument -D skip --exclude-dir=rootfs -- -a-test "$LAB_DATA/2"
 }
 test_case "the secret is neither shown nor stored" keeps_the_secret
 
@@ -298,7 +298,7 @@ waits_for_its_data() {
 test_case "it does not start without its data when the node is removed" waits_for_its_data
 [ "$failed" = 0 ] || finish
 
-is_restored() { w 1 volume restore "$volume" --at latest && all_have_data && ! w 1 status | grep 'without its data'; }
+is_restored() { w 1 volume restore "$volume" --at latest && all_have_data && lacks 'without its data' allowing 1 w 1 status; }
 test_case "it starts on another node once its volume is restored" is_restored
 
 is_renewed() {

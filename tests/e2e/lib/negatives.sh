@@ -31,6 +31,22 @@ exits() {
     [ $status = "$1" ] || { echo "it exited with status $status, not $1"; return 1; }
 }
 
+# allowing STATUS COMMAND...: the command succeeds or ends with this status, such as the 1 of "wherry status".
+allowing() {
+    local status=0
+    "${@:2}" || status=$?
+    [ $status = "$1" ] || return $status
+}
+
+# no_file_has -E|-F|-P PATTERN PATH...: the paths exist, and no file in them matches. The status of grep would not tell,
+# because a running node deletes files while they are searched.
+no_file_has() {
+    local out
+    [ $# -ge 3 ] && ls -d -- "${@:3}" >/dev/null || return 1
+    out=$(LC_ALL=C grep -rlsa "$1" -e "$2" -- "${@:3}" 2>&1)
+    [ -z "$out" ] || { echo "found in: $out"; return 1; }
+}
+
 # Bash calls this. A program that is not installed fails the script, even where a failure was expected.
 command_not_found_handle() {
     echo "$1: command not found" >&2

@@ -48,7 +48,7 @@ bare_up() { # bare_up N NUMBER
 piped() { on "$1" sh -c "wget -qO- $url/install.sh | sh -s -- ${*:2}"; }
 as_user() { on "$1" su ops -c "cd && $2"; }
 has_package() { diff <(on "$1" dpkg-query -W -f '${Status} ${Version}\n' wherry) - <<<"install ok installed $version-deb$2"; }
-untouched() { ! on "$1" find /layers/usr /tmp -xdev -type f | grep .; }
+untouched() { lacks . on "$1" find /layers/usr /tmp -xdev -type f; }
 cp "$(command -v busybox)" "$www/"
 mirror 12 && mirror 13 || { failed=$((failed + 1)); finish; }
 bare_up 1 12

@@ -9,7 +9,7 @@ machine_up 1 a
 machine_up 2 b
 machine_up 3 c
 a=root@$PREFIX.1 b=ops@$PREFIX.2 c=root@$PREFIX.3
-untouched() { ! on "$1" find /layers /run -iname '*wherry*' ! -type c ! -path /layers/var/lib/wherry ! -name "$LAB" | grep .; }
+untouched() { lacks . on "$1" find /layers /run -ignore_readdir_race -iname '*wherry*' ! -type c ! -path /layers/var/lib/wherry ! -name "$LAB"; }
 daemons() { for n; do on "$n" cat /run/wherry.pid; done; }
 
 # --- bad input ------------------------------------------------------------------------------------
@@ -128,7 +128,7 @@ edit 's/:81/:82/; s/, availability: pause//'
 test_case "a new password, address and availability" changes "update machine c: availability active
 update registry $PREFIX.9:5000: login
 update notifier hook: address"
-test_case "no file has the password" not grep -r -e -secret "$home/.config" "$home/exported.yaml"
+test_case "no file has the password" no_file_has -F -secret "$home/.config" "$home/exported.yaml"
 
 # --- upgrade --------------------------------------------------------------------------------------
 # It does not start on the second machine that tries.
@@ -228,7 +228,7 @@ laptop machine add "$a" >/dev/null 2>&1
 on 2 iptables -I INPUT -p tcp --dport 22 -j REJECT --reject-with tcp-reset
 laptop machine rm --yes --force a b >"$home/removed" 2>&1
 test_case "rm says how to wipe a machine that was off" prints "run 'wherry machine rm --force .*$PREFIX.2'" cat "$home/removed"
-test_case "rm advises no key rotation for a cluster that has ended" not grep rotate "$home/removed"
+test_case "rm advises no key rotation for a cluster that has ended" exits 1 grep rotate "$home/removed"
 on 2 iptables -D INPUT 1
 test_case "the advised command wipes the machine" laptop machine rm --yes --force "$b"
 test_case "the wiped machine has no keys" [ ! -e "$LAB_DATA/2/identity" ]

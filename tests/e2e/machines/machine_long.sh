@@ -34,7 +34,7 @@ services:
   notes: {image: "demo/notes:1", pull_policy: never}
 YAML
 test_case "a dry run checks a bare machine" prints 'can become node n1' laptop machine add --dry-run --from previous "$PREFIX.1"
-test_case "and installs nothing" [ -z "$(on 1 find /layers/usr -type f)" ]
+test_case "and installs nothing" lacks . on 1 find /layers/usr -type f
 begun=$SECONDS
 test_case "three bare machines become a cluster" laptop machine add --minimal --from previous "$PREFIX".{1,2,3}
 test_case "which runs an application" on 9 sh -c "wherry image load $images/nginx.tar && wherry image load $images/notes.tar && wherry deploy -f shop/compose.yaml"
@@ -96,7 +96,7 @@ test_case "without a terminal nobody is asked" says 'sudo requires a password' l
 test_case "with one it is added, through ssh alone" prints 'has 1 node' typing --context walled machine add --open-firewall ops@walled
 test_case "the firewall is open" prints 7400/tcp on 5 ufw status
 test_case "the ports of replicated volumes are open too" prints 17400:17655/tcp on 5 ufw status
-test_case "the password is not shown or kept" not grep -r sesame "$home/screen" "$home/.config"
+test_case "the password is not shown or kept" no_file_has -F sesame "$home/screen" "$home/.config"
 on 5 sh -c "echo 'ops ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers"
 mkdir "$LAB_DATA/2"
 test_case "a witness joins through it" laptop machine add --witness --from www/wherry.tar.xz "$PREFIX.2"
@@ -107,5 +107,5 @@ test_case "the member has it, and is open again" prints '^on runc' on 5 wherry s
 sed -i s/runc/none/ "$home/cluster.yaml"
 test_case "options that do not work are taken back" says 'restored the previous options' laptop machine apply
 test_case "both are removed" laptop machine rm --yes walled n2
-test_case "and the firewall is closed again" not prints 740 on 5 ufw status
+test_case "and the firewall is closed again" lacks 740 on 5 ufw status
 finish

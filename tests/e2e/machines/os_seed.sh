@@ -74,7 +74,7 @@ test_case "it has the label and the settings" eval 'blkid -p first-cidata.img | 
 wipes() { # wipes FILE-SYSTEM NAME
     mkdir -p parts && mcopy -n -i "$1" "::/$2" . && "$WHERRY" os configure "$2" parts && grep -qaFf parts/token "$1" &&
         "$top/deploy/os/root/usr/lib/wherry-os/replace-file" "$1" "$2" parts/without-token &&
-        ! grep -qaFf parts/token "$1" && mtype -i "$1" "::/$2" | grep '^NAME=' && fsck.vfat -n "$1"
+        exits 1 grep -qaFf parts/token "$1" && mtype -i "$1" "::/$2" | grep '^NAME=' && fsck.vfat -n "$1"
 }
 seed --nocloud --name vm >/dev/null
 mkfs.vfat -F 32 -C boot.img 34000 >/dev/null

@@ -50,8 +50,8 @@ client_package() {
     DPKG_DEB_COMPRESSOR_LEVEL=0 flock "$top/build/deb.lock" make -s -C "$top" deb-client >/dev/null || return 1
     client=$top/build/wherry-client_${version}_$(dpkg --print-architecture).deb
     dpkg-deb -x "$client" "$root/client" && [ "$("$root/client/usr/bin/wherry" version)" = "wherry $version" ] &&
-        ! dpkg-deb -c "$client" | grep -E 'systemd|/etc/' && ! dpkg-deb -f "$client" | grep -E 'crun|haproxy|buildah|^Depends:.*lib' &&
-        ! objdump -p "$root/client/usr/lib/wherry/"wherry{,-image} | grep NEEDED
+        lacks 'systemd|/etc/' dpkg-deb -c "$client" && lacks 'crun|haproxy|buildah|^Depends:.*lib' dpkg-deb -f "$client" &&
+        lacks NEEDED objdump -p "$root/client/usr/lib/wherry/"wherry{,-image}
 }
 test_case "the client package has the command, but needs no service, runtime or library" client_package
 test_case "without a daemon, the client names 'machine add'" says "wherry machine add" "$root/client/usr/bin/wherry" -H "unix://$root/none" ls
@@ -134,7 +134,7 @@ YAML
 test_case "a container there" w 1 deploy -f "$file"
 test_case "a command in it" [ "$(w 1 exec away.web.1 echo "hello from there")" = "hello from there" ]
 alone() { # the daemon has mapped its own program and no library
-    grep -q 'lib/wherry/wherry$' "/proc/$(daemon_pid 2)/maps" && ! grep '\.so' "/proc/$(daemon_pid 2)/maps"
+    grep -q 'lib/wherry/wherry$' "/proc/$(daemon_pid 2)/maps" && exits 1 grep '\.so' "/proc/$(daemon_pid 2)/maps"
 }
 test_case "the daemon has loaded no library" alone
 w 1 rm away >/dev/null

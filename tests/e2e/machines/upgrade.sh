@@ -178,7 +178,7 @@ answered() { cat "$LAB_RUN/bad" 2>/dev/null | head; [ ! -s "$LAB_RUN/bad" ] && [
 test_case "no request to a published port failed" answered
 answered_inside() {
     w 1 logs app.asker | grep -v good | head
-    ! w 1 logs app.asker | grep -q bad && [ "$(w 1 logs app.asker | grep -c good)" -gt 50 ]
+    lacks bad w 1 logs app.asker && [ "$(w 1 logs app.asker | grep -c good)" -gt 50 ]
 }
 test_case "nor to the service's address" answered_inside
 linearizable() { cat "$LAB_RUN/linear"; [ $writer_status = 0 ]; }

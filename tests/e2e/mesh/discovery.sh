@@ -62,7 +62,7 @@ test_case "a false answer is skipped" wait_for 10 skip grep "skipping an answer:
 kill -CONT "$(daemon_pid 1)"
 wait $!
 test_case "the machine joins with only the token" grep "is now node n2" "$LAB_RUN/join"
-test_case "the other cluster never saw the token" not grep "join request" "$LAB_RUN/4.log"
+test_case "the other cluster never saw the token" exits 1 grep "join request" "$LAB_RUN/4.log"
 kill $liar
 by_stdin() { w 3 join - <<<"$token"; }
 test_case "so does a machine with only IPv6" by_stdin

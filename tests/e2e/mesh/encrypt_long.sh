@@ -70,7 +70,7 @@ WHERRY_WIREGUARD=none host_up 4
 join_4() { w 4 join "$PREFIX.1" --token "$(w 1 token -q)"; }
 test_case "a machine without WireGuard cannot join" says "no WireGuard: install wireguard-go" join_4
 daemon_stop 4 && daemon_start 4
-has_no_vxlan() { ! tcpdump -Z root -nr "$LAB_RUN/capture" udp port 4789 | grep .; }
+has_no_vxlan() { lacks '^[0-9]' tcpdump -Z root -nr "$LAB_RUN/capture" udp port 4789; }
 joins_without_vxlan() { captured eval 'join_4 && wait_for 30 "its tunnel" way_is 4 2 .up true' && has_no_vxlan; }
 test_case "one with it joins, and never sends plain VXLAN" joins_without_vxlan
 test_case "a node that leaves removes its device" eval 'w 4 leave --yes && wait_for 30 "no device" not ip -n "$LAB-4" link show wherry1'

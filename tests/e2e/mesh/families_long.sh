@@ -20,14 +20,14 @@ w 2 init >/dev/null
 token=$(w 2 token -q)
 test_case "a node with both families joins release 0.9.0" w 1 join "$PREFIX.2" --token "$token"
 test_case "... which is not confused by its two addresses" soon members_up 2 2
-test_case "... and logs no complaint" not grep -E "rejected addresses|invalid address" "$LAB_RUN/2.log"
+test_case "... and logs no complaint" exits 1 grep -E "rejected addresses|invalid address" "$LAB_RUN/2.log"
 test_case "a node with only IPv6 is refused until all are upgraded" says "only IPv6.*upgrade the cluster first" \
     w 3 join "$PREFIX6::1" --token "$token"
 test_case "... and told why an old node does not answer" says "0.10.0 or newer" w 3 join "$PREFIX6::2" --token "$token"
 stop_for_upgrade 2
 daemon_start 2 --address ipv4
 test_case "after the upgrade the first node lists both addresses" soon address_is 1 n1 "$PREFIX.1:7400" "[$PREFIX6::1]:7400"
-test_case "--address ipv4 does not listen on IPv6" not shows "\]:740[01]" in_host 2 ss -Htln
+test_case "--address ipv4 does not listen on IPv6" lacks "\]:740[01]" in_host 2 ss -Htln
 test_case "the token's text names the IPv6 address" shows "only IPv6, use the address $PREFIX6::1 " w 1 token
 test_case "the node with only IPv6 joins" w 3 join "$PREFIX6::1" --token "$token"
 test_case "three voters" soon survives_a_loss

@@ -38,7 +38,7 @@ at_once() {
     says "another network check is running on n1" w 2 network check n1 n2 && wait $!
 }
 test_case "a node runs one check at a time" at_once
-test_case "checks marked no node down" not grep -E 'is down|is not responding' "$LAB_RUN"/[123].log
+test_case "checks marked no node down" exits 1 grep -E 'is down|is not responding' "$LAB_RUN"/[123].log
 
 weak_link_set far delay=0 loss=0 rate=0 mtu=1400
 test_case "a narrow link's MTU is found, less the tunnel's header" wait_for 20 "the tunnel" \

@@ -40,7 +40,7 @@ capture() {
     return "$status"
 }
 test_case "a capture at one end of the tunnel shows the text" eval 'capture 2 && grep -qa "$marker" "$LAB_RUN/capture2"'
-test_case "a capture on the relay does not" eval 'capture 1 && ! grep -qa "$marker" "$LAB_RUN/capture1"'
+test_case "a capture on the relay does not" eval 'capture 1 && exits 1 grep -qa "$marker" "$LAB_RUN/capture1"'
 
 pings_cross() { # pings_cross COUNT: five a second from n2's container to n3's, none lost
     has_text " 0% packet loss" nsenter -t "$(cat "$LAB_RUN/page2.pid")" -n busybox ping -c "$1" -i 0.2 "$(cat "$LAB_RUN/page3.address")"
@@ -67,7 +67,7 @@ test_case "a witness joins" eval 'join_server 4 && await 30 members_up 1 4'
 host_kill 1
 test_case "when the relay is lost, the witness takes over" await 60 eval 'fetches 2 3 && relayed_by 2 3 n4'
 test_case "status names it" await 30 has_text "n4 relays" w 2 status
-test_case "it kept its first key, which is newer than the rotation" not grep "new WireGuard key" "$LAB_RUN/4.log"
+test_case "it kept its first key, which is newer than the rotation" exits 1 grep "new WireGuard key" "$LAB_RUN/4.log"
 test_case "and the homes vote through it" await 40 w 3 dns add a.lan A 192.0.2.1
 host_boot 1
 test_case "the server returns" await 60 eval 'all_is_well 2 && fetches 3 2'

@@ -174,6 +174,6 @@ daemon_stop 1
 test_case "uninstall" in_host 1 "$WHERRY" uninstall --data "$LAB_DATA/1" --run "$LAB_RUN/1" --yes
 test_case "takes ours out, and leaves Docker's" bash -c "nsenter --net=/run/netns/$LAB-1 iptables -S DOCKER-USER | diff - <(printf -- '-N DOCKER-USER\n')"
 test_case "of both kinds" bash -c "nsenter --net=/run/netns/$LAB-1 ip6tables -S DOCKER-USER | diff - <(printf -- '-N DOCKER-USER\n-A DOCKER-USER -j RETURN\n')"
-none_left() { ! in_host 1 iptables -S | grep -q -- '--comment wherry'; }
+none_left() { lacks '--comment wherry' in_host 1 iptables -S; }
 test_case "of all chains" none_left
 finish

@@ -28,7 +28,7 @@ test_case "large messages arrive, and the container's counters include them" cou
 
 keeps_long() { gets_fast service 1 && tracked service 1 | awk '{print; exit !($5 > 3600 && $6 == "ESTABLISHED")}'; }
 test_case "conntrack keeps such a connection for its full idle time" keeps_long
-is_over() { ! tracked "$1" "$2" | grep -qE 'ESTABLISHED|FIN_WAIT|CLOSE_WAIT'; }
+is_over() { lacks 'ESTABLISHED|FIN_WAIT|CLOSE_WAIT' allowing 1 tracked "$1" "$2"; }
 ends() { # ends NAME close|abort
     gets_fast "$1" 1 2 && answers "$1" "20 50000 60" ok && answers "$1" "$2" ok &&
         wait_for 10 "n1 to see the end" is_over "$1" 1 && wait_for 10 "n2 to see the end" is_over "$1" 2

@@ -60,7 +60,7 @@ member() { w 2 network inspect app_default | jq -r --arg n "$1" '.[0].members[] 
 
 nothing() {
     [ -z "$(client ip -6 -o addr show dev eth0 | grep -v 3984)" ] && [ -z "$(resolve aaaa web)" ] || return 1
-    ! curl -gs -m 3 "http://[$lan::1]:8080/" >/dev/null
+    says '^curl: \((7|28)\)' curl -gsS -m 3 "http://[$lan::1]:8080/"
 }
 turned_on() {
     local before
@@ -91,7 +91,7 @@ seen() { # every member hands the client's address on
 }
 without() { # a service in no network of IPv6
     wait_for 20 "an answer" curl -gs -m 3 "http://$PREFIX.1:8081/health" || return 1
-    ! curl -gs -m 3 "http://[$lan::1]:8081/health" >/dev/null
+    says '^curl: \((7|28)\)' curl -gsS -m 3 "http://[$lan::1]:8081/health"
 }
 unnoticed() { # asked over IPv6, by name and by port, while tasks are replaced
     local bad=0 n=0

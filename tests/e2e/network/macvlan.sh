@@ -92,9 +92,13 @@ kind() { w 1 network ls | grep -q "home_lan .*macvlan" && w 1 network inspect ho
 test_case "lists say what it is" wait_for 20 "the list" kind
 
 # One made by hand, for others.
+# An address that is still on the link answers ARP, even if nothing listens there.
+neighbor_is() {
+    ip neigh flush to "$PREFIX.150" && allowing 7 allowing 28 get "$PREFIX.150" && ip neigh show to "$PREFIX.150" | grep -E "$1"
+}
+test_case "its address answers ARP" neighbor_is lladdr
 test_case "the stack goes" w 1 rm home
-gone() { ! ping -c1 -W1 "$PREFIX.150" >/dev/null 2>&1; }
-test_case "and is off the link" wait_for 10 "silence" gone
+test_case "and is off the link" wait_for 10 "silence" neighbor_is 'FAILED|INCOMPLETE'
 test_case "one by hand" w 1 network create --macvlan --subnet "$PREFIX.0/24" --ip-range "$PREFIX.192/27" --parent eth0 lan
 other=$(compose other <<'YAML'
 name: other

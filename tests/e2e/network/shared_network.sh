@@ -105,6 +105,6 @@ arrived() { [ "$(node_of site)" = "n$other" ]; }
 test_case "… on the other machine" wait_for 20 "its report" arrived
 
 test_case "the stack goes" w 1 rm shared
-nothing_left() { ! in_host "$other" ip -o link | grep -q ' wv'; }
+nothing_left() { lacks ' wv' in_host "$other" ip -o link; }
 test_case "and its network" wait_for 20 "no links" nothing_left
 finish

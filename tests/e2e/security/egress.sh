@@ -8,7 +8,7 @@
 . "$top/tests/e2e/lib/egress.sh"
 sealed_lab egress 1
 
-test_case "a node without rules has no table for them" not has_table 1
+test_case "a node without rules has no table for them" lacks wherry_egress in_host 1 nft list tables
 deploy shop >/dev/null <<END
 x-wherry: {egress: internet}
 services:

@@ -59,7 +59,7 @@ test_case "a deployer puts a file into a container such as he may have" d contai
 test_case "and takes it out" d container cp box.box:/root/file "$tmp/out"
 test_case "he runs nothing in one that has more" says 'accessing this container requires the admin role' d exec box.strong.1 true
 test_case "so he puts no file into it" says 'accessing this container requires the admin role' d container cp "$tmp/file" box.strong:/root/file
-test_case "it has none" not w 2 exec box.strong.1 test -e /root/file
+test_case "it has none" w 2 exec box.strong.1 test ! -e /root/file
 test_case "nor takes one out" says 'accessing this container requires the admin role' d container cp box.strong:/etc/passwd "$tmp/stolen"
 test_case "nor makes an image of it" says 'accessing this container requires the admin role' d container commit box.strong stolen:1
 test_case "nor a checkpoint" says 'accessing this container requires the admin role' d container checkpoint box.strong one

@@ -82,7 +82,7 @@ test_case "an update from the web UI keeps them as secrets" jq -e '(.plan | from
 test_case "and cannot move one into a label" grep "variable 'PASSWORD' is encrypted" <(plan_update '.text |= sub("stop_grace_period: 1ms"; "labels: {a: $PASSWORD}")')
 
 key_is_out_of_reach() {
-    ! w 1 secret ls | grep age: && ! docker_get /secrets | grep age: &&
+    lacks age: w 1 secret ls && docker_get /secrets | grep shop_db && lacks age: docker_get /secrets &&
         says "no such secret" w 1 secret rm age: && says "invalid secret name" w 1 secret update age: "$file" &&
         curl -sS --unix-socket "$LAB_RUN/1/docker.sock" http://docker/services/create -H 'Content-Type: application/json' \
             -d '{"Name": "a_b", "TaskTemplate": {"ContainerSpec": {"Image": "demo/busybox:1",
@@ -105,7 +105,7 @@ is_hidden() {
         w 1 ps --json && w 1 secret inspect shop_db shop_web.FROM_SOPS && docker_get /services &&
         docker_get /tasks && docker_get "/containers/$id/json" && w 1 backup "$LAB_RUN/state.backup"; } >"$out" || return 1
     grep -q 'TAG=1.28' "$out" && grep -q 'TAG=1.28' "$LAB_RUN/state.backup" && grep -rq 'TAG=1.28' "$LAB_DATA/1/containers" &&
-        ! grep -rlF -e "$password" -e correct-horse "$out" "$LAB_RUN/state.backup" "$LAB_RUN/1.log" "$LAB_DATA/1" | grep .
+        no_file_has -F "$password"$'\n'correct-horse "$out" "$LAB_RUN/state.backup" "$LAB_RUN/1.log" "$LAB_DATA/1"
 }
 test_case "no command, backup, log or file on the node's disk has the values" is_hidden
 
@@ -149,7 +149,7 @@ test_case "a value that no variable can hold is refused" says "shop.web: .*varia
 masks_output() {
     sed -i 's/healthcheck: .*/healthcheck: {test: "echo no $$DB_URL $$FROM_SOPS; false", interval: 1s, retries: 1}/' "$file"
     deploy -d && wait_for 30 "the masked output" eval 'w 1 events | grep -F "no db://app:*****@db ***************"' &&
-        ! grep -rlF -e app:third -e correct-horse "$LAB_DATA/1/raft"
+        no_file_has -E 'app:third|correct-horse' "$LAB_DATA/1/raft"
 }
 test_case "a health check's output is stored without the secrets" masks_output
 
@@ -166,5 +166,5 @@ test_case "so does a config" grep "a config is not decrypted" <(w 1 plan -f "$as
 w 1 rm shop >/dev/null
 test_case "another stack's token cannot remove it" says "limited to specific stacks" as "$stranger" secret rm shop_db
 test_case "its own can" as "$limited" secret rm shop_db
-test_case "then nothing is left" [ -z "$(w 1 secret ls -q)" ]
+test_case "then nothing is left" lacks . w 1 secret ls -q
 finish

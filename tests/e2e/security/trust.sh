@@ -57,7 +57,7 @@ test_case "nor with a join token" says 'is a join token' login bad 1 "$(w 1 toke
 no_context() { local kept; kept=$(c context ls -q) && [ -z "$kept" ]; }
 test_case "a failed login leaves no context" no_context
 test_case "login with the member's address" login root 2 "$admin"
-test_case "the token is not on the screen" not grep -q "$admin" <(c context ls; c context show; c context ls --json)
+test_case "the token is not on the screen" lacks "$admin" eval 'c context ls && c context show && c context ls --json'
 test_case "the file is the user's own" [ "$(stat -c %a "$home/.config/wherry/contexts" "$home/.config/wherry" | xargs)" = "600 700" ]
 test_case "all members are in it" [ "$(c context ls --json | jq '.[0].addresses | length')" = 3 ]
 test_case "commands call it from then on" [ "$(c ps app.web --json | jq length)" = 3 ]
@@ -93,7 +93,7 @@ test_case "its share of the count" [ "$(as ci status --json | jq '.[0].services'
 w 1 stop other >/dev/null
 amiss() { as "$1" status --json | jq -r '.[0].findings[].about'; }
 test_case "what is stopped is told to who may see it" grep -qx other.web <(amiss eyes)
-test_case "and to nobody else" not grep -q other <(amiss ci)
+test_case "and to nobody else" jq -e '.[0].findings | all(.about | contains("other") | not)' <(as ci status --json)
 w 1 start other >/dev/null
 test_case "the other stack is not there" says "no such (stack|service)" as ci ls other
 test_case "nor its logs" says "no such (stack|service)" as ci logs other.web
@@ -107,7 +107,7 @@ three_lines() { [ "$(as ci logs app.web -n 1 | grep -c 'i am app')" = 3 ]; }
 test_case "logs come from every member" wait_for 20 "a line of each" three_lines
 test_case "an admin lists the tokens" [ "$(as root token ls --json | jq -r '.[] | select(.name == "ci") | .role, .stacks[0]' | xargs)" = "deployer app" ]
 test_case "and who made them" [ "$(as root token ls --json | jq -r '.[] | select(.name == "eyes") | .created_by')" = n2 ]
-test_case "secrets are nowhere in the list" not grep -q "${deployer##*-}" <(as root token ls --json)
+test_case "secrets are nowhere in the list" lacks "${deployer##*-}" as root token ls --json
 test_case "names are taken once" says 'token ci already exists' as root token create ci
 test_case "a token ends by itself" wait_for 30 "end" says 'expired|token is invalid' c -H "$PREFIX.2" --token "$brief" ls
 

@@ -90,11 +90,11 @@ test_case "a member reaches the port of another" grep -q 'from web' <(in_host 1 
 test_case "a container reaches outside through its host" inside shop.web wget -q -O /dev/null "http://$PREFIX.2:8081/host"
 test_case "a container reaches a task by its number" wait_for 20 "an answer" reaches shop.web store.1
 test_case "and by its address" wait_for 20 "an answer" reaches shop.web "$(address_of shop.store)"
-test_case "a name that is not there is not found" not reaches shop.web nowhere
+test_case "a name that is not there is not found" says 'bad address' reaches shop.web nowhere
 
 test_case "another stack" w 3 deploy -f "$other"
-test_case "it does not know the names of the first" not reaches other.probe store
-test_case "nor reach its addresses" not reaches other.probe "$(address_of shop.store)"
+test_case "it does not know the names of the first" says 'bad address' reaches other.probe store
+test_case "nor reach its addresses" says "can't connect|timed out" reaches other.probe "$(address_of shop.store)"
 test_case "its health was found good" [ "$(tasks 1 other.probe | jq -r '.[0].health')" = healthy ]
 inside other.probe touch /sick
 sick() { [ "$(tasks 1 other.probe | jq -r '.[0].health')" = unhealthy ]; }

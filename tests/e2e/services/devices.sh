@@ -170,7 +170,7 @@ test_case "a node reports that its GPU is gone" soon '' cdi_names 2
 wait $nosuch
 test_case "wherry run gives up on a device that no node has" has 'status 125' cat "$LAB_RUN/nosuch"
 test_case "it says which device is missing" has '/dev/nosuch is missing' cat "$LAB_RUN/nosuch"
-test_case "it leaves no job behind" not w 1 ps run.nodev
+test_case "it leaves no job behind" exits 3 w 1 ps run.nodev
 
 host_kill 1
 rm -r "$LAB_DATA/host1/run"

@@ -162,7 +162,7 @@ nodes() { w "$f" ps --json each.once | jq -r '[.[] | select(.state == "complete"
 test_case "on three" [ "$(nodes)" = 3 ]
 test_case "scaling it is refused" says "global" w "$f" scale each.once=2
 test_case "a removed one" w "$f" job rm each.once
-gone() { ! w "$f" job ls --json each.once >/dev/null 2>&1; }
+gone() { exits 3 w "$f" job ls --json each.once; }
 test_case "is gone" wait_for 20 "its end" gone
 
 # --- nonsense -------------------------------------------------------------------------------------

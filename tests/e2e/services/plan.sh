@@ -77,7 +77,7 @@ test_case "two copies of a bind mount are refused" says 'cannot be combined with
 if w 1 check-host | grep -q 'can only have one copy'; then
     test_case "without DRBD a plan does not advise two copies" prints '^To change that: .* once two nodes have DRBD \(n1, n2, n3: ' w 1 plan -f "$file"
     test_case "without DRBD a deploy says what the nodes lack" says 'two nodes with DRBD; n1, n2, n3: ' w 2 deploy -f "$(copies 2)"
-    test_case "the refused deploy has created nothing" not prints two_v w 1 volume ls
+    test_case "the refused deploy has created nothing" lacks two_v w 1 volume ls
 fi
 
 # --- more files over it ---------------------------------------------------------------------------

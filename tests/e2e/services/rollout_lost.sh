@@ -91,6 +91,6 @@ said=' 2/2 running$'
 test_case "with a member away, on those that are there" deployed --timeout 60s -f "$(everywhere 2)"
 test_case "a stack is removed with a member away" says_ok "1 task on n$gone, which is down, stops when it is back up" w "$seen" rm --timeout 60s everywhere
 host_boot "$gone"
-no_stack() { ! w "$seen" ls everywhere; }
+no_stack() { exits 3 w "$seen" ls everywhere; }
 test_case "back, it ends what it had" wait_for 30 "the end" no_stack
 finish

@@ -12,7 +12,7 @@ status_is() { # status_is WANTED COMMAND...
     "$@" >/dev/null 2>&1 || got=$?
     [ "$got" = "$wanted" ] || { echo "exit status $got, not $wanted"; return 1; }
 }
-gone() { ! w 1 ls --json "$1" >/dev/null 2>&1; }
+gone() { exits 3 w 1 ls --json "$1"; }
 
 test_case "what it writes is shown" [ "$(run --rm demo/busybox:1 echo hello)" = hello ]
 test_case "on the stream it came from" [ "$(run --rm demo/busybox:1 sh -c 'echo out; echo err >&2' 2>/dev/null)" = out ]

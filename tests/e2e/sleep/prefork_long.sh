@@ -58,5 +58,5 @@ done
 test_case "no worker was killed" not has_logged "WORKER TIMEOUT"
 sleeps site.web >/dev/null
 test_case "it stops from its sleep" w 1 stop site
-test_case "and has heard its stop signal" not grep "did not exit" "$LAB_RUN/1.log"
+test_case "and has heard its stop signal" exits 1 grep "did not exit" "$LAB_RUN/1.log"
 finish

@@ -60,7 +60,7 @@ test_case "and a datagram" echoes 1 "$PREFIX.1" 7001
 sleeps shop.web >/dev/null
 test_case "and exec" w 1 exec shop.web true
 sleeps shop.web >/dev/null
-test_case "an ignored port does not" not in_host 1 curl -sS --max-time 1 "http://$PREFIX.1:9090/"
+test_case "an ignored port does not" exits 28 in_host 1 curl -sS --max-time 1 "http://$PREFIX.1:9090/"
 test_case "nor do metrics and stats" eval 'in_host 2 curl -fsS http://127.0.0.1:7480/metrics >/dev/null && is_frozen 2 shop.web'
 
 sleeps shop.db >/dev/null
@@ -72,7 +72,7 @@ test_case "a task that nothing could wake stays awake" explains shop.worker "lis
 
 sleeps shop.web >/dev/null
 w 1 container pause shop.web.1 >/dev/null
-test_case "a request does not end a pause" not in_host 1 curl -sS --max-time 1 "http://$PREFIX.1:8080/"
+test_case "a request does not end a pause" exits 28 in_host 1 curl -sS --max-time 1 "http://$PREFIX.1:8080/"
 test_case "resume does" eval 'w 1 container resume shop.web.1 && site "^v1 1 " shop'
 
 stopped() { sleeps shop.cold && wait_for 20 "its end" has_no_process 2 shop.cold; }
@@ -99,5 +99,5 @@ test_case "all is well" wait_for 20 "that" w 1 status
 sleeps shop.db >/dev/null
 sleeps shop.web >/dev/null
 test_case "sleepers are removed" w 1 rm shop
-test_case "and have heard their stop signal" not grep "did not exit" "$LAB_RUN/2.log"
+test_case "and have heard their stop signal" exits 1 grep "did not exit" "$LAB_RUN/2.log"
 finish

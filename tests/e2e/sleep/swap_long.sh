@@ -55,7 +55,7 @@ test_case "--swap turns a private file on, and node ls shows it" turned_on
 both_locked() { [ "$(locked_kib 1)" -gt 0 ] && [ "$(locked_kib 2)" -gt 0 ]; }
 test_case "every daemon on the machine locks its memory" wait_for 10 "locked memory" both_locked
 
-skipped_by_tar() { ! tar -C "$LAB_DATA/1" --exclude-caches -cvf /dev/null swap | grep 96m; }
+skipped_by_tar() { lacks 96m tar -C "$LAB_DATA/1" --exclude-caches -cvf /dev/null swap; }
 test_case "backup programs are told to skip it" skipped_by_tar
 
 site() { # site NAME SLEEP REPLICAS MEMORY [NODE]

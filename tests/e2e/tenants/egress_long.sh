@@ -153,8 +153,8 @@ kill -HUP "$dns_pid"
 shop "[nas.corp.test, late.test:80, many.test, n2.node:8080]" >/dev/null
 echo "search wild.test corp.test" >>"$LAB_RUN/resolv.conf"
 test_case "a short name is found in the node's search domain" soon reaches shop.web nas 5432
-test_case "without a lookup in another domain" not grep -F ' nas.wild.test ' "$LAB_RUN/queries"
-test_case "another short name does not leave the node" eval "unresolved shop.web secret && ! grep -F ' secret.' $LAB_RUN/queries"
+test_case "without a lookup in another domain" exits 1 grep -F ' nas.wild.test ' "$LAB_RUN/queries"
+test_case "another short name does not leave the node" eval "unresolved shop.web secret && exits 1 grep -F ' secret.' $LAB_RUN/queries"
 echo "nameserver $resolver" >"$LAB_RUN/resolv.conf"
 test_case "a node's name opens its address" soon reaches shop.web n2 8080
 test_case "but no other node's" blocked shop.web n1.node 8080
@@ -203,7 +203,7 @@ test_case "the deployer's name server is not used" reaches blog.web other.test 4
 test_case "the deployer sees its own rules only" \
     test "$(ann egress ls --json | jq -c 'map(.role + .stack + .service)')" = '["deployer","blog.web"]'
 test_case "and what was blocked" prints 'by the egress rule for role deployer' ann why
-test_case "but not of other stacks" not prints 'shop\.' ann why
+test_case "but not of other stacks" lacks 'shop\.' allowing 1 ann why
 
 blog deploy "services: {first: {image: 'demo/busybox:1', pull_policy: never, command: [nc, -w, '20', $lan, '5432'],
     restart: 'no', deploy: {mode: replicated-job}}}" >/dev/null 2>&1

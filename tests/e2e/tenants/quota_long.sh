@@ -107,7 +107,7 @@ test_case "a stack that fills its quota can be updated start-first" full_quota_u
 heavy="image: 'demo/busybox:1', pull_policy: never, stop_grace_period: 0s, deploy: {replicas: 3},
     command: [sh, -c, 'dd if=/dev/zero of=/dev/shm/file bs=1M count=36 && exec sleep 100000'],
     healthcheck: {test: 'pidof sleep', interval: 30s, timeout: 30s, start_interval: 1s, start_period: 2m}"
-never_killed() { running_is 1 "$1" 3 && ! cli events "$1" | grep -E 'out of memory|exited with'; }
+never_killed() { running_is 1 "$1" 3 && lacks 'out of memory|exited with' cli events "$1"; }
 has_reported() { cli quota ls --json | jq -e '.[] | select(.name == "tight") | [.nodes[].grant.used_bytes] | add > 100e6'; }
 grows_into_its_quota() {
     cli quota set tight memory=120m && deploy_text tight "web: {${heavy/replicas: 3/replicas: 2}, mem_limit: 40m}" &&

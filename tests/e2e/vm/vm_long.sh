@@ -98,7 +98,7 @@ test_case "port-forward reaches its loopback" forwards
 follows() {
     local ip=(nsenter -n -t "$(named qemu)" ip)
     "${ip[@]}" route add 10.1.2.0/24 dev eth0 && wait_for 20 "the route" inside 'ip route | grep 10.1.2.0/24' &&
-        "${ip[@]}" route del 10.1.2.0/24 && wait_for 20 "its end" inside '! ip route | grep 10.1.2.0/24'
+        "${ip[@]}" route del 10.1.2.0/24 && wait_for 20 "its end" lacks 10.1.2.0/24 inside 'ip route'
 }
 test_case "it follows changes of its network" follows
 

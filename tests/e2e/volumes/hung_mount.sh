@@ -54,7 +54,7 @@ test_case "a task whose volume is on the server waits too" wait_for 20 "one task
 test_case "an unrelated service restarts" briefly restart app.other
 test_case "image ls answers" briefly image ls
 test_case "the daemon stops" daemon_stop 1
-test_case "the daemon did not have to leave a thread behind" not grep 'still hang' "$LAB_RUN/1.log"
+test_case "the daemon did not have to leave a thread behind" exits 1 grep 'still hang' "$LAB_RUN/1.log"
 daemon_start 1
 test_case "an unrelated service restarts under the new daemon" wait_for 10 "a restart" briefly restart app.other
 test_case "the new daemon names the path" wait_for 20 "the finding" names_path

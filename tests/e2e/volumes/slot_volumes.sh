@@ -50,7 +50,7 @@ test_case "plan names the data of an anonymous volume that moves to another path
 test_case "plan names the data of an image's VOLUME that the new image lacks" \
     prints "no longer has a volume at /var/db; the earlier data" plan_with s,demo/notes,demo/redis,
 test_case "plan names the data of a renamed service" prints "app.base does not get the data of app.db at /anon" plan_with 's/^  db:/  base:/'
-test_case "plan finds no data left behind by the same file" not prints "stays in volume" plan_with ''
+test_case "plan finds no data left behind by the same file" lacks "stays in volume" plan_with ''
 
 inspect_mounts() {
     curl -fsS --unix-socket "$LAB_RUN/1/docker.sock" "http://docker/containers/json" | jq -r '.[0].Id' |
@@ -117,7 +117,7 @@ host_boot "$lost"
 wait_for 30 "all nodes" members_up "$via" 3
 test_case "status says where the old data is" unwell "app.db.1 started without its data.*_app.db.1.data-.* on n$lost" "$via"
 caught_up "$lost" # until then, prune spares every anonymous volume
-test_case "prune spares the data that can be recovered" not prints "_app.db.1.data" cli volume prune --node "n$lost"
+test_case "prune spares the data that can be recovered" lacks "_app.db.1.data" cli volume prune --node "n$lost"
 test_case "a global service keeps its data over a reboot" wait_for 30 "the task" has global.agent agent
 test_case "a global service keeps its data over a restart" survives global.agent agent cli restart global
 cli rm global >/dev/null

@@ -46,7 +46,7 @@ test_case "with owners" bash -c "tar tvf $dir/data.tar --numeric-owner | grep -q
 test_case "not over a file" says "already exists: choose another name" w 1 volume backup --node "$from" app_data "$dir/data.tar"
 test_case "to a pipe" bash -c "WHERRY_HOST=unix://$LAB_RUN/1/wherry.sock $WHERRY volume backup --node $from app_data - | tar t | grep -q large"
 test_case "a volume that is none" says "no such volume: nothing" w 1 volume backup --node "$from" nothing "$dir/x.tar"
-test_case "leaves no file" [ -z "$(ls "$dir" | grep x.tar)" ]
+test_case "leaves no file" lacks x.tar ls "$dir"
 test_case "a member that is none" says "no such node: n9" w 1 volume backup --node n9 app_data "$dir/x.tar"
 
 # --- restore ---
@@ -62,10 +62,10 @@ test_case "content, owner, mode" restored
 test_case "not over what is there" says "is not empty" w 1 volume restore --node n2 copy "$dir/data.tar"
 test_case "but by force" w 1 volume restore --node n2 --force copy "$dir/data.tar"
 head -c 100000 "$dir/data.tar" >"$dir/cut.tar"
-test_case "an archive that was cut" not w 1 volume restore --node n2 cut "$dir/cut.tar"
-test_case "leaves nothing" [ -z "$(ls -A "$(w 2 volume inspect cut | jq -r '.[0].path')")" ]
+test_case "an archive that was cut" exits 10 w 1 volume restore --node n2 cut "$dir/cut.tar"
+test_case "leaves nothing" lacks . ls -A "$(w 2 volume inspect cut | jq -r '.[0].path')"
 echo nonsense >"$dir/no.tar"
-test_case "what is no archive" not w 1 volume restore --node n2 cut "$dir/no.tar"
+test_case "what is no archive" exits 10 w 1 volume restore --node n2 cut "$dir/no.tar"
 gzip <"$dir/data.tar" | head -c -100 >"$dir/cut.tar.gz"
 : >"$dir/empty.tar"
 for bad in no.tar cut.tar cut.tar.gz empty.tar; do
@@ -86,7 +86,7 @@ caught_up 1 2 3
 test_case "it is where it says" w 1 volume inspect --node "$to" app_data
 test_case "there already" says "is already on $to" w 1 volume move app_data "$to"
 test_case "the old content is deleted by hand" w 1 volume rm --node "$from" app_data
-test_case "to a member that is none" not w 1 volume move app_data n9
+test_case "to a member that is none" exits 3 w 1 volume move app_data n9
 test_case "after which its services run as before" wait_for 60 "the service" eval '[ "$(home)" = "$to" ]'
 test_case "with their content" same
 
@@ -98,7 +98,7 @@ warns_of_the_other_volume() {
     [ -d "$LAB_DATA/1/volumes/pair_a" ] && away=n2
     w 1 volume move pair_a $away 2>"$dir/warning" &&
         grep "pair.db also mounts volume pair_b.*'wherry volume move pair_b $away'" "$dir/warning" &&
-        w 1 volume move pair_b $away 2>"$dir/warning" && not grep 'also mounts' "$dir/warning" && w 1 rm pair
+        w 1 volume move pair_b $away 2>"$dir/warning" && exits 1 grep 'also mounts' "$dir/warning" && w 1 rm pair
 }
 test_case "moving one of a service's two volumes warns and names the other" warns_of_the_other_volume
 

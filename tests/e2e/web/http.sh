@@ -194,7 +194,7 @@ daemon_stop 2
 daemon_start 2 --http "$PREFIX.2:7480" --http-name box.example
 encrypted() { [ "$(in_host 3 curl -sk -m 10 "https://$PREFIX.2:7480/healthz")" = ok ]; }
 test_case "from elsewhere by TLS" wait_for 40 "it" encrypted
-test_case "not without" not in_host 3 curl -sf -m 5 "http://$PREFIX.2:7480/healthz"
+test_case "not without" says '^curl: \((22|52|56)\)' in_host 3 curl -sSf -m 5 "http://$PREFIX.2:7480/healthz"
 three() { [ "$(in_host 3 curl -sk -m 10 -H "Authorization: Bearer $viewer" "https://$PREFIX.2:7480/v1/node.list" | jq '.nodes | length')" = 3 ]; }
 test_case "a verb" wait_for 20 "three members" three
 test_case "metrics take a token there" is "$(in_host 3 curl -sk -m 10 -o /dev/null -w '%{http_code}' "https://$PREFIX.2:7480/metrics")" 401
@@ -206,7 +206,7 @@ ca=$LAB_DATA/2/identity/ca.crt
 for host in "$PREFIX.2" box.example wherry; do
     test_case "the certificate names $host" wait_for 10 "it" trusted "$ca" "$host"
 done
-test_case "and no stranger" not trusted "$ca" page.example
+test_case "and no stranger" says 'subject name' trusted "$ca" page.example
 test_case "plain HTTP is told what to do" is "$(in_host 3 curl -s -m 10 "http://$PREFIX.2:7480/" | message)" "this port requires TLS: use https://"
 serial() { in_host 3 openssl s_client -connect "$PREFIX.2:7480" </dev/null 2>/dev/null | openssl x509 -noout -serial; }
 before=$(serial)
@@ -230,7 +230,7 @@ test_case "a unix socket" wait_for 20 "it" eval '[ "$(curl -s --unix-socket "$LA
 test_case "for root and the group alone" is "$(stat -c %a "$LAB_RUN/2/api.sock")" 660
 daemon_stop 2
 daemon_start 2 --http off
-test_case "none at all" not ask 2 "" /healthz
+test_case "none at all" exits 7 ask 2 "" /healthz
 daemon_stop 3
 in_host 3 python3 -c "
 import os, socket, time

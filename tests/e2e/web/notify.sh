@@ -56,7 +56,8 @@ test_case "a name is not taken over by accident" says "already exists; use anoth
 add --replace --stack none "${mail[@]}" <<<"pass word"
 test_case "the cluster key is changed" w 1 key rotate
 test_case "a test goes out after that" wait_for 10 "the key" w 2 notify test mail
-test_case "secrets are on no disk and in no list" not grep -ra "token=hush" "$LAB_DATA"/?/raft "$LAB_RUN"/?.log <(w 1 notify ls --json)
+test_case "secrets are on no disk and in no list" \
+    eval 'no_file_has -F token=hush "$LAB_DATA"/?/raft "$LAB_RUN"/?.log && lacks token=hush w 1 notify ls --json'
 
 add --name all "$web/all"
 add --name mute --stack shop "$web/mute"

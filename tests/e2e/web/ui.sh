@@ -92,7 +92,7 @@ test_without_npm() {
     mkdir "$bin"
     for tool in dirname mkdir flock find sort xargs sha256sum cat rm mv cmp; do ln -s "$(command -v $tool)" "$bin/"; done
     has 'without the web UI: npm is missing' env PATH="$bin" "$top/node/ui/build.sh" "$LAB_RUN/bare" &&
-        cc -I"$top" -fsyntax-only "$LAB_RUN/bare/assets.c" && ! grep '"resolved"' "$top"/{node,tests}/ui/package-lock.json
+        cc -I"$top" -fsyntax-only "$LAB_RUN/bare/assets.c" && exits 1 grep '"resolved"' "$top"/{node,tests}/ui/package-lock.json
 }
 test_case "without npm the build goes on and says so; lock files name no registry" test_without_npm
 

@@ -13,7 +13,6 @@ token=$admin
 
 post() { in_host 1 curl -sS -m 120 -H "Authorization: Bearer $token" -d "$2" "127.0.0.1:7480/v1/$1"; }
 open_files() { post compose.inspect "{\"name\": \"$1\"}"; }
-not() { ! "$@"; }
 as() { token=$1 "${@:2}"; }
 has() { # has PATTERN COMMAND...
     local out
@@ -71,9 +70,9 @@ test_case "the editor gets the real file" diff compose.yaml <(open_files shop | 
 names() { open_files shop | jq -c '[[.files[].name], .kept_files, .kept_variables, .options | sort]'; }
 test_case "and the names of the rest that was used" [ "$(names)" = \
     '[["compose.override.yaml","parts/extra.yaml"],["key.txt","web.env"],["COLOR","FROM_SHELL","PASSWORD"],["--profile jobs"]]' ]
-test_case "but no value" not has "sesame|$(printf sesame | od -An -tx1 | tr -d ' ')" open_files shop
+test_case "but no value" lacks "sesame|$(printf sesame | od -An -tx1 | tr -d ' ')" open_files shop
 test_case "a viewer gets nothing" has 'requires the deployer role' as "$viewer" open_files shop
-test_case "nothing is on disk unencrypted" not grep -rqE "sesame|own comment" "$LAB_DATA/1/raft"
+test_case "nothing is on disk unencrypted" no_file_has -E "sesame|own comment" "$LAB_DATA/1/raft"
 
 test_case "an update without a change has nothing to do" has 'status 0 Nothing to do' update
 test_case "and the command line still has nothing to do" has 'Nothing to do' deploy

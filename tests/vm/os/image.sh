@@ -29,7 +29,8 @@ test_case "the cluster knows its image" prints "^$(sed -n 's/^VERSION=//p' "$os/
     laptop node inspect attic --format '{os_image.version}'
 test_case "its first boot ends" wait_for 100 "the join" slowly guest 1 '! systemctl -q is-active wherry-join'
 test_case "no unit has failed" guest 1 'systemctl is-system-running --wait || ! systemctl --failed'
-test_case "the token is nowhere on its boot partition" eval '! head -c 513M attic.img | grep -qaF "${token:-TOKEN}"'
+test_case "the token is nowhere on its boot partition" \
+    eval '[ -s attic.img ] && head -c 513M attic.img | exits 1 grep -qaF "${token:-TOKEN}"'
 used=$(guest 1 free -b | awk '/^Mem/ {print int($3 / 1e6)}')
 echo "     The root has $(($(stat -c %s "$os/root.erofs") / 1000000)) MB, and the idle system uses $used MB of memory."
 test_case "the idle system uses at most 160 MB" test "${used:-999}" -le 160

@@ -24,5 +24,5 @@ holds() { # holds SERVICE FILE TEXT
 task_of() { tasks 1 "$1" | jq '.[] | select(.desired == "run") | .id'; }
 
 no_traces() { # no_traces HOST
-    [ ! -e "$LAB_DATA/$1/builds/work" ] && [ ! -e "$LAB_RUN/$1/build" ] && ! host_cgroup_dirs "$1" | grep '/build$'
+    [ ! -e "$LAB_DATA/$1/builds/work" ] && [ ! -e "$LAB_RUN/$1/build" ] && lacks '/build$' allowing 1 host_cgroup_dirs "$1"
 }

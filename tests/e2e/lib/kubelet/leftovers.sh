@@ -32,7 +32,7 @@ remember_clean_state() {
         kube_wait 60 "the kubelet's garbage collection" no_sandboxes && lab_inventory >"$KUBE_DIR/clean"
 }
 
-no_additions() { ! lab_inventory | comm -13 "$KUBE_DIR/clean" - | grep .; }
+no_additions() { lab_inventory | grep . >"$KUBE_DIR/now" && lacks . comm -13 "$KUBE_DIR/clean" "$KUBE_DIR/now"; }
 
 nothing_is_left() {
     kube_wait 60 "the kubelet's garbage collection" no_sandboxes && kube_wait 15 "a clean node" no_additions

@@ -66,7 +66,7 @@ captured() {
     return $status
 }
 is_readable() { captured "$@" && grep -qa $MARKER "$LAB_RUN/capture"; }
-is_unreadable() { captured "$@" && ! grep -a -m3 -o ".\{0,20\}$MARKER" "$LAB_RUN/capture"; }
+is_unreadable() { captured "$@" && exits 1 grep -a -m3 -o ".\{0,20\}$MARKER" "$LAB_RUN/capture"; }
 
 # loses_nothing COMMAND...: it succeeds, and every ping and request meanwhile is answered
 loses_nothing() {

@@ -27,7 +27,10 @@ capture() {
     return "$status"
 }
 captured() { tcpdump -Z root -nr "$LAB_RUN/capture" "$1" | grep .; }
-no_plain_text() { ! grep -qa "$marker" "$LAB_RUN/capture" && ! captured 'udp port 4789 or net 10.192.0.0/10 or net 240.0.0.0/8'; }
+no_plain_text() {
+    exits 1 grep -qa "$marker" "$LAB_RUN/capture" &&
+        lacks '^[0-9]' tcpdump -Z root -nr "$LAB_RUN/capture" 'udp port 4789 or net 10.192.0.0/10 or net 240.0.0.0/8'
+}
 only_wireguard() { capture "$2" reads "$1" "$2" && captured 'udp port 7400' >/dev/null && no_plain_text; }
 
 # WireGuard's packets from and to n3 are lost, as behind a cloud's firewall. The guest's kernel cannot
@@ -55,7 +58,7 @@ host_up 3
 test_case "a node joins with 7400/udp closed" eval 'join_server 3 && await 30 survives_a_loss'
 test_case "tasks run on all nodes" eval 'deploy_pages 1 2 3 && await 30 pages_run 1 2 3'
 test_case "a capture of the encrypted pair shows no plain text" eval \
-    'capture 2 reads 1 2 && captured "udp port 7400" >/dev/null && ! grep -qa "$marker" "$LAB_RUN/capture"'
+    'capture 2 reads 1 2 && captured "udp port 7400" >/dev/null && exits 1 grep -qa "$marker" "$LAB_RUN/capture"'
 test_case "the closed node works in plain text, which a capture shows" \
     eval 'await 30 reads 1 3 && capture 3 reads 1 3 && grep -qa "$marker" "$LAB_RUN/capture"'
 test_case "status names its pairs and the port" await 30 eval 'has_text "n1, n3 +not encrypted" w 1 status && has_text "open 7400/udp" w 1 status'
