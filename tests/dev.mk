@@ -8,7 +8,7 @@
 
 TEST_PACKAGES += shellcheck pyflakes3 gcovr
 
-.PHONY: test coverage compile_commands.json check-lint screenshots
+.PHONY: test coverage compile_commands.json check-lint check-lint-quick screenshots
 
 SELECTED = $(if $(TESTS),$(TESTS:%=$(O)/tests/unit/%_test),$(UNIT))
 
@@ -35,6 +35,9 @@ compile_commands.json:
 
 check-lint:
 	tests/lint/lint.sh
+
+check-lint-quick:
+	QUICK=1 tests/lint/lint.sh
 
 screenshots: all
 	tests/ui/screenshots.sh

@@ -110,6 +110,7 @@ long-unit:
 
 long-lint: cri-header-if-possible
 	$(MAKE) -k -j$$(nproc) $(call alone,$(shell find base store cluster scheduler runtime node cli tests -name '*.c'))
+	tests/lint/lint.sh
 	LONG=10 tests/tidy.sh
 
 # The default number of runs comes first: only then does cluster_test check how many faults it injected.

@@ -116,7 +116,7 @@ check-scripts: all $(DRIVERS)
 	tests/run_scripts.sh $(SCRIPTS)
 
 # What keeps the processors busy.
-COMPUTED = check-layers check-symbols check-docs check-lint check-listed check-warnings check-unsanitized check-tidy-quick check-san
+COMPUTED = check-layers check-symbols check-docs check-lint-quick check-listed check-warnings check-unsanitized check-tidy-quick check-san
 check-computed:
 	@status=0; for target in $(COMPUTED); do tests/cpu_time.py $$target $(MAKE) $$target || status=1; done; exit $$status
 

@@ -2,9 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # lint.sh [FILE...]: clang-format on all C files; shellcheck, pyflakes and ESLint on the files that are new since
 # release 0.9.0. With FILE, only on those among them.
+# QUICK=1 has shellcheck read the files that a script sources only if the script changed since the last release.
 # Each linter counts as one test: "PASSED FAILED SKIPPED" is appended to $WHERRY_COUNTS if that is set.
 cd "$(dirname "$0")/../.." || exit 2
-since=41d6a19
+since=41d6a19 last_release=2e1982f
 status=0
 
 count() { [ -z "${WHERRY_COUNTS:-}" ] || echo "$1" >>"$WHERRY_COUNTS"; }
@@ -32,6 +33,17 @@ lint() { # lint LINTER NUMBER-OF-FILES COMMAND...
 
 is_shell_script() { [[ $1 == *.sh ]] || head -c 40 "$1" | head -1 | grep -qaE '^#!.*[/ ](ba|da)?sh\b'; }
 
+# Reading a script's libraries takes ten times as long as the script, and these checks need them.
+NEED_SOURCES=SC1090,SC1091,SC2034,SC2086,SC2153,SC2154,SC2164
+check_scripts() { # check_scripts SCRIPT...
+    local changed rv=0 each=(xargs -r -n 8 -P "$(nproc)" shellcheck)
+    changed=$(printf '%s\n' "$@")
+    [ -z "${QUICK:-}" ] || changed=$(SINCE=$last_release tests/changed.sh files) || return 1
+    printf '%s\n' "$@" | grep -xF "$changed" | "${each[@]}" -x --source-path=SCRIPTDIR || rv=1
+    printf '%s\n' "$@" | grep -vxF "$changed" | "${each[@]}" --exclude="$NEED_SOURCES" || rv=1
+    return "$rv"
+}
+
 # Each version of clang-format lays out some code differently.
 version=$(clang-format --version | sed -n 's/.*clang-format version \([0-9]*\).*/\1/p')
 if [ "${version:-14}" = 14 ]; then
@@ -53,7 +65,7 @@ case $? in
         *) ! is_shell_script "$file" || scripts+=("$file") ;;
         esac
     done < <(chosen <<<"$files")
-    lint shellcheck ${#scripts[@]} shellcheck -x --source-path=SCRIPTDIR "${scripts[@]}"
+    lint shellcheck ${#scripts[@]} check_scripts "${scripts[@]}"
     lint pyflakes ${#python[@]} pyflakes3 "${python[@]}"
     [ ${#javascript[@]} = 0 ] || node/ui/fetch.sh tests/lint build/lint || exit 2
     lint eslint ${#javascript[@]} node build/lint/node_modules/eslint/bin/eslint.js \
