@@ -35,7 +35,7 @@ if [ "$RELEASE" = 0.8.0 ]; then
     test_case "a push waits for the upgrade" says "requires all nodes to be upgraded" w 2 push -f image.tar shop:1
 else
     holds "a node of the previous release sends a delta" 'version && moves 1 2 && version && cheap moves 1 2'
-    holds "a node of the previous release receives a delta" 'version && moves 2 1 && grep "as a difference" "$LAB_RUN/1.log"'
+    holds "a node of the previous release receives a delta" 'version && moves 2 1 && grep -E "as a (difference|delta)" "$LAB_RUN/1.log"'
 fi
 daemon_stop 1
 daemon_start 1
