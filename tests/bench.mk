@@ -4,7 +4,7 @@
 
 $(O)/tests/%_bench: $(O)/tests/%_bench.o $(TEST_LIB)
 	$(call say,LD $@)
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(TEST_LIB) $(LIBS) $(FETCH_LIBS) -lcmocka
+	$(Q)$(CC) $(ALL_LDFLAGS) $(OWN_FIRST) -o $@ $< $(TEST_LIB) $(LIBS) $(FETCH_LIBS) -lcmocka
 
 # All libraries, also those it does not need: it measures what they take.
 $(O)/tests/bench/probe: $(O)/tests/bench/probe.o $(TEST_LIB)

@@ -17,7 +17,7 @@ else
 
 $(O)/tests/fuzz/fuzz_%: $(O)/tests/fuzz/fuzz_%.o $(TEST_LIB)
 	$(call say,LD $@)
-	$(Q)$(CC) $(ALL_LDFLAGS) -fsanitize=fuzzer -o $@ $(filter %.o,$^) $(TEST_FIRST) $(TEST_LIB) $(LIBS) $(FETCH_LIBS)
+	$(Q)$(CC) $(ALL_LDFLAGS) $(OWN_FIRST) -fsanitize=fuzzer -o $@ $(filter %.o,$^) $(TEST_FIRST) $(TEST_LIB) $(LIBS) $(FETCH_LIBS)
 
 # In a recipe: count one failure, if somebody counts, and fail.
 FUZZ_FAILED = tail -50 $(FOUND)/$*.log; [ -z "$$WHERRY_COUNTS" ] || echo "0 1 0" >>"$$WHERRY_COUNTS"; exit 1

@@ -10,7 +10,7 @@ run() { # run PROGRAM COUNTS
     out=$(CMOCKA_MESSAGE_OUTPUT=STDOUT timeout $((1800 * ${LONG:-1})) "$1" 2>&1)
     status=$?
     passed=$(grep -c '^\[       OK \]' <<<"$out")
-    failed=$(grep -c '^\[  FAILED  \] [a-z_0-9]*$' <<<"$out")
+    failed=$(grep '^\[  FAILED  \] [a-z_0-9]*$' <<<"$out" | sort -u | wc -l)
     if [ $status -ne 0 ]; then
         [ "$failed" -gt 0 ] || failed=1
         printf 'FAILED %s (status %s)\n%s\n' "$1" $status "$(tail -60 <<<"$out")" | tee -a "${WHERRY_FAILURES:-/dev/null}"

@@ -13,19 +13,21 @@ $(TEST_LIB): $(TEST_LIB_OBJECTS)
 	$(Q)rm -f $@; ar rcs $@ $^
 
 # Where a test defines a function of the library, its own definition counts: see replaced.mk.
+OWN_FIRST = -Wl,-z,muldefs
+
 $(O)/tests/%_test: $(O)/tests/%_test.o $(TEST_LIB)
 	$(call say,LD $@)
-	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,-z,muldefs $(TEST_LDFLAGS) -o $@ $(filter %.o,$^) $(TEST_FIRST) $(TEST_LIB) $(LIBS) $(FETCH_LIBS) \
+	$(Q)$(CC) $(ALL_LDFLAGS) $(OWN_FIRST) $(TEST_LDFLAGS) -o $@ $(filter %.o,$^) $(TEST_FIRST) $(TEST_LIB) $(LIBS) $(FETCH_LIBS) \
 	  -lcmocka
 
 # With sanitizers the library is so large that linking it into each unit test would take longer than the tests. So they
-# share it, but for those that wrap its calls.
+# share it, but for those that wrap its calls or test how it is linked.
 ifneq ($(SAN),)
 $(O)/libwherry.so: $(TEST_LIB_OBJECTS)
 	$(call say,LD $@)
 	$(Q)$(CC) $(ALL_LDFLAGS) -shared -Wl,-soname,$(@F) -o $@ $^ $(LIBS) $(FETCH_LIBS)
 
-$(filter-out %/restic_test %/conntrack_test,$(UNIT)): %: %.o | $(O)/libwherry.so
+$(filter-out %/restic_test %/conntrack_test %/libraft_aio_test,$(UNIT)): %: %.o | $(O)/libwherry.so
 	$(call say,LD $@)
 	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,-rpath,$(abspath $(O)) -o $@ $(filter %.o,$^) $(TEST_FIRST) $(O)/libwherry.so \
 	  $(LIBS) $(FETCH_LIBS) -lcmocka
