@@ -6,7 +6,7 @@
 #   sudo make demo  three hosts on this machine run a Compose app; make demo-down removes it all
 #   make check-quick the checks for what you changed: tests/quick.mk
 #   sudo make check what CI runs; make check-unit, check-sim, check-e2e, check-fault: one layer;
-#                   make check-long-PART: the long tests of one area; make check-long: all parts (tests/long.mk)
+#                   make check-long-PART: the long tests of one area; make check-long: those that are due (tests/long.mk)
 #   sudo make release                all packages and archives, for a web server: deploy/package.mk
 #   make ARCH=arm64 ...              for another kind of machine: deploy/static/static.mk
 #   make SAN=address,undefined ...   the same with sanitizers (clang's), in a build folder of its own

@@ -71,13 +71,13 @@ LONG_PARTS = unit lint sim fuzz $(SCRIPT_PARTS) debian13
 .PHONY: check-long check-long-status $(LONG_PARTS:%=check-long-%) $(LONG_PARTS:%=long-%)
 
 check-long:
-	@MAKE='$(MAKE)' tests/long.sh $(if $(TURN),turn $(TURN),resume) $(LONG_PARTS)
+	@tests/long.sh $(if $(TURN),turn $(TURN),resume) $(LONG_PARTS)
 
 check-long-status:
 	@tests/long.sh status $(LONG_PARTS)
 
 $(LONG_PARTS:%=check-long-%): check-long-%:
-	@MAKE='$(MAKE)' tests/long.sh run $*
+	@tests/long.sh run $*
 
 # --- what each part does ---------------------------------------------------------------------------
 
