@@ -29,8 +29,7 @@ if [ "$(wc -l <<<"$planted")" != 3 ]; then
     exit 1
 fi
 
-# The scripts in tests/vm/replicas still send such pipelines to their guests.
-mapfile -t files < <(find tests/{e2e,fault,vm,ui} \( -name node_modules -o -path tests/vm/replicas \) -prune -o -name '*.sh' -print)
+mapfile -t files < <(find tests/{e2e,fault,vm,ui} -name node_modules -prune -o -name '*.sh' -print)
 if find_pipes "${files[@]}" | grep .; then
     echo "These pass when their command is broken. Use 'lacks' from tests/e2e/lib/negatives.sh."
     exit 1

@@ -63,7 +63,7 @@ test_case "a full volume gives ENOSPC, and the database goes on once there is ro
 stop_for_shutdown() {
     guest "$1" "printf '#!/bin/sh\necho stopping\n' >/usr/bin/systemctl; chmod +x /usr/bin/systemctl; touch /run/paused
         pid=\$(</run/wherry.pid); kill \$pid; while [ -e /proc/\$pid/fd/0 ]; do sleep 0.5; done" &&
-        guest "$1" '! grep drbd /proc/mounts && ! ls /sys/block | grep drbd && timeout 60 sync'
+        lacks drbd guest "$1" 'cat /proc/mounts && ls /sys/block' && guest "$1" timeout 60 sync
 }
 shuts_down() {
     local old

@@ -215,7 +215,7 @@ database_end() {
     ledger_stop
     test_case "both copies are current in the end" await 120 "two copies" copies_are current
     test_case "none of the $(acknowledged) acknowledged commits is lost" nothing_is_lost
-    test_case "DRBD has seen no split brain" not grep -i 'split-brain detected' "$LAB_RUN"/[12].log
+    test_case "DRBD has seen no split brain" exits 1 grep -i 'split-brain detected' "$LAB_RUN"/[12].log
     test_case "pg_amcheck finds no corruption" is_sound
     test_case "both images are equal" images_are_equal
 }

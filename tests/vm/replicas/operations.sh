@@ -74,8 +74,8 @@ has_no_room() {
 }
 test_case "a full disk gives ENOSPC, and the volume grows once there is room" has_no_room
 
-is_gone() { ! w 3 volume ls -q | grep -x "$1"; }
-has_no_copy() { guest 1 "! ls \$DATA/volumes/.copies | grep $1" && guest 2 "! ls \$DATA/volumes/.copies | grep $1"; }
+is_gone() { lacks "^$1\$" w 3 volume ls -q; }
+has_no_copy() { lacks "$1" guest 1 "ls \$DATA/volumes/.copies" && lacks "$1" guest 2 "ls \$DATA/volumes/.copies"; }
 removes() { w 3 rm "${1%_*}" && w 3 volume rm "$1" && is_gone "$1" && has_no_copy "$1"; }
 test_case "the primary copy cannot be removed alone" says 'leave out --node' w 3 volume rm --node "n$(primary grow_data)" grow_data
 test_case "volume rm deletes both copies" removes grow_data
@@ -172,7 +172,9 @@ test_case "a conversion that a container blocks is given up, and the task goes o
 converts_again() { guest "$s" wherry container rm -f squatter && deploy_app 2 && settles && await 60 "the data" arrives "$s" five; }
 test_case "the next deploy converts it" converts_again
 
-leaves_nothing() { guest "$1" '! ls /sys/block | grep drbd && ! ls /sys/block/loop*/loop && ! nft list ruleset | grep 174'; }
+leaves_nothing() {
+    lacks drbd guest "$1" 'ls /sys/block && ! ls /sys/block/loop*/loop' && lacks 174 guest "$1" nft list ruleset
+}
 uninstalls() {
     guest "$1" "touch /run/paused; pid=\$(</run/wherry.pid); kill \$pid; while [ -e /proc/\$pid/fd/0 ]; do sleep 0.5; done
         wherry uninstall --yes --keep-volumes --data \$DATA --run \$RUN" && await 10 "no devices" leaves_nothing "$1"
