@@ -88,7 +88,7 @@ other=$(follower "$lead" 1 2 3)
 refused_here() { says "cannot accept changes: leader n[123] has [0-9]+ MiB free" write "$other" refused; }
 test_case "also those that come through another member" wait_for 40 "the reason" refused_here
 test_case "reads go on" has "$lead" f5
-test_case "the refused one was not done" not has "$lead" refused
+test_case "the refused one was not done" has_but_lacks '"stack": *"f5"' '"stack": *"refused"' w "$lead" ls --json
 for n in 1 2 3; do room $n; done
 test_case "with room again changes are taken" wait_for 40 "a change" write 1 last
 test_case "all agree" wait_for 30 "the same index" alike

@@ -18,7 +18,7 @@ test_case "check-host names it too" prints 'backups.*apt install restic' on 1 sh
 apt_repository "$home/www/debian" restic || exit 1
 on 9 busybox httpd -h /root/www
 on 1 sh -c "echo 'deb [trusted=yes] http://$PREFIX.9/debian ./' >/etc/apt/sources.list"
-skips_it() { laptop machine add --minimal "$PREFIX.1" && ! on 1 restic version; }
+skips_it() { laptop machine add --minimal "$PREFIX.1" && exits 127 on 1 restic version; }
 test_case "--minimal leaves restic out" skips_it
 installs_it() { laptop machine add "$PREFIX.1" && set_target && laptop backup now; }
 test_case "adding the node again installs restic, and backups work without a restart" installs_it

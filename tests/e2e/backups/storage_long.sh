@@ -106,7 +106,7 @@ test_case "the target's credentials still open" w 1 backup now app_bound
 
 offsite_stop $kind
 run=$(task_field app.big run)
-test_case "a backup fails while its target is gone" not w 1 backup now app_big
+test_case "a backup fails while its target is gone" says "app_big failed for target main" w 1 backup now app_big
 test_case "its service was not stopped for that" equal "$(task_field app.big run)" "$run"
 offsite_start $kind
 

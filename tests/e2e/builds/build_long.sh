@@ -121,7 +121,7 @@ test_case "and the settings" shows KEPT=yes w 1 exec both.web env
 w 3 build --no-cache >/dev/null 2>&1
 echo three >page
 test_case "a build after --no-cache uses the cache" shows cached w 3 deploy
-test_case "but not the layers from before" not holds both.web /once "$once"
+test_case "but not the layers from before" lacks "$once" w 1 exec both.web cat /once </dev/null
 registry_stop
 
 fails() { # fails PATTERN BUILD STEP

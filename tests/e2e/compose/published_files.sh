@@ -105,7 +105,7 @@ test_case "the same on every member" wait_for 20 "the port" gives first_one 2 "$
 in_host 2 sh -c 'echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet'
 in_host 2 ip route add 127.0.0.7 via "$one" src "$two" table local
 test_case "a neighbour can send to loopback" wait_for 20 "the port" gives first_one 2 "127.0.0.7:$picked"
-test_case "but reaches no port that is only there" not in_host 2 curl -s -m 1 --noproxy '*' http://127.0.0.7:8001/
+test_case "but reaches no port that is only there" says '^curl: \((7|28)\)' in_host 2 curl -sS -m 1 --noproxy '*' http://127.0.0.7:8001/
 in_host 2 ip route del 127.0.0.7 table local
 in_host 2 sh -c 'echo 0 >/proc/sys/net/ipv4/conf/all/route_localnet'
 test_case "a range yields the port that no program holds" wait_for 20 "the port" gives my-app-1 2 "$one:7402"

@@ -66,6 +66,6 @@ test_case "an image that is not there" says 'no/such' w 1 image pull "$registry/
 test_case "an image in use is not removed" says 'use' w 1 image rm "$registry/team/app:1"
 w 1 rm app >/dev/null
 test_case "afterwards it is" w 1 image rm "$registry/team/app:1"
-test_case "and is gone" not grep -q team/app <(w 1 image ls)
+test_case "and is gone" lacks team/app w 1 image ls
 kill $registry_pid
 finish

@@ -112,7 +112,7 @@ for n in 2 3; do
 done
 test_case "allow does not admit a proxy's clients as its node" says 403 from_task 3 lan.test --header "X-Forwarded-For: 203.0.113.1"
 test_case "a task sees the client of a POST" answers "for=$PREFIX.254$" 1 https://shop.test/ -d x
-test_case "the client of a POST does not learn the task's name" not answers wherry-task 1 https://shop.test/ -d x
+test_case "the client of a POST does not learn the task's name" lacks '[Ww]herry-[Tt]ask' ask 1 https://shop.test/ -d x -i --fail
 test_case "a GET that crashes tasks leaves one of three" fails 2 shop.test /crash 0
 test_case "the next POST finds the task that is left" status_is 200 1 https://shop.test/ -d x
 

@@ -13,6 +13,14 @@ lacks() {
     [ $status = 1 ]
 }
 
+# has_but_lacks WANTED UNWANTED COMMAND...: whatever its status, the output matches the first pattern and not the second.
+has_but_lacks() {
+    local out
+    out=$("${@:3}" 2>&1)
+    grep -qaE -- "$1" <<<"$out" || { echo "it said: $out"; return 1; }
+    exits 1 grep -aE -- "$2" <<<"$out"
+}
+
 # says PATTERN COMMAND...: the command fails, and its message matches the pattern.
 says() {
     local pattern=$1 out

@@ -24,10 +24,11 @@ switch_heal() { in_host lan nft delete table bridge switch; }
 recovers() { wait_for 60 "the app" app_answers; }
 pairs() { w 1 network encrypt --json | jq -r '.[0].pairs | map(select(.encrypted) | "\(.from)-\(.to)") | sort | join(" ")'; }
 
-# forged_arrives COMMAND...: a VXLAN packet that COMMAND's namespace sends to n2 comes out of its device
+# forged_arrives COMMAND...: a VXLAN packet that COMMAND's namespace sends to n2 comes out of its device.
+# The status is 1 if it does not, and 2 if the attempt shows nothing.
 vxlan_id=$(w 1 cluster inspect | jq '.[0].vxlan_id')
 forged_arrives() {
-    local pid mac
+    local pid mac sent=true
     mac=$(ip -n "$LAB-2" -j link show wherry0 | jq -r '.[0].address')
     rm -f "$LAB_RUN"/inner*
     nsenter --net="/run/netns/$LAB-2" tcpdump -Z root -ni wherry0 --immediate-mode -U -w "$LAB_RUN/inner" 2>"$LAB_RUN/inner.err" &
@@ -37,14 +38,18 @@ forged_arrives() {
 import socket, sys
 header = b"\x08\0\0\0" + (int(sys.argv[2]) << 8).to_bytes(4, "big")
 frame = bytes.fromhex(sys.argv[3].replace(":", "")) + b"\x02\0\0\0\0\x09\x88\xb5" + b"forged-frame" * 5
-socket.socket(type=socket.SOCK_DGRAM).sendto(header + frame, (sys.argv[1], 4789))' "$PREFIX.2" "$vxlan_id" "$mac"
-    fetch "$web" in_host 1 && wait_for 10 "a later packet" grep -qa "$MARKER" "$LAB_RUN/inner"
+try:
+    socket.socket(type=socket.SOCK_DGRAM).sendto(header + frame, (sys.argv[1], 4789))
+except PermissionError:
+    print("the firewall of the sender dropped it")' "$PREFIX.2" "$vxlan_id" "$mac" || sent=false
+    fetch "$web" in_host 1 && wait_for 10 "a later packet" grep -qa "$MARKER" "$LAB_RUN/inner" || sent=false
     kill "$pid"
     wait "$pid"
+    $sent || return 2
     grep -qa forged-frame "$LAB_RUN/inner"
 }
 test_case "while the pair is plain, VXLAN from a node is accepted" forged_arrives in_host 1
-test_case "but not from its containers" not forged_arrives in_client
+test_case "but not from its containers" exits 1 forged_arrives in_client
 
 # --- before 'on' ----------------------------------------------------------------------------------
 test_case "on names a node without WireGuard" says "missing on n3: install wireguard-go" w 1 network encrypt on
@@ -60,11 +65,12 @@ test_case "they switch when the port is open" w 1 network encrypt on
 test_case "and the link shows no plain text" is_unreadable app_answers
 
 # --- what gets in ---------------------------------------------------------------------------------
-test_case "plain VXLAN is refused, even from a node's address" not forged_arrives in_host 1
+test_case "plain VXLAN is refused, even from a node's address" exits 1 forged_arrives in_host 1
 connects() { "${@:3}" timeout 2 bash -c ": </dev/tcp/$1/$2"; }
-test_case "a container does not reach its node's mesh address" not connects 240.87.0.1 8080 in_client
-test_case "nor another node's" not connects 240.87.0.2 8080 in_client
-test_case "a published port does not answer inside the tunnel" not connects 240.87.0.2 8080 in_host 1
+cannot_connect() { fetch "$web" "${@:3}" && not connects "$@"; }
+test_case "a container does not reach its node's mesh address" cannot_connect 240.87.0.1 8080 in_client
+test_case "nor another node's" cannot_connect 240.87.0.2 8080 in_client
+test_case "a published port does not answer inside the tunnel" cannot_connect 240.87.0.2 8080 in_host 1
 test_case "7400/udp cannot be published" says "7400/udp" w 1 deploy -f "$(compose port <<<'services: {a: {image: "demo/busybox:1", ports: ["7400:53/udp"]}}')"
 WHERRY_WIREGUARD=none host_up 4
 join_4() { w 4 join "$PREFIX.1" --token "$(w 1 token -q)"; }

@@ -39,7 +39,7 @@ test_case "despite a handshake, the pair stays plain and works" \
 w 1 status | sed -n "s/.*add to its firewall: //p" >"$LAB_RUN/command"
 test_case "the command from status lets it encrypt" eval 'in_host 2 bash -e "$LAB_RUN/command" && await 30 encrypted'
 test_case "check-host has no complaint about the device's port and routes" \
-    not has_text "(warning|failed) +(ports|encryption)" in_host 2 "$WHERRY" check-host --data "$LAB_DATA/2"
+    has_but_lacks "ok +[a-z]" "(warning|failed) +(ports|encryption)" in_host 2 "$WHERRY" check-host --data "$LAB_DATA/2"
 
 in_host 2 nft "delete table inet own; add table inet firewalld; add chain inet firewalld filter_INPUT { type filter hook input priority 10; };
     add rule inet firewalld filter_INPUT iifname { lo, eth0, wherry0, \"wv*\" } accept; add rule inet firewalld filter_INPUT reject"

@@ -84,12 +84,12 @@ serves() { # serves ADDRESS...
 }
 test_case "a stack deploys, and its images reach the other nodes" w 1 deploy -f "$app"
 test_case "a plan warns of ports that no client could reach" shows "closed.web.*only IPv6.*enable_ipv6" w 1 plan -f "$closed" closed
-test_case "... but not of those in a network with IPv6" not shows "only IPv6" w 1 plan -f "$app"
+test_case "... but not of those in a network with IPv6" lacks "only IPv6" w 1 plan -f "$app"
 test_case "logs through another node" soon shows started w 2 logs app.shell
 test_case "tasks reach each other across nodes, by IPv4" soon inside timeout 5 wget -qO- http://site/health
 test_case "... and by IPv6" soon inside sh -c 'timeout 5 wget -qO- "http://[$(nslookup -type=aaaa web | sed -n "s/^Address: //p")]/health"'
 test_case "a node's name has an AAAA record" shows "Address: $PREFIX6::2" inside nslookup -type=aaaa n2.node
-test_case "... and no A record" not shows "^Address: [0-9.]+\$" inside nslookup -type=a n2.node
+test_case "... and no A record" has_but_lacks "^Server:" "^Address: [0-9.]+\$" inside nslookup -type=a n2.node
 test_case "host-gateway reaches the node" soon inside timeout 5 wget -qO- http://node:8080/health
 test_case "every node serves the port and the site" soon serves "$PREFIX6::1" "$PREFIX6::2" "$PREFIX6::3"
 test_case "the task sees the client's address" shows "$PREFIX6::9" get "http://[$PREFIX6::1]:8080/cgi-bin/who"

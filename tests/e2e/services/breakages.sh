@@ -184,7 +184,7 @@ for command in "${steps[@]}"; do eval "$command" >/dev/null; done
 # The lost node's tasks move first, so that the update does not race with that.
 wait_for 60 "the loss of n3" unwell 'down for' 1
 test_case "a backup target is set" use_target directory
-test_case "the backup of a volume whose data is gone fails" not w 1 backup now app_gone
+test_case "the backup of a volume whose data is gone fails" says 'app_gone failed for target .*(has held data|is missing)' w 1 backup now app_gone
 w 1 notify add --after 9s "http://$PREFIX.254:8025/" >/dev/null
 test_case "the whole table is deployed" deploy "$second" --detach
 [ "$failed" = 0 ] || finish

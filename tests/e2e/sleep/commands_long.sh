@@ -65,7 +65,7 @@ test_case "Docker can run a command in it" eval 'id=$(docker_api "/containers/$(
     docker_api "/exec/$id/start" --json "{}" -o - | grep -ao v2'
 stopped >/dev/null
 test_case "it can be paused" w 1 container pause app.cold.1
-test_case "and then does not answer" not in_host 1 curl -sS --max-time 1 "http://$PREFIX.1:8081/"
+test_case "and then does not answer" says '^curl: \((7|28|52|55|56)\)' in_host 1 curl -sS --max-time 1 "http://$PREFIX.1:8081/"
 test_case "until it is resumed" eval 'w 1 container resume app.cold.1 && cold "^v2 "'
 
 wait $stream

@@ -117,7 +117,8 @@ test_case "so does a task that shares its network" explains kept.vpn "shares its
 sleeps kept.slow >/dev/null
 test_case "the ingress waits for a slow start, also with a POST" answers "^v1 2 1$" 1 -X POST -H "Host: slow.test" "http://$PREFIX.1/"
 sleeps kept.broken >/dev/null
-test_case "a task that fails to wake gives no answer" not answers "^v1" 1 "http://$PREFIX.1:8082/"
+test_case "a task that fails to wake gives no answer" \
+    says '^curl: \((7|28|52|55|56)\)' in_host 1 curl -fsS --max-time 120 "http://$PREFIX.1:8082/"
 test_case "and status reports it" wait_for 60 "that" unwell "kept.broken" 1
 w 1 rm kept.broken kept.unix >/dev/null
 

@@ -47,7 +47,6 @@ END
 visit() { answers "^visit $1\$" 1 "http://$PREFIX.1:8000/"; }
 visit_after_timeout() { sleeps site.web && sleep $((timeout + 1)) && visit "$1"; }
 is_held() { for pid in $(pids_in 1 "t$(task_of site.web .id)"); do cat "/proc/$pid/status"; done | grep -P '^TracerPid:\t[^0]'; }
-has_logged() { w 1 logs site.web | grep "$1"; }
 
 test_case "Gunicorn is deployed" deploy_site
 test_case "it responds" wait_for 30 "its port" visit 1
@@ -55,7 +54,7 @@ for n in 2 3 4; do
     test_case "the same worker responds after a sleep" visit_after_timeout $n
     test_case "the master runs again" wait_for 20 "its release" not is_held
 done
-test_case "no worker was killed" not has_logged "WORKER TIMEOUT"
+test_case "no worker was killed" lacks "WORKER TIMEOUT" w 1 logs site.web
 sleeps site.web >/dev/null
 test_case "it stops from its sleep" w 1 stop site
 test_case "and has heard its stop signal" exits 1 grep "did not exit" "$LAB_RUN/1.log"

@@ -53,7 +53,7 @@ test_case "a port in a range is reached" reaches shop.web $lan2 8005
 test_case "one outside it is not" blocked shop.web $lan2 5432
 test_case "a UDP port is reached" w 1 exec shop.web nslookup -type=a other.test $resolver
 test_case "but not TCP there" blocked shop.web $resolver 53
-test_case "ping is refused" not w 1 exec shop.web ping -c 1 -W 20 $lan2
+test_case "ping is refused" says "1 packets transmitted, 0 (packets )?received" w 1 exec shop.web ping -c 1 -W 20 $lan2
 test_case "an IPv6 subnet is reached" reaches shop.web $lan6 443
 test_case "at its port only" blocked shop.web $lan6 80
 test_case "a name is reached" reaches shop.web api.example.test 443
@@ -140,7 +140,7 @@ soon grep -qx api.example.test "$LAB_RUN/talk.api.example.test"
 soon grep -qx www.example.test "$LAB_RUN/talk.www.example.test"
 shop "[www.example.test, db.corp.test]" >/dev/null
 test_case "a tighter rule ends a connection that it forbids" soon grep -q ended "$LAB_RUN/talk.api.example.test"
-test_case "and no other" not grep -q ended "$LAB_RUN/talk.www.example.test"
+test_case "and no other" exits 1 grep -q ended "$LAB_RUN/talk.www.example.test"
 test_case "and replaces no task" test "$(tasks 1 shop | jq -c 'map([.id, .run]) | sort')" = "$first_tasks"
 
 # --- less usual names -----------------------------------------------------------------------------------

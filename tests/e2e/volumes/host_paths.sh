@@ -57,7 +57,8 @@ w 1 node activate n1 >/dev/null
 test_case "the home cannot change under running tasks" says 'is in use by app' w 1 path set-home "$srv" n1
 soon "$srv/dl +n2 +n2" w 1 path ls
 test_case "a drain warns that the writer will stop" says "app.writer.1 would stop.*is on n2" w 1 node drain -d n2 </dev/null
-test_case "a drain does not warn of a directory that is still empty" not prints "db.a.1" w 1 node drain -d n2 </dev/null
+test_case "a drain does not warn of a directory that is still empty" \
+    has_but_lacks "app.writer.1 would stop" "db.a.1" w 1 node drain -d n2 </dev/null
 w 1 node drain --yes -d n2 >/dev/null
 test_case "the writer waits, and status says what to do" soon "wherry path set-home" w 1 status
 test_case "the waiting task starts when its path appears" soon '^n1$' nodes late

@@ -64,7 +64,8 @@ stops_halfway() {
 }
 runs_with_data() { wait_for 60 "the data of $1" has "app.$1" "$1"; }
 test_case "a rescue that fails says so" stops_halfway stuck
-test_case "no replacement starts while the rescue fails" not inside app.stuck true
+test_case "no replacement starts while the rescue fails" \
+    says 'is not running|has no running tasks|no such (task|container)' inside app.stuck true
 rm "$(volume_path stuck /data)"
 test_case "a failed rescue is tried again" runs_with_data stuck
 stops_halfway crashed >/dev/null

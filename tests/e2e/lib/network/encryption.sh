@@ -36,6 +36,7 @@ app_locate() { web=$(web_address) client=$(client_pid); }
 in_client() { nsenter -t "$client" -n "$@"; }
 
 fetch() { "${@:2}" curl -fsS -m "${FETCH_SECONDS:-5}" "http://$1/?$MARKER" | grep -q $MARKER; }
+cannot_fetch() { says '^curl: \((7|28|52|55|56)\)' fetch "$@"; }
 
 # From a container, from a node as the ingress does, and by another node's published port.
 app_answers() {
@@ -48,7 +49,7 @@ app_is_cut_off() {
     local FETCH_SECONDS=1
     echo $MARKER | in_client bash -c "cat >/dev/udp/$web/9"
     echo $MARKER | in_host 1 bash -c "cat >/dev/udp/$web/9"
-    not fetch "$web" in_client && not fetch "$web" in_host 1 && not fetch "$PREFIX.1:8080" in_host 9
+    cannot_fetch "$web" in_client && cannot_fetch "$web" in_host 1 && cannot_fetch "$PREFIX.1:8080" in_host 9
 }
 
 # captured COMMAND...: runs it, while all that n1 and n2 exchange with anybody but host 9 is recorded
