@@ -20,6 +20,7 @@ struct container_mount {
     int64_t mode;
     char *base; /* the host directory that @source is a subpath of, or "" (container/subpath.h) */
     bool writable_below; /* @read_only does not cover what is mounted below @source */
+    bool base_mounted;   /* @base must be a mount point */
 } RECORD(container_mount);
 
 /* What to run: a record, that container_create() borrows. An empty string means the default. */

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/fileset.h"
+#include "base/reason.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/common/internal.h"
@@ -23,6 +24,23 @@ static char *base_in(const char *source, const char *dir, const char *top, int d
     return end ? str_printf("%.*s", (int)(end - source), source) : NULL;
 }
 
+char *subpath_mount_note(const struct runtime *rt, const char *name)
+{
+    return str_printf("%s/volume-mounts/%s", rt->run_dir, name);
+}
+
+static void find_mounted_volume(const struct runtime *rt, struct container_mount *mount)
+{
+    cleanup_free char *inside = str_printf("%s/", mount->source);
+    cleanup_free char *volume = base_in(inside, rt->data_dir, "volumes", 1);
+    cleanup_free char *note = volume ? subpath_mount_note(rt, strrchr(volume, '/') + 1) : NULL;
+    mount->base_mounted = note && file_exists(note);
+    if (mount->base_mounted) {
+        free(mount->base);
+        mount->base = steal(&volume);
+    }
+}
+
 void subpath_find_bases(const struct runtime *rt, struct container_spec *spec)
 {
     const struct {
@@ -36,6 +54,7 @@ void subpath_find_bases(const struct runtime *rt, struct container_spec *spec)
     };
     for (size_t i = 0; i < spec->mounts_n; i++) {
         struct container_mount *m = &spec->mounts[i];
+        find_mounted_volume(rt, m);
         for (size_t k = 0; k < ARRAY_SIZE(places) && !*str_or_empty(m->base); k++) {
             free(m->base);
             m->base = base_in(m->source, places[k].dir, places[k].top, places[k].depth);
@@ -53,8 +72,12 @@ int subpath_open(const struct container_mount *mount, struct err *err)
 {
     const bool has_base = *str_or_empty(mount->base);
     cleanup_free char *subpath = has_base ? subpath_of(mount) : NULL;
-    const int fd =
-        has_base ? beneath_open(mount->base, subpath) : open(mount->source, O_PATH | O_CLOEXEC);
+    const int fd = has_base ? beneath_open(mount->base, mount->base_mounted, subpath)
+                            : open(mount->source, O_PATH | O_CLOEXEC);
+    if (fd < 0 && mount->base_mounted && errno == ENOMEDIUM)
+        return err_set_reason(err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING,
+                              strrchr(mount->base, '/') + 1,
+                              "the volume at %.150s is no longer mounted", mount->base);
     if (fd < 0 && errno == EXDEV)
         return err_set(err, ERR_DENIED,
                        "the subpath for %.100s is a symbolic link that leads out of its volume; "
@@ -97,6 +120,8 @@ int subpath_write_list(const struct container_spec *spec, const char *state_dir,
             continue;
         cleanup_free char *point = str_printf("%s/" SHIM_SUBPATH "%zu", state_dir, i);
         cleanup_free char *subpath = subpath_of(m);
+        if (m->base_mounted)
+            buf_putc(&list, SHIM_MOUNT_POINT);
         buf_append(&list, m->base, strlen(m->base) + 1);
         buf_append(&list, subpath, strlen(subpath) + 1);
         buf_append(&list, point, strlen(point) + 1);

@@ -86,7 +86,8 @@ static int attach_shared(void)
 static int attach_subpath(const char *base, const char *subpath, const char *point)
 {
     struct stat st;
-    int fd = beneath_open(base, subpath);
+    const bool mounted = *base == SHIM_MOUNT_POINT;
+    int fd = beneath_open(base + mounted, mounted, subpath);
     if (fd < 0 || fstat(fd, &st) < 0)
         return -errno;
     int tree = (int)syscall(SYS_open_tree, fd, "",

@@ -139,6 +139,7 @@ enum shim_fd {
 /* For each subpath a directory, a path beneath it, and where to mount that for the OCI runtime,
  * each with a 0 at its end; there before the start, or not. */
 #define SHIM_FILE_SUBPATHS "subpaths"
+#define SHIM_MOUNT_POINT   '!'        /* before such a directory: it must be a mount point */
 #define SHIM_SUBPATH       "subpath-" /* and the mount's number: such a mount point */
 /* The path of its log, in place of the rotated files; there before the start, or not. With it the
  * shim listens on SHIM_SOCKET_REOPEN: for each connection it opens that path again, and answers

@@ -7,6 +7,7 @@
 #include "runtime/common/internal.h"
 #include "runtime/common/quota.h"
 #include "runtime/container/mount_probe.h"
+#include "runtime/container/subpath.h"
 #include "runtime/container/volume_fill.h"
 #include "runtime/volume/files_sync.h"
 #include "runtime/volume/identity.h"
@@ -104,7 +105,11 @@ int volume_remove(struct runtime *rt, const char *name, struct err *err)
         rv = files_volume_forget(rt, name, err);
     if (rv == 0)
         rv = volume_remove_content(rt, name, err);
-    return rv < 0 ? rv : storage_identity_forget(rt, name, false, err);
+    if (rv < 0)
+        return rv;
+    cleanup_free char *note = subpath_mount_note(rt, name);
+    unlink(note);
+    return storage_identity_forget(rt, name, false, err);
 }
 
 int volume_check_whole(struct runtime *rt, const char *name, struct err *err)

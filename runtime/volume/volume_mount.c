@@ -7,6 +7,7 @@
 #include "base/file.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/mount_probe.h"
+#include "runtime/container/subpath.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -125,8 +126,8 @@ static void digest_mount(const struct volume_mount *m, unsigned char ret[DIGEST_
 static int unmount_outdated(struct runtime *rt, const char *name, const struct volume_mount *m,
                             struct err *err)
 {
-    cleanup_free char *directory = str_printf("%s/volume-mounts", rt->run_dir);
-    cleanup_free char *record = str_printf("%s/%s", directory, name);
+    cleanup_free char *record = subpath_mount_note(rt, name);
+    cleanup_free char *directory = str_printf("%.*s", (int)(strrchr(record, '/') - record), record);
     cleanup_buf struct buf last = BUF_INIT;
     unsigned char digest[DIGEST_BYTES];
     struct err ignored;

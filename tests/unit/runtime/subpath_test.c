@@ -3,6 +3,7 @@
 #include "runtime_lab.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "runtime/container/scratch.h"
 #include "runtime/container/step.h"
 #include "runtime/files/copy.h"
@@ -139,6 +140,35 @@ static void in_a_user_namespace(void **unused)
     assert_int_equal(container_start(lab_rt, "mapped", 2, &err), ERR_DENIED);
 }
 
+/* At boot, the disk with the volumes may be mounted at any moment of a start. */
+static void a_mounted_volume_that_is_covered(void **unused)
+{
+    cleanup_free char *path = NULL, *device = str_printf("%s/device", lab_root);
+    const struct volume_mount bind = {.type = "none", .device = device, .options = "bind"};
+    (void)unused;
+    lab_command("cd %s && mkdir -p device disk/bound && echo ours >device/file", lab_root);
+    assert_ok(volume_unmount_outdated(lab_rt, "bound", &bind, &err));
+    assert_ok(volume_ensure(lab_rt, "bound", &path, &err));
+    assert_ok(volume_mount(path, &bind, &err));
+    struct container_mount mount = {.source = path, .target = "/data"};
+    lab_command("cd %s && echo \"mount --bind $PWD/disk $PWD/data/volumes\" >race", lab_root);
+    cleanup_free char *said = lab_run(
+        "bound", (struct container_spec){.mounts = &mount, .mounts_n = 1}, "cat /data/file");
+    assert_string_equal(said, "ours\n");
+
+    lab_command("cd %s && mount --bind disk data/volumes", lab_root);
+    const int covered = container_start(lab_rt, "bound", 2, &err);
+    lab_command("umount %s/data/volumes", lab_root);
+    assert_int_equal(covered, ERR_UNAVAILABLE);
+    assert_int_equal(err.reason, REASON_STORAGE_MISSING);
+
+    /* A plain volume of the same name is not expected to be mounted. */
+    assert_ok(volume_remove(lab_rt, "bound", &err));
+    lab_command("mkdir %s", path);
+    assert_ok(container_start(lab_rt, "bound", 2, &err));
+    lab_wait_end("bound");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -147,6 +177,7 @@ int main(void)
         cmocka_unit_test(in_deployed_files_and_host_directories),
         cmocka_unit_test(in_a_step),
         cmocka_unit_test(in_a_user_namespace),
+        cmocka_unit_test(a_mounted_volume_that_is_covered),
     };
     return lab_can_run() ? cmocka_run_group_tests(tests, set_up, tear_down) : 0;
 }
