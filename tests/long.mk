@@ -100,7 +100,7 @@ deps-runsc: deps-test
 long-cri: deps-runsc
 
 $(SCRIPT_PARTS:%=long-%): long-%: deps-test
-	$(MAKE) -j$$(nproc) all $(DRIVERS) $(BUILD_$*)
+	$(MAKE) -j$$(nproc) quick-jq all $(DRIVERS) $(BUILD_$*)
 	status=0; LONG=10 tests/run_scripts.sh $(LONG_$*) || status=1; \
 	$(if $(AFTER_$*),$(AFTER_$*) || status=1;) exit $$status
 

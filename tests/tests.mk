@@ -96,12 +96,12 @@ LONGEST = $(VM) $(patsubst %,tests/%.sh,e2e/network/ways e2e/volumes/storage e2e
   e2e/web/ui e2e/services/rollout e2e/cli/guide fault/reboots fault/daemon_kills fault/registry fault/nemesis)
 
 .PHONY: check check-scripts check-computed check-san check-layers check-symbols check-tidy check-e2e check-fault check-vm
-.PHONY: check-listed check-warnings check-unsanitized check-tidy-quick test-images
+.PHONY: check-listed check-warnings check-unsanitized check-tidy-quick test-images quick-jq
 
 # The web UI and the images wait for downloads, so they start first, while the compilers run.
 check: deps-test
 	@mkdir -p build && rm -f $(COUNTS) $(TIMES) $(FAILURES)
-	WHERRY_TIMES=$(TIMES) tests/cpu_time.py build $(MAKE) -j$$(($$(nproc) + 1)) build/page/assets.c test-images all $(DRIVERS)
+	WHERRY_TIMES=$(TIMES) tests/cpu_time.py build $(MAKE) -j$$(($$(nproc) + 1)) build/page/assets.c test-images quick-jq all $(DRIVERS)
 	@export WHERRY_TIMES=$(TIMES); status=0; WHERRY_COUNTS=$(COUNTS) WHERRY_FAILURES=$(FAILURES) tests/both.sh || status=1; \
 	tests/cpu_time.py --top; [ ! -e $(FAILURES) ] || cat $(FAILURES); \
 	awk -v status=$$status '{p += $$1; f += $$2; s += $$3} END {if (status && !f) f = 1; \
@@ -111,6 +111,11 @@ check: deps-test
 # Nearly every script needs these.
 test-images:
 	$(Q)deploy/demo/images.sh build/images busybox nginx redis web >/dev/null
+
+# Debian 12's jq takes ten times as long to start as later versions, which is a fifth of the scripts' CPU time.
+quick-jq:
+	$(Q)[ -x build/jq/bin/jq ] || [ "$$(jq --version)" != jq-1.6 ] || ! command -v micromamba >/dev/null || \
+	  micromamba create -q -y -p $(CURDIR)/build/jq -c conda-forge jq=1.7.1 >/dev/null || echo "note   the tests go on with jq 1.6"
 
 # What mostly waits.
 SCRIPTS = $(LONGEST) $(filter-out $(LONGEST),$(E2E) $(FAULT))

@@ -216,14 +216,15 @@ w() { # w N COMMAND...
 }
 
 wait_for() { # wait_for SECONDS WHAT COMMAND...: until it succeeds; WAIT_FACTOR times as long at most
-    local end=$((SECONDS + $1 * ${WAIT_FACTOR:-1})) what=$2
+    local end=$((SECONDS + $1 * ${WAIT_FACTOR:-1})) what=$2 attempts=0
     shift 2
     until "$@" >/dev/null 2>&1; do
         if [ $SECONDS -ge $end ]; then
             echo "timed out waiting for: $what" >&2
             return 1
         fi
-        sleep 0.05
+        # Asking costs CPU time that the hosts need.
+        if [ $((++attempts)) -le 6 ]; then sleep 0.05; else sleep 0.2; fi
     done
 }
 

@@ -13,6 +13,7 @@ top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 . "$top/tests/e2e/lib/negatives.sh"
 WHERRY=${WHERRY_PROGRAMS:-$top/build/release/bin}/wherry
 images=$top/build/images
+[ ! -x "$top/build/jq/bin/jq" ] || PATH=$top/build/jq/bin:$PATH # see quick-jq in tests.mk
 passed=0 failed=0
 WAIT_FACTOR=4 # a busy machine makes a test slower, not red
 MB=1000000
