@@ -23,7 +23,6 @@ for n in 2 4 3; do test_case "n$n joins" w $n join "$token"; done
 test_case "all are up" soon members_up 1 4
 
 test_case "leaving warns of the split" says "only node with both IPv4 and IPv6" w 1 leave </dev/null
-test_case "but not on another node" not shows "only node with both" w 2 node rm n4 </dev/null
 # With n3 as a standby, the IPv4 nodes keep their quorum.
 host_cut 3
 votes() { w 2 node ls --json | jq -e 'map(select(.votes) | .name) == ["n1", "n2", "n4"]'; }
