@@ -225,9 +225,9 @@ static void judge_tasks(struct rollout *r, bool job, const struct evidence *e, i
         r->verdict = VERDICT_FAILED;
         give_reason(r, e->failed);
         size_t len = strlen(r->reason);
-        if (e->failed->run > 0 && !job) /* a deploy of the same file does not */
+        if (e->failed->run > 0) /* a deploy of the same file does not */
             snprintf(r->reason + len, sizeof(r->reason) - len,
-                     "; run 'wherry restart %.130s' to try again", r->name);
+                     "; run 'wherry %s %.130s' to try again", job ? "job run" : "restart", r->name);
     } else if (e->looping) {
         const struct task_info *t = e->looping;
         char times[40] = "also on other nodes";

@@ -96,6 +96,17 @@ static void add_findings(struct asking *a, const struct service *s,
     }
 }
 
+/* Without a schedule, nothing starts the job again, and deploys fail until somebody does. */
+static void look_at_canceled_run(struct asking *a, const struct service *s)
+{
+    const struct job_run *run = diagnose_job_last_run(&a->view, s);
+    if (!run || run->state != JOB_CANCELED || *str_or_empty(s->spec.job.schedule))
+        return;
+    cleanup_free char *advice = str_printf("run 'wherry job run %s.%s'", s->stack, s->name);
+    add(a, title_of(s, 0), "", "canceled", REASON_CANCELED, str_copy("its last run was canceled"),
+        advice);
+}
+
 static void look_at_service(struct asking *a, const struct service *s)
 {
     cleanup_free char *start = str_printf("run 'wherry start %s.%s'", s->stack, s->name);
@@ -105,6 +116,8 @@ static void look_at_service(struct asking *a, const struct service *s)
             str_copy("its tasks are being stopped"), "");
     else if (s->stopped)
         add(a, title_of(s, 0), "", "stopped", REASON_STOPPED, str_copy("by hand"), start);
+    else
+        look_at_canceled_run(a, s);
     diagnose_service(&a->view, &a->plan, s, &findings);
     /* The advice for that is to run `wherry why`. */
     for (size_t i = 0; i < findings.findings_n; i++)

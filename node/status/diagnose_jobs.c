@@ -86,7 +86,8 @@ bool diagnose_job_result(const struct view *view, const struct service *job,
     cleanup_free char *advice = NULL;
     if (ended && ended->state == JOB_FAILED) {
         text = str_printf("its last run failed: %s", str_or_empty(ended->message));
-        advice = str_printf("see 'wherry logs %s.%s'", job->stack, job->name);
+        advice = str_printf("see 'wherry logs %s.%s', and run it again with 'wherry job run %s.%s'",
+                            job->stack, job->name, job->stack, job->name);
     } else if (was_missed(job, newest)) {
         text = str_printf("its last run was skipped: %s", str_or_empty(newest->message));
         advice = str_printf("run 'wherry job run %s.%s'; 'x-wherry: {catch-up: 6h}' lets runs "

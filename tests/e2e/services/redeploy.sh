@@ -162,4 +162,5 @@ test_case "it is no longer reported as a problem" is "No problems found." w 1 wh
 w 1 job run -d retry.job >/dev/null
 w 1 job stop retry.job >/dev/null
 test_case "a canceled run fails the deploy instead of blocking it" says "its run was canceled" deploy retry
+test_case "why says how to run it again" grep "wherry job run retry.job" <(w 1 why retry)
 finish

@@ -365,7 +365,7 @@ static void test_services(void **state)
                  "warning service app.fails: 1 of 2 tasks running: app.fails.2 on n1 is failing: "
                  "exited with 3 (tried 5 times) -> see 'wherry logs app.fails.2'\n"
                  "warning service app.job: its last run failed: it took too long -> see 'wherry "
-                 "logs app.job'\n"
+                 "logs app.job', and run it again with 'wherry job run app.job'\n"
                  "warning service app.stuck: its rollout is paused: app.stuck.1 failed -> run "
                  "'wherry rollout resume app.stuck' to continue, or 'wherry rollback app.stuck' "
                  "to roll back\n"
