@@ -93,7 +93,8 @@ static const char *advice_for_target(const struct offsite_job_info *job)
         {REASON_TARGET_DENIED, "give it new credentials with 'wherry backup target set'"},
         {REASON_TARGET_FULL, "free space there, or lower its --keep options and run 'wherry "
                              "backup prune'"},
-        {REASON_TARGET_LOCKED, "end the other program that uses it; stale locks are cleared"},
+        {REASON_TARGET_LOCKED,
+         "wait for the other restic; if it was killed, run 'restic unlock', or wait 30 minutes"},
         {REASON_NO_REPOSITORY, "bring the repository back, or start a new one with 'wherry backup "
                                "target set --replace'"},
         {REASON_WRONG_RECOVERY_KEY, "run 'wherry backup target set --key-file KEY'"},
