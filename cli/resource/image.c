@@ -31,7 +31,7 @@ static int load(struct cli *cli, const struct load_options *o, char *file, struc
         return err_wrap(err, "load %.100s", file);
     int rv = image_follow_job(cli, job.job, NULL, upload, err);
     record_release(&job_reply_type, &job);
-    return rv < 0 ? err_wrap(err, "load %.100s", file) : 0;
+    return rv < 0 ? rv : 0; /* the node's message names the file */
 }
 
 static int run_load(struct cli *cli, const void *options, int words_n, char **words,
