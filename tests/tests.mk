@@ -164,16 +164,19 @@ check-warnings: cri-header-if-possible
 	  $(filter-out $(CRI_LEFT_OUT),$(wildcard tests/unit/*/*.c tests/sim/*.c))
 
 # Unit tests and simulations run under sanitizers. These also run without: they measure or limit memory,
-# which sanitizers prevent. So does the cluster simulation, to get through more runs.
+# which sanitizers prevent. So do these, to get through more runs (tests/unit/scale.h).
 UNSANITIZED = $(patsubst %.c,$(O)/%,$(filter-out $(CRI_LEFT_OUT),$(shell grep -l __SANITIZE_ tests/unit/*/*_test.c))) \
-  $(addprefix $(O)/tests/,unit/runtime/confine_test unit/runtime/image_load_test sim/cluster_test)
+  $(addprefix $(O)/tests/,unit/runtime/confine_test unit/runtime/image_load_test unit/store/alike_test \
+  unit/scheduler/random_test sim/cluster_test sim/lease_test)
 check-unsanitized: $(UNSANITIZED)
 	SIM_CLUSTER_DAYS=30 tests/run.sh $^
 
 # With sanitizers, -O0 compiles in a third of the time of -O1, which saves more than the tests lose.
 # What the simulations spend their time in stays optimized; base/ also has a recursion that must fit a thread's stack.
 $(foreach dir,base cluster/raft scheduler tests/sim,$(call objects_in,build/san-quick,$(dir))): ALL_CFLAGS += -O1
-QUICK_SAN = SAN=address,undefined O=build/san-quick CFLAGS='-O0 -gline-tables-only'
+# Hooks that guide only a long fuzzing run are left out.
+QUICK_SAN = SAN=address,undefined O=build/san-quick \
+  CFLAGS='-O0 -gline-tables-only -fno-sanitize-coverage=trace-cmp,indirect-calls,stack-depth'
 check-san:
 	$(MAKE) $(QUICK_SAN) check-unit check-sim fuzz FUZZ_SECONDS=2 FUZZ_SEED=1
 

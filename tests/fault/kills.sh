@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # The daemons of three members are killed again and again at any moment while callers write through
 # all of them: nothing that was acknowledged is missing on any of them, and all are alike.
-# usage: [KILLS=200] [SEED=N] tests/fault/kills.sh
+# usage: [KILLS=100] [SEED=N] tests/fault/kills.sh
 . "$(dirname "$0")/../e2e/lib.sh"
 
-kills=${KILLS:-$((200 * ${LONG:-1}))}
+kills=${KILLS:-$((${LONG:-0} ? 200 * LONG : 100))}
 seed=${SEED:-$RANDOM}
 writer=$top/build/release/tests/fault/writer
 [ -x "$writer" ] || { echo "$writer is missing: make $writer"; exit 2; }

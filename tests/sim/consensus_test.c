@@ -7,14 +7,11 @@
  *
  * SIM_SEED=n runs one day again, SIM_DAYS=n runs so many, SIM_STEPS=n makes a day so long (ms).
  */
+#include "tests/unit/scale.h"
 #include "world.h"
 
 enum {
-#ifdef __SANITIZE_ADDRESS__
-    DAYS = 4,
-#else
-    DAYS = 24,
-#endif
+    DAYS = SCALE(24, 3),
     STEPS = 30000,
     WRITES_MAX = 20000,
 };

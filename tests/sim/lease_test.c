@@ -14,12 +14,13 @@
 
 #include "node/leader/outages.h"
 #include "scheduler/single.h"
+#include "tests/unit/scale.h"
 
 enum {
     NODES = 5,
     MAJORITY = 3,
     STEP_MS = 50,
-    PARTITIONS = 10000,
+    PARTITIONS = SCALE(10000, 1000),
     PARTITIONS_A_RUN = 100,
     LEASE_MS = 6000,
     ELECTION_MS = 1000,
@@ -396,7 +397,7 @@ static void never_two_holders(void **state)
                      (unsigned long long)(first_seed + run));
     }
     print_message("%d partitions, %lld placements\n", PARTITIONS, (long long)moves);
-    assert_true(moves > 500); /* it does move */
+    assert_true(moves > PARTITIONS / 20); /* it does move */
 }
 
 static void without_the_wait_there_would_be(void **state)

@@ -6,10 +6,11 @@
  *
  * SIM_SEED=n runs one day again, SIM_DAYS=n runs so many.
  */
+#include "tests/unit/scale.h"
 #include "world.h"
 
 enum {
-    DAYS = 10,
+    DAYS = SCALE(10, 3),
     STEPS = 15000,
     WRITES_MAX = 8000,
     LOOK_BACK = 40, /* writes looked for: those a late store would lack */

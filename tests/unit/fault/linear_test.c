@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The checker of histories, which the tests of faults believe. */
 #include "../../fault/linear_check.h"
+#include "tests/unit/scale.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -142,7 +143,7 @@ static void test_long_histories(void **state)
 {
     (void)state;
     uint64_t seed = 9;
-    for (int round = 0; round < 40; round++) {
+    for (int round = 0; round < SCALE(40, 5); round++) {
         struct linear_op ops[LONG];
         make_history(ops, &seed);
         assert_int_equal(linear_check_register(ops, LONG, 0), LINEAR_YES);

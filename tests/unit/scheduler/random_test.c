@@ -5,6 +5,7 @@
  * over the cluster must come to rest, propose nothing more, and every slot must have its task or a
  * reason that holds.
  */
+#include "tests/unit/scale.h"
 #include "world.h"
 
 #include <inttypes.h>
@@ -12,7 +13,7 @@
 #define S(text) ((char *)(uintptr_t)(text))
 
 enum {
-    SEEDS = 500,
+    SEEDS = SCALE(500, 50),
     EVENTS = 60,
     ROUNDS_BETWEEN = 4,
 };

@@ -12,12 +12,13 @@
 
 #include "base/digest.h"
 #include "store/internal.h"
+#include "tests/unit/scale.h"
 
 #include <ctype.h>
 #include <stdio.h>
 
 enum {
-    CHANGES = 12000,
+    CHANGES = SCALE(12000, 3000),
     EVERY = 1500, /* … a digest is compared */
     NAMES = 6,
     PLACES_MAX = 512, /* that ask for chance */

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/reason.h"
 #include "store/level.h"
+#include "tests/unit/scale.h"
 
 #include <stdio.h>
 
@@ -448,7 +449,7 @@ static void test_speed(void **state)
 {
     struct world *w = *state;
     enum {
-        STACKS = 25,
+        STACKS = SCALE(25, 1),
         TASKS = 4000,
         BATCH = 500
     };
