@@ -34,7 +34,7 @@
 #include "node/backup/backup_schedule.h"
 #include "node/backup/restore.h"
 #include "node/builds/builds.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/common/stalls.h"
 #include "node/common/waiters.h"
 #include "node/core.h"
@@ -106,16 +106,7 @@
 #include <unistd.h>
 
 enum {
-    JOB_THREADS = 4,
     LOOP_NICE = -10,
-    CALL_THREADS = 4,
-    IMAGE_THREADS = 2,
-    COPY_THREADS = 2,
-    CHECK_THREADS = 4,
-    RESOLVE_THREADS = 4,
-    BLOB_THREADS = 2,
-    PATIENCE_MS = 2000, /* with a job that should be short: it may hang on a user's file system */
-    COPY_PATIENCE_MS = 30000,
     STOP_JOBS_MS = 15000,
 };
 
@@ -472,34 +463,9 @@ static void on_consensus_stopped(void *arg)
     stop_carriers(d);
 }
 
-/* One kind of jobs after the other, then what they might still have used. */
-static void stop_next(void *arg)
+/* What the jobs might still have used is next. */
+static void on_jobs_stopped(struct daemon *d)
 {
-    struct daemon *d = arg;
-    struct jobs **kinds[] = {&d->backup->offsite_jobs,
-                             &d->notify_jobs,
-                             &d->update_jobs,
-                             &d->git_jobs,
-                             &d->jobs,
-                             &d->task->boot_jobs,
-                             &d->task->sleep_jobs,
-                             &d->task->swap_jobs,
-                             &d->call_jobs,
-                             &d->image_jobs,
-                             &d->images->build_jobs,
-                             &d->copy_jobs,
-                             &d->check_jobs,
-                             &d->resolve_jobs,
-                             &d->images->push_jobs,
-                             &d->blob_jobs,
-                             &d->network_jobs,
-                             &d->ingress_jobs,
-                             &d->task->volume_jobs};
-    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
-        if (*kinds[i]) {
-            jobs_stop(steal(kinds[i]), stop_next, d);
-            return;
-        }
     uv_close((uv_handle_t *)&stop_timer, NULL);
     if (d->consensus)
         consensus_stop(d->consensus, on_consensus_stopped, d);
@@ -555,7 +521,7 @@ static void stop_parts(struct daemon *d)
     }
     if (d->task->report)
         report_stop(d->task->report);
-    stop_next(d);
+    job_pools_stop(d, on_jobs_stopped);
 }
 
 static void stop_daemon(struct daemon *d, int code, const struct err *err)
@@ -656,21 +622,9 @@ static int open_parts(struct daemon *d, struct err *err)
     if (web_start(d, err) < 0 || docker_start(d, err) < 0)
         return err->code;
     api_clean_uploads(d);
-    d->jobs = jobs_new(&d->loop, JOB_THREADS);
-    d->call_jobs = jobs_new(&d->loop, CALL_THREADS); /* plans are made on witnesses too */
-    jobs_set_patience(d->jobs, PATIENCE_MS);
-    jobs_set_patience(d->call_jobs, PATIENCE_MS);
+    job_pools_start(d);
     if (!d->witness) {
         swap_start(d->swap);
-        d->image_jobs = jobs_new(&d->loop, IMAGE_THREADS);
-        d->copy_jobs = jobs_new(&d->loop, COPY_THREADS);
-        d->check_jobs = jobs_new(&d->loop, CHECK_THREADS);
-        jobs_set_patience(d->copy_jobs, COPY_PATIENCE_MS);
-        jobs_set_patience(d->check_jobs, PATIENCE_MS);
-        d->resolve_jobs = jobs_new(&d->loop, RESOLVE_THREADS);
-        d->blob_jobs = jobs_new(&d->loop, BLOB_THREADS);
-        d->network_jobs = jobs_new(&d->loop, 1);
-        jobs_set_idle(d->network_jobs, NETSYNC_MEND_MS + JOBS_IDLE_MS); /* it keeps its worker */
         d->images->blobs = blobs_new(d);
         builds_sweep(d);
         d->image_peers = blobs_peers(d->images->blobs);

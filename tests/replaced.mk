@@ -9,7 +9,7 @@ SEPARATE += $(addprefix base/,clock.c digest.c log.c) \
   $(addprefix cluster/,pki/identity.c pki/signature.c pki/token.c rpc/server.c) \
   $(addprefix cluster/raft/,consensus.c membership.c proposal.c quiesce.c) \
   $(addprefix runtime/,container/run.c container/sleep.c net/netlink.c) \
-  $(addprefix node/,api/api.c api/callers.c call/call.c common/workers.c images/blobs.c leader/leader.c) \
+  $(addprefix node/,api/api.c api/callers.c call/call.c common/job_pools.c images/blobs.c leader/leader.c) \
   $(addprefix node/dns/,dns.c dns_egress.c dns_forward.c resolvers.c) \
   $(addprefix node/member/,heartbeat.c leader_seat.c members.c propose.c space.c) \
   $(addprefix node/peers/,addresses.c exchange.c forward.c read.c) \

@@ -9,7 +9,7 @@
 #include "node/acme/renewal.h"
 #include "node/acme/sites.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/member/clocks.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/members.h"
@@ -25,7 +25,6 @@
 #include <uthash.h>
 
 enum {
-    THREADS = 4,
     WORKS_MAX = 16, /* at once, so that signing holds up the loop only briefly */
     GATHER_MS = 20,
     AGAIN_MS = 1000,
@@ -60,7 +59,6 @@ struct issuing {
     struct daemon *daemon;
     uv_timer_t timer;
     struct site *sites;
-    struct jobs *jobs;
     size_t jobs_n;
     size_t works_n;  /* jobs, proposals and calls */
     int64_t heir;    /* the voter that was last asked whether it is unlocked */
@@ -169,7 +167,8 @@ static void work_begin(struct issuing *s, struct site *site, enum chore chore,
 {
     bool slow = chore == CHORE_ORDER || chore == CHORE_ASK;
     /* A new leader asks about every certificate: that must leave threads for orders. */
-    if (s->works_n >= WORKS_MAX || (slow && s->jobs_n >= (chore == CHORE_ASK ? 2 : THREADS)))
+    if (s->works_n >= WORKS_MAX ||
+        (slow && s->jobs_n >= (chore == CHORE_ASK ? 2 : POOL_ACME_THREADS)))
         return; /* the end of each wakes us */
     struct work *w = mem_alloc(1, sizeof(*w));
     *w = (struct work){.issuing = s, .site = site, .chore = chore, .order.misses = site->misses};
@@ -181,10 +180,8 @@ static void work_begin(struct issuing *s, struct site *site, enum chore chore,
         work_store(w);
         return;
     }
-    if (!s->jobs)
-        s->jobs = jobs_new(&s->daemon->loop, THREADS);
     s->jobs_n++;
-    jobs_run(s->jobs, on_job, on_job_done, w);
+    daemon_job(s->daemon, POOL_ACME, on_job, on_job_done, w);
 }
 
 /* --- a look at all hosts ---------------------------------------------------------------------- */
@@ -349,8 +346,6 @@ static void on_timer(uv_timer_t *timer)
         look(s);
     else
         stand_down(s);
-    if (s->jobs && s->jobs_n == 0)
-        jobs_stop(steal(&s->jobs), free, NULL);
     if (s->stopped && s->works_n == 0) {
         uv_close((uv_handle_t *)timer, free_closed);
     } else if (s->next_ms && !uv_is_active((uv_handle_t *)timer)) {

@@ -12,7 +12,7 @@
 #include "node/backup/restore.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 
 static void answer_piece(struct api_call *c, const char *id, int64_t offset)
 {
@@ -118,7 +118,7 @@ void api_backup_list(struct api_call *c, const void *request)
     w->call = c;
     w->folder = steal(&folder);
     w->node = str_copy(c->daemon->name);
-    jobs_run(c->daemon->call_jobs, list_files, list_done, w);
+    daemon_job(c->daemon, POOL_CALLS, list_files, list_done, w);
 }
 
 /* --- restore ---------------------------------------------------------------------------------- */

@@ -6,7 +6,7 @@
 #include "base/container/signals.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/session/container_work.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/health_log.h"
@@ -162,7 +162,7 @@ void api_container_list(struct api_call *c, const void *request)
     if (w && w->one)
         add_details(c->daemon, w->targets->id, &((struct container_list_reply *)w->reply)->details);
     if (w)
-        jobs_run(c->daemon->call_jobs, work_list, done_list, w);
+        daemon_job(c->daemon, POOL_CALLS, work_list, done_list, w);
 }
 
 /* --- stats ------------------------------------------------------------------------------------ */
@@ -236,7 +236,7 @@ void api_container_stats(struct api_call *c, const void *request)
 {
     struct list_work *w = new_list(c, request);
     if (w)
-        jobs_run(c->daemon->call_jobs, work_stats, done_list, w);
+        daemon_job(c->daemon, POOL_CALLS, work_stats, done_list, w);
 }
 
 /* --- one container ---------------------------------------------------------------------------- */

@@ -4,7 +4,7 @@
 #include "cluster/pki/identity.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/task/docker_socket.h"
 
 struct linking {
@@ -35,7 +35,7 @@ void api_docker_link(struct api_call *c, const void *request)
 {
     const struct docker_link_request *r = request;
     struct linking w = {.call = c, .path = str_copy(str_or_empty(r->path))};
-    jobs_run(c->daemon->call_jobs, work_link, done_link, mem_copy(&w, sizeof(w)));
+    daemon_job(c->daemon, POOL_CALLS, work_link, done_link, mem_copy(&w, sizeof(w)));
 }
 
 void api_docker_inspect(struct api_call *c, const void *request)

@@ -8,7 +8,7 @@
 #include "node/auth/stack_access.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/common/volume_files.h"
 #include "node/images/fileset_gc.h"
 #include "runtime/common/peers.h"
@@ -213,7 +213,7 @@ void api_files_look(struct api_call *c, const void *request)
     if (r->sends)
         files_uses_list(c, reply);
     if (c->local && c->caller.trusted)
-        jobs_run(d->call_jobs, work_here, on_done, w);
+        daemon_job(d, POOL_CALLS, work_here, on_done, w);
     else
         on_done(w);
 }
@@ -232,12 +232,12 @@ void api_files_path(struct api_call *c, const void *request)
 {
     const struct files_path_request *r = request;
     if (!call_elsewhere(c, r->node, r, 0))
-        jobs_run(c->daemon->call_jobs, work_path, on_done, work_new(c, r));
+        daemon_job(c->daemon, POOL_CALLS, work_path, on_done, work_new(c, r));
 }
 
 /* --- offer, put, fetch ------------------------------------------------------------------------ */
 
-static void begin_set(struct api_call *c, const struct files_request *r, struct jobs *jobs,
+static void begin_set(struct api_call *c, const struct files_request *r, enum job_pool pool,
                       job_work_cb work)
 {
     bool valid = fileset_is_digest(r->digest) && r->blobs_n <= FILESET_BLOBS_MAX;
@@ -247,7 +247,7 @@ static void begin_set(struct api_call *c, const struct files_request *r, struct 
     if (!valid)
         api_fail_with(c, ERR_INVALID, "invalid file set");
     else if (may_serve(c, NULL, true))
-        jobs_run(jobs, work, on_done, work_new(c, r));
+        daemon_job(c->daemon, pool, work, on_done, work_new(c, r));
 }
 
 static void work_offer(void *arg)
@@ -264,7 +264,7 @@ static void work_offer(void *arg)
 
 void api_files_offer(struct api_call *c, const void *request)
 {
-    begin_set(c, request, c->daemon->call_jobs, work_offer);
+    begin_set(c, request, POOL_CALLS, work_offer);
 }
 
 static void work_put(void *arg)
@@ -291,7 +291,7 @@ static void work_put(void *arg)
 
 void api_files_put(struct api_call *c, const void *request)
 {
-    begin_set(c, request, c->daemon->copy_jobs, work_put);
+    begin_set(c, request, POOL_COPIES, work_put);
 }
 
 static void work_fetch(void *arg)
@@ -305,7 +305,7 @@ void api_files_fetch(struct api_call *c, const void *request)
 {
     const struct files_request *r = request;
     if (!call_elsewhere(c, r->node, r, wait_ms(r->bytes)))
-        begin_set(c, r, c->daemon->copy_jobs, work_fetch);
+        begin_set(c, r, POOL_COPIES, work_fetch);
 }
 
 /* --- compare ---------------------------------------------------------------------------------- */
@@ -396,5 +396,5 @@ void api_files_compare(struct api_call *c, const void *request)
     if (w->err.code != 0)
         on_done(w);
     else
-        jobs_run(d->copy_jobs, *volume ? work_compare_volume : work_compare_copies, on_done, w);
+        daemon_job(d, POOL_COPIES, *volume ? work_compare_volume : work_compare_copies, on_done, w);
 }

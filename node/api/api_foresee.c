@@ -5,7 +5,7 @@
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/leader/foresee.h"
 
 struct foreseeing {
@@ -108,5 +108,5 @@ void api_service_foresee(struct api_call *c, const void *request)
     }
     struct foreseeing *f = mem_alloc(1, sizeof(*f));
     *f = (struct foreseeing){.call = c, .before = before, .copy = copy};
-    jobs_run(c->daemon->call_jobs, work, done, f);
+    daemon_job(c->daemon, POOL_CALLS, work, done, f);
 }

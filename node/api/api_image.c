@@ -11,7 +11,7 @@
 #include "node/api/api.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/images/imagejob.h"
 
 #include <dirent.h>
@@ -218,7 +218,7 @@ void api_upload(struct api_call *c, const void *request)
     if (!first)
         str_fill(p->id, sizeof(p->id), r->id);
     attend(c->daemon, p->id, false); /* the caller cannot beat while it waits for the disk */
-    jobs_run(c->daemon->call_jobs, work_piece, done_piece, p);
+    daemon_job(c->daemon, POOL_CALLS, work_piece, done_piece, p);
 }
 
 /* --- load and pull ---------------------------------------------------------------------------- */

@@ -5,7 +5,7 @@
 #include "node/api/api.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/images/imagesave.h"
 #include "node/update/outdated.h"
 #include "runtime/image/image.h"
@@ -35,7 +35,7 @@ static void run(struct api_call *c, void (*work)(void *arg), void (*done)(void *
                              .runtime = c->daemon->runtime,
                              .image = str_copy(str_or_empty(image)),
                              .name = str_copy(str_or_empty(name))};
-    jobs_run(c->daemon->jobs, work, done, w);
+    daemon_job(c->daemon, POOL_GENERAL, work, done, w);
 }
 
 /* Answer with @record, or with the work's error, and free the work. */

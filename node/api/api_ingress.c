@@ -6,7 +6,7 @@
 #include "node/api/api.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/ingress/ingress.h"
 #include "node/ingress/route_report.h"
 #include "node/ingress/routes.h"
@@ -225,5 +225,5 @@ void api_ingress_log(struct api_call *c, const void *request)
     *r = (struct reading){.call = c, .runtime = c->daemon->runtime};
     record_copy(&ingress_log_request_type, request, &r->request);
     routes_init(&r->routes, c->daemon);
-    jobs_run(c->daemon->call_jobs, work_log, done_log, r);
+    daemon_job(c->daemon, POOL_CALLS, work_log, done_log, r);
 }

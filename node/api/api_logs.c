@@ -6,7 +6,7 @@
 #include "node/api/api.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/common/waiters.h"
 #include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
@@ -92,7 +92,7 @@ static void start_read(struct log_wait *w)
     w->ended = task_is_over(w->daemon, w->request.task_id);
     w->next_ms = clock_boot_ms() + LOG_READ_MS;
     w->err = (struct err){0};
-    jobs_run(w->daemon->call_jobs, work_read, done_read, w);
+    daemon_job(w->daemon, POOL_CALLS, work_read, done_read, w);
 }
 
 static void answer(struct log_wait *w, bool ended)

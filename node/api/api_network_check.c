@@ -7,7 +7,7 @@
 #include "node/api/link_advice.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/mesh/mesh.h"
 #include "node/mesh/routing.h"
 #include "node/peers/node_label.h"
@@ -125,5 +125,5 @@ void api_network_check(struct api_call *c, const void *request)
                               .wireguard_port = bus_port(d->bus)};
     name_path(d, path, &job->reply);
     d->task->checks_network = true;
-    jobs_run(d->call_jobs, measure, on_measured, job);
+    daemon_job(d, POOL_CALLS, measure, on_measured, job);
 }

@@ -3,7 +3,7 @@
 #include "base/base.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/leader/leader.h"
 #include "node/task/path_check.h"
 #include "store/level.h"
@@ -130,5 +130,5 @@ void api_path_check(struct api_call *c, const void *request)
     for (size_t i = 0; i < r->paths_n; i++)
         LIST_ADD(w->reply.observations) =
             (struct path_observation){.path = host_path_clean(r->paths[i])};
-    jobs_run(c->daemon->call_jobs, work_check, done_check, w);
+    daemon_job(c->daemon, POOL_CALLS, work_check, done_check, w);
 }

@@ -4,7 +4,7 @@
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
 #include "node/trust/registries.h"
@@ -183,7 +183,7 @@ static void check_login(struct setting *s)
         return;
     }
     registries_describe(&s->change.registry, s->password, &s->access);
-    jobs_run(d->resolve_jobs, work_check, done_check, s);
+    daemon_job(d, POOL_REGISTRIES, work_check, done_check, s);
 }
 
 void api_registry_set(struct api_call *c, const void *request)

@@ -6,7 +6,7 @@
 #include "node/api/storage_survey.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/leader/copies_check.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
@@ -320,6 +320,6 @@ void api_volume_promote(struct api_call *c, const void *request)
         struct promotion *p = mem_alloc(1, sizeof(*p));
         *p = (struct promotion){.call = c, .accept_loss = r->accept_loss};
         record_copy(&volume_type, &volume, &p->volume);
-        jobs_run(d->call_jobs, work_find, done_find, p);
+        daemon_job(d, POOL_CALLS, work_find, done_find, p);
     }
 }

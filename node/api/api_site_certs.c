@@ -10,7 +10,7 @@
 #include "node/acme/wanted_certs.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/ingress/floating_ip.h"
 #include "node/member/clocks.h"
 #include "node/member/daemon_parts.h"
@@ -169,7 +169,8 @@ void api_ingress_address(struct api_call *c, const void *request)
     if (c->daemon->stopping)
         api_fail_with(c, ERR_UNAVAILABLE, "this node is shutting down");
     else
-        jobs_run(c->daemon->call_jobs, check_addresses, store_addresses, mem_copy(&a, sizeof(a)));
+        daemon_job(c->daemon, POOL_CALLS, check_addresses, store_addresses,
+                   mem_copy(&a, sizeof(a)));
 }
 
 /* --- one host --------------------------------------------------------------------------------- */

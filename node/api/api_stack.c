@@ -23,7 +23,7 @@
 #include "node/auth/shared_access.h"
 #include "node/auth/stack_access.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/ingress/route_report.h"
 #include "node/leader/backup_plan.h"
 #include "node/leader/copies_check.h"
@@ -324,7 +324,7 @@ static void on_disks_surveyed(void *arg)
     if (d->stopping)
         done_try(t);
     else
-        jobs_run(d->call_jobs, work_try, done_try, t);
+        daemon_job(d, POOL_CALLS, work_try, done_try, t);
 }
 
 static void check_copies(struct deploying *w)
@@ -522,7 +522,7 @@ static void on_surveyed(void *arg)
     struct daemon *d = p->deploying->call->daemon;
     if (!d->stopping) {
         bind_homes_choose(d->store, &p->deploying->survey, &p->deploying->request);
-        jobs_run(d->call_jobs, work_plan, done_plan, p);
+        daemon_job(d, POOL_CALLS, work_plan, done_plan, p);
         return;
     }
     err_set(&p->err, ERR_UNAVAILABLE, "this node is shutting down");

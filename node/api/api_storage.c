@@ -8,7 +8,7 @@
 #include "node/api/api_replication.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 #include "node/peers/daemon_parts.h"
@@ -340,7 +340,7 @@ void api_volume_start_empty(struct api_call *c, const void *request)
     g->use.existed = waits_here(d, key);
     g->use.settle = true;
     g->use.key = steal(&key);
-    jobs_run(d->call_jobs, work_give_up, done_give_up, g);
+    daemon_job(d, POOL_CALLS, work_give_up, done_give_up, g);
 }
 
 /* --- storage.check ---------------------------------------------------------------------------- */

@@ -13,7 +13,7 @@
 #include "node/api/slot_volumes.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/heartbeat.h"
 #include "node/member/propose.h"
@@ -261,7 +261,7 @@ static struct work *begin(struct api_call *c, const char *node, const char *volu
 
 static void go(struct work *w)
 {
-    jobs_run(w->call->daemon->jobs, on_work, on_done, w);
+    daemon_job(w->call->daemon, POOL_GENERAL, on_work, on_done, w);
 }
 
 /* --- what the disk says ----------------------------------------------------------------------- */

@@ -6,7 +6,7 @@
 #include "node/api/api_replication.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "runtime/volume/volume_snapshot.h"
 
 #include <time.h>
@@ -65,7 +65,7 @@ static void begin(struct api_call *c, const struct snapshot_request *r, void (*r
     w->name = str_copy(str_or_empty(r->name));
     w->running = r->running;
     w->run = run;
-    jobs_run(d->jobs, on_work, on_done, w);
+    daemon_job(d, POOL_GENERAL, on_work, on_done, w);
 }
 
 static void add(struct work *w, const char *volume, const char *name, int64_t created_ms,

@@ -6,7 +6,7 @@
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/dns/dns_refusals.h"
 #include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
@@ -187,7 +187,7 @@ static void survey_node(struct daemon *d, const struct egress_blocked_request *r
         LIST_ADD(s->subjects) = (struct subject){str_copy(request->services[i]), rules.policy};
     }
     s->filter = netsync_egress(d->task->netsync);
-    jobs_run(d->network_jobs, work_survey, done_survey, s);
+    daemon_job(d, POOL_NETWORK, work_survey, done_survey, s);
 }
 
 static void answer_call(void *arg, const struct err *err, struct why_reply *reply)

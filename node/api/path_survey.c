@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "node/api/bind_homes.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/leader/foresee.h"
 #include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
@@ -76,7 +76,7 @@ static void ask(struct daemon *d, struct asking *asking, int64_t node_id,
         for (size_t i = 0; i < request->paths_n; i++)
             LIST_ADD(q->reply.observations) =
                 (struct path_observation){.path = str_copy(request->paths[i])};
-        jobs_run(d->call_jobs, check_here, on_answered, q);
+        daemon_job(d, POOL_CALLS, check_here, on_answered, q);
         return;
     }
     record_encode(&path_check_request_type, request, &body);

@@ -6,7 +6,7 @@
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/leader/port_allocation.h"
 #include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
@@ -79,7 +79,7 @@ void api_network_ports(struct api_call *c, const void *request)
     struct look *w = mem_alloc(1, sizeof(*w));
     w->call = c;
     record_copy(&network_ports_request_type, request, &w->request);
-    jobs_run(c->daemon->jobs, look, on_look, w);
+    daemon_job(c->daemon, POOL_GENERAL, look, on_look, w);
 }
 
 /* --- everywhere ------------------------------------------------------------------------------- */
@@ -293,7 +293,7 @@ static void ask_all(struct check *check)
             ask(check, &nodes[i]);
     record_free_list(&node_type, nodes, n);
     if (check->request.ports_n > 0 && d->runtime)
-        jobs_run(d->jobs, look_here, on_here, check);
+        daemon_job(d, POOL_GENERAL, look_here, on_here, check);
     else
         answered(check);
 }

@@ -5,7 +5,7 @@
 #include "base/file.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/member/members.h"
 #include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
@@ -100,7 +100,7 @@ static void survey_here(struct question *q, const struct survey_request *request
                         void (*done)(void *arg))
 {
     record_copy(&survey_request_type, request, &q->request);
-    jobs_run(q->daemon->call_jobs, work_survey, done, q);
+    daemon_job(q->daemon, POOL_CALLS, work_survey, done, q);
 }
 
 static void done_call(void *arg)

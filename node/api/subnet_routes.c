@@ -7,7 +7,7 @@
 #include "node/api/api.h"
 #include "node/auth/address_rights.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/dns/resolvers.h"
 #include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
@@ -82,7 +82,7 @@ static void look_up(struct daemon *d, const struct network_routes_request *reque
     l->resolvers_n = resolvers_for(d, (struct in_addr){0}, l->resolvers, RESOLVERS_MAX);
     l->cb = cb;
     l->arg = arg;
-    jobs_run(d->call_jobs, work_lookup, done_lookup, l);
+    daemon_job(d, POOL_CALLS, work_lookup, done_lookup, l);
 }
 
 static void answer_call(void *arg, const struct err *err, const struct network_routes_reply *reply)

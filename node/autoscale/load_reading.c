@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/ingress/haproxy_usage.h"
 #include "node/ingress/ingress.h"
 #include "runtime/container/stats.h"
@@ -82,5 +82,5 @@ void load_reading_take(struct daemon *d, const struct load_reading *question, lo
     t->reading.ingress = question->requests_n > 0 && ingress_serves(d->ingress)
                              ? LOAD_INGRESS_READ
                              : LOAD_INGRESS_ABSENT;
-    jobs_run(d->call_jobs, work, on_done, t);
+    daemon_job(d, POOL_CALLS, work, on_done, t);
 }

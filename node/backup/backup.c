@@ -6,7 +6,7 @@
 #include "base/digest.h"
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 
 enum {
     IDLE_MS = 60000, /* a copy that nobody asks for so long is dropped */
@@ -206,7 +206,7 @@ int backups_take(struct backups *b, backup_ready_cb cb, void *arg, struct err *e
         err_set(&m->err, ERR_TOOBIG, "the cluster state is too large to back up (%zu bytes)",
                 m->state.len);
     uv_timer_start(&b->timer, on_timer, LOOK_MS, LOOK_MS);
-    jobs_run(d->jobs, make_work, make_done, m);
+    daemon_job(d, POOL_GENERAL, make_work, make_done, m);
     return 0;
 }
 

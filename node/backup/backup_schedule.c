@@ -9,7 +9,7 @@
 #include "node/backup/backup_folder.h"
 #include "node/backup/daemon_parts.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/common/tick.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/members.h"
@@ -165,7 +165,7 @@ static void run(struct backup_schedule *s, job_work_cb work, job_done_cb done,
     w->keep = s->policy.keep;
     str_fill(w->file.cluster, sizeof(w->file.cluster), identity_cluster(s->daemon->identity));
     str_fill(w->file.node, sizeof(w->file.node), s->daemon->name);
-    jobs_run(s->daemon->copy_jobs, work, done, w);
+    daemon_job(s->daemon, POOL_COPIES, work, done, w);
 }
 
 static void work_free(struct backup_work *w)

@@ -10,7 +10,6 @@ struct backup_parts {
     struct backup_schedule *schedule;        /* it writes backups by itself; NULL of a witness */
     struct offsite *offsite;                 /* NULL while there is no target */
     struct offsite_repository *repositories; /* that are open: a list */
-    struct jobs *offsite_jobs;               /* NULL until the first */
 };
 
 #endif

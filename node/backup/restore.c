@@ -12,7 +12,7 @@
 #include "node/backup/offsite_state.h"
 #include "node/backup/old_key.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/join/daemon_parts.h"
 #include "node/join/join.h"
 #include "node/member/clocks.h"
@@ -238,7 +238,7 @@ static void begin(struct restoring *r, struct daemon *d, bool dry_run, restore_c
         return;
     }
     d->join->joining = true;
-    jobs_run(d->jobs, r->offsite ? work_offsite : work, done, r);
+    daemon_job(d, POOL_GENERAL, r->offsite ? work_offsite : work, done, r);
 }
 
 void restore_begin(struct daemon *d, const char *path, const char *site_key, const char *old_key,

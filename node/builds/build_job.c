@@ -7,7 +7,7 @@
 #include "cluster/api/api.h"
 #include "node/builds/build_network.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/images/blobs.h"
 #include "node/images/daemon_parts.h"
 #include "node/peers/exchange.h"
@@ -263,9 +263,7 @@ const char *build_job_start(struct daemon *d, const struct build_order *order, c
     if (waiting > 0)
         buf_printf(&job->output, "waiting for %zu earlier build%s on %s\n", waiting,
                    waiting == 1 ? "" : "s", d->name);
-    if (!d->images->build_jobs)
-        d->images->build_jobs = jobs_new(&d->loop, 1);
-    jobs_run(d->images->build_jobs, work, on_done, job);
+    daemon_job(d, POOL_BUILDS, work, on_done, job);
     return job->id;
 }
 

@@ -7,7 +7,7 @@
 #include "node/call/call.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/images/blobs.h"
 #include "node/images/daemon_parts.h"
 #include "node/peers/exchange.h"
@@ -232,5 +232,5 @@ void builds_find(struct api_call *c, const void *request)
     for (size_t i = 0; i < r->wishes_n && !r->own; i++)
         find_deployed(d->store, r->stack, &s->request.wishes[i], &s->deployed[i]);
     /* Apart, so that two members who ask each other never wait for each other's threads. */
-    jobs_run(r->own ? d->blob_jobs : d->resolve_jobs, work, on_done, s);
+    daemon_job(d, r->own ? POOL_BLOBS : POOL_REGISTRIES, work, on_done, s);
 }

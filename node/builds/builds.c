@@ -11,7 +11,7 @@
 #include "node/call/call.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "runtime/builder/builder.h"
 #include "store/level.h"
 #include "store/quota_cover.h"
@@ -192,5 +192,5 @@ static void on_swept(void *runtime)
 
 void builds_sweep(struct daemon *d)
 {
-    jobs_run(d->image_jobs, sweep, on_swept, d->runtime);
+    daemon_job(d, POOL_IMAGES, sweep, on_swept, d->runtime);
 }

@@ -22,6 +22,7 @@
 #define WHERRY_NODE_COMMON_DAEMON_H
 
 #include "base/clock.h"
+#include "node/common/job_pools.h"
 #include "node/node.h"
 #include "store/store.h"
 
@@ -64,20 +65,8 @@ struct daemon {
     struct resource *resources; /* that services may reserve, sorted */
     size_t resources_n;
 
-    /* Threads for each kind of work, so that what is slow by nature holds up only its like. */
-    struct jobs *jobs;      /* general: what containers and the local index need, seconds at most */
-    struct jobs *call_jobs; /* what callers ask of containers, as often as they like */
-    struct jobs *image_jobs;   /* pulls and loads: minutes */
-    struct jobs *copy_jobs;    /* copies and commits of containers: minutes */
-    struct jobs *check_jobs;   /* health checks: each up to its own time-out */
-    struct jobs *resolve_jobs; /* questions to registries: seconds each */
-    struct jobs *blob_jobs;    /* what other members read of our images; NULL of a witness */
-    struct jobs *notify_jobs;  /* messages to the outside; NULL until the first */
-    struct jobs *update_jobs;  /* looks for newer images; NULL until the first */
-    struct jobs *git_jobs;     /* polls of git sources, and their deploys; NULL until the first */
-    struct jobs *network_jobs; /* one thread: network_apply() may not run twice at once */
-    struct jobs *ingress_jobs; /* one thread, once there is a route */
-    atomic_bool giving_up;     /* set at the stop: long jobs end early */
+    struct job_pools pools;
+    atomic_bool giving_up;                   /* set at the stop: long jobs end early */
     const struct runtime_peers *image_peers; /* other members' images; NULL: they are not asked */
     struct runtime *runtime;                 /* NULL of a witness */
     int lock_fd; /* of a witness: its data folder is locked; else the runtime does */

@@ -2,7 +2,7 @@
 #include "node/dns/dns_egress.h"
 
 #include "base/base.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/dns/dns_refusals.h"
 #include "node/task/agent.h"
 #include "node/task/daemon_parts.h"
@@ -190,7 +190,7 @@ static void start_learning(struct dns *dns)
     *job = (struct learning){
         .dns = dns, .filter = netsync_egress(d->task->netsync), .held = steal(&dns->held)};
     dns->learning = true;
-    jobs_run(d->network_jobs, work_learn, done_learn, job);
+    daemon_job(d, POOL_NETWORK, work_learn, done_learn, job);
 }
 
 static bool read_address(const ldns_rr *rr, struct in6_addr *ret)

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/process.h"
 #include "cluster/pki/seal.h"
+#include "node/common/job_pools.h"
 #include "node/git/gitops.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
@@ -137,7 +138,6 @@ static void work(void *arg)
 void git_task_run(struct git_task *t, job_done_cb done)
 {
     struct daemon *d = t->gitops->daemon;
-    if (!d->git_jobs)
-        d->git_jobs = jobs_new(&d->loop, GIT_POLLS_AT_ONCE + GIT_DEPLOYS_AT_ONCE);
-    jobs_run(d->git_jobs, work, done, t);
+    _Static_assert(GIT_POLLS_AT_ONCE + GIT_DEPLOYS_AT_ONCE <= POOL_GIT_THREADS, "no job waits");
+    daemon_job(d, POOL_GIT, work, done, t);
 }

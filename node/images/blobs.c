@@ -5,7 +5,7 @@
 #include "base/delta/chunks.h"
 #include "base/delta/gzip_tokens.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/images/blob_plan.h"
 #include "node/images/blob_verbs.h"
 #include "node/images/blob_wants.h"
@@ -337,7 +337,7 @@ bool blobs_on_call(struct daemon *d, int64_t from, const struct call *call, blob
     }
     q->next = d->images->blobs->questions;
     d->images->blobs->questions = q;
-    jobs_run(d->blob_jobs, verbs[i].work, on_done, q);
+    daemon_job(d, POOL_BLOBS, verbs[i].work, on_done, q);
     return true;
 }
 

@@ -8,8 +8,6 @@
 struct images_parts {
     struct blobs *blobs;
     struct imagecare *imagecare;
-    struct jobs *build_jobs;          /* one thread; NULL before the first build */
-    struct jobs *push_jobs;           /* for clients of the registry; NULL before the first */
     struct image_replication *upkeep; /* of pushed images; NULL before the first */
 };
 

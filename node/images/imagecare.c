@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/images/fileset_gc.h"
 #include "runtime/builder/builder.h"
 #include "runtime/image/format/image_name.h"
@@ -143,7 +143,7 @@ static void done_keep(void *arg)
     care->files_again = care->fetching;
     if (care->has_files && !care->fetching && !care->stopping) {
         care->fetching = true;
-        jobs_run(care->daemon->image_jobs, work_files, done_files, job);
+        daemon_job(care->daemon, POOL_IMAGES, work_files, done_files, job);
     } else {
         free_job(job);
     }
@@ -164,7 +164,7 @@ static void keep(struct imagecare *care)
     care->has_files = job->files.digests_n > 0;
     care->keeping = true;
     care->again = false;
-    jobs_run(d->jobs, work_keep, done_keep, job);
+    daemon_job(d, POOL_GENERAL, work_keep, done_keep, job);
 }
 
 static void on_soon(uv_timer_t *timer)
@@ -239,7 +239,7 @@ static void on_look(uv_timer_t *timer)
     struct room_job *job = mem_alloc(1, sizeof(*job));
     job->care = care;
     care->clearing = true;
-    jobs_run(care->daemon->image_jobs, work_room, done_room, job);
+    daemon_job(care->daemon, POOL_IMAGES, work_room, done_room, job);
 }
 
 bool imagecare_is_short(const struct imagecare *care)

@@ -6,7 +6,7 @@
 #include "base/reason.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "runtime/builder/builder.h"
 #include "runtime/common/registry.h"
 #include "runtime/files/commit.h"
@@ -209,7 +209,7 @@ static void start(struct daemon *d, struct image_job *j, char id[IMAGE_JOB_ID])
     check(pthread_mutex_init(&j->lock, NULL) == 0);
     j->next = jobs;
     jobs = j;
-    jobs_run(d->image_jobs, work, done, j);
+    daemon_job(d, POOL_IMAGES, work, done, j);
 }
 
 int image_job_load(struct daemon *d, const char *path, const char *file, const char *name,

@@ -6,7 +6,7 @@
 #include "base/digest.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "runtime/image/image.h"
 
 enum {
@@ -69,7 +69,7 @@ static void forget(struct daemon *d, struct save *s)
             break;
         }
     saves_n--;
-    jobs_run(d->jobs, work_close, done_close, s);
+    daemon_job(d, POOL_GENERAL, work_close, done_close, s);
 }
 
 static void forget_idle(struct daemon *d)
@@ -126,7 +126,7 @@ static void start_read(struct api_call *c, struct save *s, const struct image_sa
     for (size_t i = 0; i < r->names_n; i++)
         w->names[i] = str_copy(str_or_empty(r->names[i]));
     s->busy = true;
-    jobs_run(c->daemon->jobs, work_read, done_read, w);
+    daemon_job(c->daemon, POOL_GENERAL, work_read, done_read, w);
 }
 
 static void begin(struct api_call *c, const struct image_save_request *r)

@@ -8,7 +8,7 @@
 #include "cluster/bus/bus.h"
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/ingress/ingress.h"
 #include "node/status/diagnose.h"
 #include "node/trust/daemon_parts.h"
@@ -45,7 +45,6 @@ struct address_set {
 struct floating_ip {
     struct daemon *daemon;
     uv_timer_t timer;
-    struct jobs *jobs;
     size_t jobs_n;
     bool stopped;
     struct address_set addresses;
@@ -85,8 +84,6 @@ static void on_job(void *arg)
 
 static void release_idle(struct floating_ip *f)
 {
-    if (f->jobs_n == 0 && f->jobs && (f->stopped || f->addresses.n == 0))
-        jobs_stop(steal(&f->jobs), free, NULL);
     if (f->jobs_n == 0 && f->stopped)
         uv_close((uv_handle_t *)&f->timer, free_closed);
 }
@@ -107,10 +104,8 @@ static void set_link(struct floating_ip *f, const struct address_set *addresses,
     struct link_job *job = mem_alloc(1, sizeof(*job));
     *job = (struct link_job){
         .floating = f, .addresses = *addresses, .seconds = seconds, .announce = announce};
-    if (!f->jobs)
-        f->jobs = jobs_new(&f->daemon->loop, 1);
     f->jobs_n++;
-    jobs_run(f->jobs, on_job, on_job_done, job);
+    daemon_job(f->daemon, POOL_FLOATING_IP, on_job, on_job_done, job);
 }
 
 /* --- who holds them --------------------------------------------------------------------------- */

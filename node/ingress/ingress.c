@@ -7,7 +7,7 @@
 #include "cluster/pki/seal.h"
 #include "node/acme/sites.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/ingress/haproxy_sync.h"
 #include "node/task/task_drain.h"
 #include "store/route.h"
@@ -200,9 +200,7 @@ static void on_timer(uv_timer_t *timer)
         read_sites(ingress, job);
     ingress->due = ingress->sites_due = false;
     ingress->running = true;
-    if (!d->ingress_jobs)
-        d->ingress_jobs = jobs_new(&d->loop, 1);
-    jobs_run(d->ingress_jobs, work, done, job);
+    daemon_job(d, POOL_INGRESS, work, done, job);
 }
 
 /* --- for others ------------------------------------------------------------------------------ */

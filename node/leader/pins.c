@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "cluster/api/api.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/leader/pin_architectures.h"
 #include "node/leader/pin_rules.h"
 #include "runtime/common/peers.h"
@@ -507,5 +507,5 @@ void pins_resolve(struct daemon *d, struct deploy_request *deploy, bool may_ask,
     }
     uv_timer_start(&p->timer, on_timer, PINS_MS, 0);
     for (size_t i = 0; i < p->lookups_n; i++)
-        jobs_run(d->resolve_jobs, work, on_answer, p->lookups[i]);
+        daemon_job(d, POOL_REGISTRIES, work, on_answer, p->lookups[i]);
 }

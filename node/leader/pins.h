@@ -6,7 +6,7 @@
  *                        └──► ASKING: a job for each image ──all answered────► conclude ──► done
  *                                         └── PINS_MS are over: what is known by then counts
  *
- * The jobs have threads of their own (resolve_jobs), a few at a time: a pull that takes minutes
+ * The jobs have threads of their own (POOL_REGISTRIES), a few at a time: a pull that takes minutes
  * holds up no deploy. A job that answers too late is thrown away. A registry that did not answer is
  * not asked again for a moment: a deploy is planned first, and would wait twice.
  *

@@ -6,7 +6,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/mesh/routing.h"
 #include "runtime/net/host_routes.h"
 #include "runtime/net/netname.h"
@@ -254,8 +254,6 @@ bool mesh_device_sync(struct mesh *m, bool poll)
             m->peers[i].route.endpoint = (struct wireguard_endpoint){0};
     m->probe = false;
     m->running = true;
-    if (!d->network_jobs) /* on a witness */
-        d->network_jobs = jobs_new(&d->loop, 1);
-    jobs_run(d->network_jobs, work, done, job);
+    daemon_job(d, POOL_NETWORK, work, done, job);
     return true;
 }

@@ -7,17 +7,13 @@
 #include "base/log.h"
 #include "cluster/pki/identity.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 #include "node/notify/notification.h"
 #include "node/trust/notifiers.h"
 
 #include <unistd.h>
-
-enum {
-    THREADS = 2
-};
 
 struct courier {
     struct daemon *daemon;
@@ -152,11 +148,7 @@ static void start(struct courier *c)
         on_sent(c);
         return;
     }
-    if (!d->notify_jobs) {
-        d->notify_jobs = jobs_new(&d->loop, THREADS);
-        jobs_set_patience(d->notify_jobs, NOTICE_MAIL_TIMEOUT_MS);
-    }
-    jobs_run(d->notify_jobs, work, on_sent, c);
+    daemon_job(d, POOL_NOTIFY, work, on_sent, c);
 }
 
 static void on_noted(void *arg, const struct change_result *result)

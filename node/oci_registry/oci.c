@@ -8,7 +8,7 @@
 #include "node/api/api.h"
 #include "node/auth/unix_user.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/oci_registry/oci_internal.h"
 
 enum {
@@ -119,7 +119,7 @@ void oci_work(struct oci_request *q, oci_step_cb work, oci_step_cb next)
     q->next = next;
     q->busy = true;
     if (!q->daemon->stopping) {
-        jobs_run(holders_jobs(q->daemon), run, go_on, q);
+        daemon_job(q->daemon, POOL_PUSHES, run, go_on, q);
         return;
     }
     err_set(&q->err, ERR_UNAVAILABLE, "this node is shutting down");

@@ -9,6 +9,7 @@
 #include "node/backup/daemon_parts.h"
 #include "node/backup/offsite_state.h"
 #include "node/common/daemon.h"
+#include "node/common/job_pools.h"
 #include "node/member/heartbeat.h"
 #include "node/offsite/claim.h"
 #include "runtime/volume/volume_capture.h"
@@ -242,7 +243,7 @@ static void sweep_if_due(struct offsite *o)
     o->has_new_urls = false;
     o->sweeping = true;
     store_each(o->daemon->store, TABLE_OFFSITE_TARGET, add_url, o);
-    jobs_run(o->daemon->jobs, do_sweep, on_swept, o);
+    daemon_job(o->daemon, POOL_GENERAL, do_sweep, on_swept, o);
 }
 
 static void poll_all(struct offsite *o)

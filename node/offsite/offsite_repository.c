@@ -5,15 +5,11 @@
 #include "cluster/pki/identity.h"
 #include "node/backup/daemon_parts.h"
 #include "node/common/daemon.h"
+#include "node/common/job_pools.h"
 #include "node/offsite/lock_holder.h"
 #include "node/trust/offsite_targets.h"
 
 #include <utlist.h>
-
-enum {
-    THREADS = 4,
-    PATIENCE_MS = 200,
-};
 
 static void on_progress(void *arg, int64_t done_bytes, int64_t total_bytes)
 {
@@ -78,11 +74,7 @@ void offsite_repository_free(struct offsite_repository *repository)
 void offsite_jobs_run(struct daemon *d, job_work_cb work, job_done_cb done, void *arg)
 {
     check(!d->stopping);
-    if (!d->backup->offsite_jobs) {
-        d->backup->offsite_jobs = jobs_new(&d->loop, THREADS);
-        jobs_set_patience(d->backup->offsite_jobs, PATIENCE_MS);
-    }
-    jobs_run(d->backup->offsite_jobs, work, done, arg);
+    daemon_job(d, POOL_OFFSITE, work, done, arg);
 }
 
 void offsite_repositories_cancel(struct daemon *d)

@@ -8,7 +8,7 @@
 #include "cluster/bus/bus.h"
 #include "cluster/pki/identity.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/peers/book.h"
 #include "node/peers/node_label.h"
 #include "node/peers/peers.h"
@@ -74,7 +74,7 @@ static void write_if_changed(struct addresses *a)
     job->dir = str_copy(a->dir);
     record_copy(&peers_type, &a->peers, &job->peers);
     a->writing = true;
-    jobs_run(d->jobs, write_work, write_done, job);
+    daemon_job(d, POOL_GENERAL, write_work, write_done, job);
 }
 
 static void changed(struct addresses *a)

@@ -15,7 +15,7 @@
 #include "base/log.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/images/blob_wants.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
@@ -86,7 +86,7 @@ static void on_listed(void *arg, const struct change_result *result)
     struct commit *m = arg;
     m->err = result->err;
     if (m->err.code == 0 && m->change.tag && !m->daemon->stopping)
-        jobs_run(holders_jobs(m->daemon), work_names, on_done, m);
+        daemon_job(m->daemon, POOL_PUSHES, work_names, on_done, m);
     else
         on_done(m);
 }
@@ -213,5 +213,5 @@ void push_manifest(struct api_call *c, const void *request)
     if (image_ref_parse(str_or_empty(r->name), &m->ref, &m->err) < 0)
         on_done(m);
     else
-        jobs_run(c->daemon->copy_jobs, work_here, ask_next, m);
+        daemon_job(c->daemon, POOL_COPIES, work_here, ask_next, m);
 }

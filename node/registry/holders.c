@@ -16,19 +16,11 @@
 #include <time.h>
 
 enum {
-    THREADS = 4,
     HAVE_MS = 5000,
     READ_MS = 30000,
     READ_TRIES = 3,
     BUSY_MS = 50,
 };
-
-struct jobs *holders_jobs(struct daemon *d)
-{
-    if (!d->images->push_jobs)
-        d->images->push_jobs = jobs_new(&d->loop, THREADS);
-    return d->images->push_jobs;
-}
 
 static void note_copy(struct held_blob *blob, int64_t member, int64_t size)
 {

@@ -15,7 +15,6 @@
 struct buf;
 struct daemon;
 struct err;
-struct jobs;
 
 /* Begin with a valid digest, and zeros. */
 struct held_blob {
@@ -24,9 +23,6 @@ struct held_blob {
     int64_t holder; /* the first member that has it; 0: none */
     size_t copies;
 };
-
-/* The threads for clients of the registry. Loop thread, and not while the daemon stops. */
-struct jobs *holders_jobs(struct daemon *d);
 
 /* Find a member that has @blob, this one first. ERR_NOTFOUND. */
 int holders_find(struct daemon *d, struct held_blob *blob, struct err *err);

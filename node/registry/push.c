@@ -6,7 +6,7 @@
 #include "base/reason.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/images/blobs.h"
 #include "node/images/daemon_parts.h"
 #include "node/member/daemon_parts.h"
@@ -155,8 +155,8 @@ void push_offer(struct api_call *c, const void *request)
     else if (r->layers_n > IMAGE_LAYERS_MAX)
         api_fail_with(c, ERR_TOOBIG, "the image has too many layers (limit %d)", IMAGE_LAYERS_MAX);
     else if (push_admit(c)) /* apart, so that two members never wait for each other's threads */
-        jobs_run(c->from ? c->daemon->call_jobs : holders_jobs(c->daemon), work_offer, on_done,
-                 work_new(c, r));
+        daemon_job(c->daemon, c->from ? POOL_CALLS : POOL_PUSHES, work_offer, on_done,
+                   work_new(c, r));
 }
 
 /* --- between members -------------------------------------------------------------------------- */
@@ -173,7 +173,7 @@ static void work_keep(void *arg)
 void push_keep(struct api_call *c, const void *request)
 {
     if (push_admit(c))
-        jobs_run(c->daemon->image_jobs, work_keep, on_done, work_new(c, request));
+        daemon_job(c->daemon, POOL_IMAGES, work_keep, on_done, work_new(c, request));
 }
 
 static void work_rename(void *arg)
@@ -186,7 +186,7 @@ static void work_rename(void *arg)
 void push_rename(struct api_call *c, const void *request)
 {
     if (push_admit(c))
-        jobs_run(c->daemon->call_jobs, work_rename, on_done, work_new(c, request));
+        daemon_job(c->daemon, POOL_CALLS, work_rename, on_done, work_new(c, request));
 }
 
 void push_rename_everywhere(struct daemon *d, char *name)
@@ -214,7 +214,7 @@ static void on_removed(void *arg, const struct change_result *result)
     struct work *w = arg;
     w->err = result->err;
     if (w->err.code == 0 && !w->daemon->stopping)
-        jobs_run(holders_jobs(w->daemon), work_remove, on_done, w);
+        daemon_job(w->daemon, POOL_PUSHES, work_remove, on_done, w);
     else
         on_done(w);
 }

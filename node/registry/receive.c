@@ -7,7 +7,7 @@
 #include "base/digest.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/registry/holders.h"
 #include "runtime/common/peers.h"
 #include "runtime/image/image_similar.h"
@@ -58,7 +58,7 @@ static void begin(struct api_call *c, const void *request, job_work_cb work)
     w->call = c;
     w->daemon = c->daemon;
     record_copy(c->verb->request, request, &w->blob);
-    jobs_run(holders_jobs(c->daemon), work, on_done, w);
+    daemon_job(c->daemon, POOL_PUSHES, work, on_done, w);
 }
 
 static void work_similar(void *arg)

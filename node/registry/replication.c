@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/images/blob_verbs.h"
 #include "node/images/daemon_parts.h"
 #include "node/images/fileset_gc.h"
@@ -134,7 +134,7 @@ static void on_timer(uv_timer_t *timer)
     *c = (struct count){.daemon = d, .members = members};
     read_state(c, d->store);
     u->counting = true;
-    jobs_run(d->image_jobs, work, on_counted, c);
+    daemon_job(d, POOL_IMAGES, work, on_counted, c);
 }
 
 static void tell_runtime(struct daemon *d)

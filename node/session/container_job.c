@@ -7,7 +7,7 @@
 #include "base/reason.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/common/waiters.h"
 #include "node/session/daemon_parts.h"
 
@@ -155,7 +155,7 @@ void container_job_start(struct api_call *c, const void *request,
     check(pthread_mutex_init(&e->lock, NULL) == 0);
     e->next = entries;
     entries = e;
-    jobs_run(d->copy_jobs, work, done, e);
+    daemon_job(d, POOL_COPIES, work, done, e);
     struct job_reply reply = {.job = e->id};
     api_reply(c, &reply);
 }

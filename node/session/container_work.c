@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/common/waiters.h"
 #include "node/session/daemon_parts.h"
 
@@ -79,7 +79,7 @@ void container_work_begin(struct api_call *c, const void *request,
 {
     struct container_work *w = mem_alloc(1, sizeof(*w));
     if (init_work(w, c, request, FORWARD_MS, run))
-        jobs_run(c->daemon->call_jobs, on_work, on_done, w);
+        daemon_job(c->daemon, POOL_CALLS, on_work, on_done, w);
     else
         free(w);
 }
@@ -133,7 +133,7 @@ static bool poll_wait(void *arg, bool last)
             w->running = true;
             w->looked_ms = clock_boot_ms();
             w->looked_index = index_of(w->daemon);
-            jobs_run(w->daemon->call_jobs, on_look, on_looked, w);
+            daemon_job(w->daemon, POOL_CALLS, on_look, on_looked, w);
         }
         return false; /* asked again when it has looked */
     }

@@ -4,7 +4,7 @@
 #include "base/digest.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/session/session_internal.h"
 #include "runtime/container/attach.h"
 #include "runtime/container/container.h"
@@ -130,7 +130,7 @@ static struct start_job *job_new(struct session *s, const char *container)
 
 static void run(struct start_job *job)
 {
-    jobs_run(job->session->all->daemon->call_jobs, work, done, job);
+    daemon_job(job->session->all->daemon, POOL_CALLS, work, done, job);
 }
 
 /* --- whose -------------------------------------------------------------------------------------

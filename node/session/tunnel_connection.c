@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/session/tunnel_internal.h"
 #include "runtime/container/dial.h"
 
@@ -141,7 +141,7 @@ void connection_start(struct tunnel *t, struct api_call *starter, int64_t number
     str_fill(job->address, sizeof(job->address), str_or_empty(target->address));
     job->port = port;
     job->fd = -1;
-    jobs_run(t->all->daemon->call_jobs, work, done, job);
+    daemon_job(t->all->daemon, POOL_CALLS, work, done, job);
 }
 
 /* --- bytes --------------------------------------------------------------------------------------

@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "base/mem_lock.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/members.h"
 #include "node/status/diagnose_swap.h"
@@ -125,7 +125,7 @@ static void done_file(void *arg)
 static void attempt(struct swap *s)
 {
     s->references++;
-    jobs_run(s->daemon->jobs, work_file, done_file, s);
+    daemon_job(s->daemon, POOL_GENERAL, work_file, done_file, s);
 }
 
 static void on_retry(uv_timer_t *timer)

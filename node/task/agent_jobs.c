@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/task/agent.h"
 #include "node/task/agent_steps.h"
 #include "node/task/daemon_parts.h"
@@ -235,7 +235,7 @@ static struct agent_job *new_job(struct agent *a, void (*done)(struct agent_job 
 
 static void run(struct agent *a, void (*work)(void *), void (*done)(struct agent_job *), bool spec)
 {
-    jobs_run(a->daemon->jobs, work, on_done, new_job(a, done, spec));
+    daemon_job(a->daemon, POOL_GENERAL, work, on_done, new_job(a, done, spec));
 }
 
 /* --- fetch ----------------------------------------------------------------------------------- */
@@ -355,7 +355,7 @@ void agent_run_fetch(struct agent *a)
 {
     struct agent_job *job = new_job(a, done_fetch, true);
     a->fetching = job;
-    jobs_run(a->daemon->image_jobs, work_fetch, on_done, job);
+    daemon_job(a->daemon, POOL_IMAGES, work_fetch, on_done, job);
 }
 
 void agent_cancel_fetch(struct agent *a)
@@ -573,7 +573,7 @@ void agent_run_create(struct agent *a)
 {
     struct agent_job *job = new_job(a, done_create, true);
     bool opened = contents_of(a->daemon, &a->spec, &job->files, &job->err) == 0;
-    jobs_run(a->daemon->jobs, opened ? work_create : work_failed, on_done, job);
+    daemon_job(a->daemon, POOL_GENERAL, opened ? work_create : work_failed, on_done, job);
 }
 
 /* --- another content of its files ------------------------------------------------------------ */
@@ -602,7 +602,7 @@ void agent_run_files(struct agent *a)
 {
     struct agent_job *job = new_job(a, done_files, true);
     bool opened = contents_of(a->daemon, &a->spec, &job->files, &job->err) == 0;
-    jobs_run(a->daemon->jobs, opened ? work_files : work_failed, on_done, job);
+    daemon_job(a->daemon, POOL_GENERAL, opened ? work_files : work_failed, on_done, job);
 }
 
 /* --- start, stop, remove --------------------------------------------------------------------- */
@@ -672,15 +672,10 @@ static void done_start(struct agent_job *job)
  * is written here, because the lease is renewed while the job waits. */
 static void run_boot(struct agent *a)
 {
-    enum {
-        THREADS = 4,
-    };
     struct daemon *d = a->daemon;
     struct agent_job *job = new_job(a, done_start, true);
-    if (!d->task->boot_jobs)
-        d->task->boot_jobs = jobs_new(&d->loop, THREADS);
     int rv = container_set_deadline(job->runtime, job->id, job->deadline_ms, &job->err);
-    jobs_run(d->task->boot_jobs, rv == 0 ? work_start : work_failed, on_done, job);
+    daemon_job(d, POOL_BOOTS, rv == 0 ? work_start : work_failed, on_done, job);
 }
 
 void agent_run_start(struct agent *a)
@@ -728,7 +723,7 @@ void agent_run_limits(struct agent *a)
 {
     struct agent_job *job = new_job(a, done_limits, true);
     job->limits = a->limits_due;
-    jobs_run(a->daemon->jobs, work_limits, on_done, job);
+    daemon_job(a->daemon, POOL_GENERAL, work_limits, on_done, job);
 }
 
 static void work_kill(void *arg)
@@ -787,5 +782,5 @@ void agent_run_remove(struct agent *a)
     struct agent_job *job = new_job(a, done_remove, true);
     job->may_be_legacy = job->owner.kept && a->run > 0 && (!a->gate.known || a->gate.mounts.legacy);
     job->keeps_log = stopped_log_of(a->daemon, &a->task, &job->log);
-    jobs_run(a->daemon->jobs, work_remove, on_done, job);
+    daemon_job(a->daemon, POOL_GENERAL, work_remove, on_done, job);
 }

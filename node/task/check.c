@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/task/agent.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/probe.h"
@@ -173,5 +173,5 @@ void check_run(struct agent *a, const struct health_spec *health, const char *na
         aim(a, health, &job->probe);
     }
     a->checking = true;
-    jobs_run(a->daemon->check_jobs, work, on_done, job);
+    daemon_job(a->daemon, POOL_CHECKS, work, on_done, job);
 }

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/task/agent.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/port_check.h"
@@ -30,7 +30,6 @@ struct round {
 
 struct container_poll {
     struct daemon *daemon;
-    struct jobs *jobs;
     struct round *waiting;   /* for container_poll_run(); NULL: none does */
     struct round *under_way; /* a list */
     bool gathering;
@@ -103,6 +102,8 @@ static void done(void *arg)
     *link = round->next;
     free(round->list);
     free(round);
+    if (looks->ended && !looks->under_way)
+        free(looks);
 }
 
 void container_poll_gather(struct container_poll *looks)
@@ -116,11 +117,9 @@ void container_poll_run(struct container_poll *looks)
     looks->gathering = false;
     if (!round)
         return;
-    if (!looks->jobs)
-        looks->jobs = jobs_new(&looks->daemon->loop, 1);
     round->next = looks->under_way;
     looks->under_way = round;
-    jobs_run(looks->jobs, work, done, round);
+    daemon_job(looks->daemon, POOL_POLLS, work, done, round);
 }
 
 void agent_run_look(struct agent *a)
@@ -148,8 +147,6 @@ void container_poll_end(struct container_poll *looks)
         for (size_t i = 0; i < round->n; i++)
             if (round->list[i].agent)
                 round->list[i].agent->busy = false;
-    if (looks->jobs)
-        jobs_stop(looks->jobs, free, looks);
-    else
+    if (!looks->under_way)
         free(looks);
 }

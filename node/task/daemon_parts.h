@@ -21,13 +21,11 @@ struct task_parts {
     struct report *report;
     struct standalone *standalone; /* containers of no stack */
     struct mount_watch *mount_watch;
-    struct file_watch *files;            /* reconcile makes and ends it */
-    struct device_watch *devices;        /* likewise */
-    struct quota_keeper *quotas;         /* likewise */
-    struct jobs *boot_jobs;              /* starts of virtual machines; NULL until the first */
-    struct sleepers *sleepers;           /* NULL until the first task with sleep */
-    struct jobs *sleep_jobs, *swap_jobs; /* likewise */
-    struct heard_sleep *heard_sleep;     /* sleep_status.h's; a witness has it too */
+    struct file_watch *files;        /* reconcile makes and ends it */
+    struct device_watch *devices;    /* likewise */
+    struct quota_keeper *quotas;     /* likewise */
+    struct sleepers *sleepers;       /* NULL until the first task with sleep */
+    struct heard_sleep *heard_sleep; /* sleep_status.h's; a witness has it too */
     /* Of node/volume, which volume_gate.h asks. NULL once it stops. */
     struct copies *copies;
     bool (*copy_is_mounted)(const struct copies *copies, const struct volume *volume);
@@ -40,7 +38,6 @@ struct task_parts {
     bool checks_network;               /* a network check is running */
     struct restores *restores;         /* of node/restore; NULL while there are none */
     struct backup_download *downloads; /* likewise; a list */
-    struct jobs *volume_jobs;          /* NULL until the first */
 };
 
 #endif

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/members.h"
 #include "runtime/cdi/cdi.h"
@@ -177,7 +177,7 @@ static void on_timer(uv_timer_t *timer)
     if (w->fd >= 0)
         uv_poll_stop(&w->poll);
     w->references++;
-    jobs_run(w->daemon->call_jobs, work_scan, done_scan, w);
+    daemon_job(w->daemon, POOL_CALLS, work_scan, done_scan, w);
 }
 
 struct device_watch *device_watch_new(struct daemon *d)

@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 #include "node/task/agent.h"
@@ -164,7 +164,7 @@ static void on_timer(uv_timer_t *timer)
         e->busy = true;
         e->check = (struct files_copy_check){.inotify_fd = w->fd};
         w->references++;
-        jobs_run(w->daemon->jobs, work_check, done_check, e);
+        daemon_job(w->daemon, POOL_GENERAL, work_check, done_check, e);
     }
     arm(w);
 }

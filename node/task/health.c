@@ -13,7 +13,7 @@
 #include "base/clock.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/task/agent.h"
 #include "node/task/check.h"
 #include "node/task/daemon_parts.h"
@@ -126,7 +126,7 @@ static void learn(struct agent *a)
     memcpy(job->id, a->id, sizeof(job->id));
     record_copy(&health_spec_type, &a->spec.health, &job->health);
     a->checking = true;
-    jobs_run(a->daemon->check_jobs, work_learn, done_learn, job);
+    daemon_job(a->daemon, POOL_CHECKS, work_learn, done_learn, job);
 }
 
 /* --- results ---------------------------------------------------------------------------------- */

@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/task/agent.h"
 #include "runtime/container/attach.h"
 #include "runtime/container/exec.h"
@@ -84,7 +84,7 @@ static void start(struct agent *a, const struct hook_spec *hook)
     memcpy(job->id, a->id, sizeof(job->id));
     record_copy(&hook_spec_type, hook, &job->hook);
     a->busy = true;
-    jobs_run(a->daemon->jobs, work_start, done_start, job);
+    daemon_job(a->daemon, POOL_GENERAL, work_start, done_start, job);
 }
 
 static void hang_up(struct hooks *h)

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/common/tick.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/container/container.h"
@@ -54,7 +54,7 @@ static void on_timer(uv_timer_t *timer)
     if (watch->busy || (watch->probed_once && !mount_probe_is_in_use()))
         return;
     watch->probed_once = watch->busy = true;
-    jobs_run(watch->daemon->check_jobs, probe_all, on_probed, watch);
+    daemon_job(watch->daemon, POOL_CHECKS, probe_all, on_probed, watch);
 }
 
 struct mount_watch *mount_watch_new(struct daemon *d)

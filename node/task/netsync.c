@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "cluster/api/api.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/mesh/mesh.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/netpath.h"
@@ -232,7 +232,7 @@ static void on_timer(uv_timer_t *timer)
     if (!job)
         return; /* a change will wake us */
     n->running = true;
-    jobs_run(n->daemon->network_jobs, work, done, job);
+    daemon_job(n->daemon, POOL_NETWORK, work, done, job);
 }
 
 /* --- what others change ---------------------------------------------------------------------- */

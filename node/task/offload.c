@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "runtime/net/fastpath/fastpath.h"
 
 struct offload {
@@ -41,7 +41,7 @@ static void on_reports(uv_poll_t *poll, int status, int events)
     (void)status;
     (void)events;
     uv_poll_stop(poll);
-    jobs_run(offload->daemon->network_jobs, work, done, offload);
+    daemon_job(offload->daemon, POOL_NETWORK, work, done, offload);
 }
 
 struct offload *offload_new(struct daemon *d, struct fastpath *fast)

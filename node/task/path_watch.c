@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/common/tick.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
@@ -175,7 +175,7 @@ static void begin_check(struct pass *p, struct entry *entry)
     entry->recheck = false;
     entry->began_ms = p->now_ms;
     p->watch->references++;
-    jobs_run(p->watch->daemon->call_jobs, work_check, done_check, entry);
+    daemon_job(p->watch->daemon, POOL_CALLS, work_check, done_check, entry);
 }
 
 static void wait_at_most(struct pass *p, int64_t ms)

@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/heartbeat.h"
 #include "node/member/propose.h"
@@ -189,7 +189,7 @@ static void on_timer(uv_timer_t *timer)
     }
     k->busy = true;
     k->references++;
-    jobs_run(d->jobs, work, done, k);
+    daemon_job(d, POOL_GENERAL, work, done, k);
 }
 
 struct quota_keeper *quota_keeper_new(struct daemon *d)

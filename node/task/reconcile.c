@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/member/heartbeat.h"
 #include "node/task/container_poll.h"
 #include "node/task/daemon_parts.h"
@@ -162,7 +162,7 @@ static void remove_strays(struct reconcile *r)
         s->netns = str_printf("%s/netns/%s", d->run_dir, f->id);
         s->id = steal(&f->id);
         r->removing++;
-        jobs_run(d->jobs, work_stray, done_stray, s);
+        daemon_job(d, POOL_GENERAL, work_stray, done_stray, s);
     }
     free(r->found);
     r->found = NULL;
@@ -402,7 +402,7 @@ struct reconcile *reconcile_new(struct daemon *d)
                  container_exits_dir(d->runtime), uv_strerror(rv));
     struct discovery *job = mem_alloc(1, sizeof(*job));
     job->reconcile = r;
-    jobs_run(d->jobs, work_discover, done_discover, job);
+    daemon_job(d, POOL_GENERAL, work_discover, done_discover, job);
     return r;
 }
 

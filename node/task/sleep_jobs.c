@@ -7,7 +7,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/port_check.h"
 #include "node/task/reconcile.h"
@@ -23,8 +23,6 @@
 #include <unistd.h>
 
 enum {
-    THREADS = 4,
-    PATIENCE_MS = 20, /* no thaw is to wait behind a slow job */
     UNIX_TABLE_MAX = 4 << 20,
     PORT_FIRST_CLIENT = 32768,
     PORT_POSTGRES = 5432,
@@ -55,15 +53,6 @@ struct sleep_job {
     struct sleep_result result;
     void (*done)(struct sleeper *s, const struct sleep_result *result);
 };
-
-static struct jobs *jobs_of(struct daemon *d)
-{
-    if (!d->task->sleep_jobs) {
-        d->task->sleep_jobs = jobs_new(&d->loop, THREADS);
-        jobs_set_patience(d->task->sleep_jobs, PATIENCE_MS);
-    }
-    return d->task->sleep_jobs;
-}
 
 static void free_job(void *arg)
 {
@@ -119,7 +108,7 @@ static void begin(struct sleeper *s, struct sleep_job *job, job_work_cb work,
     job->was_working = s->was_working;
     job->result.state = s->state;
     job->done = done;
-    jobs_run(jobs_of(a->daemon), work, on_done, job);
+    daemon_job(a->daemon, POOL_SLEEP, work, on_done, job);
 }
 
 /* --- what the task does ----------------------------------------------------------------------- */
@@ -369,7 +358,7 @@ void sleeper_drop_watch(struct sleeper *s)
     job->watch = steal(&s->watch);
     job->guard_fd = steal_fd(&s->guard_fd);
     if (!s->agent->daemon->stopping) {
-        jobs_run(jobs_of(s->agent->daemon), work_drop_watch, free_job, job);
+        daemon_job(s->agent->daemon, POOL_SLEEP, work_drop_watch, free_job, job);
         return;
     }
     work_drop_watch(job);
@@ -469,8 +458,8 @@ static void work_thaw_from_swap(void *arg)
 void sleeper_thaw(struct sleeper *s, bool from_swap)
 {
     sleeper_cancel_swap(s);
-    jobs_run(jobs_of(s->agent->daemon), from_swap ? work_thaw_from_swap : work_thaw, free_job,
-             new_job(s));
+    daemon_job(s->agent->daemon, POOL_SLEEP, from_swap ? work_thaw_from_swap : work_thaw, free_job,
+               new_job(s));
 }
 
 static void work_learn(void *arg)
@@ -484,7 +473,7 @@ static void work_learn(void *arg)
 void sleeper_learn(struct sleeper *s)
 {
     s->learn_ms = 0;
-    jobs_run(jobs_of(s->agent->daemon), work_learn, free_job, new_job(s));
+    daemon_job(s->agent->daemon, POOL_SLEEP, work_learn, free_job, new_job(s));
 }
 
 struct swap_job {
@@ -516,9 +505,7 @@ void sleeper_swap_out(struct sleeper *s)
     s->swapping->sleeper = s;
     s->swapping->runtime = d->runtime;
     memcpy(s->swapping->id, s->agent->id, sizeof(s->swapping->id));
-    if (!d->task->swap_jobs)
-        d->task->swap_jobs = jobs_new(&d->loop, 2);
-    jobs_run(d->task->swap_jobs, work_swap_out, done_swap_out, s->swapping);
+    daemon_job(d, POOL_SWAP, work_swap_out, done_swap_out, s->swapping);
 }
 
 void sleeper_cancel_swap(struct sleeper *s)

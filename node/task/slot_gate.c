@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/images/blobs.h"
 #include "node/images/daemon_parts.h"
 #include "node/member/daemon_parts.h"
@@ -285,7 +285,7 @@ static void done_read(struct agent *a, struct slot_job *job)
 
 static void read_mounts(struct agent *a)
 {
-    jobs_run(a->daemon->jobs, work_read, on_done, new_job(a, NULL, done_read));
+    daemon_job(a->daemon, POOL_GENERAL, work_read, on_done, new_job(a, NULL, done_read));
 }
 
 /* The slot's data is not on the node that should have it. */
@@ -367,8 +367,8 @@ static void copy_from(struct agent *a, const struct node *node, const struct slo
                                        .node_id = node->id == d->id ? 0 : node->id,
                                        .progress = on_progress,
                                        .arg = job};
-    /* Not copy_jobs: two nodes that copy from each other need those to pack. */
-    jobs_run(d->image_jobs, work_copy, on_done, job);
+    /* Not POOL_COPIES: two nodes that copy from each other need that to pack. */
+    daemon_job(d, POOL_IMAGES, work_copy, on_done, job);
 }
 
 /* --- the gate --------------------------------------------------------------------------------- */
@@ -459,8 +459,8 @@ bool slot_gate_holds(struct agent *a)
     if (foreign && a->run == 0)
         take_over(a, &data);
     else
-        jobs_run(a->daemon->jobs, work_prepare, on_done,
-                 new_job(a, foreign ? NULL : &data.current, done_prepare));
+        daemon_job(a->daemon, POOL_GENERAL, work_prepare, on_done,
+                   new_job(a, foreign ? NULL : &data.current, done_prepare));
     return true;
 }
 

@@ -7,7 +7,7 @@
 #include "base/reason.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/task/docker_socket.h"
 #include "node/task/standalone_item.h"
 
@@ -305,7 +305,7 @@ static void run(struct standalone_item *it, enum standalone_work work)
     t->job = standalone_new_job(it);
     t->job->due_ms = it->machine.due_ms;
     it->busy = true;
-    jobs_run(it->all->daemon->jobs, on_work, on_done, t);
+    daemon_job(it->all->daemon, POOL_GENERAL, on_work, on_done, t);
 }
 
 /* --- the loop --------------------------------------------------------------------------------- */
@@ -400,7 +400,8 @@ static void done_load(void *arg)
         standalone_adopt(&it->machine, &job->found[i].state, clock_boot_ms());
         /* Not part of the load, which may run before this daemon has created its sockets. */
         if (it->machine.phase == STANDALONE_RUN && !all->stopping)
-            jobs_run(all->daemon->jobs, work_remount, done_remount, standalone_new_job(it));
+            daemon_job(all->daemon, POOL_GENERAL, work_remount, done_remount,
+                       standalone_new_job(it));
     }
     all->loaded = job->err.code == 0;
     free(job->found);
@@ -423,7 +424,7 @@ struct standalone *standalone_new(struct daemon *d)
                  container_exits_dir(d->runtime), uv_strerror(rv));
     *job = (struct load_job){
         .all = all, .runtime = d->runtime, .data_dir = d->data_dir, .run_dir = d->run_dir};
-    jobs_run(d->jobs, work_load, done_load, job);
+    daemon_job(d, POOL_GENERAL, work_load, done_load, job);
     return all;
 }
 

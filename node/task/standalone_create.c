@@ -7,7 +7,7 @@
 #include "base/reason.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/task/standalone_item.h"
 #include "store/options.h"
 #include "store/replication.h"
@@ -185,5 +185,5 @@ void standalone_create(struct standalone *all, struct api_call *c,
     t->item->creating = true;
     t->job = standalone_new_job(t->item);
     record_copy(&spec_type, &r->spec, &t->job->spec);
-    jobs_run(all->daemon->jobs, work_create, done_create, t);
+    daemon_job(all->daemon, POOL_GENERAL, work_create, done_create, t);
 }

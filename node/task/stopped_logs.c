@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/member/heartbeat.h"
 #include "runtime/container/log.h"
 
@@ -84,7 +84,7 @@ void stopped_logs_sweep(struct stopped_logs *logs, struct daemon *d)
         if (is_stopped(d, job.log.service_id))
             logs->all[left++] = job.log;
         else
-            jobs_run(d->jobs, work_discard, free, mem_copy(&job, sizeof(job)));
+            daemon_job(d, POOL_GENERAL, work_discard, free, mem_copy(&job, sizeof(job)));
     }
     logs->n = left;
     logs->check_due = false;

@@ -5,7 +5,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/heartbeat.h"
 #include "node/member/propose.h"
@@ -163,7 +163,7 @@ static void on_timer(uv_timer_t *timer)
         s->due = false;
         s->busy = true;
         s->references++;
-        jobs_run(s->daemon->check_jobs, work_survey, done_survey, s);
+        daemon_job(s->daemon, POOL_CHECKS, work_survey, done_survey, s);
     } else if (s->fd < 0) {
         s->due = true;
         wake(s, UNWATCHED_MS);

@@ -5,7 +5,7 @@
 #include "base/reason.h"
 #include "base/shorten.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/common/tick.h"
 #include "node/common/waiters.h"
 #include "node/task/agent.h"
@@ -163,7 +163,7 @@ static void on_timer(uv_timer_t *timer)
     }
     int fd = storage_survey_fd(w->survey);
     w->inotify_fd = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 0);
-    jobs_run(w->daemon->check_jobs, work_check, done_check, w);
+    daemon_job(w->daemon, POOL_CHECKS, work_check, done_check, w);
 }
 
 struct storage_watch *storage_watch_new(struct daemon *d, struct storage_survey *survey)

@@ -8,7 +8,7 @@
 #include "cluster/bus/bus.h"
 #include "cluster/bus/link.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/netsync.h"
 #include "node/task/open_requests.h"
@@ -237,7 +237,7 @@ bool task_drain_step(struct agent *a)
         decide(a, 0);
     } else {
         a->busy = true;
-        jobs_run(a->daemon->jobs, read_connections, on_connections, a);
+        daemon_job(a->daemon, POOL_GENERAL, read_connections, on_connections, a);
     }
     return drain->over;
 }

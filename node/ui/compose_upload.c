@@ -7,7 +7,7 @@
 #include "base/hostport.h"
 #include "base/process.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/common/waiters.h"
 #include "node/ui/daemon_parts.h"
 
@@ -162,7 +162,7 @@ void compose_upload_start(struct api_call *c, const struct pasted_order *order)
     random_bytes(name, sizeof(name));
     hex_encode(name, sizeof(name), p->name);
     make_files(p, *order);
-    jobs_run(d->call_jobs, work_start, done_start, p);
+    daemon_job(d, POOL_CALLS, work_start, done_start, p);
 }
 
 /* --- progress --------------------------------------------------------------------------------- */

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "node/auth/rights.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/ui/daemon_parts.h"
 #include "node/ui/usage_reading.h"
 #include "node/ui/usage_samples.h"
@@ -138,7 +138,7 @@ static void on_timer(uv_timer_t *timer)
         return;
     }
     usage_reading_init(&s->now, &s->before, d);
-    jobs_run(d->call_jobs, work_read, done_read, s);
+    daemon_job(d, POOL_CALLS, work_read, done_read, s);
 }
 
 static struct sampler *usage_sampler_new(struct daemon *d)

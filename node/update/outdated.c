@@ -4,11 +4,11 @@
 #include "base/base.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
+#include "node/common/job_pools.h"
 #include "node/update/usage.h"
 #include "runtime/image/image_newer.h"
 
 enum {
-    THREADS = 4,
     WAIT_MS = 15000,
     KEEP_MS = 6 * 3600000,
     KEEP_FAILURE_MS = 300000,
@@ -44,9 +44,7 @@ struct outdated {
 void outdated_run(struct daemon *d, job_work_cb work, job_done_cb done, void *arg)
 {
     check(!d->stopping);
-    if (!d->update_jobs)
-        d->update_jobs = jobs_new(&d->loop, THREADS);
-    jobs_run(d->update_jobs, work, done, arg);
+    daemon_job(d, POOL_UPDATES, work, done, arg);
 }
 
 int outdated_ref(const struct spec *spec, struct image_ref *ret, struct err *err)

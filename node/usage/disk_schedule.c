@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/common/waiters.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
@@ -118,7 +118,7 @@ static void start_scan(struct disk_stack *s, int64_t now)
     s->churn = (struct disk_amount){0};
     s->looked_ms = now;
     s->watch->references++;
-    jobs_run(d->call_jobs, work_scan, done_scan, s);
+    daemon_job(d, POOL_CALLS, work_scan, done_scan, s);
 }
 
 /* Enough has happened on the disk to take the stack over its quota, or further. */

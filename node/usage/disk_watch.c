@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/common/tick.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
@@ -138,7 +138,7 @@ static void lift_limits(struct disk_watch *w)
     w->must_lift = false;
     w->lifting = true;
     w->references++;
-    jobs_run(w->daemon->call_jobs, work_lift, done_lift, l);
+    daemon_job(w->daemon, POOL_CALLS, work_lift, done_lift, l);
 }
 
 static void drop_unlisted(struct disk_watch *w)

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/common/waiters.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
@@ -158,7 +158,7 @@ static bool poll_window(void *arg, bool last)
     if (!last && (clock_boot_ms() - m->first_ms < CPU_WINDOW_MS ||
                   disk_watch_is_pending(d->task->disks, m->stack)))
         return false;
-    jobs_run(d->call_jobs, work_last, done_last, m);
+    daemon_job(d, POOL_CALLS, work_last, done_last, m);
     return true;
 }
 
@@ -195,5 +195,5 @@ void node_usage_read(struct daemon *d, const char *stack, node_usage_cb cb, void
     }
     if (d->task->disks)
         disk_watch_ask(d->task->disks, stack, 0);
-    jobs_run(d->call_jobs, work_first, done_first, m);
+    daemon_job(d, POOL_CALLS, work_first, done_first, m);
 }

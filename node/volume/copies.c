@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/common/tick.h"
 #include "node/member/heartbeat.h"
 #include "node/task/daemon_parts.h"
@@ -167,7 +167,7 @@ struct copies *copies_new(struct daemon *d)
     uv_timer_init(&d->loop, &copies->timer);
     copies->timer.data = copies;
     d->task->copy_is_mounted = is_mounted;
-    jobs_run(d->jobs, work_scan, done_scan, copies);
+    daemon_job(d, POOL_GENERAL, work_scan, done_scan, copies);
     return copies;
 }
 

@@ -6,7 +6,7 @@
 #include "cluster/pki/identity.h"
 #include "cluster/pki/pair_secret.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 #include "node/mesh/mesh.h"
@@ -19,8 +19,6 @@
 #include <arpa/inet.h>
 
 enum {
-    THREADS = 4,
-    PATIENCE_MS = 1000, /* a job on a frozen volume must not hold up the one that unfreezes it */
     REPEAT_MS = 1000,
     SURVEY_MS = 2000,
     INSPECT_MS = 10000, /* DRBD goes on with an image that was deleted, until the next boot */
@@ -284,11 +282,7 @@ static void begin(struct local_copy *copy, struct lane *lane, enum copy_step ste
     }
     if (step == COPY_STEP_CONNECT)
         prepare_peer(copy, &p->work);
-    if (!d->task->volume_jobs) {
-        d->task->volume_jobs = jobs_new(&d->loop, THREADS);
-        jobs_set_patience(d->task->volume_jobs, PATIENCE_MS);
-    }
-    jobs_run(d->task->volume_jobs, on_work, on_worked, p);
+    daemon_job(d, POOL_VOLUMES, on_work, on_worked, p);
 }
 
 static const char *describe_loss(const struct copy_facts *f)

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/task/task_container.h"
 #include "runtime/image/image.h"
 #include "store/pre_start.h"
@@ -125,5 +125,5 @@ void standby_images_step(struct standby_images *images)
     store_each(images->daemon->store, TABLE_SERVICE, on_service, images);
     images->busy = images->specs_n > 0;
     if (images->busy)
-        jobs_run(images->daemon->image_jobs, work_fetch, done_fetch, images);
+        daemon_job(images->daemon, POOL_IMAGES, work_fetch, done_fetch, images);
 }

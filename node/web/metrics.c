@@ -11,7 +11,7 @@
 #include "node/auth/rights.h"
 #include "node/backup/backup_schedule.h"
 #include "node/common/daemon.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/http/http.h"
 #include "node/ingress/traffic.h"
 #include "node/leader/leader.h"
@@ -542,5 +542,5 @@ void web_metrics(struct daemon *d, struct http_request *r, bool node_only)
         put_cluster(d, &m->out);
     if (m->runtime)
         list_containers(m);
-    jobs_run(d->call_jobs, work, done, m);
+    daemon_job(d, POOL_CALLS, work, done, m);
 }

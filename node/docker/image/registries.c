@@ -4,7 +4,7 @@
 #include "node/docker/image/registries.h"
 
 #include "base/base64.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/docker/common/events.h"
 #include "node/docker/common/routes.h"
 #include "node/docker/image/catalog.h"
@@ -220,7 +220,7 @@ static void ask(struct docker_request *q, struct registry_login login, const cha
         .request = q, .runtime = q->daemon->runtime, .login = login, .image = str_copy(image)};
     *w = mem_copy(&question, sizeof(question));
     if (question.runtime && !q->daemon->stopping)
-        return jobs_run(q->daemon->resolve_jobs, work, on_asked, *w);
+        return daemon_job(q->daemon, POOL_REGISTRIES, work, on_asked, *w);
     err_set(&(*w)->err, ERR_UNAVAILABLE, "%s cannot contact registries: use another node",
             q->daemon->name);
     on_asked(*w);

@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "cluster/bus/bus.h"
 #include "cluster/pki/identity.h"
-#include "node/common/job.h"
+#include "node/common/job_pools.h"
 #include "node/core.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/heartbeat.h"
@@ -105,9 +105,10 @@ struct finished {
     void *arg;
 };
 
-void jobs_run(struct jobs *jobs, job_work_cb work, job_done_cb done, void *arg)
+void daemon_job(struct daemon *d, enum job_pool pool, job_work_cb work, job_done_cb done, void *arg)
 {
-    struct member *m = (struct member *)(void *)jobs;
+    struct member *m = d->loop.data;
+    (void)pool;
     struct finished *f = mem_alloc(1, sizeof(*f)), **at = &m->finished;
     work(arg);
     f->done = done;
@@ -190,7 +191,6 @@ static struct daemon *make_daemon(struct member *m)
     d->id = m->id;
     d->bus = &m->bus;
     d->identity = (struct identity *)(void *)m;
-    d->jobs = (struct jobs *)(void *)m;
     d->store = store_new();
     store_watch(d->store, on_watch, m);
     return d;

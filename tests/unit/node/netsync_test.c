@@ -45,9 +45,10 @@ bool netstate_init(struct netstate *net, struct daemon *daemon, const struct net
     return true;
 }
 
-void jobs_run(struct jobs *jobs, job_work_cb job_work, job_done_cb job_done, void *arg)
+void daemon_job(struct daemon *daemon, enum job_pool pool, job_work_cb job_work,
+                job_done_cb job_done, void *arg)
 {
-    (void)jobs, (void)job_work, (void)job_done;
+    (void)daemon, (void)pool, (void)job_work, (void)job_done;
     assert_null(running);
     running = arg;
 }

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * job_pools - the daemon's threads for each kind of blocking work (job.h).
+ *
+ * Each kind has its own pool, so that slow work holds up only work of the same kind. A pool is
+ * created by its first job. Loop thread.
+ */
+#ifndef WHERRY_NODE_COMMON_JOB_POOLS_H
+#define WHERRY_NODE_COMMON_JOB_POOLS_H
+
+#include "node/common/job.h"
+
+#include <stdbool.h>
+
+struct daemon;
+
+/* Pools stop in this order, so the end of a job may start another only in a later pool. */
+enum job_pool {
+    POOL_OFFSITE,     /* restic */
+    POOL_NOTIFY,      /* notifications */
+    POOL_UPDATES,     /* searches for newer images */
+    POOL_GIT,         /* polls of git sources, and their deploys */
+    POOL_ACME,        /* orders of certificates */
+    POOL_GENERAL,     /* what containers and the local index need; seconds at most */
+    POOL_BOOTS,       /* starts of virtual machines */
+    POOL_SLEEP,       /* freezes and thaws */
+    POOL_SWAP,        /* moves of sleeping tasks to swap */
+    POOL_CALLS,       /* what callers ask for, as often as they like */
+    POOL_IMAGES,      /* pulls and loads */
+    POOL_BUILDS,      /* builds, one at a time */
+    POOL_COPIES,      /* copies and commits of containers */
+    POOL_CHECKS,      /* health checks and checks of storage */
+    POOL_POLLS,       /* polls of containers, one at a time */
+    POOL_REGISTRIES,  /* questions to registries */
+    POOL_PUSHES,      /* requests of the clients of our registry */
+    POOL_BLOBS,       /* what other nodes read of our images */
+    POOL_NETWORK,     /* changes of the network, one at a time */
+    POOL_INGRESS,     /* changes of HAProxy, one at a time */
+    POOL_FLOATING_IP, /* changes of the floating IP, one at a time */
+    POOL_VOLUMES,     /* operations on replicated volumes */
+    JOB_POOLS,
+};
+
+enum {
+    POOL_ACME_THREADS = 4,
+    POOL_GIT_THREADS = 12,
+};
+
+struct job_pools {
+    struct jobs *jobs[JOB_POOLS];
+    void (*on_stopped)(struct daemon *d);
+    bool stopped;
+};
+
+/* Create the pools that every node needs. Call it before the loop's priority is raised, because
+ * workers get the priority that the process has now. */
+void job_pools_start(struct daemon *d);
+
+/* Run a job in @pool, as jobs_run() does. */
+void daemon_job(struct daemon *d, enum job_pool pool, job_work_cb work, job_done_cb done,
+                void *arg);
+
+/* Finish all jobs, and then call @on_stopped. No job may be started after that. */
+void job_pools_stop(struct daemon *d, void (*on_stopped)(struct daemon *d));
+
+#endif
