@@ -9,6 +9,7 @@
 #include "cluster/raft/pace.h"
 #include "node/api/daemon_parts.h"
 #include "node/backup/daemon_parts.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/images/daemon_parts.h"
 #include "node/join/daemon_parts.h"
@@ -91,6 +92,7 @@ void core_on_watch(struct daemon *d, uint64_t tables)
     if (tables & TABLE_BIT(TABLE_NODE))
         members_on_change(d->member->members);
     leader_on_change(d->leader, tables);
+    controllers_on_change(d, tables);
 }
 
 void core_on_leader(struct daemon *d, int64_t leader_id, bool ready)
@@ -105,6 +107,7 @@ void core_on_leader(struct daemon *d, int64_t leader_id, bool ready)
     members_wake(d->member->members);
     heartbeat_on_leader(d->member->heartbeat, ready);
     leader_on_leader(d->leader, ready && !d->witness);
+    controllers_on_leader(d, ready);
 }
 
 void core_on_peer(struct daemon *d, int64_t id, bool up)
@@ -126,6 +129,7 @@ void core_close(struct daemon *d)
     clocks_free(d->member->clocks);
     members_free(d->member->members);
     leader_free(d->leader);
+    controllers_close(d);
 }
 
 void core_free(struct daemon *d)

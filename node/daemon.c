@@ -34,6 +34,7 @@
 #include "node/backup/backup_schedule.h"
 #include "node/backup/restore.h"
 #include "node/builds/builds.h"
+#include "node/common/controller.h"
 #include "node/common/job_pools.h"
 #include "node/common/stalls.h"
 #include "node/common/waiters.h"
@@ -410,6 +411,7 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
 /* Last, so that whoever still waited was answered. */
 static void stop_carriers(struct daemon *d)
 {
+    controllers_close(d);
     if (d->session->asking) {
         waiters_free(steal(&d->session->asking));
         sessions_free(steal(&d->session->sessions));
@@ -490,6 +492,7 @@ static void stop_parts(struct daemon *d)
     swap_free(steal(&d->swap));
     /* No new work; what runs is finished first, what is long gives up. */
     atomic_store(&d->giving_up, true);
+    controllers_stop(d);
     docker_free(steal(&d->docker));
     offsite_stop(d);
     restores_stop(d);
@@ -744,6 +747,7 @@ int node_run(const struct node_options *options, struct err *err)
     for (size_t i = 0; i < ARRAY_SIZE(signals); i++)
         uv_close((uv_handle_t *)&signals[i], NULL);
     uv_run(&d->loop, UV_RUN_DEFAULT);
+    controllers_free(d);
     if (uv_loop_close(&d->loop) < 0)
         log_warn("node", "the event loop still has open handles");
     if (code < 0)

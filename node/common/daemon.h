@@ -65,6 +65,7 @@ struct daemon {
     struct resource *resources; /* that services may reserve, sorted */
     size_t resources_n;
 
+    struct controller *controllers; /* a list, the oldest first */
     struct job_pools pools;
     atomic_bool giving_up;                   /* set at the stop: long jobs end early */
     const struct runtime_peers *image_peers; /* other members' images; NULL: they are not asked */
@@ -117,7 +118,9 @@ struct daemon {
     bool is_copy; /* this disk is a copy of one that runs elsewhere; kept in a file (copy.h) */
     char copy_host[64]; /* where that one is, if it is known */
     bool serving;       /* calls from elsewhere are listened for */
+    bool leads;         /* this node is ready to lead, as its controllers were told */
     bool stopping;
+    bool closed; /* all controllers have stopped */
     int exit_code;
     struct err fatal;
 };

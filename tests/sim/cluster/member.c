@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "cluster/bus/bus.h"
 #include "cluster/pki/identity.h"
+#include "node/common/controller.h"
 #include "node/common/job_pools.h"
 #include "node/core.h"
 #include "node/member/daemon_parts.h"
@@ -264,7 +265,6 @@ static void close_loop(struct daemon *d)
     int turns = 0;
     while (uv_run(&d->loop, UV_RUN_NOWAIT) != 0)
         check(turns++ < LOOP_TURNS_MAX);
-    check(uv_loop_close(&d->loop) == 0);
 }
 
 static void free_daemon(struct daemon *d)
@@ -282,6 +282,7 @@ static void tear_down(struct member *m)
 {
     struct daemon *d = m->d;
     d->stopping = true;
+    controllers_stop(d);
     report_stop(d->task->report);
     consensus_stop(d->consensus, on_stopped, m);
     while (!m->stopped)
@@ -290,6 +291,8 @@ static void tear_down(struct member *m)
     uv_close((uv_handle_t *)&m->hook, NULL);
     close_loop(d);
     finish_jobs(m);
+    controllers_free(d);
+    check(uv_loop_close(&d->loop) == 0);
     core_free(d);
     free_daemon(d);
     m->d = NULL;
