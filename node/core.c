@@ -122,14 +122,13 @@ void core_on_peer(struct daemon *d, int64_t id, bool up)
 
 void core_close(struct daemon *d)
 {
-    forward_free(d->reach->forward);
+    controllers_close(d);
     propose_free(d->member->propose);
     read_barrier_free(d->reach->read);
     heartbeat_free(d->member->heartbeat);
     clocks_free(d->member->clocks);
     members_free(d->member->members);
     leader_free(d->leader);
-    controllers_close(d);
 }
 
 void core_free(struct daemon *d)

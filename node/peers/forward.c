@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "cluster/bus/bus.h"
 #include "cluster/bus/link.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/peers/node_label.h"
 #include "node/peers/unresponsive.h"
@@ -24,7 +25,7 @@ struct pending {
 
 struct forward {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     struct pending *pending;
     size_t pending_n;
     int64_t last_id;
@@ -118,9 +119,9 @@ static void look_for_silence(struct forward *f, int64_t now)
     }
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct forward *f = timer->data;
+    struct forward *f = self;
     int64_t now = clock_boot_ms();
     look_for_silence(f, now);
     for (struct pending *p; (p = take(f, is_over, now));) {
@@ -130,21 +131,8 @@ static void on_timer(uv_timer_t *timer)
                     node_label(f->daemon, p->to).text);
         complete(f, p, &err, NULL);
     }
-    if (!f->pending)
-        uv_timer_stop(&f->timer);
-}
-
-struct forward *forward_new(struct daemon *d)
-{
-    struct forward *f = mem_alloc(1, sizeof(*f));
-    f->daemon = d;
-    /* Another process of this member may have asked, and its answer may still be on its way: that
-     * must not pass for one to a call of ours. */
-    random_bytes(&f->last_id, sizeof(f->last_id));
-    f->last_id &= INT64_MAX >> 1;
-    uv_timer_init(&d->loop, &f->timer);
-    f->timer.data = f;
-    return f;
+    if (f->pending)
+        controller_wake_in(f->controller, FORWARD_TICK_MS);
 }
 
 static bool any(const struct pending *p, int64_t key)
@@ -154,15 +142,34 @@ static bool any(const struct pending *p, int64_t key)
     return true;
 }
 
-void forward_free(struct forward *f)
+static void stop(void *self)
 {
+    struct forward *f = self;
     struct err err;
     /* Who was asked may have done it. */
     err_set(&err, ERR_UNKNOWN, "this node is shutting down");
     for (struct pending *p; (p = take(f, any, 0));)
         complete(f, p, &err, NULL);
     unresponsive_release(&f->silence);
-    uv_close((uv_handle_t *)&f->timer, free_closed);
+}
+
+static const struct controller_ops ops = {
+    .flags = CONTROLLER_STOPS_LAST,
+    .step = step,
+    .stop = stop,
+    .release = free,
+};
+
+struct forward *forward_new(struct daemon *d)
+{
+    struct forward *f = mem_alloc(1, sizeof(*f));
+    f->daemon = d;
+    /* Another process of this member may have asked, and its answer may still be on its way: that
+     * must not pass for one to a call of ours. */
+    random_bytes(&f->last_id, sizeof(f->last_id));
+    f->last_id &= INT64_MAX >> 1;
+    f->controller = controller_new(d, &ops, f);
+    return f;
 }
 
 static void cannot_send(const struct forward *f, struct pending *p, int code)
@@ -201,9 +208,9 @@ int64_t forward_call(struct forward *f, int64_t to, const struct call *call, int
     f->pending_n++;
     if (p->patient)
         unresponsive_begin(&f->silence, to, clock_boot_ms());
-    if (!uv_is_active((uv_handle_t *)&f->timer)) {
+    if (controller_due_in_ms(f->controller) < 0) {
         f->ticked_ms = clock_boot_ms();
-        uv_timer_start(&f->timer, on_timer, FORWARD_TICK_MS, FORWARD_TICK_MS);
+        controller_wake_in(f->controller, FORWARD_TICK_MS);
     }
     return p->id;
 }

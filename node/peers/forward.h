@@ -27,9 +27,6 @@ typedef void (*forward_cb)(void *arg, const struct err *err, const struct reply 
 /* Begin: everything happens on the loop of the daemon. */
 struct forward *forward_new(struct daemon *d);
 
-/* End; its memory is gone some turns of the loop later. */
-void forward_free(struct forward *f);
-
 /* Send @call (copied) to member @to. @cb comes later, exactly once. Returns a number for
  * forward_cancel(). */
 int64_t forward_call(struct forward *f, int64_t to, const struct call *call, int64_t timeout_ms,
