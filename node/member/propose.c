@@ -17,6 +17,7 @@
 #include "cluster/bus/bus.h"
 #include "cluster/raft/consensus.h"
 #include "node/auth/rights.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/feature_level.h"
@@ -56,9 +57,8 @@ struct proposal {
 
 struct propose {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     struct proposal *proposals;
-    bool stopping;
 };
 
 enum {
@@ -133,7 +133,7 @@ static void end_unknown(struct proposal *q)
         result = q->result; /* it is done, only not here yet */
     else if (q->refused.code != 0 && !q->maybe_done)
         result.err = q->refused;
-    else if (q->owner->stopping && !q->maybe_done)
+    else if (controller_is_stopped(q->owner->controller) && !q->maybe_done)
         err_set(&result.err, ERR_CANCELED, "this node is shutting down");
     else if (!q->maybe_done && q->state == PROPOSAL_WAITING && is_leaders_own((int)q->change.kind))
         err_set(&result.err, ERR_NOTLEADER, "this node is no longer the leader");
@@ -296,9 +296,9 @@ bool propose_is_hopeless(struct daemon *d)
     return voters > 0 && 2 * in_touch <= voters;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct propose *p = timer->data;
+    struct propose *p = self;
     int64_t now = clock_boot_ms();
     int64_t leader = consensus_leader(p->daemon->consensus);
     propose_on_apply(p); /* a refused change alone wakes no watch */
@@ -314,36 +314,41 @@ static void on_timer(uv_timer_t *timer)
         else if (q->state == PROPOSAL_FORWARDED && leader != 0 && leader != q->leader)
             forward_cancel(p->daemon->reach->forward, q->forward_id); /* another one leads now */
     }
-    if (!p->proposals)
-        uv_timer_stop(&p->timer);
+    if (p->proposals)
+        controller_wake_in(p->controller, TICK_MS);
 }
 
-struct propose *propose_new(struct daemon *d)
+static void stop(void *self)
 {
-    struct propose *p = mem_alloc(1, sizeof(*p));
-    p->daemon = d;
-    uv_timer_init(&d->loop, &p->timer);
-    p->timer.data = p;
-    return p;
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    struct propose *p = handle->data;
-    while (p->proposals)
-        unlink_free(p->proposals);
-    free(p);
-}
-
-void propose_free(struct propose *p)
-{
-    p->stopping = true;
+    struct propose *p = self;
     for (struct proposal *q = p->proposals, *next; q; q = next) {
         next = q->next;
         if (!q->abandoned)
             end_unknown(q);
     }
-    uv_close((uv_handle_t *)&p->timer, on_closed);
+}
+
+static void release(void *self)
+{
+    struct propose *p = self;
+    while (p->proposals)
+        unlink_free(p->proposals);
+    free(p);
+}
+
+static const struct controller_ops ops = {
+    .flags = CONTROLLER_STOPS_LAST,
+    .step = step,
+    .stop = stop,
+    .release = release,
+};
+
+struct propose *propose_new(struct daemon *d)
+{
+    struct propose *p = mem_alloc(1, sizeof(*p));
+    p->daemon = d;
+    p->controller = controller_new(d, &ops, p);
+    return p;
 }
 
 static struct proposal *add(struct propose *p, int64_t timeout_ms, propose_cb cb, void *arg)
@@ -356,8 +361,7 @@ static struct proposal *add(struct propose *p, int64_t timeout_ms, propose_cb cb
     q->arg = arg;
     q->next = p->proposals;
     p->proposals = q;
-    if (!uv_is_active((uv_handle_t *)&p->timer))
-        uv_timer_start(&p->timer, on_timer, TICK_MS, TICK_MS);
+    controller_wake_in(p->controller, TICK_MS);
     return q;
 }
 
@@ -387,7 +391,7 @@ void propose_request(struct propose *p, const struct caller *caller, enum change
                      const void *body, const unsigned char *request_id, int64_t begin,
                      int64_t timeout_ms, propose_cb cb, void *arg)
 {
-    check(!p->stopping);
+    check(!controller_is_stopped(p->controller));
     struct proposal *q = add(p, timeout_ms, cb, arg);
     caller_copy(caller, &q->caller);
     const struct record_type *type = change_type((int)kind);

@@ -39,9 +39,6 @@ typedef void (*propose_cb)(void *arg, const struct change_result *result);
 /* Begin: everything happens on the loop of the daemon. */
 struct propose *propose_new(struct daemon *d);
 
-/* End; its memory is gone some turns of the loop later. */
-void propose_free(struct propose *p);
-
 /* Propose a change of @kind with @body (copied). @request_id may be NULL: one is drawn. */
 void propose_change(struct propose *p, enum change_kind kind, const void *body,
                     const unsigned char *request_id, int64_t timeout_ms, propose_cb cb, void *arg);
