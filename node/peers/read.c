@@ -18,6 +18,7 @@
 #include "cluster/bus/link.h"
 #include "cluster/raft/consensus.h"
 #include "cluster/raft/pace.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
@@ -46,13 +47,12 @@ struct question {
 
 struct read_barrier {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     struct waiter *queue; /* the newest first */
     struct question *questions;
     struct question *asking; /* the one of them that has no index yet */
     size_t waiting;
     int64_t retry_ms; /* no question before */
-    bool stopping;
 };
 
 /* What the leader answers. */
@@ -72,7 +72,7 @@ static void start(struct read_barrier *b);
 static void explain(const struct read_barrier *b, struct err *err)
 {
     struct daemon *d = b->daemon;
-    if (b->stopping || d->stopping)
+    if (d->stopping)
         err_set(err, ERR_CANCELED, "this node is shutting down");
     else if (d->removed)
         err_set(err, ERR_DENIED,
@@ -192,7 +192,7 @@ static void on_reply(void *arg, const struct err *err, const struct reply *reply
     struct question *q = arg;
     struct read_barrier *b = q->owner;
     int64_t index;
-    if (err->code != 0 || b->stopping || b->daemon->stopping || read_answer(reply, &index) < 0) {
+    if (err->code != 0 || b->daemon->stopping || read_answer(reply, &index) < 0) {
         put_back(q);
     } else {
         b->asking = NULL;
@@ -205,7 +205,7 @@ static void on_reply(void *arg, const struct err *err, const struct reply *reply
 static void start(struct read_barrier *b)
 {
     struct daemon *d = b->daemon;
-    if (b->asking || !b->queue || b->stopping || d->stopping || clock_boot_ms() < b->retry_ms)
+    if (b->asking || !b->queue || d->stopping || clock_boot_ms() < b->retry_ms)
         return;
     int64_t leader = consensus_leader(d->consensus);
     bool here = consensus_is_ready(d->consensus);
@@ -227,9 +227,9 @@ static void start(struct read_barrier *b)
     q->forward_id = forward_call(d->reach->forward, leader, &call, ATTEMPT_MS, on_reply, q);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct read_barrier *b = timer->data;
+    struct read_barrier *b = self;
     struct question *asking = b->asking;
     int64_t leader = consensus_leader(b->daemon->consensus);
     end_late(b, &b->queue, false);
@@ -238,34 +238,33 @@ static void on_timer(uv_timer_t *timer)
     if (asking && asking->leader != 0 && leader != 0 && leader != asking->leader)
         forward_cancel(b->daemon->reach->forward, asking->forward_id); /* another one leads now */
     start(b);
-    if (b->waiting == 0)
-        uv_timer_stop(&b->timer);
+    if (b->waiting > 0)
+        controller_wake_in(b->controller, TICK_MS);
 }
 
 /* --- for others ------------------------------------------------------------------------------- */
+
+/* Consensus and the forwarder have stopped before, and with them every question. */
+static void stop(void *self)
+{
+    struct read_barrier *b = self;
+    end_late(b, &b->queue, true);
+    check(!b->questions && !b->queue);
+}
+
+static const struct controller_ops ops = {
+    .flags = CONTROLLER_STOPS_LAST,
+    .step = step,
+    .stop = stop,
+    .release = free,
+};
 
 struct read_barrier *read_barrier_new(struct daemon *d)
 {
     struct read_barrier *b = mem_alloc(1, sizeof(*b));
     b->daemon = d;
-    uv_timer_init(&d->loop, &b->timer);
-    b->timer.data = b;
+    b->controller = controller_new(d, &ops, b);
     return b;
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    struct read_barrier *b = handle->data;
-    check(!b->questions && !b->queue);
-    free(b);
-}
-
-/* Consensus and the forwarder were ended before, and with them every question. */
-void read_barrier_free(struct read_barrier *b)
-{
-    b->stopping = true;
-    end_late(b, &b->queue, true);
-    uv_close((uv_handle_t *)&b->timer, on_closed);
 }
 
 /* A read crosses the link to the leader, and the leader's links to a majority. */
@@ -278,7 +277,7 @@ static int64_t slack_ms(const struct daemon *d)
 
 int read_barrier_wait(struct read_barrier *b, int64_t timeout_ms, read_barrier_cb cb, void *arg)
 {
-    check(!b->stopping);
+    check(!controller_is_stopped(b->controller));
     if (b->waiting >= READ_WAITING_MAX)
         return ERR_BUSY;
     struct waiter *w = mem_alloc(1, sizeof(*w));
@@ -287,8 +286,7 @@ int read_barrier_wait(struct read_barrier *b, int64_t timeout_ms, read_barrier_c
     w->next = b->queue;
     b->queue = w;
     b->waiting++;
-    if (!uv_is_active((uv_handle_t *)&b->timer))
-        uv_timer_start(&b->timer, on_timer, TICK_MS, TICK_MS);
+    controller_wake_in(b->controller, TICK_MS);
     start(b);
     return 0;
 }

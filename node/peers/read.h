@@ -33,9 +33,6 @@ typedef void (*read_barrier_cb)(void *arg, const struct err *err);
 /* Begin: everything happens on the loop of the daemon. */
 struct read_barrier *read_barrier_new(struct daemon *d);
 
-/* End; its memory is gone some turns of the loop later. */
-void read_barrier_free(struct read_barrier *b);
-
 /* Ask for a barrier. 0: @cb comes later, exactly once, about @timeout_ms from now at the latest.
  * ERR_BUSY: READ_WAITING_MAX wait; it does not come. */
 int read_barrier_wait(struct read_barrier *b, int64_t timeout_ms, read_barrier_cb cb, void *arg);
