@@ -8,6 +8,7 @@
 #include "cluster/bus/bus.h"
 #include "cluster/bus/link.h"
 #include "cluster/raft/consensus.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/leader_seat.h"
@@ -73,8 +74,7 @@ struct stop_notice {
 
 struct heartbeat {
     struct daemon *daemon;
-    uv_timer_t beat_timer;
-    uv_timer_t judge_timer;
+    struct controller *beats, *judging;
     uv_check_t judge_check; /* runs after the sockets were read */
     uv_idle_t judge_idle;   /* keeps the loop from sleeping before that */
     bool ready;
@@ -97,7 +97,6 @@ struct heartbeat {
     int64_t first_leader_ms; /* when this daemon first led or was answered by a leader; 0: never */
     int64_t *met;            /* the nodes that it has heard from since it started */
     size_t met_n;
-    int handles;
 };
 
 enum {
@@ -203,15 +202,16 @@ static void send_to_all(struct heartbeat *h)
         send_beat(h, ids[i], false);
 }
 
-static void on_beat_timer(uv_timer_t *timer)
+static void send_beats(void *self)
 {
-    struct heartbeat *h = timer->data;
+    struct heartbeat *h = self;
     int64_t leader = consensus_leader(h->daemon->consensus);
     if (h->ready)
         return;
     /* At rest the leader's beat prompts ours, and the timer only stands by. */
-    uv_timer_start(timer, on_beat_timer,
-                   HEARTBEAT_MS + (consensus_is_quiesced(h->daemon->consensus) ? LATE_MS : 0), 0);
+    controller_rest(h->beats);
+    controller_wake_in(h->beats,
+                       HEARTBEAT_MS + (consensus_is_quiesced(h->daemon->consensus) ? LATE_MS : 0));
     if (leader != 0 && leader != h->daemon->id)
         send_beat(h, leader, false);
     if (leader != 0 || !h->daemon->reach->addresses)
@@ -258,19 +258,18 @@ static void judge(struct heartbeat *h, const struct node *node, int64_t now)
                    PROPOSE_TIMEOUT_MS, on_judged, mem_copy(&j, sizeof(j)));
 }
 
-static void on_judge_timer(uv_timer_t *timer);
-
 /* At the next beat, or when a member's time runs out before that. */
 static void judge_later(struct heartbeat *h, int64_t now)
 {
-    /* In step with tick_next(), but never longer than followers expect. */
+    /* In step with controller_tick(), but never longer than followers expect. */
     int64_t wait = JUDGE_MS - (int64_t)(uv_now(&h->daemon->loop) % JUDGE_MS);
     for (size_t i = 0; i < h->seen_n; i++) {
         int64_t left = h->seen[i].last_ms + ttl_ms(h, h->seen[i].id) - now;
         if (left > 0 && left < wait)
             wait = left;
     }
-    uv_timer_start(&h->judge_timer, on_judge_timer, (uint64_t)wait, 0);
+    controller_rest(h->judging);
+    controller_wake_in(h->judging, wait);
     h->judge_due_ms = now + wait;
 }
 
@@ -309,33 +308,23 @@ static void on_idle(uv_idle_t *idle)
     (void)idle;
 }
 
-static void on_judge_timer(uv_timer_t *timer)
+static void begin_judging(void *self)
 {
-    struct heartbeat *h = timer->data;
+    struct heartbeat *h = self;
     uv_check_start(&h->judge_check, on_judge_check);
     uv_idle_start(&h->judge_idle, on_idle);
 }
 
-struct heartbeat *heartbeat_new(struct daemon *d)
+static void stop(void *self)
 {
-    struct heartbeat *h = mem_alloc(1, sizeof(*h));
-    h->daemon = d;
-    h->answered_ms = clock_boot_ms();
-    uv_timer_init(&d->loop, &h->beat_timer);
-    uv_timer_init(&d->loop, &h->judge_timer);
-    uv_check_init(&d->loop, &h->judge_check);
-    uv_idle_init(&d->loop, &h->judge_idle);
-    h->beat_timer.data = h->judge_timer.data = h->judge_check.data = h->judge_idle.data = h;
-    h->handles = 4;
-    uv_timer_start(&h->beat_timer, on_beat_timer, 0, 0);
-    return h;
+    struct heartbeat *h = self;
+    uv_close((uv_handle_t *)&h->judge_check, NULL);
+    uv_close((uv_handle_t *)&h->judge_idle, NULL);
 }
 
-static void on_closed(uv_handle_t *handle)
+static void release(void *self)
 {
-    struct heartbeat *h = handle->data;
-    if (--h->handles > 0)
-        return;
+    struct heartbeat *h = self;
     free(h->seen);
     free(h->notices);
     free(h->met);
@@ -344,19 +333,37 @@ static void on_closed(uv_handle_t *handle)
     free(h);
 }
 
-void heartbeat_free(struct heartbeat *h)
+static const struct controller_ops beat_ops = {
+    .flags = CONTROLLER_STOPS_LAST,
+    .step = send_beats,
+    .release = release,
+};
+
+static const struct controller_ops judge_ops = {
+    .flags = CONTROLLER_STOPS_LAST,
+    .step = begin_judging,
+    .stop = stop,
+};
+
+struct heartbeat *heartbeat_new(struct daemon *d)
 {
-    uv_close((uv_handle_t *)&h->beat_timer, on_closed);
-    uv_close((uv_handle_t *)&h->judge_timer, on_closed);
-    uv_close((uv_handle_t *)&h->judge_check, on_closed);
-    uv_close((uv_handle_t *)&h->judge_idle, on_closed);
+    struct heartbeat *h = mem_alloc(1, sizeof(*h));
+    h->daemon = d;
+    h->answered_ms = clock_boot_ms();
+    h->beats = controller_new(d, &beat_ops, h);
+    h->judging = controller_new(d, &judge_ops, h);
+    uv_check_init(&d->loop, &h->judge_check);
+    uv_idle_init(&d->loop, &h->judge_idle);
+    h->judge_check.data = h;
+    controller_wake(h->beats);
+    return h;
 }
 
 void heartbeat_on_leader(struct heartbeat *h, bool ready)
 {
     if (ready == h->ready) {
         if (!ready)
-            on_beat_timer(&h->beat_timer); /* a new leader elsewhere hears from us at once */
+            send_beats(h); /* a new leader elsewhere hears from us at once */
         return;
     }
     /* While we led we were as far as anybody. */
@@ -366,8 +373,8 @@ void heartbeat_on_leader(struct heartbeat *h, bool ready)
     h->ready = ready;
     h->seen_n = 0;
     if (!ready) {
-        uv_timer_stop(&h->judge_timer);
-        uv_timer_start(&h->beat_timer, on_beat_timer, 0, 0);
+        controller_rest(h->judging);
+        controller_wake_in(h->beats, 0);
         return;
     }
     int64_t now = clock_boot_ms();
@@ -427,7 +434,7 @@ void heartbeat_on_message(struct heartbeat *h, int64_t from, const void *data, s
 
 void heartbeat_now(struct heartbeat *h)
 {
-    on_beat_timer(&h->beat_timer);
+    send_beats(h);
 }
 
 void heartbeat_announce_stop(struct heartbeat *h)

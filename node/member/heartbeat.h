@@ -31,9 +31,6 @@ enum {
 /* Begin: everything happens on the loop of the daemon. */
 struct heartbeat *heartbeat_new(struct daemon *d);
 
-/* End; its memory is gone some turns of the loop later. */
-void heartbeat_free(struct heartbeat *h);
-
 /* We became the ready leader, or stopped being it. */
 void heartbeat_on_leader(struct heartbeat *h, bool ready);
 
