@@ -123,7 +123,6 @@ void core_on_peer(struct daemon *d, int64_t id, bool up)
 void core_close(struct daemon *d)
 {
     controllers_close(d);
-    clocks_free(d->member->clocks);
     members_free(d->member->members);
     leader_free(d->leader);
 }

@@ -8,8 +8,8 @@
 #include "cluster/bus/bus.h"
 #include "cluster/bus/link.h"
 #include "cluster/raft/consensus.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/tick.h"
 #include "node/member/clock_judge.h"
 #include "node/member/members.h"
 #include "node/member/shape.h"
@@ -55,7 +55,7 @@ struct other {
 
 struct clocks {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     struct other *others; /* those that are connected */
     size_t others_n;
     int64_t ask_ms;     /* boot time of the next question */
@@ -202,10 +202,10 @@ static void judge(struct clocks *c)
         hand_on(c);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    tick_next(timer, on_timer, TICK_MS);
-    struct clocks *c = timer->data;
+    struct clocks *c = self;
+    controller_tick(c->controller, TICK_MS);
     int64_t now = clock_boot_ms();
     int64_t delta = delta_now();
     int64_t jump = delta - c->delta_ms;
@@ -336,6 +336,19 @@ void clocks_warn(const struct clocks *c, struct buf *out)
 
 /* --- life ------------------------------------------------------------------------------------- */
 
+static void release(void *self)
+{
+    struct clocks *c = self;
+    free(c->others);
+    free(c);
+}
+
+static const struct controller_ops ops = {
+    .flags = CONTROLLER_STOPS_LAST,
+    .step = step,
+    .release = release,
+};
+
 struct clocks *clocks_new(struct daemon *d)
 {
     struct clocks *c = mem_alloc(1, sizeof(*c));
@@ -343,20 +356,7 @@ struct clocks *clocks_new(struct daemon *d)
     c->delta_ms = delta_now();
     d->clock_base_ms = c->delta_ms;
     c->started_ms = c->leader_ms = clock_boot_ms();
-    uv_timer_init(&d->loop, &c->timer);
-    c->timer.data = c;
-    tick_next(&c->timer, on_timer, TICK_MS);
+    c->controller = controller_new(d, &ops, c);
+    controller_tick(c->controller, TICK_MS);
     return c;
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    struct clocks *c = handle->data;
-    free(c->others);
-    free(c);
-}
-
-void clocks_free(struct clocks *c)
-{
-    uv_close((uv_handle_t *)&c->timer, on_closed);
 }

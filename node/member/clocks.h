@@ -28,9 +28,6 @@ struct err;
 /* Begin: everything happens on the loop of the daemon. */
 struct clocks *clocks_new(struct daemon *d);
 
-/* End; its memory is gone some turns of the loop later. */
-void clocks_free(struct clocks *c);
-
 /* The connection to member @id came up, or went down. */
 void clocks_on_peer(struct clocks *c, int64_t id, bool up);
 
