@@ -88,9 +88,6 @@ void core_start(struct daemon *d)
 void core_on_watch(struct daemon *d, uint64_t tables)
 {
     propose_on_apply(d->member->propose);
-    members_wake(d->member->members);
-    if (tables & TABLE_BIT(TABLE_NODE))
-        members_on_change(d->member->members);
     leader_on_change(d->leader, tables);
     controllers_on_change(d, tables);
 }
@@ -104,7 +101,6 @@ void core_on_leader(struct daemon *d, int64_t leader_id, bool ready)
     else if (ready)
         log_info("raft", "this node is the leader (term %lld)",
                  (long long)consensus_term(d->consensus));
-    members_wake(d->member->members);
     heartbeat_on_leader(d->member->heartbeat, ready);
     leader_on_leader(d->leader, ready && !d->witness);
     controllers_on_leader(d, ready);
@@ -123,7 +119,6 @@ void core_on_peer(struct daemon *d, int64_t id, bool up)
 void core_close(struct daemon *d)
 {
     controllers_close(d);
-    members_free(d->member->members);
     leader_free(d->leader);
 }
 

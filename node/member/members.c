@@ -9,9 +9,9 @@
 #include "cluster/bus/bus.h"
 #include "cluster/bus/link.h"
 #include "cluster/raft/consensus.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/common/os_image.h"
-#include "node/common/tick.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/expelled.h"
 #include "node/member/feature_level.h"
@@ -47,7 +47,7 @@ enum {
 
 struct members {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     bool changing;       /* a change of raft's configuration is under way */
     int64_t going_ms;    /* boot time until which one that goes is waited for, 0: none */
     int64_t let_go;      /* the one, if it gives up its log and has no new one yet */
@@ -258,17 +258,24 @@ static void describe(struct members *m)
     record_release(&node_type, &row);
 }
 
+static void wake(void *self)
+{
+    struct members *m = self;
+    m->steady = false;
+    controller_wake(m->controller);
+}
+
 void members_describe(struct members *m)
 {
     m->described = false;
     m->describe_again = m->describing;
     m->describe_ms = 0;
-    members_wake(m);
+    wake(m);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct members *m = timer->data;
+    struct members *m = self;
     int64_t now = clock_boot_ms();
     if (m->leave_ms)
         members_on_change(m); /* it has handed on, or its time is over */
@@ -289,16 +296,16 @@ static void on_timer(uv_timer_t *timer)
     if (consensus_is_ready(m->daemon->consensus))
         feature_level_step(m->daemon);
     if (at_rest && !m->changing)
-        tick_next(timer, on_timer, AT_REST_MS);
+        controller_tick(m->controller, AT_REST_MS);
     else
-        uv_timer_start(timer, on_timer, STEER_MS, 0);
+        controller_wake(m->controller);
 }
 
-void members_wake(struct members *m)
+static void on_change(void *self, uint64_t tables)
 {
-    m->steady = false;
-    if (uv_timer_get_due_in(&m->timer) > STEER_MS)
-        uv_timer_start(&m->timer, on_timer, STEER_MS, 0);
+    wake(self);
+    if (tables & TABLE_BIT(TABLE_NODE))
+        members_on_change(self);
 }
 
 #define REJOIN "to use it again, stop this daemon, delete %s and join again"
@@ -307,6 +314,24 @@ static char *removed_path(const struct daemon *d)
 {
     return str_printf("%s/identity/removed", d->data_dir);
 }
+
+static void release(void *self)
+{
+    struct members *m = self;
+    record_free_list(&node_type, m->nodes, m->nodes_n);
+    removal_check_free(m->expelled);
+    free(m);
+}
+
+static const struct controller_ops ops = {
+    .flags = CONTROLLER_STOPS_LAST,
+    .tables = ANY_TABLE,
+    .gather_ms = STEER_MS,
+    .step = step,
+    .on_change = on_change,
+    .on_leader = wake,
+    .release = release,
+};
 
 struct members *members_new(struct daemon *d)
 {
@@ -317,23 +342,9 @@ struct members *members_new(struct daemon *d)
     d->removed = file_exists(path);
     if (d->removed)
         log_error("cluster", "this node was removed from the cluster; " REJOIN, d->data_dir);
-    uv_timer_init(&d->loop, &m->timer);
-    m->timer.data = m;
-    uv_timer_start(&m->timer, on_timer, STEER_MS, 0);
+    m->controller = controller_new(d, &ops, m);
+    controller_wake(m->controller);
     return m;
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    struct members *m = handle->data;
-    record_free_list(&node_type, m->nodes, m->nodes_n);
-    removal_check_free(m->expelled);
-    free(m);
-}
-
-void members_free(struct members *m)
-{
-    uv_close((uv_handle_t *)&m->timer, on_closed);
 }
 
 static bool has_node(const struct node *nodes, size_t n, int64_t id)
@@ -461,7 +472,7 @@ static int check_vote(struct members *m, const struct change_node_remove *remova
     if (removable) {
         m->retiring = removal->node_id;
         m->retiring_ms = clock_boot_ms() + GOING_MS;
-        members_wake(m);
+        wake(m);
     }
     return needed
                ? err_set(err, ERR_BUSY,

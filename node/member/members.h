@@ -21,9 +21,6 @@ struct node;
 /* Begin: everything happens on the loop of the daemon. */
 struct members *members_new(struct daemon *d);
 
-/* End; its memory is gone some turns of the loop later. */
-void members_free(struct members *m);
-
 /* We were told on good authority that we are no member any more. */
 void members_on_expelled(struct members *m);
 
@@ -55,9 +52,6 @@ int members_begin_own_turn(struct members *m, struct err *err);
 
 /* We keep our log after all. */
 void members_end_own_turn(struct members *m);
-
-/* Something has happened: look soon, though the cluster was at rest. */
-void members_wake(struct members *m);
 
 /* The table of nodes changed, or we start: give the bus its peers. */
 void members_on_change(struct members *m);
