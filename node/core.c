@@ -88,7 +88,6 @@ void core_start(struct daemon *d)
 void core_on_watch(struct daemon *d, uint64_t tables)
 {
     propose_on_apply(d->member->propose);
-    leader_on_change(d->leader, tables);
     controllers_on_change(d, tables);
 }
 
@@ -102,7 +101,6 @@ void core_on_leader(struct daemon *d, int64_t leader_id, bool ready)
         log_info("raft", "this node is the leader (term %lld)",
                  (long long)consensus_term(d->consensus));
     heartbeat_on_leader(d->member->heartbeat, ready);
-    leader_on_leader(d->leader, ready && !d->witness);
     controllers_on_leader(d, ready);
 }
 
@@ -114,12 +112,6 @@ void core_on_peer(struct daemon *d, int64_t id, bool up)
         addresses_on_up(d->reach->addresses, id);
     else
         forward_on_down(d->reach->forward, id);
-}
-
-void core_close(struct daemon *d)
-{
-    controllers_close(d);
-    leader_free(d->leader);
 }
 
 void core_free(struct daemon *d)

@@ -34,10 +34,6 @@ void core_on_leader(struct daemon *d, int64_t leader_id, bool ready);
 /* The connection to member @id came up, or closed. */
 void core_on_peer(struct daemon *d, int64_t id, bool up);
 
-/* The consensus has stopped: close them; whoever still waits for one is answered. Their handles are
- * gone from the loop some turns later. */
-void core_close(struct daemon *d);
-
 /* After core_close(), when nobody uses the rest any more: free it. */
 void core_free(struct daemon *d);
 

@@ -446,7 +446,7 @@ static void on_consensus_stopped(void *arg)
         return;
     }
     mesh_free(steal(&d->mesh));
-    core_close(d);
+    controllers_close(d);
     keys_free(d->trust->keys);
     certs_free(d->trust->certs);
     waiters_free(d->waiters);

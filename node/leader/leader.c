@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "cluster/bus/link.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/leader/dues.h"
 #include "node/leader/outages.h"
@@ -23,7 +24,7 @@ struct leader {
     struct daemon *daemon;
     struct dues *dues;
     struct outages *outages;
-    uv_timer_t timer;
+    struct controller *controller;
     bool ready;
     bool dirty;         /* something changed since the last round */
     size_t outstanding; /* steps of the last round that are not applied yet */
@@ -134,11 +135,11 @@ void view_release(struct view *view)
     memset(view, 0, sizeof(*view));
 }
 
-static void on_timer(uv_timer_t *timer);
-
+/* This can also put off a round that was asked for. */
 static void ask_again(struct leader *l, int64_t in_ms)
 {
-    uv_timer_start(&l->timer, on_timer, in_ms > 0 ? (uint64_t)in_ms : 0, 0);
+    controller_rest(l->controller);
+    controller_wake_in(l->controller, in_ms);
 }
 
 /* When the changes have settled. */
@@ -220,9 +221,9 @@ static int64_t *read_far_nodes(const struct daemon *d, struct view *view)
     return ids;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void run_round(void *self)
 {
-    struct leader *l = timer->data;
+    struct leader *l = self;
     if (!l->ready || l->outstanding > 0)
         return; /* on_step() asks again */
     bool for_services = l->dirty && !l->urgent;
@@ -248,32 +249,10 @@ static void on_timer(uv_timer_t *timer)
     view_release(&view);
 }
 
-struct leader *leader_new(struct daemon *d)
+static void on_leader(void *self)
 {
-    struct leader *l = mem_alloc(1, sizeof(*l));
-    l->daemon = d;
-    l->dues = dues_new();
-    l->outages = outages_new();
-    uv_timer_init(&d->loop, &l->timer);
-    l->timer.data = l;
-    return l;
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    struct leader *l = handle->data;
-    dues_free(l->dues);
-    outages_free(l->outages);
-    free(l);
-}
-
-void leader_free(struct leader *l)
-{
-    uv_close((uv_handle_t *)&l->timer, on_closed);
-}
-
-void leader_on_leader(struct leader *l, bool ready)
-{
+    struct leader *l = self;
+    const bool ready = l->daemon->leads && !l->daemon->witness;
     if (ready && !l->ready)
         outages_forget(l->outages);
     l->ready = ready;
@@ -281,14 +260,40 @@ void leader_on_leader(struct leader *l, bool ready)
     if (ready)
         ask_again(l, 0);
     else
-        uv_timer_stop(&l->timer);
+        controller_rest(l->controller);
 }
 
-void leader_on_change(struct leader *l, uint64_t tables)
+static void on_change(void *self, uint64_t tables)
 {
-    if (!(tables & RELEVANT))
-        return;
+    struct leader *l = self;
     mark_dirty(l, (tables & RELEVANT) != TABLE_BIT(TABLE_SERVICE));
     if (l->ready && l->outstanding == 0)
         ask_soon(l);
+}
+
+static void release(void *self)
+{
+    struct leader *l = self;
+    dues_free(l->dues);
+    outages_free(l->outages);
+    free(l);
+}
+
+static const struct controller_ops ops = {
+    .flags = CONTROLLER_STOPS_LAST,
+    .tables = RELEVANT,
+    .step = run_round,
+    .on_change = on_change,
+    .on_leader = on_leader,
+    .release = release,
+};
+
+struct leader *leader_new(struct daemon *d)
+{
+    struct leader *l = mem_alloc(1, sizeof(*l));
+    l->daemon = d;
+    l->dues = dues_new();
+    l->outages = outages_new();
+    l->controller = controller_new(d, &ops, l);
+    return l;
 }

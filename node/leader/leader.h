@@ -18,15 +18,6 @@ struct store;
 /* Begin: everything happens on the loop of the daemon. */
 struct leader *leader_new(struct daemon *d);
 
-/* End; its memory is gone some turns of the loop later. */
-void leader_free(struct leader *l);
-
-/* We became the ready leader, or stopped being it. */
-void leader_on_leader(struct leader *l, bool ready);
-
-/* These tables changed (a set of TABLE_BIT()). */
-void leader_on_change(struct leader *l, uint64_t tables);
-
 /* Read what the scheduler needs from @store. Release with view_release(). */
 void view_read(struct store *store, int64_t now_ms, struct view *ret_view);
 void view_release(struct view *view);

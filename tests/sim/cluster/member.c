@@ -287,7 +287,7 @@ static void tear_down(struct member *m)
     consensus_stop(d->consensus, on_stopped, m);
     while (!m->stopped)
         consensus_turn(d->consensus);
-    core_close(d);
+    controllers_close(d);
     uv_close((uv_handle_t *)&m->hook, NULL);
     close_loop(d);
     finish_jobs(m);
