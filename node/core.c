@@ -118,5 +118,4 @@ void core_free(struct daemon *d)
 {
     addresses_free(d->reach->addresses);
     introduce_free(d->member->introduce);
-    report_free(d->task->report);
 }

@@ -522,8 +522,6 @@ static void stop_parts(struct daemon *d)
         tunnels_stop(d->session->tunnels);
         standalone_stop(d->task->standalone);
     }
-    if (d->task->report)
-        report_stop(d->task->report);
     job_pools_stop(d, on_jobs_stopped);
 }
 

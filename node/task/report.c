@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/member/daemon_parts.h"
-#include "node/member/propose.h"
+#include "node/member/controller_propose.h"
 
 enum {
     GATHER_MS = 10,
@@ -15,11 +15,10 @@ enum {
 
 struct report {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     struct task_observation *waiting;
     size_t waiting_n;
     struct change_task_report sent; /* under way */
-    bool stopping;
 };
 
 static void put(struct report *r, const struct task_observation *o)
@@ -37,26 +36,24 @@ static void put(struct report *r, const struct task_observation *o)
     record_copy(&task_observation_type, o, &r->waiting[i]);
 }
 
-static void on_timer(uv_timer_t *timer);
-
 static void on_written(void *arg, const struct change_result *result)
 {
     struct report *r = arg;
-    bool written = result->err.code == 0;
-    if (!written && !r->stopping) {
+    if (result->err.code != 0 && !controller_is_stopped(r->controller)) {
         log_debug("node", "cannot record a task report: %s", result->err.msg);
         for (size_t i = 0; i < r->sent.observations_n; i++)
             put(r, &r->sent.observations[i]);
+        controller_back_off(r->controller);
     }
     record_release(&change_task_report_type, &r->sent);
-    if (!r->stopping && r->waiting_n > 0)
-        uv_timer_start(&r->timer, on_timer, written ? GATHER_MS : RETRY_MS, 0);
+    if (r->waiting_n > 0)
+        controller_wake(r->controller);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct report *r = timer->data;
-    if (r->sent.observations_n > 0 || r->waiting_n == 0)
+    struct report *r = self;
+    if (r->waiting_n == 0)
         return;
     size_t n = r->waiting_n < BATCH_MAX ? r->waiting_n : BATCH_MAX;
     r->sent.node_id = r->daemon->id;
@@ -67,41 +64,40 @@ static void on_timer(uv_timer_t *timer)
     r->waiting_n -= n;
     for (size_t i = 0; i < r->waiting_n; i++)
         r->waiting[i] = r->waiting[i + n];
-    propose_change(r->daemon->member->propose, CHANGE_TASK_REPORT, &r->sent, NULL,
-                   PROPOSE_TIMEOUT_MS, on_written, r);
+    controller_propose(r->controller, CHANGE_TASK_REPORT, &r->sent, on_written, r);
 }
 
-struct report *report_new(struct daemon *d)
+static void release(void *self)
 {
-    struct report *r = mem_alloc(1, sizeof(*r));
-    r->daemon = d;
-    uv_timer_init(&d->loop, &r->timer);
-    r->timer.data = r;
-    return r;
-}
-
-void report_stop(struct report *r)
-{
-    r->stopping = true;
-    uv_close((uv_handle_t *)&r->timer, NULL);
-}
-
-void report_free(struct report *r)
-{
+    struct report *r = self;
     record_free_list(&task_observation_type, r->waiting, r->waiting_n);
     record_release(&change_task_report_type, &r->sent);
     free(r);
 }
 
+static const struct controller_ops ops = {
+    .flags = CONTROLLER_SERIAL,
+    .gather_ms = GATHER_MS,
+    .retry_ms = RETRY_MS,
+    .step = step,
+    .release = release,
+};
+
+struct report *report_new(struct daemon *d)
+{
+    struct report *r = mem_alloc(1, sizeof(*r));
+    r->daemon = d;
+    r->controller = controller_new(d, &ops, r);
+    return r;
+}
+
 void report_task(struct report *r, const struct task_observation *observation)
 {
-    if (r->stopping)
-        return;
     for (size_t i = 0; i < r->sent.observations_n; i++)
         if (r->sent.observations[i].task_id == observation->task_id &&
             r->sent.observations[i].sequence >= observation->sequence)
             return;
     put(r, observation);
-    if (r->sent.observations_n == 0 && !uv_is_active((uv_handle_t *)&r->timer))
-        uv_timer_start(&r->timer, on_timer, GATHER_MS, 0);
+    if (r->sent.observations_n == 0)
+        controller_wake(r->controller);
 }

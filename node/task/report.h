@@ -16,12 +16,6 @@ struct report;
 /* Begin: everything happens on the loop of the daemon. */
 struct report *report_new(struct daemon *d);
 
-/* Stop sending. */
-void report_stop(struct report *r);
-
-/* Free, after report_stop(), once nothing of it is on the loop or proposed any more. */
-void report_free(struct report *r);
-
 /* Queue @observation (copied) in place of an older one of the same task. */
 void report_task(struct report *r, const struct task_observation *observation);
 

@@ -283,7 +283,6 @@ static void tear_down(struct member *m)
     struct daemon *d = m->d;
     d->stopping = true;
     controllers_stop(d);
-    report_stop(d->task->report);
     consensus_stop(d->consensus, on_stopped, m);
     while (!m->stopped)
         consensus_turn(d->consensus);
