@@ -378,7 +378,7 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
     if (!expected && repair_log_started(d, raft_id, err) < 0)
         return err->code;
     core_start(d);
-    d->member->space = space_new(d);
+    space_start(d);
     d->trust->keys = keys_new(d);
     d->trust->certs = certs_new(d);
     if (!d->witness)
@@ -504,7 +504,6 @@ static void stop_parts(struct daemon *d)
     portcheck_stop(d);
     mesh_stop(d->mesh);
     sites_free(steal(&d->trust->sites));
-    space_free(steal(&d->member->space));
     if (d->task->reconcile) {
         lease_stop(d->task->lease);
         copies_free(steal(&d->task->copies));

@@ -5,8 +5,8 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "cluster/raft/consensus.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/tick.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/heartbeat.h"
 #include "node/member/members.h"
@@ -31,7 +31,7 @@ enum {
 
 struct space {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     int64_t free_bytes;      /* for us, who are root … */
     int64_t available_bytes; /* … and as df says it */
     bool is_short;
@@ -179,15 +179,15 @@ static void tend_reserve(struct space *s, int64_t need)
     make_spare(s, s->free_bytes);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct space *s = timer->data;
+    struct space *s = self;
     struct daemon *d = s->daemon;
     if (s->probe_ms != 0 && clock_boot_ms() >= s->probe_ms)
         end_probe(s);
     int64_t free_bytes = look(d, &s->available_bytes), need = needed(d);
     bool roomy = free_bytes >= need + (int64_t)ROOMY_MIB * MIB;
-    tick_next(timer, on_timer, roomy ? LOOK_ROOMY_MS : LOOK_MS);
+    controller_tick(s->controller, roomy ? LOOK_ROOMY_MS : LOOK_MS);
     if (free_bytes < 0)
         return;
     s->free_bytes = free_bytes;
@@ -214,7 +214,7 @@ static void on_timer(uv_timer_t *timer)
 void space_allow_stop(struct daemon *d)
 {
     struct space *s = d->member->space;
-    if (!s || !s->is_short)
+    if (!s || !s->is_short || controller_is_stopped(s->controller))
         return;
     s->stop_ms = clock_boot_ms() + STOP_MS;
     int64_t free_bytes = look(d, NULL);
@@ -223,24 +223,21 @@ void space_allow_stop(struct daemon *d)
         s->probe_ms = clock_boot_ms() + PROBE_MS;
         s->probe_bytes = free_bytes + RESERVE_STEP_BYTES - PROBE_USED_BYTES;
     }
-    on_timer(&s->timer);
+    step(s);
 }
 
-struct space *space_new(struct daemon *d)
+static const struct controller_ops ops = {
+    .step = step,
+    .release = free,
+};
+
+void space_start(struct daemon *d)
 {
-    struct space *s = mem_alloc(1, sizeof(*s));
+    struct space *s = d->member->space = mem_alloc(1, sizeof(*s));
     s->daemon = d;
     s->stepped = true; /* by space_open() */
-    uv_timer_init(&d->loop, &s->timer);
-    s->timer.data = s;
-    uv_timer_start(&s->timer, on_timer, 0, 0);
-    return s;
-}
-
-void space_free(struct space *s)
-{
-    if (s)
-        uv_close((uv_handle_t *)&s->timer, free_closed);
+    s->controller = controller_new(d, &ops, s);
+    controller_wake(s->controller);
 }
 
 /* --- saying ----------------------------------------------------------------------------------- */

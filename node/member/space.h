@@ -43,10 +43,7 @@ void space_open(const struct daemon *d);
 void space_reclaim(const struct daemon *d);
 
 /* Begin to watch. */
-struct space *space_new(struct daemon *d);
-
-/* End; its memory is gone some turns of the loop later. NULL is fine. */
-void space_free(struct space *space);
+void space_start(struct daemon *d);
 
 /* Tasks were halted for a stop. Take changes for a short while, even if the disk is full. */
 void space_allow_stop(struct daemon *d);
