@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "cluster/bus/link.h"
 #include "cluster/raft/consensus.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/member/members.h"
 
@@ -16,7 +17,7 @@ enum {
 
 struct leadership_handover {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     int64_t begin_ms;
     int64_t asked_ms; /* when the one below was asked */
     int64_t heir;     /* 0: nobody yet */
@@ -37,15 +38,16 @@ static void end(struct leadership_handover *h)
 {
     struct daemon *d = h->daemon;
     void (*done)(struct daemon * d) = h->done;
-    uv_close((uv_handle_t *)&h->timer, free_closed);
+    controller_end(h->controller);
     done(d);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct leadership_handover *h = timer->data;
+    struct leadership_handover *h = self;
     struct daemon *d = h->daemon;
     int64_t now = clock_boot_ms();
+    controller_wake_in(h->controller, POLL_MS);
     if (consensus_leader(d->consensus) != d->id) {
         log_info("raft", "leadership transferred after %lld ms", (long long)(now - h->begin_ms));
         end(h);
@@ -66,6 +68,12 @@ static void on_timer(uv_timer_t *timer)
         consensus_transfer_to(d->consensus, h->heir);
 }
 
+static const struct controller_ops ops = {
+    .flags = CONTROLLER_STOPS_LAST,
+    .step = step,
+    .release = free,
+};
+
 void handover(struct daemon *d, void (*done)(struct daemon *d))
 {
     if (!d->consensus || consensus_leader(d->consensus) != d->id || !next_heir(d, 0)) {
@@ -74,7 +82,6 @@ void handover(struct daemon *d, void (*done)(struct daemon *d))
     }
     struct leadership_handover *h = mem_alloc(1, sizeof(*h));
     *h = (struct leadership_handover){.daemon = d, .begin_ms = clock_boot_ms(), .done = done};
-    uv_timer_init(&d->loop, &h->timer);
-    h->timer.data = h;
-    uv_timer_start(&h->timer, on_timer, 0, POLL_MS);
+    h->controller = controller_new(d, &ops, h);
+    controller_wake(h->controller);
 }
