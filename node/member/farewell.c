@@ -6,6 +6,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/plural.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
@@ -20,7 +21,7 @@ enum {
 
 struct farewell {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     bool back;      /* we take tasks again; else we are to be drained */
     bool proposing; /* it is on its way */
     bool done;      /* … and was made */
@@ -38,8 +39,7 @@ void farewell_end(struct daemon *d)
     d->member->farewell = NULL;
     if (!f)
         return;
-    uv_timer_stop(&f->timer);
-    uv_close((uv_handle_t *)&f->timer, free_closed);
+    controller_end(f->controller);
 }
 
 static int64_t tasks_left(struct daemon *d)
@@ -90,10 +90,11 @@ static void propose(struct farewell *f)
                    on_proposed, d);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct farewell *f = timer->data;
+    struct farewell *f = self;
     struct daemon *d = f->daemon;
+    controller_wake_in(f->controller, f->back ? RETRY_MS : LOOK_MS);
     if (!f->proposing && !f->done)
         propose(f);
     if (f->back)
@@ -110,13 +111,17 @@ static void on_timer(uv_timer_t *timer)
     daemon_stop(d, 0, NULL);
 }
 
-static struct farewell *begin(struct daemon *d, bool back, uint64_t period_ms)
+static const struct controller_ops ops = {
+    .step = step,
+    .release = free,
+};
+
+static struct farewell *begin(struct daemon *d, bool back)
 {
     struct farewell *f = mem_alloc(1, sizeof(*f));
     *f = (struct farewell){.daemon = d, .back = back};
-    uv_timer_init(&d->loop, &f->timer);
-    f->timer.data = f;
-    uv_timer_start(&f->timer, on_timer, 0, period_ms);
+    f->controller = controller_new(d, &ops, f);
+    controller_wake(f->controller);
     d->member->farewell = f;
     return f;
 }
@@ -159,7 +164,7 @@ bool farewell_begin(struct daemon *d)
     log_info("cluster",
              "draining for up to %lld s before shutdown; send a second signal to stop immediately",
              (long long)timeout_ms / 1000);
-    begin(d, false, LOOK_MS)->deadline_ms = clock_boot_ms() + timeout_ms;
+    begin(d, false)->deadline_ms = clock_boot_ms() + timeout_ms;
     return true;
 }
 
@@ -167,5 +172,5 @@ void farewell_resume(struct daemon *d)
 {
     cleanup_free char *path = drained_path(d);
     if (access(path, F_OK) == 0 && !d->member->farewell)
-        begin(d, true, RETRY_MS);
+        begin(d, true);
 }
