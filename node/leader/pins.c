@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "cluster/api/api.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
 #include "node/leader/pin_architectures.h"
 #include "node/leader/pin_rules.h"
 #include "runtime/common/peers.h"
@@ -61,7 +61,7 @@ struct pins {
     char *only_arch; /* see find_only_arch() */
     char **warnings;
     size_t warnings_n;
-    uv_timer_t timer;
+    struct controller *controller;
     pins_cb cb;
     void *arg;
 };
@@ -202,9 +202,9 @@ static void lookup_free(struct lookup *l)
     free(l);
 }
 
-static void on_closed(uv_handle_t *handle)
+static void release(void *self)
 {
-    struct pins *p = handle->data;
+    struct pins *p = self;
     for (size_t i = 0; i < p->warnings_n; i++)
         free(p->warnings[i]);
     free(p->warnings);
@@ -261,7 +261,7 @@ static void end(struct pins *p, const struct err *err)
     }
     p->lookups_n = 0;
     p->cb(p->arg, err, p->warnings, p->warnings_n);
-    uv_close((uv_handle_t *)&p->timer, on_closed);
+    controller_end(p->controller);
 }
 
 /* Said once, for however many services. */
@@ -330,7 +330,6 @@ static int conclude_one(struct pins *p, const char *service, struct lookup *l, c
 static void conclude(struct pins *p)
 {
     struct err err = {0};
-    uv_timer_stop(&p->timer);
     if (p->daemon->stopping)
         err_set(&err, ERR_CANCELED, "this node is shutting down");
     for (size_t i = 0; i < p->deploy->services_n && err.code == 0; i++)
@@ -358,9 +357,9 @@ static void on_answer(void *arg)
     conclude(p);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void on_deadline(void *self)
 {
-    conclude(timer->data);
+    conclude(self);
 }
 
 /* --- the beginning ---------------------------------------------------------------------------- */
@@ -489,6 +488,12 @@ static void begin_one(struct pins *p, size_t i, bool may_ask)
                                str_or_empty(spec->image), d->name));
 }
 
+static const struct controller_ops ops = {
+    .flags = CONTROLLER_STOPS_LAST,
+    .step = on_deadline,
+    .release = release,
+};
+
 void pins_resolve(struct daemon *d, struct deploy_request *deploy, bool may_ask, pins_cb cb,
                   void *arg)
 {
@@ -497,15 +502,14 @@ void pins_resolve(struct daemon *d, struct deploy_request *deploy, bool may_ask,
     *p = (struct pins){.daemon = d, .deploy = deploy, .cb = cb, .arg = arg};
     p->of_service = mem_alloc(deploy->services_n, sizeof(struct lookup *));
     p->only_arch = find_only_arch(d);
-    uv_timer_init(&d->loop, &p->timer);
-    p->timer.data = p;
+    p->controller = controller_new(d, &ops, p);
     for (size_t i = 0; i < deploy->services_n; i++)
         begin_one(p, i, may_ask);
     if (p->lookups_n == 0) {
         end(p, &none);
         return;
     }
-    uv_timer_start(&p->timer, on_timer, PINS_MS, 0);
+    controller_wake_in(p->controller, PINS_MS);
     for (size_t i = 0; i < p->lookups_n; i++)
         daemon_job(d, POOL_REGISTRIES, work, on_answer, p->lookups[i]);
 }
