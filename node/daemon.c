@@ -8,7 +8,6 @@
 #include "node/join/daemon_parts.h"
 #include "node/member/daemon_parts.h"
 #include "node/peers/daemon_parts.h"
-#include "node/peers/portcheck.h"
 #include "node/session/daemon_parts.h"
 #include "node/task/daemon_parts.h"
 #include "node/trust/daemon_parts.h"
@@ -501,7 +500,6 @@ static void stop_parts(struct daemon *d)
     updater_stop(d->updater);
     autoscaler_stop(d->autoscaler);
     gitops_stop(d->gitops);
-    portcheck_stop(d);
     mesh_stop(d->mesh);
     sites_free(steal(&d->trust->sites));
     if (d->task->reconcile) {

@@ -13,7 +13,6 @@ struct reach_parts {
     struct forward *forward;
     struct addresses *addresses;
     struct read_barrier *read;
-    struct portcheck *portchecks; /* that run */
     /* Whether the state is recent enough to say which nodes are down. Set with the heartbeat. */
     bool (*is_synced)(const struct daemon *d);
 };

@@ -5,8 +5,8 @@
 #include "base/netip.h"
 #include "cluster/address.h"
 #include "cluster/bus/link.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/peers/daemon_parts.h"
 
 struct portcheck;
 
@@ -21,21 +21,23 @@ struct attempt {
 
 struct portcheck {
     struct daemon *daemon;
-    struct portcheck *next; /* that runs */
     portcheck_cb cb;
     void *arg;
     struct attempt *attempts;
     size_t n;
     size_t waiting; /* attempts that are not over */
-    size_t handles; /* that are to be closed yet */
-    uv_timer_t timer;
+    struct controller *controller;
 };
 
 static void on_closed(uv_handle_t *handle)
 {
-    struct portcheck *p = handle->data;
-    if (--p->handles > 0)
-        return;
+    const struct portcheck *p = handle->data;
+    controller_drop(p->controller);
+}
+
+static void release(void *self)
+{
+    struct portcheck *p = self;
     for (size_t i = 0; i < p->n; i++)
         free(p->attempts[i].name);
     free(p->attempts);
@@ -44,16 +46,12 @@ static void on_closed(uv_handle_t *handle)
 
 static void finish(struct portcheck *p)
 {
-    struct portcheck **at = &p->daemon->reach->portchecks;
     const char **closed = mem_alloc(p->n + 1, sizeof(*closed));
     size_t n = 0;
-    while (*at != p)
-        at = &(*at)->next;
-    *at = p->next;
     for (size_t i = 0; i < p->n; i++)
         if (!p->attempts[i].open)
             closed[n++] = p->attempts[i].name;
-    uv_close((uv_handle_t *)&p->timer, on_closed);
+    controller_end(p->controller);
     p->cb(p->arg, closed, n);
     free(closed);
 }
@@ -75,21 +73,11 @@ static void on_connected(uv_connect_t *request, int status)
     end(a);
 }
 
-static void give_up(struct portcheck *p)
+static void give_up(void *self)
 {
+    struct portcheck *p = self;
     for (size_t i = 0; i < p->n; i++)
         end(&p->attempts[i]);
-}
-
-static void on_timeout(uv_timer_t *timer)
-{
-    give_up(timer->data);
-}
-
-void portcheck_stop(struct daemon *d)
-{
-    while (d->reach->portchecks)
-        give_up(d->reach->portchecks);
 }
 
 /* False: it has no address of a family that we have. Such nodes meet through a third one. */
@@ -118,25 +106,28 @@ int64_t portcheck_time_ms(const struct daemon *d, const struct node *nodes, size
     return PORTCHECK_MS + slack_ms;
 }
 
+static const struct controller_ops ops = {
+    .step = give_up,
+    .stop = give_up,
+    .release = release,
+};
+
 void portcheck_run(struct daemon *d, const struct node *nodes, size_t n, portcheck_cb cb, void *arg)
 {
     struct portcheck *p = mem_alloc(1, sizeof(*p));
     *p = (struct portcheck){.daemon = d,
-                            .next = d->reach->portchecks,
                             .cb = cb,
                             .arg = arg,
                             .attempts = mem_alloc(n + 1, sizeof(*p->attempts)),
                             .n = n,
-                            .waiting = n + 1,
-                            .handles = n + 1};
-    d->reach->portchecks = p;
-    uv_timer_init(&d->loop, &p->timer);
-    p->timer.data = p;
-    uv_timer_start(&p->timer, on_timeout, (uint64_t)portcheck_time_ms(d, nodes, n), 0);
+                            .waiting = n + 1};
+    p->controller = controller_new(d, &ops, p);
+    controller_wake_in(p->controller, portcheck_time_ms(d, nodes, n));
     for (size_t i = 0; i < n; i++) {
         struct attempt *a = &p->attempts[i];
         *a = (struct attempt){.of = p, .name = str_copy(nodes[i].name)};
         uv_tcp_init(&d->loop, &a->tcp);
+        controller_hold(p->controller);
         a->tcp.data = p;
         a->request.data = a;
         if (!try(a, d, &nodes[i])) {

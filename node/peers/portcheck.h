@@ -27,9 +27,6 @@ typedef void (*portcheck_cb)(void *arg, const char *const *closed, size_t n);
 void portcheck_run(struct daemon *d, const struct node *nodes, size_t n, portcheck_cb cb,
                    void *arg);
 
-/* The daemon stops: those that run end at once. */
-void portcheck_stop(struct daemon *d);
-
 /* How long a check of @nodes takes at most: PORTCHECK_MS, and longer with a slow link. */
 int64_t portcheck_time_ms(const struct daemon *d, const struct node *nodes, size_t n);
 
