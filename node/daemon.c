@@ -138,7 +138,6 @@ static void on_watch(void *arg, uint64_t tables)
     core_on_watch(d, tables);
     mesh_on_change(d->mesh, tables);
     if (tables & TABLE_BIT(TABLE_CLUSTER)) {
-        keys_on_change(d->trust->keys);
         certs_on_change(d->trust->certs);
     }
     sites_on_change(d->trust->sites, tables);
@@ -378,7 +377,7 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
         return err->code;
     core_start(d);
     space_start(d);
-    d->trust->keys = keys_new(d);
+    keys_start(d);
     d->trust->certs = certs_new(d);
     if (!d->witness)
         start_machine(d);
@@ -446,7 +445,6 @@ static void on_consensus_stopped(void *arg)
     }
     mesh_free(steal(&d->mesh));
     controllers_close(d);
-    keys_free(d->trust->keys);
     certs_free(d->trust->certs);
     waiters_free(d->waiters);
     d->waiters = NULL;

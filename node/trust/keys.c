@@ -8,8 +8,8 @@
 #include "cluster/pki/identity.h"
 #include "cluster/pki/keyring.h"
 #include "cluster/raft/consensus.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/tick.h"
 #include "node/member/heartbeat.h"
 #include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
@@ -28,7 +28,7 @@ enum {
 
 struct keys {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     bool asking;
     size_t next; /* whom to ask, by place in the table */
     bool was_missing;
@@ -261,13 +261,13 @@ static void ask(struct keys *k)
     record_free_list(&node_type, nodes, n);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    tick_next(timer, on_timer, TICK_MS);
-    struct keys *k = timer->data;
+    struct keys *k = self;
+    controller_tick(k->controller, TICK_MS);
     struct daemon *d = k->daemon;
     struct cluster cluster;
-    if (d->stopping || d->removed || !daemon_is_synced(d))
+    if (d->removed || !daemon_is_synced(d))
         return;
     if (k->settled_index == store_index(d->store) &&
         k->settled_additions == keyring_additions(d->keyring))
@@ -422,17 +422,23 @@ int keys_unlock(struct keys *k, const char *text, struct err *err)
 
 /* --- beginning and end ----------------------------------------------------------------------- */
 
-struct keys *keys_new(struct daemon *d)
+static void on_change(void *self, uint64_t tables)
 {
-    struct keys *k = mem_alloc(1, sizeof(*k));
-    k->daemon = d;
-    uv_timer_init(&d->loop, &k->timer);
-    k->timer.data = k;
-    tick_next(&k->timer, on_timer, TICK_MS);
-    return k;
+    (void)tables;
+    keys_on_change(self);
 }
 
-void keys_free(struct keys *k)
+static const struct controller_ops ops = {
+    .tables = TABLE_BIT(TABLE_CLUSTER),
+    .step = step,
+    .on_change = on_change,
+    .release = free,
+};
+
+void keys_start(struct daemon *d)
 {
-    uv_close((uv_handle_t *)&k->timer, free_closed);
+    struct keys *k = d->trust->keys = mem_alloc(1, sizeof(*k));
+    k->daemon = d;
+    k->controller = controller_new(d, &ops, k);
+    controller_tick(k->controller, TICK_MS);
 }

@@ -41,10 +41,7 @@ struct key_receipt {
 typedef void (*keys_reply_cb)(void *arg, const struct reply *reply);
 
 /* Begin: everything happens on the loop of the daemon. */
-struct keys *keys_new(struct daemon *d);
-
-/* End; its memory is gone some turns of the loop later. */
-void keys_free(struct keys *keys);
+void keys_start(struct daemon *d);
 
 /* Found a cluster: make its key, durably, and seal the CA's key by it. After a crash the same is
  * given again, until keys_founded(). Release with record_release(&cluster_keys_type). */
