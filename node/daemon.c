@@ -137,9 +137,6 @@ static void on_watch(void *arg, uint64_t tables)
     replication_on_change(d, tables); /* first: proposals that end below read the catalog */
     core_on_watch(d, tables);
     mesh_on_change(d->mesh, tables);
-    if (tables & TABLE_BIT(TABLE_CLUSTER)) {
-        certs_on_change(d->trust->certs);
-    }
     sites_on_change(d->trust->sites, tables);
     if (tables & TABLE_BIT(TABLE_TOKEN))
         announcer_refresh(d);
@@ -378,7 +375,7 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
     core_start(d);
     space_start(d);
     keys_start(d);
-    d->trust->certs = certs_new(d);
+    certs_start(d);
     if (!d->witness)
         start_machine(d);
     d->mesh = mesh_new(d, d->witness ? NULL : on_mesh);
@@ -445,7 +442,6 @@ static void on_consensus_stopped(void *arg)
     }
     mesh_free(steal(&d->mesh));
     controllers_close(d);
-    certs_free(d->trust->certs);
     waiters_free(d->waiters);
     d->waiters = NULL;
     sleep_status_release(d);

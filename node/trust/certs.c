@@ -7,8 +7,8 @@
 #include "base/log.h"
 #include "cluster/pki/authority.h"
 #include "cluster/pki/identity.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/tick.h"
 #include "node/member/clock_judge.h"
 #include "node/member/clocks.h"
 #include "node/member/daemon_parts.h"
@@ -32,7 +32,7 @@ enum {
 
 struct certs {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     bool asking;
     size_t next; /* whom to ask, by place in the table */
     bool has_ca; /* the state says which CA is in use */
@@ -241,10 +241,10 @@ static bool may_judge_age(const struct certs *c)
            (!clocks_is_unset(clocks) || clocks_offset_ms(clocks, d->id) != 0);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    tick_next(timer, on_timer, TICK_MS);
-    struct certs *c = timer->data;
+    struct certs *c = self;
+    controller_tick(c->controller, TICK_MS);
     struct daemon *d = c->daemon;
     struct authority_chain chain;
     int64_t now = clock_boot_ms();
@@ -269,7 +269,7 @@ void certs_on_change(struct certs *c)
         c->next_ms = 0;
     }
     record_release(&cluster_type, &cluster);
-    on_timer(&c->timer);
+    step(c);
 }
 
 /* --- another CA ------------------------------------------------------------------------------ */
@@ -356,17 +356,23 @@ int certs_finish_ca(struct daemon *d, const char *author, certs_cb cb, void *arg
 
 /* --- beginning and end ----------------------------------------------------------------------- */
 
-struct certs *certs_new(struct daemon *d)
+static void on_change(void *self, uint64_t tables)
 {
-    struct certs *c = mem_alloc(1, sizeof(*c));
-    c->daemon = d;
-    uv_timer_init(&d->loop, &c->timer);
-    c->timer.data = c;
-    tick_next(&c->timer, on_timer, TICK_MS);
-    return c;
+    (void)tables;
+    certs_on_change(self);
 }
 
-void certs_free(struct certs *c)
+static const struct controller_ops ops = {
+    .tables = TABLE_BIT(TABLE_CLUSTER),
+    .step = step,
+    .on_change = on_change,
+    .release = free,
+};
+
+void certs_start(struct daemon *d)
 {
-    uv_close((uv_handle_t *)&c->timer, free_closed);
+    struct certs *c = d->trust->certs = mem_alloc(1, sizeof(*c));
+    c->daemon = d;
+    c->controller = controller_new(d, &ops, c);
+    controller_tick(c->controller, TICK_MS);
 }

@@ -21,10 +21,7 @@ struct daemon;
 struct err;
 
 /* Begin: everything happens on the loop of the daemon. */
-struct certs *certs_new(struct daemon *d);
-
-/* End; its memory is gone some turns of the loop later. */
-void certs_free(struct certs *certs);
+void certs_start(struct daemon *d);
 
 /* The cluster's row changed, or we start. */
 void certs_on_change(struct certs *certs);
