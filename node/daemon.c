@@ -481,7 +481,6 @@ static void stop_parts(struct daemon *d)
 {
     uv_timer_init(&d->loop, &stop_timer);
     uv_timer_start(&stop_timer, on_stop_timeout, STOP_JOBS_MS, 0);
-    mount_watch_free(steal(&d->task->mount_watch));
     swap_free(steal(&d->swap));
     /* No new work; what runs is finished first, what is long gives up. */
     atomic_store(&d->giving_up, true);
@@ -624,7 +623,7 @@ static int open_parts(struct daemon *d, struct err *err)
         d->session->tunnels = tunnels_new(d);
         d->session->asking = waiters_new(&d->loop);
         d->task->standalone = standalone_new(d);
-        d->task->mount_watch = mount_watch_new(d);
+        mount_watch_start(d);
     }
     if (!identity_is_member(d->identity)) {
         restore_clean(d);

@@ -2,9 +2,8 @@
 #include "node/task/mount_watch.h"
 
 #include "base/base.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
-#include "node/common/tick.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/container/container.h"
 #include "runtime/container/mount_probe.h"
@@ -16,8 +15,8 @@ enum {
 
 struct mount_watch {
     struct daemon *daemon;
-    uv_timer_t timer;
-    bool probed_once, busy, freed;
+    struct controller *controller;
+    bool probed_once;
 };
 
 static void probe_all(void *arg)
@@ -39,39 +38,26 @@ static void probe_all(void *arg)
     mount_probe_forget(began_ms);
 }
 
-static void on_probed(void *arg)
+static void step(void *self)
 {
-    struct mount_watch *watch = arg;
-    watch->busy = false;
-    if (watch->freed)
-        mount_watch_free(watch);
-}
-
-static void on_timer(uv_timer_t *timer)
-{
-    struct mount_watch *watch = timer->data;
-    tick_next(timer, on_timer, PERIOD_MS);
-    if (watch->busy || (watch->probed_once && !mount_probe_is_in_use()))
+    struct mount_watch *watch = self;
+    controller_tick(watch->controller, PERIOD_MS);
+    if (watch->probed_once && !mount_probe_is_in_use())
         return;
-    watch->probed_once = watch->busy = true;
-    daemon_job(watch->daemon, POOL_CHECKS, probe_all, on_probed, watch);
+    watch->probed_once = true;
+    controller_job(watch->controller, POOL_CHECKS, probe_all, NULL, watch);
 }
 
-struct mount_watch *mount_watch_new(struct daemon *d)
+static const struct controller_ops ops = {
+    .flags = CONTROLLER_SERIAL,
+    .step = step,
+    .release = free,
+};
+
+void mount_watch_start(struct daemon *d)
 {
     struct mount_watch *watch = mem_alloc(1, sizeof(*watch));
     watch->daemon = d;
-    uv_timer_init(&d->loop, &watch->timer);
-    watch->timer.data = watch;
-    tick_next(&watch->timer, on_timer, PERIOD_MS);
-    return watch;
-}
-
-void mount_watch_free(struct mount_watch *watch)
-{
-    if (!watch)
-        return;
-    watch->freed = true;
-    if (!watch->busy)
-        uv_close((uv_handle_t *)&watch->timer, free_closed);
+    watch->controller = controller_new(d, &ops, watch);
+    controller_tick(watch->controller, PERIOD_MS);
 }

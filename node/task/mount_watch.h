@@ -9,12 +9,8 @@
 #define WHERRY_NODE_TASK_MOUNT_WATCH_H
 
 struct daemon;
-struct mount_watch;
 
 /* Start watching. @d must have a runtime. */
-struct mount_watch *mount_watch_new(struct daemon *d);
-
-/* Stop; the memory is freed once a probe under way has returned. NULL is fine. */
-void mount_watch_free(struct mount_watch *watch);
+void mount_watch_start(struct daemon *d);
 
 #endif
