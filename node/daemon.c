@@ -324,7 +324,7 @@ static void start_machine(struct daemon *d)
     d->task->ask_ingress = ingress_answer_drain;
     d->floating = floating_ip_new(d);
     d->task->reconcile = reconcile_new(d);
-    d->task->lease = lease_new(d);
+    lease_start(d);
     d->task->copies = copies_new(d);
     d->task->disks = disk_watch_new(d);
     restores_on_change(d, TABLE_BIT(TABLE_OFFSITE_RESTORE));
@@ -496,7 +496,6 @@ static void stop_parts(struct daemon *d)
     mesh_stop(d->mesh);
     sites_free(steal(&d->trust->sites));
     if (d->task->reconcile) {
-        lease_stop(d->task->lease);
         copies_free(steal(&d->task->copies));
         disk_watch_free(steal(&d->task->disks));
         reconcile_stop(d->task->reconcile);
@@ -651,7 +650,6 @@ static void release(struct daemon *d)
     outdated_free(d->outdated);
     if (d->witness)
         close(d->lock_fd);
-    lease_free(d->task->lease);
     record_free_list(&pair_type, d->labels, d->labels_n);
     record_free_list(&resource_type, d->resources, d->resources_n);
     free(d->name);

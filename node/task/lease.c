@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/tick.h"
 #include "node/peers/daemon_parts.h"
 #include "node/peers/read.h"
 #include "node/task/daemon_parts.h"
@@ -17,9 +17,8 @@ enum {
 
 struct lease {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     bool asking;
-    bool stopped;
     int64_t asked_ms;
     int64_t from_ms;
 };
@@ -33,7 +32,7 @@ static void on_confirmed(void *arg, const struct err *err)
 {
     struct lease *l = arg;
     l->asking = false;
-    if (err->code != 0 || l->stopped)
+    if (err->code != 0 || controller_is_stopped(l->controller))
         return;
     /* The store has what the leader had when it confirmed; what runs by it must have it too, before
      * anything starts: a member that comes back may not know yet what was taken from it. */
@@ -42,12 +41,12 @@ static void on_confirmed(void *arg, const struct err *err)
     reconcile_on_lease(l->daemon->task->reconcile);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    tick_next(timer, on_timer, TICK_MS);
-    struct lease *l = timer->data;
+    struct lease *l = self;
     struct daemon *d = l->daemon;
-    if (d->stopping || !reconcile_has_single(d->task->reconcile))
+    controller_tick(l->controller, TICK_MS);
+    if (!reconcile_has_single(d->task->reconcile))
         return;
     reconcile_on_lease(d->task->reconcile); /* it may be running out */
     if (l->asking)
@@ -56,23 +55,15 @@ static void on_timer(uv_timer_t *timer)
     l->asking = read_barrier_wait(d->reach->read, ASK_MS, on_confirmed, l) == 0;
 }
 
-struct lease *lease_new(struct daemon *d)
+static const struct controller_ops ops = {
+    .step = step,
+    .release = free,
+};
+
+void lease_start(struct daemon *d)
 {
-    struct lease *l = mem_alloc(1, sizeof(*l));
+    struct lease *l = d->task->lease = mem_alloc(1, sizeof(*l));
     l->daemon = d;
-    uv_timer_init(&d->loop, &l->timer);
-    l->timer.data = l;
-    uv_timer_start(&l->timer, on_timer, 0, 0);
-    return l;
-}
-
-void lease_stop(struct lease *l)
-{
-    l->stopped = true;
-    uv_close((uv_handle_t *)&l->timer, NULL);
-}
-
-void lease_free(struct lease *l)
-{
-    free(l);
+    l->controller = controller_new(d, &ops, l);
+    controller_wake(l->controller);
 }

@@ -15,13 +15,7 @@
 struct daemon;
 struct lease;
 
-struct lease *lease_new(struct daemon *d);
-
-/* Ask no more. */
-void lease_stop(struct lease *l);
-
-/* Free it, after lease_stop() and once nothing is on the loop; NULL is fine. */
-void lease_free(struct lease *l);
+void lease_start(struct daemon *d);
 
 /* When that was asked which was last confirmed (boot time); 0: nothing was yet. */
 int64_t lease_from_ms(const struct lease *l);
