@@ -417,7 +417,6 @@ void reconcile_stop(struct reconcile *r)
     r->stopping = true;
     sleep_stop(r->daemon);
     storage_watch_free(steal(&r->watch));
-    storage_survey_free(steal(&r->survey));
     container_poll_end(steal(&r->daemon->task->looks));
     path_watch_free(steal(&r->paths));
     file_watch_free(steal(&r->daemon->task->files));
@@ -445,7 +444,6 @@ void reconcile_free(struct reconcile *r)
 
 void reconcile_on_change(struct reconcile *r, uint64_t tables)
 {
-    storage_survey_on_change(r->survey, tables);
     path_watch_on_change(r->paths, tables);
     quota_keeper_on_change(r->daemon->task->quotas, tables);
     if (tables & TABLE_BIT(TABLE_SERVICE))

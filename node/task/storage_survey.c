@@ -4,11 +4,10 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
-#include "node/member/daemon_parts.h"
+#include "node/member/controller_propose.h"
 #include "node/member/heartbeat.h"
-#include "node/member/propose.h"
 #include "node/task/storage_sync.h"
 #include "node/task/task_storage.h"
 #include "store/storage.h"
@@ -25,11 +24,9 @@ enum {
 
 struct storage_survey {
     struct daemon *daemon;
-    uv_timer_t timer;
-    uv_poll_t poll;
+    struct controller *controller;
     int fd;
-    int references; /* handles, the job and the proposal */
-    bool busy, proposing, stopped;
+    bool busy, proposing;
     bool due;     /* the disk must be read again */
     bool adopted; /* the volumes of the state were looked at */
     /* The job's while it runs. */
@@ -38,27 +35,6 @@ struct storage_survey {
     struct identity_record *records;
     size_t records_n;
 };
-
-static void on_timer(uv_timer_t *timer);
-
-static void release(struct storage_survey *s)
-{
-    if (--s->references > 0)
-        return;
-    if (s->fd >= 0)
-        close(s->fd);
-    task_storage_release(&s->unrecorded);
-    record_work_release(&s->work);
-    record_free_list(&identity_record_type, s->records, s->records_n);
-    free(s);
-}
-
-static void wake(struct storage_survey *s, uint64_t delay_ms)
-{
-    if (!s->stopped &&
-        (!uv_is_active((uv_handle_t *)&s->timer) || uv_timer_get_due_in(&s->timer) > delay_ms))
-        uv_timer_start(&s->timer, on_timer, delay_ms, 0);
-}
 
 /* --- the disk --------------------------------------------------------------------------------- */
 
@@ -89,20 +65,17 @@ static void done_survey(void *arg)
 {
     struct storage_survey *s = arg;
     s->busy = false;
-    wake(s, s->due ? GATHER_MS : 0);
-    release(s);
+    controller_wake_in(s->controller, s->due ? GATHER_MS : 0);
 }
 
-static void on_event(uv_poll_t *poll, int status, int events)
+static void on_event(void *arg)
 {
-    struct storage_survey *s = poll->data;
+    struct storage_survey *s = arg;
     char discarded[4096];
-    (void)status;
-    (void)events;
     while (read(s->fd, discarded, sizeof(discarded)) > 0)
         continue;
     s->due = true;
-    wake(s, GATHER_MS);
+    controller_wake(s->controller);
 }
 
 /* --- the state -------------------------------------------------------------------------------- */
@@ -122,10 +95,9 @@ static void on_proposed(void *arg, const struct change_result *result)
 {
     struct storage_survey *s = arg;
     s->proposing = false;
-    if (result->err.code != 0 && !s->stopped)
+    if (result->err.code != 0 && !controller_is_stopped(s->controller))
         log_debug("volume", "cannot record which storage has data: %s", result->err.msg);
-    wake(s, result->err.code != 0 ? RETRY_MS : GATHER_MS);
-    release(s);
+    controller_wake_in(s->controller, result->err.code != 0 ? RETRY_MS : GATHER_MS);
 }
 
 static void sync_state(struct storage_survey *s)
@@ -135,7 +107,7 @@ static void sync_state(struct storage_survey *s)
     if (d->is_copy || d->removed)
         return;
     if (!daemon_is_synced(d)) {
-        wake(s, RETRY_MS);
+        controller_wake_in(s->controller, RETRY_MS);
         return;
     }
     if (!s->adopted) {
@@ -146,14 +118,12 @@ static void sync_state(struct storage_survey *s)
     if (change.held_n + change.cleared_n == 0)
         return;
     s->proposing = true;
-    s->references++;
-    propose_change(d->member->propose, CHANGE_STORAGE_MARK, &change, NULL, PROPOSE_TIMEOUT_MS,
-                   on_proposed, s);
+    controller_propose(s->controller, CHANGE_STORAGE_MARK, &change, on_proposed, s);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct storage_survey *s = timer->data;
+    struct storage_survey *s = self;
     if (s->busy)
         return;
     if (!s->due && !s->proposing)
@@ -162,56 +132,46 @@ static void on_timer(uv_timer_t *timer)
     if (s->due || work > 0) {
         s->due = false;
         s->busy = true;
-        s->references++;
-        daemon_job(s->daemon, POOL_CHECKS, work_survey, done_survey, s);
+        controller_job(s->controller, POOL_CHECKS, work_survey, done_survey, s);
     } else if (s->fd < 0) {
         s->due = true;
-        wake(s, UNWATCHED_MS);
+        controller_wake_in(s->controller, UNWATCHED_MS);
     }
 }
 
 /* --- life ------------------------------------------------------------------------------------- */
 
+static void release(void *self)
+{
+    struct storage_survey *s = self;
+    if (s->fd >= 0)
+        close(s->fd);
+    task_storage_release(&s->unrecorded);
+    record_work_release(&s->work);
+    record_free_list(&identity_record_type, s->records, s->records_n);
+    free(s);
+}
+
+static const struct controller_ops ops = {
+    .tables = TABLE_BIT(TABLE_STORAGE_MARK) | TABLE_BIT(TABLE_CLUSTER) | TABLE_BIT(TABLE_NODE),
+    .gather_ms = GATHER_MS,
+    .step = step,
+    .release = release,
+};
+
 struct storage_survey *storage_survey_new(struct daemon *d)
 {
     struct storage_survey *s = mem_alloc(1, sizeof(*s));
     *s = (struct storage_survey){
-        .daemon = d, .fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC), .references = 1, .due = true};
+        .daemon = d, .fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC), .due = true};
     if (s->fd < 0)
         log_warn("volume", "inotify: %s; new data in volumes will take a few seconds to detect",
                  strerror(errno));
-    uv_timer_init(&d->loop, &s->timer);
-    s->timer.data = s;
-    if (s->fd >= 0) {
-        uv_poll_init(&d->loop, &s->poll, s->fd);
-        s->poll.data = s;
-        s->references++;
-        uv_poll_start(&s->poll, UV_READABLE, on_event);
-    }
-    wake(s, 0);
-    return s;
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    release(handle->data);
-}
-
-void storage_survey_free(struct storage_survey *s)
-{
-    if (!s)
-        return;
-    s->stopped = true;
-    uv_close((uv_handle_t *)&s->timer, on_closed);
+    s->controller = controller_new(d, &ops, s);
     if (s->fd >= 0)
-        uv_close((uv_handle_t *)&s->poll, on_closed);
-}
-
-void storage_survey_on_change(struct storage_survey *s, uint64_t tables)
-{
-    if (s &&
-        tables & (TABLE_BIT(TABLE_STORAGE_MARK) | TABLE_BIT(TABLE_CLUSTER) | TABLE_BIT(TABLE_NODE)))
-        wake(s, GATHER_MS);
+        controller_watch_fd(s->controller, s->fd, on_event, s);
+    controller_wake_in(s->controller, 0);
+    return s;
 }
 
 int storage_survey_fd(const struct storage_survey *s)

@@ -18,12 +18,6 @@ struct storage_survey;
 /* Start. @d must have a runtime and the state. */
 struct storage_survey *storage_survey_new(struct daemon *d);
 
-/* Stop; the memory is freed once the work under way has ended. NULL is fine. */
-void storage_survey_free(struct storage_survey *survey);
-
-/* These tables of the state changed (a set of TABLE_BIT()). NULL is fine. */
-void storage_survey_on_change(struct storage_survey *survey, uint64_t tables);
-
 /* The inotify descriptor for storage_identity_survey(), or -1. The survey owns it. */
 int storage_survey_fd(const struct storage_survey *survey);
 
