@@ -52,8 +52,7 @@ struct reconcile {
     size_t found_n;
     size_t removing; /* jobs that remove strays */
     struct stopped_logs kept;
-    struct storage_survey *survey; /* both NULL once it stops */
-    struct storage_watch *watch;
+    struct storage_watch *watch; /* NULL once it stops */
     int handles;
 };
 
@@ -386,8 +385,7 @@ struct reconcile *reconcile_new(struct daemon *d)
     r->started_ms = clock_boot_ms();
     r->dirty = true;
     d->task->looks = container_poll_new(d);
-    r->survey = storage_survey_new(d);
-    r->watch = storage_watch_new(d, r->survey);
+    r->watch = storage_watch_new(d, storage_survey_new(d));
     r->paths = path_watch_new(d);
     d->task->files = file_watch_new(d);
     d->task->devices = device_watch_new(d);
@@ -416,7 +414,7 @@ void reconcile_stop(struct reconcile *r)
 {
     r->stopping = true;
     sleep_stop(r->daemon);
-    storage_watch_free(steal(&r->watch));
+    r->watch = NULL;
     container_poll_end(steal(&r->daemon->task->looks));
     path_watch_free(steal(&r->paths));
     file_watch_free(steal(&r->daemon->task->files));

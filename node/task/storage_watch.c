@@ -4,9 +4,8 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/shorten.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
-#include "node/common/tick.h"
 #include "node/common/waiters.h"
 #include "node/task/agent.h"
 #include "node/task/daemon_parts.h"
@@ -37,15 +36,12 @@ struct watched {
 struct storage_watch {
     struct daemon *daemon;
     struct storage_survey *survey;
-    uv_timer_t timer;
+    struct controller *controller;
     struct watched *tasks; /* the job's while it runs */
     size_t n;
     int inotify_fd;          /* the job's own copy of the survey's */
     int64_t begun, finished; /* checks */
-    bool again, freed;
 };
-
-static void on_timer(uv_timer_t *timer);
 
 static void release_tasks(struct storage_watch *w)
 {
@@ -136,26 +132,17 @@ static void done_check(void *arg)
 {
     struct storage_watch *w = arg;
     w->finished = w->begun;
-    if (w->freed) {
-        storage_watch_free(w);
+    if (controller_is_stopped(w->controller))
         return;
-    }
     for (size_t i = 0; i < w->n; i++)
         tell_agent(w, &w->tasks[i]);
-    if (w->again)
-        on_timer(&w->timer);
-    else
-        tick_next(&w->timer, on_timer, PERIOD_MS);
+    controller_tick(w->controller, PERIOD_MS);
     waiters_wake(w->daemon->waiters);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct storage_watch *w = timer->data;
-    w->again = w->finished < w->begun;
-    if (w->again)
-        return;
-    uv_timer_stop(timer);
+    struct storage_watch *w = self;
     w->begun++;
     if (read_tasks(w) == 0) {
         w->finished = w->begun;
@@ -163,35 +150,36 @@ static void on_timer(uv_timer_t *timer)
     }
     int fd = storage_survey_fd(w->survey);
     w->inotify_fd = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 0);
-    daemon_job(w->daemon, POOL_CHECKS, work_check, done_check, w);
+    controller_job(w->controller, POOL_CHECKS, work_check, done_check, w);
 }
+
+static void release(void *self)
+{
+    struct storage_watch *w = self;
+    release_tasks(w);
+    free(w);
+}
+
+static const struct controller_ops ops = {
+    .flags = CONTROLLER_SERIAL,
+    .gather_ms = GATHER_MS,
+    .step = step,
+    .release = release,
+};
 
 struct storage_watch *storage_watch_new(struct daemon *d, struct storage_survey *survey)
 {
     struct storage_watch *w = mem_alloc(1, sizeof(*w));
     w->daemon = d;
     w->survey = survey;
-    uv_timer_init(&d->loop, &w->timer);
-    w->timer.data = w;
+    w->controller = controller_new(d, &ops, w);
     return w;
-}
-
-void storage_watch_free(struct storage_watch *w)
-{
-    if (!w)
-        return;
-    w->freed = true;
-    uv_timer_stop(&w->timer);
-    if (w->finished < w->begun)
-        return;
-    release_tasks(w);
-    uv_close((uv_handle_t *)&w->timer, free_closed);
 }
 
 void storage_watch_wake(struct storage_watch *w)
 {
-    if (w && !uv_is_active((uv_handle_t *)&w->timer))
-        uv_timer_start(&w->timer, on_timer, GATHER_MS, 0);
+    if (w && controller_due_in_ms(w->controller) < 0)
+        controller_wake(w->controller);
 }
 
 /* --- for callers ------------------------------------------------------------------------------ */
@@ -235,6 +223,11 @@ void storage_watch_refresh(struct daemon *d, void (*done)(void *arg), void *arg)
     }
     struct refresh *r = mem_alloc(1, sizeof(*r));
     *r = (struct refresh){.daemon = d, .check = w->begun + 1, .done = done, .arg = arg};
-    on_timer(&w->timer);
+    if (controller_is_busy(w->controller)) {
+        controller_wake_in(w->controller, 0);
+    } else {
+        controller_rest(w->controller);
+        step(w);
+    }
     waiters_add(d->waiters, STORAGE_REFRESH_MS, poll_refresh, r);
 }

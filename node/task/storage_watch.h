@@ -18,11 +18,8 @@ enum {
     STORAGE_REFRESH_MS = 1000,
 };
 
-/* Start. @survey is borrowed until storage_watch_free(). */
+/* Start. @survey is borrowed. */
 struct storage_watch *storage_watch_new(struct daemon *d, struct storage_survey *survey);
-
-/* Stop; the memory is freed once a check under way has ended. NULL is fine. */
-void storage_watch_free(struct storage_watch *watch);
 
 /* The tasks of this node have changed. NULL is fine. */
 void storage_watch_wake(struct storage_watch *watch);
