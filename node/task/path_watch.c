@@ -4,11 +4,9 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
-#include "node/common/tick.h"
-#include "node/member/daemon_parts.h"
-#include "node/member/propose.h"
+#include "node/member/controller_propose.h"
 #include "node/task/path_check.h"
 #include "store/level.h"
 #include "store/path_writers.h"
@@ -35,18 +33,13 @@ struct entry {
 
 struct path_watch {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     struct entry **entries; /* by path */
     size_t entries_n;
     bool rescan;
     int64_t scanned_ms;
     bool reporting;
-    bool soon; /* the timer is set to fire at once */
-    bool stopped;
-    size_t references; /* the timer, checks, and the report */
 };
-
-static void on_timer(uv_timer_t *timer);
 
 static void entry_free(struct entry *entry)
 {
@@ -54,25 +47,10 @@ static void entry_free(struct entry *entry)
     free(entry);
 }
 
-/* Returns false when the watch has stopped: it may be gone. */
-static bool unreference(struct path_watch *w)
-{
-    bool stopped = w->stopped;
-    if (--w->references > 0)
-        return !stopped;
-    for (size_t i = 0; i < w->entries_n; i++)
-        entry_free(w->entries[i]);
-    free(w->entries);
-    free(w);
-    return false;
-}
-
 static void wake(struct path_watch *w)
 {
     int64_t gap_ms = w->rescan ? w->scanned_ms + SCAN_GAP_MS - clock_boot_ms() : 0;
-    if (!w->soon)
-        uv_timer_start(&w->timer, on_timer, gap_ms > GATHER_MS ? (uint64_t)gap_ms : GATHER_MS, 0);
-    w->soon = true;
+    controller_wake_in(w->controller, gap_ms > GATHER_MS ? gap_ms : GATHER_MS);
 }
 
 /* --- which paths ------------------------------------------------------------------------------ */
@@ -143,8 +121,7 @@ static void done_check(void *arg)
     entry->checking = false;
     entry->seen = entry->job;
     entry->unsent = true;
-    if (unreference(w))
-        wake(w);
+    wake(w);
 }
 
 /* One pass over the entries. */
@@ -174,8 +151,7 @@ static void begin_check(struct pass *p, struct entry *entry)
     entry->checking = true;
     entry->recheck = false;
     entry->began_ms = p->now_ms;
-    p->watch->references++;
-    daemon_job(p->watch->daemon, POOL_CALLS, work_check, done_check, entry);
+    controller_job(p->watch->controller, POOL_CALLS, work_check, done_check, entry);
 }
 
 static void wait_at_most(struct pass *p, int64_t ms)
@@ -246,18 +222,17 @@ static void on_reported(void *arg, const struct change_result *result)
     w->reporting = false;
     if (result->err.code != 0)
         log_debug("node", "cannot report host paths: %s", result->err.msg);
-    if (unreference(w) && result->err.code == 0)
+    if (result->err.code == 0)
         wake(w);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct path_watch *w = timer->data;
+    struct path_watch *w = self;
     struct daemon *d = w->daemon;
     struct pass p = {
         .watch = w, .now_ms = clock_boot_ms(), .report.node_id = d->id, .next_ms = SETTLED_MS};
     size_t kept = 0;
-    w->soon = false;
     if (store_level(d->store) < HOST_PATH_LEVEL)
         return;
     if (w->rescan)
@@ -274,44 +249,41 @@ static void on_timer(uv_timer_t *timer)
     w->entries_n = kept;
     if (p.report.observations_n > 0) {
         w->reporting = true;
-        w->references++;
-        propose_change(d->member->propose, CHANGE_PATH_REPORT, &p.report, NULL, PROPOSE_TIMEOUT_MS,
-                       on_reported, w);
+        controller_propose(w->controller, CHANGE_PATH_REPORT, &p.report, on_reported, w);
     }
     if (w->entries_n > 0)
-        tick_next(timer, on_timer, (uint64_t)p.next_ms);
+        controller_tick(w->controller, p.next_ms);
     free(p.report.observations);
     path_writers_release(&p.writers);
 }
 
-struct path_watch *path_watch_new(struct daemon *d)
+static void on_change(void *self, uint64_t tables)
+{
+    struct path_watch *w = self;
+    w->rescan |= (tables & (TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_CLUSTER))) != 0;
+    wake(w);
+}
+
+static void release(void *self)
+{
+    struct path_watch *w = self;
+    for (size_t i = 0; i < w->entries_n; i++)
+        entry_free(w->entries[i]);
+    free(w->entries);
+    free(w);
+}
+
+static const struct controller_ops ops = {
+    .tables = TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_CLUSTER) | TABLE_BIT(TABLE_HOST_PATH),
+    .step = step,
+    .on_change = on_change,
+    .release = release,
+};
+
+void path_watch_start(struct daemon *d)
 {
     struct path_watch *w = mem_alloc(1, sizeof(*w));
-    *w = (struct path_watch){.daemon = d, .rescan = true, .references = 1};
-    uv_timer_init(&d->loop, &w->timer);
-    w->timer.data = w;
+    *w = (struct path_watch){.daemon = d, .rescan = true};
+    w->controller = controller_new(d, &ops, w);
     wake(w);
-    return w;
-}
-
-void path_watch_on_change(struct path_watch *w, uint64_t tables)
-{
-    if (!w)
-        return;
-    w->rescan |= (tables & (TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_CLUSTER))) != 0;
-    if (w->rescan || (tables & TABLE_BIT(TABLE_HOST_PATH)))
-        wake(w);
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    unreference(handle->data);
-}
-
-void path_watch_free(struct path_watch *w)
-{
-    if (!w)
-        return;
-    w->stopped = true;
-    uv_close((uv_handle_t *)&w->timer, on_closed);
 }

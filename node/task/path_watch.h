@@ -15,16 +15,8 @@
 #include <stdint.h>
 
 struct daemon;
-struct path_watch;
 
 /* Start watching. @d must be in a cluster, and no witness. */
-struct path_watch *path_watch_new(struct daemon *d);
-
-/* These tables changed (a set of TABLE_BIT()). NULL is fine. */
-void path_watch_on_change(struct path_watch *watch, uint64_t tables);
-
-/* Stop; the memory is freed once the checks and the report under way have returned. NULL is fine.
- */
-void path_watch_free(struct path_watch *watch);
+void path_watch_start(struct daemon *d);
 
 #endif

@@ -37,7 +37,6 @@ struct found {
 
 struct reconcile {
     struct daemon *daemon;
-    struct path_watch *paths;
     uv_timer_t timer;
     uv_fs_event_t exits;
     struct agent *agents;
@@ -386,7 +385,7 @@ struct reconcile *reconcile_new(struct daemon *d)
     r->dirty = true;
     d->task->looks = container_poll_new(d);
     r->watch = storage_watch_new(d, storage_survey_new(d));
-    r->paths = path_watch_new(d);
+    path_watch_start(d);
     d->task->files = file_watch_new(d);
     d->task->devices = device_watch_new(d);
     d->task->quotas = quota_keeper_new(d);
@@ -416,7 +415,6 @@ void reconcile_stop(struct reconcile *r)
     sleep_stop(r->daemon);
     r->watch = NULL;
     container_poll_end(steal(&r->daemon->task->looks));
-    path_watch_free(steal(&r->paths));
     file_watch_free(steal(&r->daemon->task->files));
     device_watch_free(steal(&r->daemon->task->devices));
     quota_keeper_free(steal(&r->daemon->task->quotas));
@@ -442,7 +440,6 @@ void reconcile_free(struct reconcile *r)
 
 void reconcile_on_change(struct reconcile *r, uint64_t tables)
 {
-    path_watch_on_change(r->paths, tables);
     quota_keeper_on_change(r->daemon->task->quotas, tables);
     if (tables & TABLE_BIT(TABLE_SERVICE))
         r->kept.check_due = true;
