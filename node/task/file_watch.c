@@ -4,10 +4,9 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
-#include "node/member/daemon_parts.h"
-#include "node/member/propose.h"
+#include "node/member/controller_propose.h"
 #include "node/task/agent.h"
 #include "runtime/volume/files_copy.h"
 #include "store/level.h"
@@ -35,15 +34,10 @@ struct entry {
 
 struct file_watch {
     struct daemon *daemon;
-    uv_timer_t timer;
-    uv_poll_t poll;
+    struct controller *controller;
     int fd; /* inotify; -1 until a file needs it */
     struct entry *entries;
-    bool stopped;
-    size_t references; /* the handles, and busy entries */
 };
-
-static void on_timer(uv_timer_t *timer);
 
 static void entry_free(struct entry *entry)
 {
@@ -60,22 +54,6 @@ static void entry_remove(struct file_watch *w, struct entry *entry)
     entry_free(entry);
 }
 
-/* Returns false when the watch has stopped: it may be gone. */
-static bool unreference(struct file_watch *w)
-{
-    if (--w->references > 0)
-        return !w->stopped;
-    while (w->entries) {
-        struct entry *entry = w->entries;
-        w->entries = entry->next;
-        entry_free(entry);
-    }
-    if (w->fd >= 0)
-        close(w->fd);
-    free(w);
-    return false;
-}
-
 static void arm(struct file_watch *w)
 {
     int64_t next_ms = INT64_MAX, now_ms = clock_boot_ms();
@@ -83,7 +61,7 @@ static void arm(struct file_watch *w)
         if (!e->busy && e->due_ms != 0 && e->due_ms < next_ms)
             next_ms = e->due_ms;
     if (next_ms != INT64_MAX)
-        uv_timer_start(&w->timer, on_timer, next_ms > now_ms ? (uint64_t)(next_ms - now_ms) : 0, 0);
+        controller_wake_in(w->controller, next_ms - now_ms);
 }
 
 static void check_at(struct entry *entry, int64_t at_ms)
@@ -105,8 +83,7 @@ static void on_reported(void *arg, const struct change_result *result)
                   result->err.msg);
         check_at(entry, clock_boot_ms() + GAP_MS);
     }
-    if (unreference(w))
-        arm(w);
+    arm(w);
 }
 
 static void report(struct entry *entry)
@@ -121,9 +98,8 @@ static void report(struct entry *entry)
         entry->reported = true;
     } else {
         entry->busy = true;
-        entry->watch->references++;
-        propose_change(d->member->propose, CHANGE_FILE_WRITTEN, &entry->file, NULL,
-                       PROPOSE_TIMEOUT_MS, on_reported, entry);
+        controller_propose(entry->watch->controller, CHANGE_FILE_WRITTEN, &entry->file, on_reported,
+                           entry);
     }
 }
 
@@ -140,7 +116,7 @@ static void done_check(void *arg)
     struct entry *entry = arg;
     struct file_watch *w = entry->watch;
     entry->busy = false;
-    if (!unreference(w))
+    if (controller_is_stopped(w->controller))
         return;
     if (entry->check.written)
         report(entry);
@@ -151,9 +127,9 @@ static void done_check(void *arg)
     arm(w);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct file_watch *w = timer->data;
+    struct file_watch *w = self;
     int64_t now_ms = clock_boot_ms();
     for (struct entry *e = w->entries; e; e = e->next) {
         if (e->busy || e->due_ms == 0 || e->due_ms > now_ms)
@@ -163,8 +139,7 @@ static void on_timer(uv_timer_t *timer)
             continue;
         e->busy = true;
         e->check = (struct files_copy_check){.inotify_fd = w->fd};
-        w->references++;
-        daemon_job(w->daemon, POOL_GENERAL, work_check, done_check, e);
+        controller_job(w->controller, POOL_GENERAL, work_check, done_check, e);
     }
     arm(w);
 }
@@ -185,12 +160,10 @@ static void on_write(struct file_watch *w, int descriptor)
     }
 }
 
-static void on_event(uv_poll_t *poll, int status, int events)
+static void on_event(void *arg)
 {
-    struct file_watch *w = poll->data;
+    struct file_watch *w = arg;
     struct inotify_event event; /* those of a file have no name */
-    (void)status;
-    (void)events;
     while (read(w->fd, &event, sizeof(event)) == sizeof(event))
         on_write(w, event.wd);
     arm(w);
@@ -204,10 +177,7 @@ static void open_inotify(struct file_watch *w)
                  strerror(errno), UNWATCHED_MS / 1000);
         return;
     }
-    uv_poll_init(&w->daemon->loop, &w->poll, w->fd);
-    w->poll.data = w;
-    w->references++;
-    uv_poll_start(&w->poll, UV_READABLE, on_event);
+    controller_watch_fd(w->controller, w->fd, on_event, w);
 }
 
 /* --- tasks ------------------------------------------------------------------------------------ */
@@ -260,26 +230,28 @@ void file_watch_on_removed(struct file_watch *w, const struct agent *a)
     }
 }
 
+static void release(void *self)
+{
+    struct file_watch *w = self;
+    while (w->entries) {
+        struct entry *entry = w->entries;
+        w->entries = entry->next;
+        entry_free(entry);
+    }
+    if (w->fd >= 0)
+        close(w->fd);
+    free(w);
+}
+
+static const struct controller_ops ops = {
+    .step = step,
+    .release = release,
+};
+
 struct file_watch *file_watch_new(struct daemon *d)
 {
     struct file_watch *w = mem_alloc(1, sizeof(*w));
-    *w = (struct file_watch){.daemon = d, .fd = -1, .references = 1};
-    uv_timer_init(&d->loop, &w->timer);
-    w->timer.data = w;
+    *w = (struct file_watch){.daemon = d, .fd = -1};
+    w->controller = controller_new(d, &ops, w);
     return w;
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    unreference(handle->data);
-}
-
-void file_watch_free(struct file_watch *w)
-{
-    if (!w)
-        return;
-    w->stopped = true;
-    uv_close((uv_handle_t *)&w->timer, on_closed);
-    if (w->fd >= 0)
-        uv_close((uv_handle_t *)&w->poll, on_closed);
 }

@@ -24,7 +24,4 @@ void file_watch_on_start(struct file_watch *watch, const struct agent *a);
 /* The container of @a has been removed. NULL for @watch is fine. */
 void file_watch_on_removed(struct file_watch *watch, const struct agent *a);
 
-/* Stop; the memory is freed once the checks and reports under way have returned. NULL is fine. */
-void file_watch_free(struct file_watch *watch);
-
 #endif
