@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/members.h"
 #include "runtime/cdi/cdi.h"
@@ -35,16 +35,11 @@ struct scan {
 struct device_watch {
     struct daemon *daemon;
     int fd; /* -1: there is no inotify */
-    uv_poll_t poll;
-    uv_timer_t timer;
+    struct controller *controller;
     struct scan last;
     struct scan next; /* the worker's; no events are read meanwhile */
     bool scanned;
-    bool stopped;
-    size_t references; /* the handles, and a scan */
 };
-
-static void on_timer(uv_timer_t *timer);
 
 static void scan_release(struct scan *scan)
 {
@@ -53,19 +48,6 @@ static void scan_release(struct scan *scan)
         free(scan->interests[i].pattern);
     free(scan->interests);
     *scan = (struct scan){0};
-}
-
-/* Returns false when the watch has stopped: it may be gone. */
-static bool unreference(struct device_watch *w)
-{
-    if (--w->references > 0)
-        return !w->stopped;
-    if (w->fd >= 0)
-        close(w->fd);
-    scan_release(&w->last);
-    scan_release(&w->next);
-    free(w);
-    return false;
 }
 
 /* With @name NULL: in the directory itself. */
@@ -110,13 +92,11 @@ static void work_scan(void *arg)
 
 /* --- on the loop ------------------------------------------------------------------------------ */
 
-static void on_events(uv_poll_t *poll, int status, int events)
+static void on_events(void *arg)
 {
-    struct device_watch *w = poll->data;
+    struct device_watch *w = arg;
     char buffer[4096];
     bool changed = false;
-    (void)status;
-    (void)events;
     for (ssize_t len; (len = read(w->fd, buffer, sizeof(buffer))) > 0;) {
         struct inotify_event event;
         for (size_t at = 0; at < (size_t)len; at += sizeof(event) + event.len) {
@@ -127,8 +107,8 @@ static void on_events(uv_poll_t *poll, int status, int events)
     }
     if (!changed)
         return;
-    uv_poll_stop(&w->poll);
-    uv_timer_start(&w->timer, on_timer, GATHER_MS, 0);
+    controller_unwatch_fd(w->controller, w->fd);
+    controller_wake(w->controller);
 }
 
 static const struct node_device *first_unusable(const struct device_inventory *inventory)
@@ -151,7 +131,7 @@ static void log_problems(const struct device_inventory *inventory)
 static void done_scan(void *arg)
 {
     struct device_watch *w = arg;
-    if (!unreference(w))
+    if (controller_is_stopped(w->controller))
         return;
     bool changed = !record_equal(&device_inventory_type, &w->last.inventory, &w->next.inventory);
     for (size_t i = 0; i < w->last.interests_n; i++)
@@ -166,52 +146,45 @@ static void done_scan(void *arg)
         members_describe(w->daemon->member->members);
     w->scanned = true;
     if (w->fd >= 0)
-        uv_poll_start(&w->poll, UV_READABLE, on_events);
+        controller_watch_fd(w->controller, w->fd, on_events, w);
     if (w->last.unwatched || first_unusable(&w->last.inventory))
-        uv_timer_start(&w->timer, on_timer, POLL_MS, 0);
+        controller_wake_in(w->controller, POLL_MS);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct device_watch *w = timer->data;
-    if (w->fd >= 0)
-        uv_poll_stop(&w->poll);
-    w->references++;
-    daemon_job(w->daemon, POOL_CALLS, work_scan, done_scan, w);
+    struct device_watch *w = self;
+    controller_unwatch_fd(w->controller, w->fd);
+    controller_job(w->controller, POOL_CALLS, work_scan, done_scan, w);
 }
+
+static void release(void *self)
+{
+    struct device_watch *w = self;
+    if (w->fd >= 0)
+        close(w->fd);
+    scan_release(&w->last);
+    scan_release(&w->next);
+    free(w);
+}
+
+static const struct controller_ops ops = {
+    .flags = CONTROLLER_SERIAL,
+    .gather_ms = GATHER_MS,
+    .step = step,
+    .release = release,
+};
 
 struct device_watch *device_watch_new(struct daemon *d)
 {
     struct device_watch *w = mem_alloc(1, sizeof(*w));
-    *w = (struct device_watch){
-        .daemon = d, .fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC), .references = 1};
-    uv_timer_init(&d->loop, &w->timer);
-    w->timer.data = w;
-    if (w->fd >= 0) {
-        uv_poll_init(&d->loop, &w->poll, w->fd);
-        w->poll.data = w;
-        w->references++;
-    }
-    uv_timer_start(&w->timer, on_timer, 0, 0);
+    *w = (struct device_watch){.daemon = d, .fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC)};
+    w->controller = controller_new(d, &ops, w);
+    controller_wake_in(w->controller, 0);
     return w;
 }
 
 const struct device_inventory *device_watch_inventory(const struct device_watch *w)
 {
     return w && w->scanned ? &w->last.inventory : NULL;
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    unreference(handle->data);
-}
-
-void device_watch_free(struct device_watch *w)
-{
-    if (!w)
-        return;
-    w->stopped = true;
-    uv_close((uv_handle_t *)&w->timer, on_closed);
-    if (w->fd >= 0)
-        uv_close((uv_handle_t *)&w->poll, on_closed);
 }

@@ -21,7 +21,4 @@ struct device_watch *device_watch_new(struct daemon *d);
 /* The last list; NULL before the first, and for a NULL @watch. Borrowed until the loop runs. */
 const struct device_inventory *device_watch_inventory(const struct device_watch *watch);
 
-/* Stop; the memory is freed once a scan under way has returned. NULL is fine. */
-void device_watch_free(struct device_watch *watch);
-
 #endif

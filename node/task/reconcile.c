@@ -415,7 +415,6 @@ void reconcile_stop(struct reconcile *r)
     sleep_stop(r->daemon);
     r->watch = NULL;
     container_poll_end(steal(&r->daemon->task->looks));
-    device_watch_free(steal(&r->daemon->task->devices));
     quota_keeper_free(steal(&r->daemon->task->quotas));
     uv_close((uv_handle_t *)&r->timer, on_closed);
     uv_close((uv_handle_t *)&r->exits, on_closed);
