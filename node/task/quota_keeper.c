@@ -4,11 +4,10 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "base/reason.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
-#include "node/member/daemon_parts.h"
+#include "node/member/controller_propose.h"
 #include "node/member/heartbeat.h"
-#include "node/member/propose.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/quota_claim.h"
 #include "node/task/reconcile.h"
@@ -25,31 +24,13 @@ enum {
 
 struct quota_keeper {
     struct daemon *daemon;
-    uv_timer_t timer;
-    int references;            /* the timer, the job and the proposal */
+    struct controller *controller;
     struct quota_round *round; /* the job's while it is @busy */
-    bool busy, proposing, stopped;
+    bool busy, proposing;
     bool stale;       /* the state has changed since @round was read */
     bool awaited;     /* an agent waits for the next round */
     int64_t retry_ms; /* boot time before which a claim is not repeated */
 };
-
-static void on_timer(uv_timer_t *timer);
-
-static void release(struct quota_keeper *k)
-{
-    if (--k->references > 0)
-        return;
-    quota_round_free(k->round);
-    free(k);
-}
-
-static void wake(struct quota_keeper *k, uint64_t delay_ms)
-{
-    if (!k->stopped &&
-        (!uv_is_active((uv_handle_t *)&k->timer) || uv_timer_get_due_in(&k->timer) > delay_ms))
-        uv_timer_start(&k->timer, on_timer, delay_ms, 0);
-}
 
 /* --- after a round -----------------------------------------------------------------------------
  */
@@ -59,12 +40,11 @@ static void on_claimed(void *arg, const struct change_result *result)
     struct quota_keeper *k = arg;
     k->proposing = false;
     k->stale = true;
-    if (result->err.code != 0 && !k->stopped) {
+    if (result->err.code != 0 && !controller_is_stopped(k->controller)) {
         log_debug("node", "cannot claim this node's part of a quota: %s", result->err.msg);
         k->retry_ms = clock_boot_ms() + BUSY_MS;
     }
-    wake(k, result->err.code != 0 ? BUSY_MS : GATHER_MS);
-    release(k);
+    controller_wake_in(k->controller, result->err.code != 0 ? BUSY_MS : GATHER_MS);
 }
 
 static void claim(struct quota_keeper *k)
@@ -77,14 +57,12 @@ static void claim(struct quota_keeper *k)
     if (change.claims_n == 0)
         return;
     if (clock_boot_ms() < k->retry_ms || !daemon_is_synced(d)) {
-        wake(k, BUSY_MS);
+        controller_wake_in(k->controller, BUSY_MS);
         return;
     }
     quota_claims_note(k->round, &change);
     k->proposing = true;
-    k->references++;
-    propose_change(d->member->propose, CHANGE_QUOTA_CLAIM, &change, NULL, PROPOSE_TIMEOUT_MS,
-                   on_claimed, k);
+    controller_propose(k->controller, CHANGE_QUOTA_CLAIM, &change, on_claimed, k);
 }
 
 /* Any other note on a task matters more. */
@@ -137,10 +115,12 @@ static void plan_next(struct quota_keeper *k)
         const bool is_over = pool->history.allowed_bytes > pool->part.limits.memory_bytes;
         const bool busy = pool->has_strays || is_over || pool->history.throttled ||
                           pool->history.forks_refused || pool->err.code == ERR_CONFLICT;
-        wake(k, busy ? BUSY_MS : shared || pool->err.code != 0 ? SHARED_MS : QUIET_MS);
+        controller_wake_in(k->controller, busy                            ? BUSY_MS
+                                          : shared || pool->err.code != 0 ? SHARED_MS
+                                                                          : QUIET_MS);
     }
     if (k->stale)
-        wake(k, GATHER_MS);
+        controller_wake_in(k->controller, GATHER_MS);
 }
 
 /* --- rounds ------------------------------------------------------------------------------------
@@ -156,12 +136,11 @@ static void done(void *arg)
 {
     struct quota_keeper *k = arg;
     k->busy = false;
-    if (!k->stopped) {
+    if (!controller_is_stopped(k->controller)) {
         claim(k);
         inform_agents(k);
         plan_next(k);
     }
-    release(k);
 }
 
 static bool is_unused(const struct quota_keeper *k)
@@ -170,15 +149,15 @@ static bool is_unused(const struct quota_keeper *k)
            store_count(k->daemon->store, TABLE_STACK_QUOTA) == 0;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct quota_keeper *k = timer->data;
+    struct quota_keeper *k = self;
     struct daemon *d = k->daemon;
     if (k->busy)
         return;
     /* An older state might lack a quota, whose limits would be lifted. */
     if (!reconcile_has_read(d->task->reconcile)) {
-        wake(k, BUSY_MS);
+        controller_wake_in(k->controller, BUSY_MS);
         return;
     }
     if (k->stale) {
@@ -188,43 +167,40 @@ static void on_timer(uv_timer_t *timer)
         k->stale = false;
     }
     k->busy = true;
-    k->references++;
-    daemon_job(d, POOL_GENERAL, work, done, k);
+    controller_job(k->controller, POOL_GENERAL, work, done, k);
 }
+
+static void on_change(void *self, uint64_t tables)
+{
+    struct quota_keeper *k = self;
+    (void)tables;
+    k->stale = true;
+    if (!is_unused(k))
+        controller_wake_in(k->controller, GATHER_MS);
+}
+
+static void release(void *self)
+{
+    struct quota_keeper *k = self;
+    quota_round_free(k->round);
+    free(k);
+}
+
+static const struct controller_ops ops = {
+    .tables = TABLE_BIT(TABLE_STACK_QUOTA) | TABLE_BIT(TABLE_TASK) | TABLE_BIT(TABLE_SERVICE) |
+              TABLE_BIT(TABLE_NODE) | TABLE_BIT(TABLE_GIT_STACK),
+    .step = step,
+    .on_change = on_change,
+    .release = release,
+};
 
 struct quota_keeper *quota_keeper_new(struct daemon *d)
 {
     struct quota_keeper *k = mem_alloc(1, sizeof(*k));
-    *k = (struct quota_keeper){.daemon = d, .references = 1, .stale = true};
-    uv_timer_init(&d->loop, &k->timer);
-    k->timer.data = k;
-    wake(k, BUSY_MS);
+    *k = (struct quota_keeper){.daemon = d, .stale = true};
+    k->controller = controller_new(d, &ops, k);
+    controller_wake_in(k->controller, BUSY_MS);
     return k;
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    release(handle->data);
-}
-
-void quota_keeper_free(struct quota_keeper *k)
-{
-    if (!k)
-        return;
-    k->stopped = true;
-    uv_close((uv_handle_t *)&k->timer, on_closed);
-}
-
-void quota_keeper_on_change(struct quota_keeper *k, uint64_t tables)
-{
-    const uint64_t watched = TABLE_BIT(TABLE_STACK_QUOTA) | TABLE_BIT(TABLE_TASK) |
-                             TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_NODE) |
-                             TABLE_BIT(TABLE_GIT_STACK);
-    if (!k || !(tables & watched))
-        return;
-    k->stale = true;
-    if (!is_unused(k))
-        wake(k, GATHER_MS);
 }
 
 /* --- what agents ask ---------------------------------------------------------------------------
@@ -248,14 +224,14 @@ static const struct quota_task *current_entry(const struct agent *a)
     return same ? task : NULL;
 }
 
-static bool hold(struct agent *a, uint64_t next_round_ms)
+static bool hold(struct agent *a, int64_t next_round_ms)
 {
     struct quota_keeper *k = a->daemon->task->quotas;
     if (a->quota_wait_ms == 0)
         a->quota_wait_ms = clock_boot_ms();
     if (k) {
         k->awaited = true;
-        wake(k, next_round_ms);
+        controller_wake_in(k->controller, next_round_ms);
     }
     return true;
 }

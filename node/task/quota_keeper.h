@@ -20,12 +20,6 @@ struct quota_keeper;
 /* Start the keeper on the loop of @d, which must outlive it. */
 struct quota_keeper *quota_keeper_new(struct daemon *d);
 
-/* The kernel's limits stay. Its memory is gone some turns of the loop later. NULL is fine. */
-void quota_keeper_free(struct quota_keeper *keeper);
-
-/* These tables changed (a set of TABLE_BIT()). NULL is fine. */
-void quota_keeper_on_change(struct quota_keeper *keeper, uint64_t tables);
-
 /* True while the task of @a may not start, because its quota's cgroup is not ready or has no
  * memory. The agent is stepped again when that may have changed. */
 bool quota_holds_start(struct agent *a);

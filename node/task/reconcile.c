@@ -415,7 +415,6 @@ void reconcile_stop(struct reconcile *r)
     sleep_stop(r->daemon);
     r->watch = NULL;
     container_poll_end(steal(&r->daemon->task->looks));
-    quota_keeper_free(steal(&r->daemon->task->quotas));
     uv_close((uv_handle_t *)&r->timer, on_closed);
     uv_close((uv_handle_t *)&r->exits, on_closed);
 }
@@ -438,7 +437,6 @@ void reconcile_free(struct reconcile *r)
 
 void reconcile_on_change(struct reconcile *r, uint64_t tables)
 {
-    quota_keeper_on_change(r->daemon->task->quotas, tables);
     if (tables & TABLE_BIT(TABLE_SERVICE))
         r->kept.check_due = true;
     if ((restore_gate_on_change(r->daemon, tables) || tables & TABLE_BIT(TABLE_VOLUME)) &&
