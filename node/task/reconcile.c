@@ -412,7 +412,6 @@ static void on_closed(uv_handle_t *handle)
 void reconcile_stop(struct reconcile *r)
 {
     r->stopping = true;
-    sleep_stop(r->daemon);
     r->watch = NULL;
     container_poll_end(steal(&r->daemon->task->looks));
     uv_close((uv_handle_t *)&r->timer, on_closed);

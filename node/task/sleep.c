@@ -511,7 +511,7 @@ bool sleep_is_stopped(const struct agent *a)
 
 bool sleep_is_resting(const struct agent *a)
 {
-    return a->sleeper && a->sleeper->poll && a->sleeper->state != SLEEPER_STOPPING;
+    return a->sleeper && a->sleeper->awaited_fd && a->sleeper->state != SLEEPER_STOPPING;
 }
 
 bool sleep_pauses_checks(const struct agent *a)

@@ -65,7 +65,4 @@ bool sleep_delays_end(const struct agent *a);
 /* Free what @a has for sleeping. A sleeper sleeps on. */
 void sleep_release(struct agent *a);
 
-/* The daemon stops: nothing new begins. The agents are released later. */
-void sleep_stop(struct daemon *d);
-
 #endif

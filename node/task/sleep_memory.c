@@ -45,7 +45,7 @@ static int64_t cost_of(const struct sleeper *s, const struct memory_room *room)
 static bool is_needed(const struct sleeper *s)
 {
     for (const struct sleeper *o = NULL; (o = sleepers_next(s->all, o));)
-        if (o != s && !o->poll && (!o->wanted_ms || o->admitted) &&
+        if (o != s && !o->awaited_fd && (!o->wanted_ms || o->admitted) &&
             str_equal(o->agent->task.stack, s->agent->task.stack))
             return true;
     return false;

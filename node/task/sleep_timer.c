@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
@@ -30,16 +31,13 @@ struct sleeper *sleepers_next(const struct sleepers *all, const struct sleeper *
 
 /* --- the clock -------------------------------------------------------------------------------- */
 
-static void on_timer(uv_timer_t *timer);
-
 static void arm(struct sleepers *all, int64_t due_ms)
 {
-    const int64_t now = clock_boot_ms();
-    if (due_ms == 0 || all->daemon->stopping || (all->due_ms && all->due_ms <= due_ms))
+    if (due_ms == 0)
         return;
-    all->due_ms = due_ms;
+    const int64_t now = clock_boot_ms();
     uv_update_time(&all->daemon->loop);
-    uv_timer_start(&all->timer, on_timer, due_ms > now ? (uint64_t)(due_ms - now) + 1 : 1, 0);
+    controller_wake_in(all->controller, due_ms > now ? due_ms - now + 1 : 1);
 }
 
 /* At multiples of the period, so that all tasks share one tick. */
@@ -88,11 +86,10 @@ static void publish(struct sleepers *all)
     all->status_ms = sleep_status_publish(all->daemon, &status) ? 0 : clock_boot_ms() + TICK_MS;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct sleepers *all = timer->data;
+    struct sleepers *all = self;
     const int64_t now = clock_boot_ms();
-    all->due_ms = 0;
     sleepers_share_memory(all);
     for (struct sleeper *next, *s = sleepers_next(all, NULL); s; s = next) {
         const struct agent *a = s->agent;
@@ -116,33 +113,43 @@ void sleepers_announce(struct sleepers *all)
 
 /* --- descriptors ------------------------------------------------------------------------------ */
 
-static void on_readable(uv_poll_t *poll, int status, int events)
+static void on_readable(void *arg)
 {
-    (void)status, (void)events;
-    sleeper_want(poll->data);
-}
-
-static void free_handle(uv_handle_t *handle)
-{
-    free(handle);
+    sleeper_want(arg);
 }
 
 void sleeper_await(struct sleeper *s, int fd)
 {
     sleeper_stop_awaiting(s);
-    s->poll = mem_alloc(1, sizeof(*s->poll));
-    check(uv_poll_init(&s->all->daemon->loop, s->poll, fd) == 0);
-    s->poll->data = s;
-    uv_poll_start(s->poll, UV_READABLE, on_readable);
+    check(fd > 0);
+    s->awaited_fd = fd;
+    controller_watch_fd(s->all->controller, fd, on_readable, s);
 }
 
 void sleeper_stop_awaiting(struct sleeper *s)
 {
-    if (s->poll)
-        uv_close((uv_handle_t *)steal(&s->poll), free_handle);
+    if (s->awaited_fd)
+        controller_unwatch_fd(s->all->controller, s->awaited_fd);
+    s->awaited_fd = 0;
 }
 
 /* --- beginning and end ------------------------------------------------------------------------ */
+
+static void stop(void *self)
+{
+    for (struct sleeper *s = NULL; (s = sleepers_next(self, s));) {
+        sleeper_stop_awaiting(s);
+        sleeper_cancel_swap(s);
+        /* From here on its shim wakes it, however long the daemon takes to exit. */
+        sleeper_drop_watch(s);
+    }
+}
+
+static const struct controller_ops ops = {
+    .step = step,
+    .stop = stop,
+    .release = free,
+};
 
 struct sleepers *sleepers_of(struct daemon *d)
 {
@@ -155,26 +162,6 @@ struct sleepers *sleepers_of(struct daemon *d)
     }
     struct sleepers *all = d->task->sleepers = mem_alloc(1, sizeof(*all));
     all->daemon = d;
-    uv_timer_init(&d->loop, &all->timer);
-    all->timer.data = all;
+    all->controller = controller_new(d, &ops, all);
     return all;
-}
-
-static void on_closed(uv_handle_t *timer)
-{
-    free(timer->data);
-}
-
-void sleep_stop(struct daemon *d)
-{
-    struct sleepers *all = steal(&d->task->sleepers);
-    if (!all)
-        return;
-    for (struct sleeper *s = NULL; (s = sleepers_next(all, s));) {
-        sleeper_stop_awaiting(s);
-        sleeper_cancel_swap(s);
-        /* From here on its shim wakes it, however long the daemon takes to exit. */
-        sleeper_drop_watch(s);
-    }
-    uv_close((uv_handle_t *)&all->timer, on_closed);
 }

@@ -45,7 +45,7 @@ struct sleeper {
     struct packet_hold *hold;
     struct held_ports ports;
     bool owes_release; /* the rules of a hold and the stop note may still be there */
-    uv_poll_t *poll;   /* of @watch or @hold, while it rests */
+    int awaited_fd;    /* of @watch or @hold, while it rests; 0: none */
 
     int64_t traffic_ms;
     int64_t cpu_ms, cpu_ns; /* the first of two readings; health checks pause in between */
@@ -70,8 +70,7 @@ struct sleeper {
 /* All of this node. It exists from the first task with sleep. */
 struct sleepers {
     struct daemon *daemon;
-    uv_timer_t timer;
-    int64_t due_ms;
+    struct controller *controller;
     int64_t status_ms; /* when the other nodes are told of a change */
     struct memory_room room;
     int64_t room_ms;            /* of that reading */
