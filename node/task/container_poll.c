@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
 #include "node/task/agent.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/port_check.h"
@@ -21,25 +21,25 @@ struct look {
 
 /* One job. */
 struct round {
-    struct round *next;
-    struct container_poll *looks;
     struct runtime *runtime;
     struct look *list;
     size_t n;
 };
 
 struct container_poll {
-    struct daemon *daemon;
-    struct round *waiting;   /* for container_poll_run(); NULL: none does */
-    struct round *under_way; /* a list */
+    struct controller *controller;
+    struct round *waiting; /* for container_poll_run(); NULL: none does */
     bool gathering;
-    bool ended; /* the agents may be gone */
+};
+
+static const struct controller_ops ops = {
+    .release = free,
 };
 
 struct container_poll *container_poll_new(struct daemon *d)
 {
     struct container_poll *looks = mem_alloc(1, sizeof(*looks));
-    looks->daemon = d;
+    looks->controller = controller_new(d, &ops, looks);
     return looks;
 }
 
@@ -91,19 +91,12 @@ static void answer(struct look *look)
 static void done(void *arg)
 {
     struct round *round = arg;
-    struct container_poll *looks = round->looks;
-    for (size_t i = 0; i < round->n && !looks->ended; i++)
+    for (size_t i = 0; i < round->n; i++)
         answer(&round->list[i]);
     for (size_t i = 0; i < round->n; i++)
         port_check_free(round->list[i].ports);
-    struct round **link = &looks->under_way;
-    while (*link != round)
-        link = &(*link)->next;
-    *link = round->next;
     free(round->list);
     free(round);
-    if (looks->ended && !looks->under_way)
-        free(looks);
 }
 
 void container_poll_gather(struct container_poll *looks)
@@ -117,9 +110,7 @@ void container_poll_run(struct container_poll *looks)
     looks->gathering = false;
     if (!round)
         return;
-    round->next = looks->under_way;
-    looks->under_way = round;
-    daemon_job(looks->daemon, POOL_POLLS, work, done, round);
+    controller_job(looks->controller, POOL_POLLS, work, done, round);
 }
 
 void agent_run_look(struct agent *a)
@@ -129,7 +120,7 @@ void agent_run_look(struct agent *a)
     a->busy = true;
     if (!looks->waiting) {
         looks->waiting = mem_alloc(1, sizeof(struct round));
-        *looks->waiting = (struct round){.looks = looks, .runtime = a->daemon->runtime};
+        *looks->waiting = (struct round){.runtime = a->daemon->runtime};
     }
     struct round *round = looks->waiting;
     struct look *look = &ARRAY_ADD(round->list, round->n);
@@ -137,16 +128,4 @@ void agent_run_look(struct agent *a)
     memcpy(look->id, a->id, sizeof(look->id));
     if (!looks->gathering)
         container_poll_run(looks);
-}
-
-void container_poll_end(struct container_poll *looks)
-{
-    check(!looks->waiting);
-    looks->ended = true;
-    for (struct round *round = looks->under_way; round; round = round->next)
-        for (size_t i = 0; i < round->n; i++)
-            if (round->list[i].agent)
-                round->list[i].agent->busy = false;
-    if (!looks->under_way)
-        free(looks);
 }

@@ -7,7 +7,7 @@
  * wakes as seldom with a hundred containers as with one.
  *
  *     container_poll_new → (container_poll_gather → agent_run_look* → container_poll_run, or
- * agent_run_look alone)* → container_poll_end
+ * agent_run_look alone)*
  *
  * Loop thread only.
  */
@@ -38,9 +38,5 @@ void container_poll_gather(struct container_poll *looks);
 
 /* Begin those that wait. */
 void container_poll_run(struct container_poll *looks);
-
-/* The daemon stops: agents that wait for a look are not busy any more, and get no answer. @looks is
- * freed on the loop once its thread has ended. */
-void container_poll_end(struct container_poll *looks);
 
 #endif

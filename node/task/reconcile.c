@@ -413,7 +413,6 @@ void reconcile_stop(struct reconcile *r)
 {
     r->stopping = true;
     r->watch = NULL;
-    container_poll_end(steal(&r->daemon->task->looks));
     uv_close((uv_handle_t *)&r->timer, on_closed);
     uv_close((uv_handle_t *)&r->exits, on_closed);
 }
