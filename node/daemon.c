@@ -149,7 +149,6 @@ static void on_watch(void *arg, uint64_t tables)
     if (tables & TABLE_BIT(TABLE_REGISTRY))
         registries_on_change(d->trust->registries);
     if (!d->witness) {
-        reconcile_on_change(d->task->reconcile, tables);
         copies_on_change(d->task->copies, tables);
         disk_watch_on_change(d->task->disks, tables);
         restores_on_change(d, tables);
@@ -323,7 +322,7 @@ static void start_machine(struct daemon *d)
     d->ingress = ingress_new(d);
     d->task->ask_ingress = ingress_answer_drain;
     d->floating = floating_ip_new(d);
-    d->task->reconcile = reconcile_new(d);
+    reconcile_start(d);
     lease_start(d);
     d->task->copies = copies_new(d);
     d->task->disks = disk_watch_new(d);
@@ -450,7 +449,6 @@ static void on_consensus_stopped(void *arg)
     backup_schedule_free(steal(&d->backup->schedule));
     backups_free(d->backup->backups);
     if (!d->witness) {
-        reconcile_free(d->task->reconcile);
         netsync_free(d->task->netsync);
         imagecare_free(d->images->imagecare);
     }
@@ -498,7 +496,6 @@ static void stop_parts(struct daemon *d)
     if (d->task->reconcile) {
         copies_free(steal(&d->task->copies));
         disk_watch_free(steal(&d->task->disks));
-        reconcile_stop(d->task->reconcile);
         netsync_stop(d->task->netsync);
         replication_stop(d);
         imagecare_stop(d->images->imagecare);

@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
 #include "node/member/heartbeat.h"
 #include "node/task/container_poll.h"
 #include "node/task/daemon_parts.h"
@@ -37,7 +37,7 @@ struct found {
 
 struct reconcile {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     uv_fs_event_t exits;
     struct agent *agents;
     bool discovered; /* the runtime was asked what there is */
@@ -45,17 +45,13 @@ struct reconcile {
     bool has_read;
     bool dirty; /* tasks changed */
     bool woken; /* the timer is set for that */
-    bool stopping;
     int64_t started_ms;
     struct found *found;
     size_t found_n;
     size_t removing; /* jobs that remove strays */
     struct stopped_logs kept;
     struct storage_watch *watch; /* NULL once it stops */
-    int handles;
 };
-
-static void on_timer(uv_timer_t *timer);
 
 /* --- what is here at the start --------------------------------------------------------------- */
 
@@ -160,7 +156,7 @@ static void remove_strays(struct reconcile *r)
         s->netns = str_printf("%s/netns/%s", d->run_dir, f->id);
         s->id = steal(&f->id);
         r->removing++;
-        daemon_job(d, POOL_GENERAL, work_stray, done_stray, s);
+        controller_job(r->controller, POOL_GENERAL, work_stray, done_stray, s);
     }
     free(r->found);
     r->found = NULL;
@@ -271,16 +267,16 @@ static bool may_act(struct reconcile *r)
     return r->acting;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct reconcile *r = timer->data;
+    struct reconcile *r = self;
     const bool woken = r->woken;
     const int64_t now = clock_boot_ms();
     r->woken = false;
-    if (r->stopping || !r->discovered)
+    if (!r->discovered)
         return;
     if (!may_act(r)) {
-        uv_timer_start(&r->timer, on_timer, 100, 0);
+        controller_wake_in(r->controller, 100);
         return;
     }
     if (r->dirty)
@@ -299,7 +295,7 @@ static void on_timer(uv_timer_t *timer)
 
 void reconcile_read(struct reconcile *r)
 {
-    if (!r->stopping && r->discovered && r->acting)
+    if (!controller_is_stopped(r->controller) && r->discovered && r->acting)
         read_tasks(r);
 }
 
@@ -340,7 +336,7 @@ bool reconcile_has_single(const struct reconcile *r)
 
 void reconcile_on_lease(struct reconcile *r)
 {
-    if (r->stopping || !r->discovered)
+    if (controller_is_stopped(r->controller) || !r->discovered)
         return;
     for (struct agent *a = r->agents; a; a = a->next)
         if (a->spec.single)
@@ -351,7 +347,7 @@ void reconcile_arm(struct reconcile *r)
 {
     int64_t now = clock_boot_ms();
     int64_t due = looks_next_ms(now);
-    if (r->stopping || r->woken)
+    if (r->woken)
         return;
     if (!r->agents && r->found_n == 0 && r->kept.n == 0)
         return; /* only a change can bring work */
@@ -361,14 +357,15 @@ void reconcile_arm(struct reconcile *r)
             due = at;
     }
     uv_update_time(&r->daemon->loop); /* or it fires too early, and then once more */
-    uv_timer_start(&r->timer, on_timer, due > now ? (uint64_t)(due - now) : 1, 0);
+    controller_rest(r->controller);
+    controller_wake_in(r->controller, due > now ? due - now : 1);
 }
 
 static void on_exit_seen(uv_fs_event_t *event, const char *filename, int events, int status)
 {
     struct reconcile *r = event->data;
     (void)events;
-    if (status < 0 || !filename || r->stopping)
+    if (status < 0 || !filename || controller_is_stopped(r->controller))
         return;
     for (struct agent *a = r->agents; a; a = a->next)
         if (strcmp(a->id, filename) == 0 && a->known) {
@@ -377,60 +374,10 @@ static void on_exit_seen(uv_fs_event_t *event, const char *filename, int events,
         }
 }
 
-struct reconcile *reconcile_new(struct daemon *d)
+void reconcile_wake(struct reconcile *r)
 {
-    struct reconcile *r = mem_alloc(1, sizeof(*r));
-    r->daemon = d;
-    r->started_ms = clock_boot_ms();
-    r->dirty = true;
-    d->task->looks = container_poll_new(d);
-    r->watch = storage_watch_new(d, storage_survey_new(d));
-    path_watch_start(d);
-    d->task->files = file_watch_new(d);
-    d->task->devices = device_watch_new(d);
-    d->task->quotas = quota_keeper_new(d);
-    uv_timer_init(&d->loop, &r->timer);
-    uv_fs_event_init(&d->loop, &r->exits);
-    r->timer.data = r->exits.data = r;
-    r->handles = 2;
-    int rv = uv_fs_event_start(&r->exits, on_exit_seen, container_exits_dir(d->runtime), 0);
-    if (rv < 0)
-        log_warn("node", "watch %s: %s; container exits will take a few seconds to detect",
-                 container_exits_dir(d->runtime), uv_strerror(rv));
-    struct discovery *job = mem_alloc(1, sizeof(*job));
-    job->reconcile = r;
-    daemon_job(d, POOL_GENERAL, work_discover, done_discover, job);
-    return r;
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    struct reconcile *r = handle->data;
-    r->handles--;
-}
-
-void reconcile_stop(struct reconcile *r)
-{
-    r->stopping = true;
-    r->watch = NULL;
-    uv_close((uv_handle_t *)&r->timer, on_closed);
-    uv_close((uv_handle_t *)&r->exits, on_closed);
-}
-
-void reconcile_free(struct reconcile *r)
-{
-    check(r->stopping && r->handles == 0);
-    while (r->agents) {
-        struct agent *a = r->agents;
-        r->agents = a->next;
-        agent_free(a);
-    }
-    for (size_t i = 0; i < r->found_n; i++)
-        free(r->found[i].id);
-    free(r->found);
-    free(r->kept.all);
-    restore_gate_release(r->daemon);
-    free(r);
+    r->woken = true;
+    controller_wake(r->controller);
 }
 
 void reconcile_on_change(struct reconcile *r, uint64_t tables)
@@ -447,12 +394,64 @@ void reconcile_on_change(struct reconcile *r, uint64_t tables)
     reconcile_wake(r);
 }
 
-void reconcile_wake(struct reconcile *r)
+static void on_change(void *self, uint64_t tables)
 {
-    if (r->stopping)
-        return;
-    r->woken = true;
-    uv_timer_start(&r->timer, on_timer, 0, 0);
+    reconcile_on_change(self, tables);
+}
+
+static void stop(void *self)
+{
+    struct reconcile *r = self;
+    r->watch = NULL;
+    uv_close((uv_handle_t *)&r->exits, NULL);
+}
+
+static void release(void *self)
+{
+    struct reconcile *r = self;
+    while (r->agents) {
+        struct agent *a = r->agents;
+        r->agents = a->next;
+        agent_free(a);
+    }
+    for (size_t i = 0; i < r->found_n; i++)
+        free(r->found[i].id);
+    free(r->found);
+    free(r->kept.all);
+    restore_gate_release(r->daemon);
+    free(r);
+}
+
+static const struct controller_ops ops = {
+    .tables = ANY_TABLE,
+    .step = step,
+    .on_change = on_change,
+    .stop = stop,
+    .release = release,
+};
+
+void reconcile_start(struct daemon *d)
+{
+    struct reconcile *r = d->task->reconcile = mem_alloc(1, sizeof(*r));
+    r->daemon = d;
+    r->started_ms = clock_boot_ms();
+    r->dirty = true;
+    r->controller = controller_new(d, &ops, r);
+    d->task->looks = container_poll_new(d);
+    r->watch = storage_watch_new(d, storage_survey_new(d));
+    path_watch_start(d);
+    d->task->files = file_watch_new(d);
+    d->task->devices = device_watch_new(d);
+    d->task->quotas = quota_keeper_new(d);
+    uv_fs_event_init(&d->loop, &r->exits);
+    r->exits.data = r;
+    int rv = uv_fs_event_start(&r->exits, on_exit_seen, container_exits_dir(d->runtime), 0);
+    if (rv < 0)
+        log_warn("node", "watch %s: %s; container exits will take a few seconds to detect",
+                 container_exits_dir(d->runtime), uv_strerror(rv));
+    struct discovery *job = mem_alloc(1, sizeof(*job));
+    job->reconcile = r;
+    controller_job(r->controller, POOL_GENERAL, work_discover, done_discover, job);
 }
 
 void reconcile_on_network(struct reconcile *r, const char *id, int64_t generation, bool connected)

@@ -17,13 +17,7 @@
 struct reconcile;
 
 /* Begin: everything happens on the loop of the daemon. */
-struct reconcile *reconcile_new(struct daemon *d);
-
-/* No more steps; jobs that run may end. */
-void reconcile_stop(struct reconcile *r);
-
-/* Free, after reconcile_stop() and when no job of it is left. */
-void reconcile_free(struct reconcile *r);
+void reconcile_start(struct daemon *d);
 
 /* These tables changed (a set of TABLE_BIT()). */
 void reconcile_on_change(struct reconcile *r, uint64_t tables);

@@ -58,11 +58,10 @@ void agents_free(struct agents *a)
     free(a);
 }
 
-struct reconcile *reconcile_new(struct daemon *d)
+void reconcile_start(struct daemon *d)
 {
-    struct reconcile *r = mem_alloc(1, sizeof(*r));
+    struct reconcile *r = d->task->reconcile = mem_alloc(1, sizeof(*r));
     r->agents = ((struct member *)d->loop.data)->agents;
-    return r;
 }
 
 void reconcile_on_change(struct reconcile *r, uint64_t tables)

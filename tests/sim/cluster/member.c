@@ -226,7 +226,7 @@ static void start_parts(struct member *m)
     struct daemon *d = m->d;
     m->peers = 0;
     core_start(d);
-    d->task->reconcile = reconcile_new(d);
+    reconcile_start(d);
     m->running = true;
     members_on_change(d->member->members);
     on_leader(m, consensus_leader(d->consensus), consensus_is_ready(d->consensus));
