@@ -284,7 +284,6 @@ void netsync_stop(struct netsync *n)
 {
     n->stopping = true;
     netpaths_free(steal(&n->paths));
-    offload_stop(n->offload);
     uv_close((uv_handle_t *)&n->timer, NULL);
     for (size_t i = 0; i < ARRAY_SIZE(n->ears); i++) {
         if (n->ears[i].fd < 0)
@@ -298,7 +297,6 @@ void netsync_free(struct netsync *n)
 {
     check(n->stopping && !n->running);
     free_job(n->kept);
-    offload_free(n->offload);
     network_memory_free(n->memory);
     free(n);
 }

@@ -15,10 +15,4 @@ struct offload;
 /* Begin to serve @fast, which outlives the result. NULL if it has no descriptor yet. */
 struct offload *offload_new(struct daemon *d, struct fastpath *fast);
 
-/* No more work; what runs may end. NULL is fine. */
-void offload_stop(struct offload *offload);
-
-/* Free, after offload_stop() and when the network's jobs are over. NULL is fine. */
-void offload_free(struct offload *offload);
-
 #endif
