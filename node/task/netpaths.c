@@ -7,8 +7,8 @@
 #include "cluster/api/api.h"
 #include "cluster/bus/bus.h"
 #include "cluster/bus/link.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/tick.h"
 #include "node/mesh/mesh.h"
 #include "node/task/netpath.h"
 #include "runtime/net/network.h"
@@ -24,9 +24,7 @@ struct netpaths {
     size_t n;
     int64_t read_index; /* of the state that the list is from */
     uint32_t mtu;
-    uv_timer_t timer;
-    uv_poll_t poll;
-    int closing; /* handles that are to be closed yet */
+    struct controller *controller;
     void (*on_change)(void *arg);
     void *arg;
 };
@@ -104,11 +102,11 @@ static void ask(struct netpaths *paths, struct netpath *path, enum netprobe_kind
         netprobe_send(paths->probe, path->peer, kind, number, size);
 }
 
-static void on_round(uv_timer_t *timer)
+static void step(void *self)
 {
-    tick_next(timer, on_round, ROUND_MS);
-    struct netpaths *paths = timer->data;
+    struct netpaths *paths = self;
     bool changed = false;
+    controller_tick(paths->controller, ROUND_MS);
     for (size_t i = 0; i < paths->n; i++) {
         const struct netpath before = paths->list[i];
         changed |= netpath_round(&paths->list[i], clock_wall_ms());
@@ -139,13 +137,11 @@ static void on_round(uv_timer_t *timer)
         paths->on_change(paths->arg);
 }
 
-static void on_answers(uv_poll_t *poll, int status, int events)
+static void on_answers(void *arg)
 {
-    struct netpaths *paths = poll->data;
+    struct netpaths *paths = arg;
     struct netprobe_answer answer;
     bool changed = false;
-    (void)status;
-    (void)events;
     while (netprobe_receive(paths->probe, &answer)) {
         struct netpath *path = find(paths, answer.peer);
         if (!path)
@@ -160,6 +156,19 @@ static void on_answers(uv_poll_t *poll, int status, int events)
         paths->on_change(paths->arg);
 }
 
+static void release(void *self)
+{
+    struct netpaths *paths = self;
+    netprobe_close(paths->probe);
+    free(paths->list);
+    free(paths);
+}
+
+static const struct controller_ops ops = {
+    .step = step,
+    .release = release,
+};
+
 struct netpaths *netpaths_new(struct daemon *d, void (*on_change)(void *arg), void *arg)
 {
     struct netprobe *probe;
@@ -170,31 +179,10 @@ struct netpaths *netpaths_new(struct daemon *d, void (*on_change)(void *arg), vo
     }
     struct netpaths *paths = mem_alloc(1, sizeof(*paths));
     *paths = (struct netpaths){.daemon = d, .probe = probe, .on_change = on_change, .arg = arg};
-    uv_timer_init(&d->loop, &paths->timer);
-    uv_poll_init(&d->loop, &paths->poll, netprobe_fd(probe));
-    paths->timer.data = paths->poll.data = paths;
-    uv_poll_start(&paths->poll, UV_READABLE, on_answers);
-    uv_timer_start(&paths->timer, on_round, 0, 0);
+    paths->controller = controller_new(d, &ops, paths);
+    controller_watch_fd(paths->controller, netprobe_fd(probe), on_answers, paths);
+    controller_wake(paths->controller);
     return paths;
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    struct netpaths *paths = handle->data;
-    if (--paths->closing > 0)
-        return;
-    netprobe_close(paths->probe);
-    free(paths->list);
-    free(paths);
-}
-
-void netpaths_free(struct netpaths *paths)
-{
-    if (!paths)
-        return;
-    paths->closing = 2;
-    uv_close((uv_handle_t *)&paths->timer, on_closed);
-    uv_close((uv_handle_t *)&paths->poll, on_closed);
 }
 
 void netpaths_set_mtu(struct netpaths *paths, uint32_t mtu)

@@ -21,9 +21,6 @@ struct network_status_reply;
  * goes by the tunnel then. */
 struct netpaths *netpaths_new(struct daemon *d, void (*on_change)(void *arg), void *arg);
 
-/* No more of it; memory is freed when the loop has closed what it had. NULL is fine. */
-void netpaths_free(struct netpaths *paths);
-
 /* The largest packet of a container here, as network_mtu has it. */
 void netpaths_set_mtu(struct netpaths *paths, uint32_t mtu);
 

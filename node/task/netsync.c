@@ -283,7 +283,6 @@ struct netsync *netsync_new(struct daemon *d, void (*on_applied)(struct daemon *
 void netsync_stop(struct netsync *n)
 {
     n->stopping = true;
-    netpaths_free(steal(&n->paths));
     uv_close((uv_handle_t *)&n->timer, NULL);
     for (size_t i = 0; i < ARRAY_SIZE(n->ears); i++) {
         if (n->ears[i].fd < 0)
