@@ -152,7 +152,6 @@ static void on_watch(void *arg, uint64_t tables)
         copies_on_change(d->task->copies, tables);
         disk_watch_on_change(d->task->disks, tables);
         restores_on_change(d, tables);
-        netsync_on_change(d->task->netsync, tables);
         ingress_on_change(d->ingress, tables);
         floating_ip_on_change(d->floating, tables);
         if (d->dns) /* while we stop, entries are applied still */
@@ -449,7 +448,6 @@ static void on_consensus_stopped(void *arg)
     backup_schedule_free(steal(&d->backup->schedule));
     backups_free(d->backup->backups);
     if (!d->witness) {
-        netsync_free(d->task->netsync);
         imagecare_free(d->images->imagecare);
     }
     core_free(d);
@@ -496,7 +494,6 @@ static void stop_parts(struct daemon *d)
     if (d->task->reconcile) {
         copies_free(steal(&d->task->copies));
         disk_watch_free(steal(&d->task->disks));
-        netsync_stop(d->task->netsync);
         replication_stop(d);
         imagecare_stop(d->images->imagecare);
         dns_free(steal(&d->dns));

@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "cluster/api/api.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
 #include "node/mesh/mesh.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/netpath.h"
@@ -40,16 +40,15 @@ enum {
 
 /* What the kernel tells of others' changes. */
 struct net_ear {
-    uv_poll_t poll;
+    struct netsync *netsync;
     int fd; /* -1: none */
 };
 
 struct netsync {
     struct daemon *daemon;
     void (*on_applied)(struct daemon *d);
-    uv_timer_t timer;
+    struct controller *controller;
     struct net_ear ears[2];
-    bool stopping;
     bool running;
     bool dirty;
     bool put_off;      /* a change of services waits for the next job */
@@ -116,8 +115,6 @@ static struct net_job *next_job(struct netsync *n)
     return job;
 }
 
-static void on_timer(uv_timer_t *timer);
-
 static void note_error(struct netsync *n, const struct err *err)
 {
     if (err->code == 0 && n->error[0])
@@ -162,12 +159,12 @@ static void watch_fast_path(struct netsync *n)
 /* A routine pass, and the ingress sync that follows it, cost as much as the cluster is large. They
  * only back up the kernel's notifications, so a large cluster has them less often. Nothing else
  * notices that a held port is free again. */
-static uint64_t routine_ms(const struct net_job *job)
+static int64_t routine_ms(const struct net_job *job)
 {
     size_t periods = (job->net.state.endpoints_n + job->net.state.remotes_n) / TASKS_PER_PERIOD;
     if (periods == 0 || job->net.held[0] || job->net.conflict[0])
         return NETSYNC_MEND_MS;
-    return (uint64_t)NETSYNC_MEND_MS * (periods < PERIODS_MAX ? periods : PERIODS_MAX);
+    return NETSYNC_MEND_MS * (int64_t)(periods < PERIODS_MAX ? periods : PERIODS_MAX);
 }
 
 static void done(void *arg)
@@ -175,7 +172,7 @@ static void done(void *arg)
     struct net_job *job = arg;
     struct netsync *n = job->netsync;
     n->running = false;
-    if (!n->stopping) {
+    if (!controller_is_stopped(n->controller)) {
         n->applied_index = job->index;
         const bool outdated = job->err.code != 0 && netstate_is_outdated(&job->net, n->daemon);
         if (outdated)
@@ -199,12 +196,12 @@ static void done(void *arg)
         for (size_t i = 0; i < job->net.waiting_n; i++)
             reconcile_on_network(n->daemon->task->reconcile, job->net.waiting[i], job->generation,
                                  true);
-        uint64_t next = n->dirty             ? GATHER_MS
-                        : n->disturbed       ? HEARD_MS
-                        : n->put_off         ? PUT_OFF_MS
-                        : job->err.code != 0 ? RETRY_MS
-                                             : routine_ms(job);
-        uv_timer_start(&n->timer, on_timer, next, 0);
+        int64_t next = n->dirty             ? GATHER_MS
+                       : n->disturbed       ? HEARD_MS
+                       : n->put_off         ? PUT_OFF_MS
+                       : job->err.code != 0 ? RETRY_MS
+                                            : routine_ms(job);
+        controller_wake_in(n->controller, next);
     }
     /* A port that is held was taken out of it. */
     if (job->routine && job->err.code == 0 && !job->net.held[0])
@@ -213,16 +210,16 @@ static void done(void *arg)
         free_job(job);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct netsync *n = timer->data;
-    if (n->running || n->stopping)
+    struct netsync *n = self;
+    if (n->running)
         return;
     if (!reconcile_has_read(n->daemon->task->reconcile))
         return; /* containers that run on must not be cut off: it will request when it knows them */
     /* The scheduler's round may just have run, and both read all services: poll in between. */
-    if (uv_hrtime() / 1000000 > uv_now(timer->loop) + LONG_TURN_MS) {
-        uv_timer_start(timer, on_timer, 1, 0);
+    if (uv_hrtime() / 1000000 > uv_now(&n->daemon->loop) + LONG_TURN_MS) {
+        controller_wake_in(n->controller, 1);
         return;
     }
     if (n->disturbed)
@@ -232,23 +229,26 @@ static void on_timer(uv_timer_t *timer)
     if (!job)
         return; /* a change will wake us */
     n->running = true;
-    daemon_job(n->daemon, POOL_NETWORK, work, done, job);
+    controller_job(n->controller, POOL_NETWORK, work, done, job);
 }
 
 /* --- what others change ---------------------------------------------------------------------- */
 
-static void on_heard(uv_poll_t *poll, int status, int events)
+/* The end of a job that runs decides by itself when the next one is due. */
+static void wake_in(struct netsync *n, int64_t ms)
 {
-    struct netsync *n = poll->data;
-    struct net_ear *ear = (struct net_ear *)(void *)poll; /* its first member */
-    (void)events;
-    if (!netwatch_read(ear->fd) || n->stopping)
+    if (!n->running)
+        controller_wake_in(n->controller, ms);
+}
+
+static void on_heard(void *arg)
+{
+    const struct net_ear *ear = arg;
+    struct netsync *n = ear->netsync;
+    if (!netwatch_read(ear->fd))
         return;
-    if (status < 0) /* the queue overflowed, and libuv stops a poll at an error */
-        uv_poll_start(poll, UV_READABLE, on_heard);
     n->disturbed = true; /* a job that runs may have looked already */
-    if (!n->running && uv_timer_get_due_in(&n->timer) > HEARD_MS)
-        uv_timer_start(&n->timer, on_timer, HEARD_MS, 0);
+    wake_in(n, HEARD_MS);
 }
 
 static void listen_on(struct netsync *n, struct net_ear *ear, int bus)
@@ -260,44 +260,8 @@ static void listen_on(struct netsync *n, struct net_ear *ear, int bus)
                  err.msg);
         return;
     }
-    check(uv_poll_init(&n->daemon->loop, &ear->poll, ear->fd) == 0);
-    ear->poll.data = n;
-    uv_poll_start(&ear->poll, UV_READABLE, on_heard);
-}
-
-struct netsync *netsync_new(struct daemon *d, void (*on_applied)(struct daemon *d))
-{
-    struct netsync *n = mem_alloc(1, sizeof(*n));
-    n->daemon = d;
-    n->on_applied = on_applied;
-    n->generation = 1;
-    n->memory = network_memory_new();
-    uv_timer_init(&d->loop, &n->timer);
-    n->timer.data = n;
-    uv_timer_start(&n->timer, on_timer, GATHER_MS, 0);
-    listen_on(n, &n->ears[0], NETLINK_ROUTE);
-    listen_on(n, &n->ears[1], NETLINK_NETFILTER);
-    return n;
-}
-
-void netsync_stop(struct netsync *n)
-{
-    n->stopping = true;
-    uv_close((uv_handle_t *)&n->timer, NULL);
-    for (size_t i = 0; i < ARRAY_SIZE(n->ears); i++) {
-        if (n->ears[i].fd < 0)
-            continue;
-        uv_close((uv_handle_t *)&n->ears[i].poll, NULL);
-        close(n->ears[i].fd);
-    }
-}
-
-void netsync_free(struct netsync *n)
-{
-    check(n->stopping && !n->running);
-    free_job(n->kept);
-    network_memory_free(n->memory);
-    free(n);
+    ear->netsync = n;
+    controller_watch_fd(n->controller, ear->fd, on_heard, ear);
 }
 
 /* Count a change of services. Most leave the network as it is, and a job costs as much as a hundred
@@ -312,8 +276,9 @@ static bool is_burst(struct netsync *n)
     return ++n->burst > BURST_MAX;
 }
 
-void netsync_on_change(struct netsync *n, uint64_t tables)
+static void on_change(void *self, uint64_t tables)
 {
+    struct netsync *n = self;
     if (tables & TABLE_BIT(TABLE_EGRESS_POLICY) ||
         (tables & EGRESS_RELEVANT && store_count(n->daemon->store, TABLE_EGRESS_POLICY) > 0))
         netsync_request(n);
@@ -324,19 +289,46 @@ void netsync_on_change(struct netsync *n, uint64_t tables)
         return;
     }
     n->put_off = true;
-    if (!n->running && !n->stopping && uv_timer_get_due_in(&n->timer) > PUT_OFF_MS)
-        uv_timer_start(&n->timer, on_timer, PUT_OFF_MS, 0);
+    wake_in(n, PUT_OFF_MS);
+}
+
+static void release(void *self)
+{
+    struct netsync *n = self;
+    for (size_t i = 0; i < ARRAY_SIZE(n->ears); i++)
+        if (n->ears[i].fd >= 0)
+            close(n->ears[i].fd);
+    free_job(n->kept);
+    network_memory_free(n->memory);
+    free(n);
+}
+
+static const struct controller_ops ops = {
+    .tables = RELEVANT | EGRESS_RELEVANT | TABLE_BIT(TABLE_EGRESS_POLICY),
+    .step = step,
+    .on_change = on_change,
+    .release = release,
+};
+
+struct netsync *netsync_new(struct daemon *d, void (*on_applied)(struct daemon *d))
+{
+    struct netsync *n = mem_alloc(1, sizeof(*n));
+    n->daemon = d;
+    n->on_applied = on_applied;
+    n->generation = 1;
+    n->memory = network_memory_new();
+    n->controller = controller_new(d, &ops, n);
+    wake_in(n, GATHER_MS);
+    listen_on(n, &n->ears[0], NETLINK_ROUTE);
+    listen_on(n, &n->ears[1], NETLINK_NETFILTER);
+    return n;
 }
 
 int64_t netsync_request(struct netsync *n)
 {
     n->dirty = true;
     n->generation++;
-    /* From the first request on: more of them must not put the job off. */
-    bool soon =
-        uv_is_active((uv_handle_t *)&n->timer) && uv_timer_get_due_in(&n->timer) <= GATHER_MS;
-    if (!n->running && !n->stopping && !soon)
-        uv_timer_start(&n->timer, on_timer, GATHER_MS, 0);
+    wake_in(n, GATHER_MS);
     return n->generation;
 }
 

@@ -29,15 +29,6 @@ enum {
 /* Begin: everything happens on the loop of the daemon. @on_applied comes after each attempt. */
 struct netsync *netsync_new(struct daemon *d, void (*on_applied)(struct daemon *d));
 
-/* No more work; what runs may end. */
-void netsync_stop(struct netsync *n);
-
-/* Free, after netsync_stop() and when its job is over. */
-void netsync_free(struct netsync *n);
-
-/* These tables changed (a set of TABLE_BIT()). */
-void netsync_on_change(struct netsync *n, uint64_t tables);
-
 /* The containers here changed: apply soon. Returns the generation that will contain it; what
  * becomes of each container is told by reconcile_on_network(). */
 int64_t netsync_request(struct netsync *n);
