@@ -409,7 +409,6 @@ static void stop_carriers(struct daemon *d)
         waiters_free(steal(&d->session->asking));
         sessions_free(steal(&d->session->sessions));
         tunnels_free(steal(&d->session->tunnels));
-        standalone_free(steal(&d->task->standalone));
     }
     if (d->bus)
         bus_stop(d->bus, NULL, NULL);
@@ -503,7 +502,6 @@ static void stop_parts(struct daemon *d)
     if (d->task->standalone) {
         sessions_stop(d->session->sessions);
         tunnels_stop(d->session->tunnels);
-        standalone_stop(d->task->standalone);
     }
     job_pools_stop(d, on_jobs_stopped);
 }
@@ -615,7 +613,7 @@ static int open_parts(struct daemon *d, struct err *err)
         d->session->sessions = sessions_new(d);
         d->session->tunnels = tunnels_new(d);
         d->session->asking = waiters_new(&d->loop);
-        d->task->standalone = standalone_new(d);
+        standalone_start(d);
         mount_watch_start(d);
     }
     if (!identity_is_member(d->identity)) {

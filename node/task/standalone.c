@@ -6,8 +6,9 @@
 #include "base/log.h"
 #include "base/reason.h"
 #include "node/call/call.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/docker_socket.h"
 #include "node/task/standalone_item.h"
 
@@ -305,7 +306,7 @@ static void run(struct standalone_item *it, enum standalone_work work)
     t->job = standalone_new_job(it);
     t->job->due_ms = it->machine.due_ms;
     it->busy = true;
-    daemon_job(it->all->daemon, POOL_GENERAL, on_work, on_done, t);
+    controller_job(it->all->controller, POOL_GENERAL, on_work, on_done, t);
 }
 
 /* --- the loop --------------------------------------------------------------------------------- */
@@ -314,7 +315,7 @@ static void arm(struct standalone *all);
 
 void standalone_step(struct standalone_item *it)
 {
-    if (it->busy || it->creating || it->all->stopping)
+    if (it->busy || it->creating || controller_is_stopped(it->all->controller))
         return;
     enum standalone_work work = standalone_next(&it->machine, clock_boot_ms());
     if (work != STANDALONE_WORK_NONE)
@@ -322,9 +323,9 @@ void standalone_step(struct standalone_item *it)
     arm(it->all);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct standalone *all = timer->data;
+    struct standalone *all = self;
     for (struct standalone_item *it = all->items, *next; it; it = next) {
         next = it->next;
         standalone_step(it);
@@ -336,22 +337,22 @@ static void arm(struct standalone *all)
 {
     int64_t now = clock_boot_ms();
     int64_t at = now + IDLE_MS;
-    if (all->stopping)
-        return;
     for (const struct standalone_item *it = all->items; it; it = it->next) {
         int64_t due = it->busy || it->creating ? 0 : standalone_due_ms(&it->machine);
         if (due && due < at)
             at = due;
     }
-    uv_timer_start(&all->timer, on_timer, at > now ? (uint64_t)(at - now) : 1, 0);
+    controller_rest(all->controller);
+    controller_wake_in(all->controller, at > now ? at - now : 1);
 }
 
 static void on_exit_seen(uv_fs_event_t *event, const char *filename, int events, int status)
 {
     struct standalone *all = event->data;
     (void)events;
-    struct standalone_item *it =
-        status < 0 || !filename || all->stopping ? NULL : standalone_find(all, filename);
+    struct standalone_item *it = status < 0 || !filename || controller_is_stopped(all->controller)
+                                     ? NULL
+                                     : standalone_find(all, filename);
     if (!it)
         return;
     it->machine.poll_ms = 0;
@@ -399,9 +400,9 @@ static void done_load(void *arg)
         struct standalone_item *it = standalone_add(all, job->found[i].record);
         standalone_adopt(&it->machine, &job->found[i].state, clock_boot_ms());
         /* Not part of the load, which may run before this daemon has created its sockets. */
-        if (it->machine.phase == STANDALONE_RUN && !all->stopping)
-            daemon_job(all->daemon, POOL_GENERAL, work_remount, done_remount,
-                       standalone_new_job(it));
+        if (it->machine.phase == STANDALONE_RUN && !controller_is_stopped(all->controller))
+            controller_job(all->controller, POOL_GENERAL, work_remount, done_remount,
+                           standalone_new_job(it));
     }
     all->loaded = job->err.code == 0;
     free(job->found);
@@ -409,46 +410,41 @@ static void done_load(void *arg)
     arm(all);
 }
 
-struct standalone *standalone_new(struct daemon *d)
+static void stop(void *self)
 {
-    struct standalone *all = mem_alloc(1, sizeof(*all));
+    struct standalone *all = self;
+    uv_close((uv_handle_t *)&all->exits, NULL);
+    for (struct standalone_item *it = all->items; it; it = it->next)
+        answer_all(it, ERR_UNAVAILABLE, "was left unchanged: this node is shutting down");
+}
+
+static void release(void *self)
+{
+    struct standalone *all = self;
+    while (all->items)
+        standalone_drop(all->items);
+    free(all);
+}
+
+static const struct controller_ops ops = {
+    .step = step,
+    .stop = stop,
+    .release = release,
+};
+
+void standalone_start(struct daemon *d)
+{
+    struct standalone *all = d->task->standalone = mem_alloc(1, sizeof(*all));
     struct load_job *job = mem_alloc(1, sizeof(*job));
     all->daemon = d;
-    uv_timer_init(&d->loop, &all->timer);
+    all->controller = controller_new(d, &ops, all);
     uv_fs_event_init(&d->loop, &all->exits);
-    all->timer.data = all->exits.data = all;
-    all->handles = 2;
+    all->exits.data = all;
     int rv = uv_fs_event_start(&all->exits, on_exit_seen, container_exits_dir(d->runtime), 0);
     if (rv < 0)
         log_warn("node", "watch %s: %s; container exits will take a few seconds to detect",
                  container_exits_dir(d->runtime), uv_strerror(rv));
     *job = (struct load_job){
         .all = all, .runtime = d->runtime, .data_dir = d->data_dir, .run_dir = d->run_dir};
-    daemon_job(d, POOL_GENERAL, work_load, done_load, job);
-    return all;
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    struct standalone *all = handle->data;
-    if (--all->handles == 0)
-        free(all);
-}
-
-void standalone_stop(struct standalone *all)
-{
-    all->stopping = true;
-    for (struct standalone_item *it = all->items; it; it = it->next)
-        answer_all(it, ERR_UNAVAILABLE, "was left unchanged: this node is shutting down");
-}
-
-void standalone_free(struct standalone *all)
-{
-    if (!all)
-        return;
-    check(all->stopping);
-    while (all->items)
-        standalone_drop(all->items);
-    uv_close((uv_handle_t *)&all->timer, on_closed);
-    uv_close((uv_handle_t *)&all->exits, on_closed);
+    controller_job(all->controller, POOL_GENERAL, work_load, done_load, job);
 }

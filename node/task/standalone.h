@@ -22,13 +22,7 @@ struct err;
 struct standalone;
 
 /* Begin: everything happens on the loop of the daemon, which has a runtime. */
-struct standalone *standalone_new(struct daemon *d);
-
-/* No more steps; who waits is answered. Jobs that run may end. */
-void standalone_stop(struct standalone *all);
-
-/* Free, after standalone_stop() and when no job of it is left. NULL is fine. */
-void standalone_free(struct standalone *all);
+void standalone_start(struct daemon *d);
 
 /* True for the id of such a container. */
 bool standalone_is_id(const char *id);

@@ -45,11 +45,9 @@ struct standalone_item {
 struct standalone {
     struct daemon *daemon;
     struct standalone_item *items;
-    uv_timer_t timer;
+    struct controller *controller;
     uv_fs_event_t exits;
-    int handles;
     bool loaded;
-    bool stopping;
 };
 
 /* The one of that id, or NULL. */
