@@ -171,14 +171,19 @@ struct daemon *controller_daemon(const struct controller *c)
     return c->daemon;
 }
 
-static void stop(struct controller *c)
+static void halt(struct controller *c)
 {
-    if (c->stopped)
-        return;
     c->stopped = true;
     controller_rest(c);
     while (c->watches)
         controller_unwatch_fd(c, c->watches->fd);
+}
+
+static void stop(struct controller *c)
+{
+    if (c->stopped)
+        return;
+    halt(c);
     if (c->ops->stop)
         c->ops->stop(c->self);
 }
@@ -209,7 +214,7 @@ static void close_if_unused(struct controller *c)
 
 void controller_end(struct controller *c)
 {
-    stop(c);
+    halt(c);
     c->ended = true;
     close_if_unused(c);
 }
@@ -261,6 +266,16 @@ void controller_job(struct controller *c, enum job_pool pool, job_work_cb work, 
 
 /* --- all of them ------------------------------------------------------------------------------ */
 
+static struct controller *newest(const struct daemon *d)
+{
+    return d->controllers ? d->controllers->prev : NULL;
+}
+
+static struct controller *older_than(const struct controller *c)
+{
+    return c == c->daemon->controllers ? NULL : c->prev;
+}
+
 void controllers_on_change(struct daemon *d, uint64_t tables)
 {
     for (struct controller *c = d->controllers; c; c = c->next) {
@@ -288,8 +303,7 @@ void controllers_on_leader(struct daemon *d, bool leads)
 
 void controllers_stop(struct daemon *d)
 {
-    for (struct controller *c = d->controllers ? d->controllers->prev : NULL; c;
-         c = c == d->controllers ? NULL : c->prev)
+    for (struct controller *c = newest(d); c; c = older_than(c))
         if (!has_flag(c, CONTROLLER_STOPS_LAST))
             stop(c);
 }
@@ -308,6 +322,8 @@ void controllers_free(struct daemon *d)
         if (!is_closing(c))
             uv_close((uv_handle_t *)&c->timer, NULL);
     uv_run(&d->loop, UV_RUN_NOWAIT);
-    while (d->controllers)
-        release(d->controllers->prev);
+    for (struct controller *c = newest(d), *older; c; c = older) {
+        older = older_than(c);
+        release(c);
+    }
 }

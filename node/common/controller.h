@@ -60,7 +60,7 @@ struct controller_ops {
     void (*on_change)(void *self, uint64_t tables);
     /* Called at once when the leader changes, or this node becomes ready to lead. */
     void (*on_leader)(void *self);
-    /* Cancels what is under way. Callbacks of jobs and proposals still come afterwards. */
+    /* The daemon stops: cancel what is under way. Callbacks of jobs and proposals still come. */
     void (*stop)(void *self);
     /* Frees @self, and may use only controllers that are older. */
     void (*release)(void *self);
@@ -70,8 +70,8 @@ struct controller_ops {
  * created after its time to stop never steps. */
 struct controller *controller_new(struct daemon *d, const struct controller_ops *ops, void *self);
 
-/* Stop @c if it is running, and release it after its last hold, but never inside this call. It may
- * be called again until then. */
+/* Stop @c without calling its stop(), and release it after its last hold, but never inside this
+ * call. It may be called again until then. */
 void controller_end(struct controller *c);
 
 /* The daemon of @c. */
