@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/hostport.h"
 #include "base/log.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/join/daemon_parts.h"
 #include "node/peers/book.h"
@@ -19,7 +20,7 @@ enum {
 struct await {
     struct daemon *daemon;
     int (*start)(struct daemon *d, struct err *err);
-    uv_timer_t timer;
+    struct controller *controller;
     int64_t begin_ms;
     char *last; /* the address that the others know; NULL: none */
     char text[400];
@@ -68,34 +69,34 @@ static bool is_ready(struct await *a, struct err *err)
     return false;
 }
 
-static void on_closed(uv_handle_t *handle)
+static void step(void *self)
 {
-    struct await *a = handle->data;
+    struct await *a = self;
+    struct daemon *d = a->daemon;
+    struct err err = {0};
+    if (!is_ready(a, &err)) {
+        controller_wake_in(a->controller, LOOK_MS);
+        return;
+    }
+    int (*start)(struct daemon *, struct err *) = a->start;
+    log_info("node", "this node's address is now available: %s", d->address);
+    d->join->awaited = NULL;
+    controller_end(a->controller);
+    if (start(d, &err) < 0)
+        daemon_stop(d, err.code, &err);
+}
+
+static void release(void *self)
+{
+    struct await *a = self;
     free(a->last);
     free(a);
 }
 
-void await_stop(struct daemon *d)
-{
-    struct await *a = steal(&d->join->await);
-    d->join->awaited = NULL;
-    if (a)
-        uv_close((uv_handle_t *)&a->timer, on_closed);
-}
-
-static void on_timer(uv_timer_t *timer)
-{
-    struct await *a = timer->data;
-    struct daemon *d = a->daemon;
-    struct err err = {0};
-    if (!is_ready(a, &err))
-        return;
-    int (*start)(struct daemon *, struct err *) = a->start;
-    log_info("node", "this node's address is now available: %s", d->address);
-    await_stop(d);
-    if (start(d, &err) < 0)
-        daemon_stop(d, err.code, &err);
-}
+static const struct controller_ops ops = {
+    .step = step,
+    .release = release,
+};
 
 int await_address(struct daemon *d, int (*start)(struct daemon *d, struct err *err),
                   struct err *err)
@@ -110,10 +111,8 @@ int await_address(struct daemon *d, int (*start)(struct daemon *d, struct err *e
     }
     snprintf(a->text, sizeof(a->text), "this node is waiting for its address: %s", err->msg);
     log_warn("node", "%s", a->text);
-    uv_timer_init(&d->loop, &a->timer);
-    a->timer.data = a;
-    uv_timer_start(&a->timer, on_timer, LOOK_MS, LOOK_MS);
-    d->join->await = a;
+    a->controller = controller_new(d, &ops, a);
+    controller_wake_in(a->controller, LOOK_MS);
     d->join->awaited = a->text;
     return 0;
 }

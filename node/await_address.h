@@ -17,7 +17,4 @@ struct err;
 int await_address(struct daemon *d, int (*start)(struct daemon *d, struct err *err),
                   struct err *err);
 
-/* Stop waiting, if it does; nothing of it is left on the loop after the next turn. */
-void await_stop(struct daemon *d);
-
 #endif

@@ -9,8 +9,7 @@
 
 struct join_parts {
     struct repair *repair; /* while this member waits for a new log */
-    struct await *await;   /* while it waits for its address … */
-    const char *awaited;   /* … and what it says of that */
+    const char *awaited;   /* what it says while it waits for its address */
     bool joining;          /* a member was asked to let us in */
     bool log_damaged;      /* the start found the log damaged, and left it as it is */
     bool again;            /* after the stop this process is to start itself anew */
