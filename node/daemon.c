@@ -705,7 +705,7 @@ int node_run(const struct node_options *options, struct err *err)
         uv_signal_start(&signals[i], on_signal, numbers[i]);
         uv_unref((uv_handle_t *)&signals[i]);
     }
-    struct watchdog *pulse = watchdog_new(d);
+    watchdog_start(d);
     stalls_started(d->stalls);
     while (uv_run(&d->loop, UV_RUN_DEFAULT) != 0 && !d->stopping) {
     }
@@ -719,7 +719,6 @@ int node_run(const struct node_options *options, struct err *err)
         *err = d->fatal;
         return d->exit_code;
     }
-    watchdog_free(pulse);
     int code = d->exit_code;
     for (size_t i = 0; i < ARRAY_SIZE(signals); i++)
         uv_close((uv_handle_t *)&signals[i], NULL);

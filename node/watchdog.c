@@ -6,6 +6,7 @@
 #include "base/plural.h"
 #include "base/sd_notify.h"
 #include "cluster/raft/consensus.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/join/repair.h"
 
@@ -16,7 +17,8 @@ enum {
 
 struct watchdog {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
+    int64_t period_ms;
     bool ready;          /* it was told */
     int64_t told_ms;     /* when it last heard of us */
     int64_t watchdog_ms; /* 0: it does not wait */
@@ -55,11 +57,12 @@ static void describe(const struct daemon *d, char *out, size_t size)
              tasks, plural(tasks));
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct watchdog *p = timer->data;
+    struct watchdog *p = self;
     char status[sizeof(p->status)];
     int64_t now = clock_boot_ms();
+    controller_wake_in(p->controller, p->period_ms);
     describe(p->daemon, status, sizeof(status));
     bool due = p->watchdog_ms && now - p->told_ms >= p->watchdog_ms / BEATS;
     if (p->ready && !due && strcmp(status, p->status) == 0)
@@ -73,25 +76,23 @@ static void on_timer(uv_timer_t *timer)
     str_fill(p->status, sizeof(p->status), status);
 }
 
-struct watchdog *watchdog_new(struct daemon *d)
+static const struct controller_ops ops = {
+    .flags = CONTROLLER_STOPS_LAST,
+    .step = step,
+    .release = free,
+};
+
+void watchdog_start(struct daemon *d)
 {
     if (!sd_notify_listens())
-        return NULL;
+        return;
     struct watchdog *p = mem_alloc(1, sizeof(*p));
     p->daemon = d;
     p->watchdog_ms = sd_notify_watchdog_ms();
     int64_t every = p->watchdog_ms / BEATS / 2;
     if (every == 0 || every > LOOK_MS)
         every = LOOK_MS;
-    uv_timer_init(&d->loop, &p->timer);
-    p->timer.data = p;
-    uv_timer_start(&p->timer, on_timer, 0, (uint64_t)every);
-    uv_unref((uv_handle_t *)&p->timer);
-    return p;
-}
-
-void watchdog_free(struct watchdog *p)
-{
-    if (p)
-        uv_close((uv_handle_t *)&p->timer, free_closed);
+    p->controller = controller_new(d, &ops, p);
+    p->period_ms = every;
+    controller_wake(p->controller);
 }

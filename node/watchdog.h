@@ -9,12 +9,8 @@
 #define WHERRY_NODE_WATCHDOG_H
 
 struct daemon;
-struct watchdog;
 
 /* Begin: the first turn of the loop says that it is ready. NULL when nobody wants to know. */
-struct watchdog *watchdog_new(struct daemon *d);
-
-/* End; its memory is gone after the next turn. NULL is fine. */
-void watchdog_free(struct watchdog *p);
+void watchdog_start(struct daemon *d);
 
 #endif
