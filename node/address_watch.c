@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/discovery/announcer.h"
 #include "node/ingress/ingress.h"
@@ -24,9 +25,7 @@ struct address_watch {
     struct daemon *daemon;
     bool is_node; /* else the machine waits to join */
     int fd;
-    uv_poll_t poll;
-    uv_timer_t timer;
-    int handles;
+    struct controller *controller;
 };
 
 static void follow(struct daemon *d)
@@ -45,29 +44,41 @@ static void follow(struct daemon *d)
     announcer_refresh(d);
 }
 
-static void on_settled(uv_timer_t *timer)
+static void step(void *self)
 {
-    const struct address_watch *w = timer->data;
+    const struct address_watch *w = self;
     if (w->is_node)
         follow(w->daemon);
     else
         announcer_refresh(w->daemon);
 }
 
-static void on_readable(uv_poll_t *poll, int status, int events)
+static void on_readable(void *arg)
 {
-    struct address_watch *w = poll->data;
-    (void)status;
-    (void)events;
-    if (host_address_watch_read(w->fd) && !uv_is_active((uv_handle_t *)&w->timer))
-        uv_timer_start(&w->timer, on_settled, SETTLE_MS, 0);
+    struct address_watch *w = arg;
+    if (host_address_watch_read(w->fd))
+        controller_wake(w->controller);
 }
+
+static void release(void *self)
+{
+    struct address_watch *w = self;
+    close(w->fd);
+    free(w);
+}
+
+static const struct controller_ops ops = {
+    .gather_ms = SETTLE_MS,
+    .step = step,
+    .release = release,
+};
 
 void address_watch_start(struct daemon *d)
 {
     struct err err;
     const bool is_node = d->waiters != NULL;
-    address_watch_stop(d);
+    if (d->address_watch)
+        controller_end(steal(&d->address_watch)->controller);
     if (is_node ? !own_address_finds_ipv6(d) : d->options.no_discovery)
         return;
     int fd = host_address_watch_open(!is_node, &err);
@@ -76,30 +87,10 @@ void address_watch_start(struct daemon *d)
         return;
     }
     struct address_watch *w = mem_alloc(1, sizeof(*w));
-    *w = (struct address_watch){.daemon = d, .is_node = is_node, .fd = fd, .handles = 2};
-    check(uv_poll_init(&d->loop, &w->poll, fd) == 0);
-    check(uv_timer_init(&d->loop, &w->timer) == 0);
-    w->poll.data = w->timer.data = w;
-    uv_poll_start(&w->poll, UV_READABLE, on_readable);
+    *w = (struct address_watch){.daemon = d, .is_node = is_node, .fd = fd};
+    w->controller = controller_new(d, &ops, w);
+    controller_watch_fd(w->controller, fd, on_readable, w);
     if (is_node) /* for changes since the bus started */
-        uv_timer_start(&w->timer, on_settled, SETTLE_MS, 0);
+        controller_wake(w->controller);
     d->address_watch = w;
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    struct address_watch *w = handle->data;
-    if (--w->handles > 0)
-        return;
-    close(w->fd);
-    free(w);
-}
-
-void address_watch_stop(struct daemon *d)
-{
-    struct address_watch *w = steal(&d->address_watch);
-    if (!w)
-        return;
-    uv_close((uv_handle_t *)&w->poll, on_closed);
-    uv_close((uv_handle_t *)&w->timer, on_closed);
 }

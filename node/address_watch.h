@@ -14,7 +14,4 @@ struct daemon;
 /* Begin, if there is anything to follow. Call it again when the machine has become a node. */
 void address_watch_start(struct daemon *d);
 
-/* End. Fine if it has not begun. */
-void address_watch_stop(struct daemon *d);
-
 #endif

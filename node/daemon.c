@@ -513,7 +513,6 @@ static void stop_daemon(struct daemon *d, int code, const struct err *err)
     d->stopping = true;
     farewell_end(d);
     repair_stop(d);
-    address_watch_stop(d);
     announcer_refresh(d);
     browse_stop_all();
     d->exit_code = code;
