@@ -423,8 +423,6 @@ static void stop_carriers(struct daemon *d)
     compose_upload_stop(d);
     stalls_free(d->stalls);
     d->stalls = NULL;
-    tidy_free(d->tidy);
-    d->tidy = NULL;
     blobs_free(steal(&d->images->blobs));
 }
 
@@ -691,7 +689,7 @@ int node_run(const struct node_options *options, struct err *err)
     umask(0022);
     check(uv_loop_init(&d->loop) == 0);
     d->stalls = stalls_new(&d->loop);
-    d->tidy = tidy_new(d);
+    tidy_start(d);
     d->swap = swap_new(d);
     if (open_parts(d, err) < 0)
         return err->code; /* the process ends: nothing is unwound */

@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/mem_lock.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/tick.h"
 
 #include <link.h>
 #include <pthread.h>
@@ -23,7 +23,7 @@ enum {
 
 struct tidy {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     int64_t index; /* of the state when we last looked */
     int quiet;     /* looks since it changed */
 };
@@ -75,10 +75,10 @@ static void empty_malloc_cache(void)
 /* Once state and transfers have rested for a whole period: a trim in the midst of work would only
  * make the kernel clear the same pages again. Twice more after that, since an idle member
  * reads its state once more. */
-static void on_look(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct tidy *t = timer->data;
-    tick_next(timer, on_look, LOOK_MS);
+    struct tidy *t = self;
+    controller_tick(t->controller, LOOK_MS);
     int64_t index = t->daemon->store ? store_index(t->daemon->store) : 0;
     bool transfers = mem_was_reused();
     if (index != t->index || transfers) {
@@ -93,18 +93,15 @@ static void on_look(uv_timer_t *timer)
     }
 }
 
-struct tidy *tidy_new(struct daemon *d)
+static const struct controller_ops ops = {
+    .step = step,
+    .release = free,
+};
+
+void tidy_start(struct daemon *d)
 {
     struct tidy *t = mem_alloc(1, sizeof(*t));
     t->daemon = d;
-    uv_timer_init(&d->loop, &t->timer);
-    t->timer.data = t;
-    tick_next(&t->timer, on_look, LOOK_MS);
-    uv_unref((uv_handle_t *)&t->timer);
-    return t;
-}
-
-void tidy_free(struct tidy *t)
-{
-    uv_close((uv_handle_t *)&t->timer, free_closed);
+    t->controller = controller_new(d, &ops, t);
+    controller_tick(t->controller, LOOK_MS);
 }

@@ -7,13 +7,9 @@
 #define WHERRY_NODE_TIDY_H
 
 struct daemon;
-struct tidy;
 
 /* Look every few seconds whether the state has changed, or large things were transferred
  * (mem_reuse()), since the last look. */
-struct tidy *tidy_new(struct daemon *d);
-
-/* Stop looking, and free once the loop has run a last time. */
-void tidy_free(struct tidy *t);
+void tidy_start(struct daemon *d);
 
 #endif

@@ -75,7 +75,6 @@ struct daemon {
     struct keyring *keyring;
     struct server *server;
     struct stalls *stalls;
-    struct tidy *tidy;
     struct swap *swap;
 
     /* What each folder runs, for itself and those above it: its daemon_parts.h. Never NULL. */
