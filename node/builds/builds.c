@@ -10,6 +10,7 @@
 #include "node/builds/build_network.h"
 #include "node/call/call.h"
 #include "node/call/elsewhere.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "runtime/builder/builder.h"
@@ -143,18 +144,19 @@ void builds_start(struct api_call *c, const void *request)
 }
 
 struct reading {
-    uv_timer_t timer;
+    struct controller *controller;
     struct api_call *call;
     struct build_read_request request;
     int64_t until_ms;
 };
 
-static void on_look(uv_timer_t *timer)
+static void read_output(void *self)
 {
-    struct reading *r = timer->data;
+    struct reading *r = self;
     struct api_call *c = r->call;
     cleanup_of(build_read_reply) struct build_read_reply reply = {0};
     struct build_job *job = build_job_find(r->request.id);
+    controller_wake_in(r->controller, LOOK_MS);
     if (!job || !caller_sees(&c->caller, build_job_stack(job)))
         api_fail_with(c, ERR_NOTFOUND, "build not found on %s, which may have restarted; try again",
                       c->daemon->name);
@@ -164,8 +166,14 @@ static void on_look(uv_timer_t *timer)
     else
         return;
     build_read_request_cleanup(&r->request);
-    uv_close((uv_handle_t *)timer, free_closed);
+    controller_end(r->controller);
 }
+
+static const struct controller_ops ops = {
+    .step = read_output,
+    .stop = read_output,
+    .release = free,
+};
 
 void builds_read(struct api_call *c, const void *request)
 {
@@ -175,9 +183,8 @@ void builds_read(struct api_call *c, const void *request)
     struct reading *r = mem_alloc(1, sizeof(*r));
     *r = (struct reading){.call = c, .until_ms = clock_boot_ms() + BUILD_WAIT_MS};
     record_copy(&build_read_request_type, asked, &r->request);
-    uv_timer_init(&c->daemon->loop, &r->timer);
-    r->timer.data = r;
-    uv_timer_start(&r->timer, on_look, 0, LOOK_MS);
+    r->controller = controller_new(c->daemon, &ops, r);
+    controller_wake(r->controller);
 }
 
 static void sweep(void *runtime)
