@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/reason.h"
 #include "node/call/call.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "runtime/builder/builder.h"
@@ -319,7 +320,7 @@ static void fill_checked(const struct image_job *j, struct image_checked *out)
  */
 
 struct progress_wait {
-    uv_timer_t timer;
+    struct controller *controller;
     struct api_call *call;
     char id[IMAGE_JOB_ID];
     char seen[160];
@@ -366,13 +367,21 @@ static bool try_answer(struct progress_wait *w, bool last)
     return true;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct progress_wait *w = timer->data;
+    struct progress_wait *w = self;
     bool last = clock_boot_ms() >= w->deadline_ms || w->call->daemon->stopping;
     if (try_answer(w, last))
-        uv_close((uv_handle_t *)timer, free_closed);
+        controller_end(w->controller);
+    else
+        controller_wake_in(w->controller, POLL_MS);
 }
+
+static const struct controller_ops ops = {
+    .step = step,
+    .stop = step,
+    .release = free,
+};
 
 void image_job_progress(struct api_call *c, const struct job_request *request)
 {
@@ -386,7 +395,6 @@ void image_job_progress(struct api_call *c, const struct job_request *request)
         free(w);
         return;
     }
-    uv_timer_init(&c->daemon->loop, &w->timer);
-    w->timer.data = w;
-    uv_timer_start(&w->timer, on_timer, POLL_MS, POLL_MS);
+    w->controller = controller_new(c->daemon, &ops, w);
+    controller_wake_in(w->controller, POLL_MS);
 }
