@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/netip.h"
 #include "cluster/pki/identity.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "runtime/net/netdev.h"
 #include "runtime/net/netlink.h"
@@ -24,7 +25,7 @@ struct listener {
 
 struct acme_zone {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     char *apex;
     char *problem;
     struct listener *listeners[LISTENERS_MAX];
@@ -177,21 +178,18 @@ static void listen_at_others(struct acme_zone *zone, const struct issuer *issuer
             listen_at(zone, own.list[i].address);
 }
 
-static void close_all(struct acme_zone *zone)
+static void close_all(void *self)
 {
+    struct acme_zone *zone = self;
     while (zone->listeners_n > 0)
         uv_close((uv_handle_t *)&zone->listeners[--zone->listeners_n]->udp, free_closed);
     free(steal(&zone->apex));
     free(steal(&zone->problem));
 }
 
-static void on_timer(uv_timer_t *timer)
+static void listen_again(void *self)
 {
-    acme_zone_on_change(timer->data);
-}
-
-void acme_zone_on_change(struct acme_zone *zone)
-{
+    struct acme_zone *zone = self;
     cleanup_of(issuer) struct issuer issuer = {0};
     close_all(zone);
     if (store_get(zone->daemon->store, TABLE_ISSUER, 1, &issuer) < 0 || !issuer.acme.zone)
@@ -202,7 +200,7 @@ void acme_zone_on_change(struct acme_zone *zone)
     if (rv < 0) {
         zone->problem =
             str_printf("cannot serve DNS zone %s on UDP port 53: %s", zone->apex, uv_strerror(rv));
-        uv_timer_start(&zone->timer, on_timer, AGAIN_MS, 0);
+        controller_wake_in(zone->controller, AGAIN_MS);
     }
 }
 
@@ -211,18 +209,18 @@ const char *acme_zone_problem(const struct acme_zone *zone)
     return zone->problem;
 }
 
+static const struct controller_ops ops = {
+    .tables = TABLE_BIT(TABLE_ISSUER),
+    .step = listen_again,
+    .stop = close_all,
+    .release = free,
+};
+
 struct acme_zone *acme_zone_new(struct daemon *d)
 {
     struct acme_zone *zone = mem_alloc(1, sizeof(*zone));
     zone->daemon = d;
-    uv_timer_init(&d->loop, &zone->timer);
-    zone->timer.data = zone;
-    acme_zone_on_change(zone);
+    zone->controller = controller_new(d, &ops, zone);
+    listen_again(zone);
     return zone;
-}
-
-void acme_zone_free(struct acme_zone *zone)
-{
-    close_all(zone);
-    uv_close((uv_handle_t *)&zone->timer, free_closed);
 }

@@ -22,14 +22,8 @@ struct store;
 /* Begin. */
 struct acme_zone *acme_zone_new(struct daemon *d);
 
-/* The issuer's row changed. */
-void acme_zone_on_change(struct acme_zone *zone);
-
 /* Why it does not listen although it should, or NULL. Borrowed. */
 const char *acme_zone_problem(const struct acme_zone *zone);
-
-/* End; its memory is gone some turns of the loop later. */
-void acme_zone_free(struct acme_zone *zone);
 
 /* Append the answer of the zone @apex to the hostile message @query; nothing if it deserves none.
  */

@@ -40,8 +40,6 @@ void sites_on_change(struct sites *sites, uint64_t tables)
         return;
     if (tables == 0 || (tables & ours && consensus_is_ready(sites->daemon->consensus)))
         issuing_wake(sites->issuing);
-    if (tables & TABLE_BIT(TABLE_ISSUER))
-        acme_zone_on_change(sites->zone);
 }
 
 void sites_free(struct sites *sites)
@@ -49,7 +47,6 @@ void sites_free(struct sites *sites)
     if (!sites)
         return;
     issuing_free(sites->issuing);
-    acme_zone_free(sites->zone);
     free(sites);
 }
 
