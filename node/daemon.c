@@ -137,7 +137,6 @@ static void on_watch(void *arg, uint64_t tables)
     replication_on_change(d, tables); /* first: proposals that end below read the catalog */
     core_on_watch(d, tables);
     mesh_on_change(d->mesh, tables);
-    sites_on_change(d->trust->sites, tables);
     if (tables & TABLE_BIT(TABLE_TOKEN))
         announcer_refresh(d);
     if (tables & TABLE_BIT(TABLE_NOTIFIER))
@@ -178,7 +177,6 @@ static void on_leader(void *arg, int64_t leader_id, bool ready)
     updater_on_change(d->updater);
     autoscaler_on_leader(d->autoscaler);
     gitops_on_change(d->gitops, TABLE_BIT(TABLE_GIT_SOURCE));
-    sites_on_change(d->trust->sites, 0);
 }
 
 static int64_t on_raft_stamp(void *arg)
@@ -310,7 +308,7 @@ static void on_mesh(struct daemon *d)
 /* What runs services. */
 static void start_machine(struct daemon *d)
 {
-    d->trust->sites = sites_new(d);
+    sites_start(d);
     d->task->netsync = netsync_new(d, on_networks);
     d->images->imagecare = imagecare_new(d);
     d->updater = updater_new(d);
@@ -487,7 +485,6 @@ static void stop_parts(struct daemon *d)
     autoscaler_stop(d->autoscaler);
     gitops_stop(d->gitops);
     mesh_stop(d->mesh);
-    sites_free(steal(&d->trust->sites));
     if (d->task->reconcile) {
         copies_free(steal(&d->task->copies));
         disk_watch_free(steal(&d->task->disks));

@@ -8,12 +8,12 @@
 #include "node/acme/cert_work.h"
 #include "node/acme/renewal.h"
 #include "node/acme/sites.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
 #include "node/member/clocks.h"
+#include "node/member/controller_propose.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/members.h"
-#include "node/member/propose.h"
 #include "node/member/shape.h"
 #include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
@@ -57,22 +57,18 @@ struct work {
 
 struct issuing {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     struct site *sites;
     size_t jobs_n;
     size_t works_n;  /* jobs, proposals and calls */
     int64_t heir;    /* the voter that was last asked whether it is unlocked */
     int64_t heir_ms; /* none is asked before then, by the boot clock */
-    bool stopped;
     int64_t next_ms; /* during a look: when the next is due; 0: never */
 };
 
-static void on_timer(uv_timer_t *timer);
-
 void issuing_wake(struct issuing *s)
 {
-    if (!uv_is_active((uv_handle_t *)&s->timer) || uv_timer_get_due_in(&s->timer) > GATHER_MS)
-        uv_timer_start(&s->timer, on_timer, GATHER_MS, 0);
+    controller_wake(s->controller);
 }
 
 static void look_again_at(struct issuing *s, int64_t at_ms)
@@ -136,8 +132,7 @@ static void work_store(struct work *w)
     if (!change.remove && record_equal(&certificate_type, &old, &change.certificate))
         work_end(w);
     else
-        propose_change(d->member->propose, CHANGE_CERTIFICATE_SET, &change, NULL,
-                       PROPOSE_TIMEOUT_MS, on_stored, w);
+        controller_propose(w->issuing->controller, CHANGE_CERTIFICATE_SET, &change, on_stored, w);
 }
 
 static void on_job(void *arg)
@@ -181,7 +176,7 @@ static void work_begin(struct issuing *s, struct site *site, enum chore chore,
         return;
     }
     s->jobs_n++;
-    daemon_job(s->daemon, POOL_ACME, on_job, on_job_done, w);
+    controller_job(s->controller, POOL_ACME, on_job, on_job_done, w);
 }
 
 /* --- a look at all hosts ---------------------------------------------------------------------- */
@@ -247,7 +242,7 @@ static void on_founded(void *arg, const struct change_result *result)
 {
     struct issuing *s = arg;
     s->works_n--;
-    if (result->err.code == 0 || s->stopped)
+    if (result->err.code == 0)
         issuing_wake(s);
 }
 
@@ -263,7 +258,8 @@ static void on_heir(void *arg, const struct err *failed, const struct reply *rep
     struct err err;
     s->works_n--;
     issuing_wake(s);
-    if (s->stopped || failed->code != 0 || reply_get_err(reply, &err) < 0 ||
+    if (controller_is_stopped(s->controller) || failed->code != 0 ||
+        reply_get_err(reply, &err) < 0 ||
         record_decode(&status_reply_type, reply->body.data, reply->body.len, false, &status, &err) <
             0)
         return;
@@ -314,14 +310,14 @@ static void look(struct issuing *s)
         sites_new_keys(d, &keys);
         struct change_issuer_set change = sites_close(d, &keys);
         s->works_n++;
-        propose_change(d->member->propose, CHANGE_ISSUER_SET, &change, NULL, PROPOSE_TIMEOUT_MS,
-                       on_founded, s);
+        controller_propose(s->controller, CHANGE_ISSUER_SET, &change, on_founded, s);
     }
 }
 
 /* We do not lead: cancel all work, and forget the hosts once it has ended. */
-static void stand_down(struct issuing *s)
+static void stand_down(void *self)
 {
+    struct issuing *s = self;
     struct site *site = s->sites;
     if (s->works_n == 0)
         HASH_CLEAR(hh, s->sites);
@@ -338,33 +334,55 @@ static void stand_down(struct issuing *s)
     }
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct issuing *s = timer->data;
+    struct issuing *s = self;
     s->next_ms = 0;
-    if (!s->stopped && consensus_is_ready(s->daemon->consensus))
+    if (consensus_is_ready(s->daemon->consensus))
         look(s);
     else
         stand_down(s);
-    if (s->stopped && s->works_n == 0) {
-        uv_close((uv_handle_t *)timer, free_closed);
-    } else if (s->next_ms && !uv_is_active((uv_handle_t *)timer)) {
-        int64_t wait_ms = MIN(s->next_ms - daemon_now_ms(s->daemon), SLEEP_MAX_MS);
-        uv_timer_start(timer, on_timer, (uint64_t)MAX(wait_ms, GATHER_MS), 0);
-    }
+    if (s->next_ms)
+        controller_wake_in(
+            s->controller,
+            MAX(MIN(s->next_ms - daemon_now_ms(s->daemon), SLEEP_MAX_MS), GATHER_MS));
 }
+
+static void on_change(void *self, uint64_t tables)
+{
+    struct issuing *s = self;
+    (void)tables;
+    if (s->daemon->leads)
+        issuing_wake(s);
+}
+
+static void on_leader(void *self)
+{
+    issuing_wake(self);
+}
+
+static void release(void *self)
+{
+    struct issuing *s = self;
+    stand_down(s);
+    free(s);
+}
+
+static const struct controller_ops ops = {
+    .tables = TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_CONTENT) | TABLE_BIT(TABLE_ISSUER) |
+              TABLE_BIT(TABLE_CERTIFICATE),
+    .gather_ms = GATHER_MS,
+    .step = step,
+    .on_change = on_change,
+    .on_leader = on_leader,
+    .stop = stand_down,
+    .release = release,
+};
 
 struct issuing *issuing_new(struct daemon *d)
 {
     struct issuing *s = mem_alloc(1, sizeof(*s));
     s->daemon = d;
-    uv_timer_init(&d->loop, &s->timer);
-    s->timer.data = s;
+    s->controller = controller_new(d, &ops, s);
     return s;
-}
-
-void issuing_free(struct issuing *s)
-{
-    s->stopped = true;
-    on_timer(&s->timer);
 }

@@ -18,7 +18,4 @@ struct issuing *issuing_new(struct daemon *d);
 /* Look again soon: routes, certificates or the leader changed. */
 void issuing_wake(struct issuing *issuing);
 
-/* Give up what is under way. Its memory goes once that has ended. */
-void issuing_free(struct issuing *issuing);
-
 #endif

@@ -2,7 +2,6 @@
 #include "node/acme/sites.h"
 
 #include "base/base.h"
-#include "cluster/raft/consensus.h"
 #include "node/acme/dns_zone.h"
 #include "node/acme/issuing.h"
 #include "node/acme/wanted_certs.h"
@@ -13,46 +12,21 @@
 #include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
 
-struct sites {
-    struct daemon *daemon;
-    struct issuing *issuing;
-    struct acme_zone *zone;
-};
-
 static void on_clock_set(struct daemon *d)
 {
-    sites_on_change(d->trust->sites, 0);
+    issuing_wake(d->trust->issuing);
 }
 
-struct sites *sites_new(struct daemon *d)
+void sites_start(struct daemon *d)
 {
-    struct sites *sites = mem_alloc(1, sizeof(*sites));
-    *sites = (struct sites){.daemon = d, .issuing = issuing_new(d), .zone = acme_zone_new(d)};
+    d->trust->issuing = issuing_new(d);
+    d->trust->zone = acme_zone_new(d);
     clocks_watch(d->member->clocks, on_clock_set);
-    return sites;
 }
 
-void sites_on_change(struct sites *sites, uint64_t tables)
+const char *sites_zone_problem(const struct daemon *d)
 {
-    const uint64_t ours = TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_CONTENT) |
-                          TABLE_BIT(TABLE_ISSUER) | TABLE_BIT(TABLE_CERTIFICATE);
-    if (!sites)
-        return;
-    if (tables == 0 || (tables & ours && consensus_is_ready(sites->daemon->consensus)))
-        issuing_wake(sites->issuing);
-}
-
-void sites_free(struct sites *sites)
-{
-    if (!sites)
-        return;
-    issuing_free(sites->issuing);
-    free(sites);
-}
-
-const char *sites_zone_problem(const struct sites *sites)
-{
-    return sites ? acme_zone_problem(sites->zone) : NULL;
+    return d->trust->zone ? acme_zone_problem(d->trust->zone) : NULL;
 }
 
 int sites_open(struct daemon *d, struct site_keys *keys, struct err *err)

@@ -16,16 +16,9 @@ struct content_adds;
 struct daemon;
 struct deploy_request;
 struct health_reply;
-struct sites;
 
 /* Begin, on a member that is not a witness. */
-struct sites *sites_new(struct daemon *d);
-
-/* These tables changed (a set of TABLE_BIT()); 0: the leader did. NULL is fine. */
-void sites_on_change(struct sites *sites, uint64_t tables);
-
-/* End. NULL is fine. */
-void sites_free(struct sites *sites);
+void sites_start(struct daemon *d);
 
 /* The name of the certificate for @route, which has https: its host or a wildcard. Free it. */
 char *sites_certificate_name(struct daemon *d, const struct route_spec *route);
@@ -52,7 +45,7 @@ int sites_read_secret(struct daemon *d, const struct content *secret, const char
                       struct site_cert *ret, struct err *err);
 
 /* Why this member does not answer for the zone of DNS-01; NULL: all is well. Borrowed. */
-const char *sites_zone_problem(const struct sites *sites);
+const char *sites_zone_problem(const struct daemon *d);
 
 /* --- sites_status.c --------------------------------------------------------------------------- */
 

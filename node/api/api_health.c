@@ -230,9 +230,9 @@ static void judge_self(struct daemon *d, const struct caller *caller, struct hea
     judge_dns(d, reply);
     judge_own_clock(d, reply);
     floating_ip_diagnose(d->floating, reply);
-    if (sites_zone_problem(d->trust->sites))
+    if (sites_zone_problem(d))
         diagnose_add(reply, REASON_DNS_ZONE_FAILED, FINDING_WARNING, "member", d->name,
-                     "free that port", "%s", sites_zone_problem(d->trust->sites));
+                     "free that port", "%s", sites_zone_problem(d));
     diagnose_member(&self, reply);
     record_release(&network_status_reply_type, &net);
     reply->members = mem_alloc(1, sizeof(*reply->members));

@@ -9,7 +9,8 @@ struct trust_parts {
     struct keys *keys;
     struct keychange *keychange; /* NULL: none is under way */
     struct certs *certs;
-    struct sites *sites; /* NULL of a witness, and while we stop */
+    struct issuing *issuing; /* of the certificates of sites; NULL of a witness */
+    struct acme_zone *zone;  /* likewise */
     struct registries *registries;
 };
 
