@@ -136,7 +136,6 @@ static void on_watch(void *arg, uint64_t tables)
     uv_update_time(&d->loop);
     replication_on_change(d, tables); /* first: proposals that end below read the catalog */
     core_on_watch(d, tables);
-    mesh_on_change(d->mesh, tables);
     if (tables & TABLE_BIT(TABLE_TOKEN))
         announcer_refresh(d);
     if (tables & TABLE_BIT(TABLE_NOTIFIER))
@@ -433,7 +432,6 @@ static void on_consensus_stopped(void *arg)
         stop_carriers(d);
         return;
     }
-    mesh_free(steal(&d->mesh));
     controllers_close(d);
     waiters_free(d->waiters);
     d->waiters = NULL;
@@ -484,7 +482,6 @@ static void stop_parts(struct daemon *d)
     updater_stop(d->updater);
     autoscaler_stop(d->autoscaler);
     gitops_stop(d->gitops);
-    mesh_stop(d->mesh);
     if (d->task->reconcile) {
         copies_free(steal(&d->task->copies));
         disk_watch_free(steal(&d->task->disks));

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "cluster/bus/bus.h"
 #include "cluster/pki/identity.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/member/daemon_parts.h"
 #include "node/mesh/routing.h"
@@ -26,12 +27,10 @@ enum {
     WAN_MTU = 1280 + 50,
 };
 
-static void on_timer(uv_timer_t *timer);
-
 void mesh_wake(struct mesh *m)
 {
-    if (m && !m->stopping)
-        uv_timer_start(&m->timer, on_timer, 0, 0);
+    if (m)
+        controller_wake(m->controller);
 }
 
 void mesh_check(struct mesh *m)
@@ -219,8 +218,8 @@ static void schedule(struct mesh *m, int64_t routing_ms, int64_t wait_ms)
     const int64_t now_ms = clock_boot_ms();
     const int64_t interval_ms = sooner(poll_interval(m, now_ms), routing_ms);
     if (interval_ms) /* on the loop's ticks, so that an idle node wakes up no more often */
-        m->poll_ms =
-            sooner(m->poll_ms, now_ms + interval_ms - (int64_t)uv_now(m->timer.loop) % interval_ms);
+        m->poll_ms = sooner(m->poll_ms,
+                            now_ms + interval_ms - (int64_t)uv_now(&m->daemon->loop) % interval_ms);
     int64_t due_ms = m->poll_ms;
     for (size_t i = 0; i < m->peers_n; i++)
         if (m->peers[i].drained_ms != INT64_MAX)
@@ -228,14 +227,15 @@ static void schedule(struct mesh *m, int64_t routing_ms, int64_t wait_ms)
     if (due_ms)
         wait_ms = sooner(wait_ms, due_ms > now_ms ? due_ms - now_ms : 1);
     if (wait_ms)
-        uv_timer_start(&m->timer, on_timer, (uint64_t)wait_ms, 0);
+        controller_wake_in(m->controller, wait_ms);
 }
 
-static void step(struct mesh *m)
+static void step(void *self)
 {
+    struct mesh *m = self;
     const int64_t now_ms = clock_boot_ms();
     int64_t routing_ms = 0, wait_ms = 0;
-    uv_timer_stop(&m->timer);
+    controller_rest(m->controller);
     mesh_peers_refresh(m);
     if (!m->running)
         routing_ms = routing_update(m->routing);
@@ -260,21 +260,7 @@ static void step(struct mesh *m)
     schedule(m, routing_ms, wait_ms);
 }
 
-static void on_timer(uv_timer_t *timer)
-{
-    step(timer->data);
-}
-
 /* --- events ----------------------------------------------------------------------------------- */
-
-void mesh_on_change(struct mesh *m, uint64_t tables)
-{
-    /* At once: netsync is about to add routes to a new node. */
-    if (m && !m->stopping && tables & (TABLE_BIT(TABLE_CLUSTER) | TABLE_BIT(TABLE_NODE))) {
-        m->stale = true;
-        step(m);
-    }
-}
 
 static void on_book(void *arg)
 {
@@ -346,6 +332,43 @@ static bool is_relayed(struct daemon *d, int64_t id)
 
 /* --- life ------------------------------------------------------------------------------------- */
 
+/* At once: netsync is about to add routes to a new node. */
+static void on_nodes(void *self, uint64_t tables)
+{
+    struct mesh *m = self;
+    (void)tables;
+    m->stale = true;
+    step(m);
+}
+
+static void stop(void *self)
+{
+    struct mesh *m = self;
+    routing_stop(m->routing);
+    addresses_watch(m->daemon->reach->addresses, NULL, NULL);
+}
+
+static void release(void *self)
+{
+    struct mesh *m = self;
+    routing_free(m->routing);
+    mesh_peers_release(m);
+    mesh_file_release(&m->file);
+    mesh_file_release(&m->stored);
+    mesh_file_release(&m->attempted);
+    buf_release(&m->applied);
+    free(m->firewall);
+    free(m);
+}
+
+static const struct controller_ops ops = {
+    .tables = TABLE_BIT(TABLE_CLUSTER) | TABLE_BIT(TABLE_NODE),
+    .step = step,
+    .on_change = on_nodes,
+    .stop = stop,
+    .release = release,
+};
+
 struct mesh *mesh_new(struct daemon *d, void (*on_change)(struct daemon *d))
 {
     struct mesh *m = mem_alloc(1, sizeof(*m));
@@ -356,36 +379,10 @@ struct mesh *mesh_new(struct daemon *d, void (*on_change)(struct daemon *d))
                        .started_ms = clock_boot_ms(),
                        .stale = true,
                        .probe = true};
-    uv_timer_init(&d->loop, &m->timer);
-    m->timer.data = m;
+    m->controller = controller_new(d, &ops, m);
     load_file(m);
     m->routing = routing_new(m);
     addresses_watch(d->reach->addresses, on_book, m);
     step(m);
     return m;
-}
-
-void mesh_stop(struct mesh *m)
-{
-    if (!m)
-        return;
-    m->stopping = true;
-    routing_stop(m->routing);
-    addresses_watch(m->daemon->reach->addresses, NULL, NULL);
-    uv_close((uv_handle_t *)&m->timer, NULL);
-}
-
-void mesh_free(struct mesh *m)
-{
-    if (!m)
-        return;
-    check(m->stopping && !m->running);
-    routing_free(m->routing);
-    mesh_peers_release(m);
-    mesh_file_release(&m->file);
-    mesh_file_release(&m->stored);
-    mesh_file_release(&m->attempted);
-    buf_release(&m->applied);
-    free(m->firewall);
-    free(m);
 }

@@ -37,13 +37,6 @@ struct mesh_view {
  * NULL on a witness, which has no container network. */
 struct mesh *mesh_new(struct daemon *d, void (*on_change)(struct daemon *d));
 
-/* Start no more work. The device stays. Call mesh_free() when the network jobs have ended. */
-void mesh_stop(struct mesh *m);
-void mesh_free(struct mesh *m);
-
-/* These tables changed (a set of TABLE_BIT()). */
-void mesh_on_change(struct mesh *m, uint64_t tables);
-
 /* The bus connection to node @id came up or went down. */
 void mesh_on_peer(struct mesh *m, int64_t id, bool up);
 

@@ -147,7 +147,7 @@ static void done(void *arg)
     m->mtu = job->config.mtu;
     take_status(m, &job->status);
     note_error(m, job->err.code ? &job->err : &job->save_err);
-    if (!m->stopping)
+    if (!controller_is_stopped(m->controller))
         routing_observe(m->routing);
     free_job(job);
     mesh_wake(m);

@@ -6,6 +6,7 @@
 #define WHERRY_NODE_MESH_MESH_INTERNAL_H
 
 #include "base/buf.h"
+#include "node/common/controller.h"
 #include "node/mesh/mesh.h"
 #include "node/mesh/mesh_file.h"
 #include "node/mesh/pair.h"
@@ -78,7 +79,7 @@ struct mesh {
     struct wireguard_key public_key;
     struct buf applied;     /* a fingerprint of the last job's configuration */
     int64_t key_generation; /* the cluster's */
-    uv_timer_t timer;
+    struct controller *controller;
     int64_t started_ms,
         changed_ms;     /* boot times; the latter of a peer's key, or of who is listed */
     int64_t poll_ms;    /* boot time at which the device is read again; 0: never */
@@ -91,7 +92,6 @@ struct mesh {
     bool probed;   /* a job has */
     bool admitted; /* another node has accepted our connection, so we are not a cloned disk */
     bool running;  /* a job */
-    bool stopping;
 };
 
 /* The peer @id, or NULL. */

@@ -89,7 +89,7 @@ void routing_on_message(struct mesh *m, int64_t from, const void *data, size_t l
 {
     struct hints hints;
     struct err err;
-    if (!m || m->stopping)
+    if (!m || controller_is_stopped(m->controller))
         return;
     struct routing *r = m->routing;
     if (hints_decode(data, len, &hints, &err) < 0) {
