@@ -85,7 +85,6 @@
 #include "node/trust/certs.h"
 #include "node/trust/keys.h"
 #include "node/trust/registries.h"
-#include "node/ui/compose_upload.h"
 #include "node/ui/daemon_parts.h"
 #include "node/ui/login_links.h"
 #include "node/ui/usage_sampler.h"
@@ -417,7 +416,6 @@ static void stop_carriers(struct daemon *d)
         web_free(steal(&d->web));
     login_links_free(steal(&d->page->links));
     usage_sampler_free(steal(&d->page->sampler));
-    compose_upload_stop(d);
     stalls_free(d->stalls);
     d->stalls = NULL;
     blobs_free(steal(&d->images->blobs));

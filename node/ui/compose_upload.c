@@ -6,8 +6,8 @@
 #include "base/file.h"
 #include "base/hostport.h"
 #include "base/process.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
 #include "node/common/waiters.h"
 #include "node/ui/daemon_parts.h"
 
@@ -39,7 +39,7 @@ enum {
 struct compose_upload {
     struct compose_upload *next;
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     char name[2 * NAME_BYTES + 1];
     int64_t token_id;
     int fds[FILES];
@@ -50,8 +50,9 @@ struct compose_upload {
     int status;
 };
 
-static void pasted_free(struct compose_upload *p)
+static void release(void *self)
 {
+    struct compose_upload *p = self;
     struct compose_upload **at = &p->daemon->page->pasted;
     while (*at != p)
         at = &(*at)->next;
@@ -63,23 +64,17 @@ static void pasted_free(struct compose_upload *p)
     for (size_t i = 0; i < FILES; i++)
         if (p->fds[i] >= 0)
             close(p->fds[i]);
-    uv_close((uv_handle_t *)&p->timer, free_closed);
-}
-
-void compose_upload_stop(struct daemon *d)
-{
-    while (d->page->pasted)
-        pasted_free(d->page->pasted);
+    free(p);
 }
 
 /* --- start ------------------------------------------------------------------------------------ */
 
-static void on_look(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct compose_upload *p = timer->data;
+    struct compose_upload *p = self;
     int status = SIGKILL;
     if (p->done) {
-        pasted_free(p);
+        controller_end(p->controller);
     } else if (waitpid(p->pid, &status, WNOHANG) != 0) {
         p->done = true;
         p->status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
@@ -88,7 +83,9 @@ static void on_look(uv_timer_t *timer)
                     "wherry: killed by signal %d: the web UI limits the time and memory for a "
                     "Compose file; use 'wherry deploy'\n",
                     WTERMSIG(status));
-        uv_timer_start(timer, on_look, KEPT_MS, 0);
+        controller_wake_in(p->controller, KEPT_MS);
+    } else {
+        controller_wake_in(p->controller, LOOK_MS);
     }
 }
 
@@ -110,10 +107,10 @@ static void done_start(void *arg)
     struct compose_upload *p = arg;
     if (p->err.code != 0) {
         api_fail(p->call, &p->err);
-        pasted_free(p);
+        controller_end(p->controller);
         return;
     }
-    uv_timer_start(&p->timer, on_look, LOOK_MS, LOOK_MS);
+    controller_wake_in(p->controller, LOOK_MS);
     api_reply(steal(&p->call), &(struct job_reply){.job = p->name});
 }
 
@@ -134,6 +131,11 @@ static void make_files(struct compose_upload *p, struct pasted_order given)
     if (rv < 0)
         err_errno(&p->err, -rv, "pass on the Compose file");
 }
+
+static const struct controller_ops ops = {
+    .step = step,
+    .release = release,
+};
 
 void compose_upload_start(struct api_call *c, const struct pasted_order *order)
 {
@@ -157,12 +159,11 @@ void compose_upload_start(struct api_call *c, const struct pasted_order *order)
     *p = (struct compose_upload){
         .next = d->page->pasted, .daemon = d, .token_id = c->caller.token.id, .call = c};
     d->page->pasted = p;
-    uv_timer_init(&d->loop, &p->timer);
-    p->timer.data = p;
+    p->controller = controller_new(d, &ops, p);
     random_bytes(name, sizeof(name));
     hex_encode(name, sizeof(name), p->name);
     make_files(p, *order);
-    daemon_job(d, POOL_CALLS, work_start, done_start, p);
+    controller_job(p->controller, POOL_CALLS, work_start, done_start, p);
 }
 
 /* --- progress --------------------------------------------------------------------------------- */
@@ -200,7 +201,7 @@ static bool poll_progress(void *arg, bool last)
     if (p->done) {
         reply.project = read_end(p->fds[PROJECT], JSON_MAX);
         reply.plan = read_end(p->fds[PLAN], JSON_MAX);
-        pasted_free(p);
+        controller_end(p->controller);
     }
     api_reply(c, &reply);
     return true;

@@ -18,7 +18,4 @@ void compose_upload_start(struct api_call *c, const struct pasted_order *order);
 /* Answer compose.progress. */
 void compose_upload_report(struct api_call *c, const struct pasted_progress_request *request);
 
-/* Kill and free all of them, after the daemon's jobs have ended. */
-void compose_upload_stop(struct daemon *d);
-
 #endif
