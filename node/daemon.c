@@ -87,7 +87,6 @@
 #include "node/trust/registries.h"
 #include "node/ui/daemon_parts.h"
 #include "node/ui/login_links.h"
-#include "node/ui/usage_sampler.h"
 #include "node/update/outdated.h"
 #include "node/update/updater.h"
 #include "node/usage/disk_watch.h"
@@ -415,7 +414,6 @@ static void stop_carriers(struct daemon *d)
     if (d->web)
         web_free(steal(&d->web));
     login_links_free(steal(&d->page->links));
-    usage_sampler_free(steal(&d->page->sampler));
     stalls_free(d->stalls);
     d->stalls = NULL;
     blobs_free(steal(&d->images->blobs));

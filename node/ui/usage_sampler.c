@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "node/auth/rights.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
 #include "node/ui/daemon_parts.h"
 #include "node/ui/usage_reading.h"
 #include "node/ui/usage_samples.h"
@@ -25,7 +25,7 @@ struct series {
 
 struct sampler {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     int64_t asked_ms;
     struct reading before;
     struct reading now; /* the job's, while that runs */
@@ -107,8 +107,6 @@ static void note(struct sampler *s)
     usage_samples_add(&s->machine, &machine);
 }
 
-static void on_timer(uv_timer_t *timer);
-
 static void work_read(void *arg)
 {
     struct sampler *s = arg;
@@ -126,39 +124,42 @@ static void done_read(void *arg)
     s->now = (struct reading){0};
     /* Just after the next step begins, so that a late timer skips none. */
     int64_t rest_ms = SAMPLES_FINE_MS - daemon_now_ms(s->daemon) % SAMPLES_FINE_MS;
-    uv_timer_start(&s->timer, on_timer, (uint64_t)(FIRST_MS + (first ? 0 : rest_ms)), 0);
+    controller_wake_in(s->controller, FIRST_MS + (first ? 0 : rest_ms));
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct sampler *s = timer->data;
+    struct sampler *s = self;
     struct daemon *d = s->daemon;
-    if (d->stopping || !d->waiters || (clock_boot_ms() - s->asked_ms) / DAY_MS >= UNASKED_DAYS) {
-        usage_sampler_free(steal(&d->page->sampler));
+    if (!d->waiters || (clock_boot_ms() - s->asked_ms) / DAY_MS >= UNASKED_DAYS) {
+        controller_end(steal(&d->page->sampler)->controller);
         return;
     }
     usage_reading_init(&s->now, &s->before, d);
-    daemon_job(d, POOL_CALLS, work_read, done_read, s);
+    controller_job(s->controller, POOL_CALLS, work_read, done_read, s);
 }
+
+static void release(void *self)
+{
+    struct sampler *s = self;
+    for (size_t i = s->series_n; i-- > 0;)
+        drop(s, i);
+    usage_reading_release(&s->before);
+    free(s);
+}
+
+static const struct controller_ops ops = {
+    .step = step,
+    .release = release,
+};
 
 static struct sampler *usage_sampler_new(struct daemon *d)
 {
     struct sampler *s = mem_alloc(1, sizeof(*s));
     s->daemon = d;
-    uv_timer_init(&d->loop, &s->timer);
-    s->timer.data = s;
-    uv_timer_start(&s->timer, on_timer, 0, 0);
+    s->controller = controller_new(d, &ops, s);
+    controller_wake(s->controller);
     return s;
-}
-
-void usage_sampler_free(struct sampler *s)
-{
-    if (!s)
-        return;
-    for (size_t i = s->series_n; i-- > 0;)
-        drop(s, i);
-    usage_reading_release(&s->before);
-    uv_close((uv_handle_t *)&s->timer, free_closed);
 }
 
 static void list_points(const struct samples *const *chosen, size_t n, int64_t now_ms,

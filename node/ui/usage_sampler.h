@@ -18,7 +18,4 @@ struct sampler;
 void usage_sampler_ask(struct daemon *d, const struct caller *caller,
                        const struct usage_request *request, struct usage_reply *ret);
 
-/* End it, after the daemon's jobs have ended. NULL is fine. */
-void usage_sampler_free(struct sampler *s);
-
 #endif
