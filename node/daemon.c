@@ -136,8 +136,6 @@ static void on_watch(void *arg, uint64_t tables)
     core_on_watch(d, tables);
     if (tables & TABLE_BIT(TABLE_TOKEN))
         announcer_refresh(d);
-    if (tables & TABLE_BIT(TABLE_NOTIFIER))
-        notify_on_change(d->notify);
     if (tables & TABLE_BIT(TABLE_SERVICE))
         updater_on_change(d->updater);
     autoscaler_on_change(d->autoscaler, tables);
@@ -474,7 +472,6 @@ static void stop_parts(struct daemon *d)
     offsite_stop(d);
     restores_stop(d);
     backup_downloads_stop(d);
-    notify_stop(d->notify);
     updater_stop(d->updater);
     autoscaler_stop(d->autoscaler);
     gitops_stop(d->gitops);
@@ -621,7 +618,6 @@ static void release(struct daemon *d)
     identity_free(d->identity);
     runtime_close(d->runtime);
     registries_free(d->trust->registries);
-    notify_free(d->notify);
     free(d->updater);
     autoscaler_free(d->autoscaler);
     gitops_free(d->gitops);

@@ -8,6 +8,7 @@
 #include "cluster/bus/bus.h"
 #include "cluster/raft/consensus.h"
 #include "node/call/call.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/member/heartbeat.h"
 #include "node/notify/delivery.h"
@@ -16,6 +17,7 @@
 #include <sys/param.h>
 
 enum {
+    SOON_MS = 1000,
     LOOKS = 3, /* within rules.after_ms */
     LOOK_MAX_MS = 20000,
     LOOK_MEMBER_MS = 200, /* each look has every member call every other one */
@@ -42,7 +44,7 @@ struct watch {
 struct notify {
     struct daemon *daemon;
     const struct verb *health;
-    uv_timer_t timer;
+    struct controller *controller;
     struct watch *watches;
     bool asking;
     bool no_quorum;
@@ -216,16 +218,14 @@ static void ask_health(struct notify *n)
     n->health->handler(mem_copy(&call, sizeof(call)), &(struct empty){0});
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct notify *n = timer->data;
+    struct notify *n = self;
     struct daemon *d = n->daemon;
     struct notifier *rows;
     size_t rows_n;
     int64_t look_ms = LOOK_MAX_MS;
     bool watches = false;
-    if (d->stopping)
-        return;
     if (n->no_quorum != (consensus_leader(d->consensus) == 0)) {
         n->no_quorum = !n->no_quorum;
         n->quorum_ms = clock_boot_ms();
@@ -244,45 +244,36 @@ static void on_timer(uv_timer_t *timer)
     record_free_list(&notifier_type, rows, rows_n);
     int64_t least_ms = LOOK_MEMBER_MS * (store_count(d->store, TABLE_NODE) + 1);
     if (rows_n > 0)
-        uv_timer_start(timer, on_timer, (uint64_t)MAX(look_ms, least_ms), 0);
+        controller_wake_in(n->controller, MAX(look_ms, least_ms));
     if (watches && !n->asking)
         ask_health(n);
 }
 
-void notify_on_change(struct notify *n)
+static void release(void *self)
 {
-    enum {
-        SOON_MS = 1000
-    };
-    if (!n || n->daemon->stopping || store_count(n->daemon->store, TABLE_NOTIFIER) == 0)
-        return;
-    if (!uv_is_active((uv_handle_t *)&n->timer) || uv_timer_get_due_in(&n->timer) > SOON_MS)
-        uv_timer_start(&n->timer, on_timer, SOON_MS, 0);
-}
-
-struct notify *notify_new(struct daemon *d, const struct verb *health)
-{
-    struct notify *n = mem_alloc(1, sizeof(*n));
-    *n = (struct notify){.daemon = d, .health = health, .quorum_ms = clock_boot_ms()};
-    uv_timer_init(&d->loop, &n->timer);
-    n->timer.data = n;
-    notify_on_change(n);
-    return n;
-}
-
-void notify_stop(struct notify *n)
-{
-    if (n)
-        uv_close((uv_handle_t *)&n->timer, NULL);
-}
-
-void notify_free(struct notify *n)
-{
-    while (n && n->watches) {
+    struct notify *n = self;
+    while (n->watches) {
         struct watch *w = n->watches;
         n->watches = w->next;
         record_release(&sightings_type, &w->sightings);
         free(w);
     }
     free(n);
+}
+
+static const struct controller_ops ops = {
+    .tables = TABLE_BIT(TABLE_NOTIFIER),
+    .gather_ms = SOON_MS,
+    .step = step,
+    .release = release,
+};
+
+struct notify *notify_new(struct daemon *d, const struct verb *health)
+{
+    struct notify *n = mem_alloc(1, sizeof(*n));
+    *n = (struct notify){.daemon = d, .health = health, .quorum_ms = clock_boot_ms()};
+    n->controller = controller_new(d, &ops, n);
+    if (store_count(d->store, TABLE_NOTIFIER) > 0)
+        controller_wake(n->controller);
+    return n;
 }

@@ -23,15 +23,6 @@ struct verb;
 /* Begin. @health is the verb cluster.health. */
 struct notify *notify_new(struct daemon *d, const struct verb *health);
 
-/* The notifiers have changed. For this and the next two, NULL is fine. */
-void notify_on_change(struct notify *notify);
-
-/* Begin nothing new. */
-void notify_stop(struct notify *notify);
-
-/* Free it, after the loop has ended. */
-void notify_free(struct notify *notify);
-
 /* What users may know of @notifier. The caller releases @ret. */
 void notify_describe(const struct notifier *notifier, int64_t now_ms, struct notifier_info *ret);
 
