@@ -150,7 +150,6 @@ static void on_watch(void *arg, uint64_t tables)
         floating_ip_on_change(d->floating, tables);
         if (d->dns) /* while we stop, entries are applied still */
             dns_on_change(d->dns, tables);
-        imagecare_on_change(d->images->imagecare, tables);
     }
     offsite_on_change(d, tables);
     callers_on_change(d->verbs->callers, tables);
@@ -305,7 +304,7 @@ static void start_machine(struct daemon *d)
 {
     sites_start(d);
     d->task->netsync = netsync_new(d, on_networks);
-    d->images->imagecare = imagecare_new(d);
+    imagecare_start(d);
     d->updater = updater_new(d);
     d->autoscaler = autoscaler_new(d);
     d->gitops = gitops_new(d);
@@ -434,9 +433,6 @@ static void on_consensus_stopped(void *arg)
     d->verbs->callers = NULL;
     backup_schedule_free(steal(&d->backup->schedule));
     backups_free(d->backup->backups);
-    if (!d->witness) {
-        imagecare_free(d->images->imagecare);
-    }
     core_free(d);
     stop_carriers(d);
 }
@@ -479,7 +475,6 @@ static void stop_parts(struct daemon *d)
         copies_free(steal(&d->task->copies));
         disk_watch_free(steal(&d->task->disks));
         replication_stop(d);
-        imagecare_stop(d->images->imagecare);
         dns_free(steal(&d->dns));
         floating_ip_free(steal(&d->floating));
         ingress_free(steal(&d->ingress));

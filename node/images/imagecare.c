@@ -4,8 +4,9 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
+#include "node/images/daemon_parts.h"
 #include "node/images/fileset_gc.h"
 #include "runtime/builder/builder.h"
 #include "runtime/image/format/image_name.h"
@@ -20,21 +21,19 @@ enum {
     MIN_AGE_MS = 60 * 1000, /* who loads an image wants to use it soon */
 };
 
+#define NAMING_TABLES                                                                              \
+    (TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_REVISION) | TABLE_BIT(TABLE_VOLUME))
+
 struct imagecare {
     struct daemon *daemon;
-    uv_timer_t soon;
-    uv_timer_t look;
-    bool keeping;      /* a job tells the runtime what to keep */
-    bool again;        /* and it changed meanwhile */
-    bool clearing;     /* a job makes room */
-    bool is_short;     /* the last one could not make enough */
-    bool has_files;    /* the state names file sets */
-    bool fetching;     /* a job gets those that belong here */
-    bool files_again;  /* and they changed meanwhile */
-    bool files_failed; /* the last one did not get all */
-    bool stopping;
-    int64_t told_ms; /* boot time when the log had it that the disk stays short */
-    int handles;
+    struct controller *keeper;  /* tells the runtime what to keep */
+    struct controller *cleaner; /* makes room */
+    bool is_short;              /* the last one could not make enough */
+    bool has_files;             /* the state names file sets */
+    bool fetching;              /* a job gets those that belong here */
+    bool files_again;           /* and they changed meanwhile */
+    bool files_failed;          /* the last one did not get all */
+    int64_t told_ms;            /* boot time when the log had it that the disk stays short */
 };
 
 /* --- what is kept ----------------------------------------------------------------------------- */
@@ -105,10 +104,6 @@ static void work_keep(void *arg)
     image_keep(job->care->daemon->runtime, (const char *const *)job->refs, &job->err);
 }
 
-static void keep(struct imagecare *care);
-
-static void on_soon(uv_timer_t *timer);
-
 static void free_job(struct keep_job *job)
 {
     fileset_gc_release(&job->files);
@@ -130,7 +125,7 @@ static void done_files(void *arg)
     care->files_failed = !job->fetched;
     free_job(job);
     if (care->files_again)
-        on_soon(&care->soon);
+        controller_wake_in(care->keeper, 0);
 }
 
 static void done_keep(void *arg)
@@ -139,20 +134,18 @@ static void done_keep(void *arg)
     struct imagecare *care = job->care;
     if (job->err.code != 0)
         log_warn("image", "cannot record which images services need: %s", job->err.msg);
-    care->keeping = false;
     care->files_again = care->fetching;
-    if (care->has_files && !care->fetching && !care->stopping) {
+    if (care->has_files && !care->fetching && !controller_is_stopped(care->keeper)) {
         care->fetching = true;
         daemon_job(care->daemon, POOL_IMAGES, work_files, done_files, job);
     } else {
         free_job(job);
     }
-    if (care->again && !care->stopping)
-        keep(care);
 }
 
-static void keep(struct imagecare *care)
+static void keep(void *self)
 {
+    struct imagecare *care = self;
     struct daemon *d = care->daemon;
     struct keep_job *job = mem_alloc(1, sizeof(*job));
     job->care = care;
@@ -162,30 +155,7 @@ static void keep(struct imagecare *care)
     for (size_t i = 0; i < job->files.digests_n; i++)
         add_ref(job, str_copy(job->files.digests[i]));
     care->has_files = job->files.digests_n > 0;
-    care->keeping = true;
-    care->again = false;
-    daemon_job(d, POOL_GENERAL, work_keep, done_keep, job);
-}
-
-static void on_soon(uv_timer_t *timer)
-{
-    struct imagecare *care = timer->data;
-    if (care->stopping)
-        return;
-    if (care->keeping)
-        care->again = true;
-    else
-        keep(care);
-}
-
-void imagecare_on_change(struct imagecare *care, uint64_t tables)
-{
-    uint64_t watched =
-        TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_REVISION) | TABLE_BIT(TABLE_VOLUME);
-    if (care && care->has_files)
-        watched |= TABLE_BIT(TABLE_NODE); /* who is up says who keeps them */
-    if (care && !care->stopping && tables & watched && !uv_is_active((uv_handle_t *)&care->soon))
-        uv_timer_start(&care->soon, on_soon, SOON_MS, 0);
+    controller_job(care->keeper, POOL_GENERAL, work_keep, done_keep, job);
 }
 
 /* --- the disk --------------------------------------------------------------------------------- */
@@ -213,7 +183,6 @@ static void done_room(void *arg)
     struct room_job *job = arg;
     struct imagecare *care = job->care;
     int64_t now = clock_boot_ms();
-    care->clearing = false;
     care->is_short = job->still_short;
     if (job->pruned.n > 0)
         log_info("image", "low disk space: removed %zu unused images, freeing %lld MB",
@@ -229,17 +198,15 @@ static void done_room(void *arg)
     free(job);
 }
 
-static void on_look(uv_timer_t *timer)
+static void make_room(void *self)
 {
-    struct imagecare *care = timer->data;
+    struct imagecare *care = self;
     if (care->has_files && care->files_failed)
-        on_soon(&care->soon);
-    if (care->stopping || care->clearing)
-        return;
+        controller_wake_in(care->keeper, 0);
+    controller_wake_in(care->cleaner, LOOK_MS);
     struct room_job *job = mem_alloc(1, sizeof(*job));
     job->care = care;
-    care->clearing = true;
-    daemon_job(care->daemon, POOL_IMAGES, work_room, done_room, job);
+    controller_job(care->cleaner, POOL_IMAGES, work_room, done_room, job);
 }
 
 bool imagecare_is_short(const struct imagecare *care)
@@ -249,39 +216,34 @@ bool imagecare_is_short(const struct imagecare *care)
 
 /* --- begin and end ---------------------------------------------------------------------------- */
 
-struct imagecare *imagecare_new(struct daemon *d)
+static void on_change(void *self, uint64_t tables)
 {
-    struct imagecare *care = mem_alloc(1, sizeof(*care));
+    struct imagecare *care = self;
+    /* Who is up says who keeps the file sets. */
+    if (tables & NAMING_TABLES || care->has_files)
+        controller_wake(care->keeper);
+}
+
+static const struct controller_ops keeper_ops = {
+    .flags = CONTROLLER_SERIAL,
+    .tables = NAMING_TABLES | TABLE_BIT(TABLE_NODE),
+    .gather_ms = SOON_MS,
+    .step = keep,
+    .on_change = on_change,
+    .release = free,
+};
+
+static const struct controller_ops cleaner_ops = {
+    .flags = CONTROLLER_SERIAL,
+    .step = make_room,
+};
+
+void imagecare_start(struct daemon *d)
+{
+    struct imagecare *care = d->images->imagecare = mem_alloc(1, sizeof(*care));
     care->daemon = d;
-    care->handles = 2;
-    uv_timer_init(&d->loop, &care->soon);
-    uv_timer_init(&d->loop, &care->look);
-    care->soon.data = care->look.data = care;
-    uv_timer_start(&care->soon, on_soon, SOON_MS, 0);
-    uv_timer_start(&care->look, on_look, SOON_MS, LOOK_MS);
-    return care;
-}
-
-void imagecare_stop(struct imagecare *care)
-{
-    if (!care)
-        return;
-    care->stopping = true;
-    uv_timer_stop(&care->soon);
-    uv_timer_stop(&care->look);
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    struct imagecare *care = handle->data;
-    if (--care->handles == 0)
-        free(care);
-}
-
-void imagecare_free(struct imagecare *care)
-{
-    if (!care)
-        return;
-    uv_close((uv_handle_t *)&care->soon, on_closed);
-    uv_close((uv_handle_t *)&care->look, on_closed);
+    care->keeper = controller_new(d, &keeper_ops, care);
+    care->cleaner = controller_new(d, &cleaner_ops, care);
+    controller_wake(care->keeper);
+    controller_wake_in(care->cleaner, SOON_MS);
 }

@@ -17,19 +17,10 @@ struct daemon;
 struct imagecare;
 
 /* Begin, once this machine is a member. */
-struct imagecare *imagecare_new(struct daemon *d);
-
-/* The tables of the mask @tables changed. */
-void imagecare_on_change(struct imagecare *care, uint64_t tables);
+void imagecare_start(struct daemon *d);
 
 /* True when the disk was short at the last look, and no unused image was left to delete. NULL is
  * fine. */
 bool imagecare_is_short(const struct imagecare *care);
-
-/* No more jobs. */
-void imagecare_stop(struct imagecare *care);
-
-/* Free, when no job runs any more. NULL is fine. */
-void imagecare_free(struct imagecare *care);
 
 #endif
