@@ -40,7 +40,6 @@
 #include "node/core.h"
 #include "node/describe.h"
 #include "node/discovery/announcer.h"
-#include "node/discovery/browse.h"
 #include "node/disk/copy.h"
 #include "node/dns/dns.h"
 #include "node/docker/docker.h"
@@ -494,7 +493,6 @@ static void stop_daemon(struct daemon *d, int code, const struct err *err)
     farewell_end(d);
     repair_stop(d);
     announcer_refresh(d);
-    browse_stop_all();
     d->exit_code = code;
     if (err)
         d->fatal = *err;

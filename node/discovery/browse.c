@@ -2,6 +2,7 @@
 #include "node/discovery/browse.h"
 
 #include "base/base.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/discovery/mdns_socket.h"
 
@@ -11,16 +12,13 @@ enum {
 };
 
 struct browse {
-    struct browse *next;
     struct browse_config config;
     struct mdns_socket *sockets[MDNS_LINKS_MAX];
     size_t sockets_n;
     char link[NETNAME_NAME];
-    uv_timer_t timer;
+    struct controller *controller;
     int64_t left_ms, gap_ms;
 };
-
-static struct browse *running;
 
 static void on_response(void *arg, const struct mdns_link *link, const struct mdns_packet *packet)
 {
@@ -39,16 +37,17 @@ static void on_response(void *arg, const struct mdns_link *link, const struct md
     }
 }
 
-static void end(struct browse *b)
+static void end(void *self)
 {
+    struct browse *b = self;
     const struct browse_config config = b->config;
     browse_cancel(b);
     config.on_end(config.arg);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct browse *b = timer->data;
+    struct browse *b = self;
     cleanup_buf struct buf query = BUF_INIT;
     if (b->left_ms <= 0) {
         end(b);
@@ -60,8 +59,14 @@ static void on_timer(uv_timer_t *timer)
     const int64_t wait_ms = b->gap_ms < b->left_ms ? b->gap_ms : b->left_ms;
     b->left_ms -= wait_ms;
     b->gap_ms *= 2;
-    uv_timer_start(timer, on_timer, (uint64_t)wait_ms, 0);
+    controller_wake_in(b->controller, wait_ms);
 }
+
+static const struct controller_ops ops = {
+    .step = step,
+    .stop = end,
+    .release = free,
+};
 
 int browse_start(struct daemon *d, const struct browse_config *config, struct browse **ret,
                  struct err *err)
@@ -77,8 +82,7 @@ int browse_start(struct daemon *d, const struct browse_config *config, struct br
         return err_set(err, ERR_UNAVAILABLE, "%s is not on a link with other machines",
                        str_or_empty(d->listen));
     struct browse *b = mem_alloc(1, sizeof(*b));
-    *b = (struct browse){
-        .next = running, .config = *config, .left_ms = config->duration_ms, .gap_ms = FIRST_GAP_MS};
+    *b = (struct browse){.config = *config, .left_ms = config->duration_ms, .gap_ms = FIRST_GAP_MS};
     for (size_t i = 0; i < n; i++)
         b->sockets_n += mdns_socket_open(&d->loop, &links[i], MDNS_RESPONSES, on_response, b,
                                          &b->sockets[b->sockets_n], &failed) == 0;
@@ -88,10 +92,9 @@ int browse_start(struct daemon *d, const struct browse_config *config, struct br
         return err->code;
     }
     str_fill(b->link, sizeof(b->link), links[0].name);
-    check(uv_timer_init(&d->loop, &b->timer) == 0);
-    b->timer.data = b;
-    uv_timer_start(&b->timer, on_timer, 0, 0);
-    *ret = running = b;
+    b->controller = controller_new(d, &ops, b);
+    controller_wake(b->controller);
+    *ret = b;
     return 0;
 }
 
@@ -104,17 +107,7 @@ void browse_cancel(struct browse *b)
 {
     if (!b)
         return;
-    struct browse **link = &running;
-    while (*link != b)
-        link = &(*link)->next;
-    *link = b->next;
     for (size_t i = 0; i < b->sockets_n; i++)
         mdns_socket_close(b->sockets[i]);
-    uv_close((uv_handle_t *)&b->timer, free_closed);
-}
-
-void browse_stop_all(void)
-{
-    while (running)
-        end(running);
+    controller_end(b->controller);
 }

@@ -34,7 +34,4 @@ const char *browse_link(const struct browse *b);
 /* End without on_end. NULL is fine. */
 void browse_cancel(struct browse *b);
 
-/* The daemon stops: every browse ends now. */
-void browse_stop_all(void);
-
 #endif
