@@ -6,6 +6,7 @@
 #include "base/digest.h"
 #include "base/log.h"
 #include "cluster/pki/identity.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/discovery/mdns_message.h"
 #include "node/discovery/mdns_socket.h"
@@ -25,7 +26,7 @@ enum {
 struct responder {
     struct mdns_service service;
     struct mdns_socket *socket;
-    uv_timer_t timer;                 /* runs while @response waits */
+    struct controller *controller;    /* is due while @response waits */
     struct buf response;              /* to the group */
     uint64_t next_ms, next_legacy_ms; /* loop time before which nothing is sent */
 };
@@ -33,18 +34,23 @@ struct responder {
 struct discovery {
     struct responder *responders[MDNS_LINKS_MAX];
     size_t n;
-    uv_timer_t expiry; /* of the next join token */
+    struct controller *controller; /* is due when the next join token expires */
     struct daemon *daemon;
 };
 
 /* --- answering -------------------------------------------------------------------------------- */
 
-static void on_due(uv_timer_t *timer)
+static uint64_t loop_time_ms(const struct responder *r)
 {
-    struct responder *r = timer->data;
+    return uv_now(&controller_daemon(r->controller)->loop);
+}
+
+static void respond(void *self)
+{
+    struct responder *r = self;
     mdns_socket_send(r->socket, NULL, r->response.data, r->response.len);
     buf_release(&r->response);
-    r->next_ms = uv_now(timer->loop) + RESPONSE_GAP_MS;
+    r->next_ms = loop_time_ms(r) + RESPONSE_GAP_MS;
 }
 
 /* A plain DNS client gets a unicast response. Its address may be forged. */
@@ -52,7 +58,7 @@ static void answer_legacy(struct responder *r, const struct mdns_link *link,
                           const struct mdns_packet *query)
 {
     cleanup_buf struct buf response = BUF_INIT;
-    const uint64_t now_ms = uv_now(r->timer.loop);
+    const uint64_t now_ms = loop_time_ms(r);
     if (now_ms < r->next_legacy_ms || !mdns_link_has(link, &query->source) ||
         !mdns_write_response(&r->service, query->data, query->len, true, &response))
         return;
@@ -73,17 +79,22 @@ static void on_query(void *arg, const struct mdns_link *link, const struct mdns_
         !mdns_write_response(&r->service, query->data, query->len, false, &r->response))
         return;
     random_bytes(&random, sizeof(random));
-    const uint64_t now_ms = uv_now(r->timer.loop);
+    const uint64_t now_ms = loop_time_ms(r);
     const uint64_t wait_ms = r->next_ms > now_ms ? r->next_ms - now_ms : 0;
-    uv_timer_start(&r->timer, on_due, wait_ms + DELAY_MIN_MS + random % DELAY_SPREAD_MS, 0);
+    controller_wake_in(r->controller, (int64_t)wait_ms + DELAY_MIN_MS + random % DELAY_SPREAD_MS);
 }
 
 static void responder_free(struct responder *r)
 {
     mdns_socket_close(r->socket);
     buf_release(&r->response);
-    uv_close((uv_handle_t *)&r->timer, free_closed);
+    controller_end(r->controller);
 }
+
+static const struct controller_ops responder_ops = {
+    .step = respond,
+    .release = free,
+};
 
 /* NULL if it cannot listen. */
 static struct responder *responder_new(struct daemon *d, const struct mdns_service *service,
@@ -102,8 +113,7 @@ static struct responder *responder_new(struct daemon *d, const struct mdns_servi
         free(r);
         return NULL;
     }
-    check(uv_timer_init(&d->loop, &r->timer) == 0);
-    r->timer.data = r;
+    r->controller = controller_new(d, &responder_ops, r);
     return r;
 }
 
@@ -179,9 +189,9 @@ static bool describe(struct daemon *d, struct mdns_service *s, int64_t *ret_unti
     return true;
 }
 
-static void on_expiry(uv_timer_t *timer)
+static void on_expiry(void *self)
 {
-    const struct discovery *discovery = timer->data;
+    const struct discovery *discovery = self;
     announcer_refresh(discovery->daemon);
 }
 
@@ -191,8 +201,13 @@ static void discovery_free(struct discovery *discovery)
         return;
     for (size_t i = 0; i < discovery->n; i++)
         responder_free(discovery->responders[i]);
-    uv_close((uv_handle_t *)&discovery->expiry, free_closed);
+    controller_end(discovery->controller);
 }
+
+static const struct controller_ops ops = {
+    .step = on_expiry,
+    .release = free,
+};
 
 void announcer_refresh(struct daemon *d)
 {
@@ -210,10 +225,9 @@ void announcer_refresh(struct daemon *d)
         if (r)
             discovery->responders[discovery->n++] = r;
     }
-    check(uv_timer_init(&d->loop, &discovery->expiry) == 0);
-    discovery->expiry.data = discovery;
+    discovery->controller = controller_new(d, &ops, discovery);
     const int64_t left_ms = until_ms - daemon_now_ms(d);
     if (until_ms != 0)
-        uv_timer_start(&discovery->expiry, on_expiry, left_ms > 0 ? (uint64_t)left_ms + 1 : 1, 0);
+        controller_wake_in(discovery->controller, left_ms > 0 ? left_ms + 1 : 1);
     d->discovery = discovery;
 }
