@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "node/call/call.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/update/usage.h"
@@ -31,7 +32,7 @@ struct survey {
 struct inquiry {
     struct inquiry *next;
     struct api_call *call;
-    uv_timer_t timer;
+    struct controller *controller;
     struct outdated_reply reply;
     struct survey **awaited; /* for each of its images; NULL once that is described */
 };
@@ -40,12 +41,6 @@ struct outdated {
     struct survey *surveys;
     struct inquiry *inquiries;
 };
-
-void outdated_run(struct daemon *d, job_work_cb work, job_done_cb done, void *arg)
-{
-    check(!d->stopping);
-    daemon_job(d, POOL_UPDATES, work, done, arg);
-}
 
 int outdated_ref(const struct spec *spec, struct image_ref *ret, struct err *err)
 {
@@ -99,8 +94,9 @@ static void describe(const struct survey *s, struct outdated_image *image)
                             : FRESHNESS_CURRENT;
 }
 
-static void answer(struct inquiry *q)
+static void answer(void *self)
 {
+    struct inquiry *q = self;
     struct inquiry **link = &q->call->daemon->outdated->inquiries;
     while (*link != q)
         link = &(*link)->next;
@@ -108,12 +104,7 @@ static void answer(struct inquiry *q)
     api_reply(q->call, &q->reply);
     record_release(&outdated_reply_type, &q->reply);
     free(q->awaited);
-    uv_close((uv_handle_t *)&q->timer, free_closed);
-}
-
-static void on_timeout(uv_timer_t *timer)
-{
-    answer(timer->data);
+    controller_end(q->controller);
 }
 
 static void collect(struct inquiry *q)
@@ -182,7 +173,7 @@ static struct survey *survey_of(struct daemon *d, const struct service *service,
         *link = mem_alloc(1, sizeof(**link));
     **link = (struct survey){
         .next = (*link)->next, .daemon = d, .ref = *ref, .usage = usage, .pending = true};
-    outdated_run(d, work, on_surveyed, *link);
+    daemon_job(d, POOL_UPDATES, work, on_surveyed, *link);
     return *link;
 }
 
@@ -226,6 +217,12 @@ static void add_service(struct inquiry *q, const struct service *s, bool cached,
                                 .reason = survey ? NULL : str_copy(err.msg)};
 }
 
+static const struct controller_ops ops = {
+    .step = answer,
+    .stop = answer,
+    .release = free,
+};
+
 void outdated_serve(struct api_call *c, const struct outdated_request *request)
 {
     struct daemon *d = c->daemon;
@@ -256,9 +253,8 @@ void outdated_serve(struct api_call *c, const struct outdated_request *request)
             add_service(q, s, cached, *name != '\0');
     }
     record_free_list(&service_type, services, n);
-    uv_timer_init(&d->loop, &q->timer);
-    q->timer.data = q;
-    uv_timer_start(&q->timer, on_timeout, WAIT_MS, 0);
+    q->controller = controller_new(d, &ops, q);
+    controller_wake_in(q->controller, WAIT_MS);
     collect(q);
 }
 

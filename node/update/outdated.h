@@ -8,8 +8,6 @@
 #ifndef WHERRY_NODE_UPDATE_OUTDATED_H
 #define WHERRY_NODE_UPDATE_OUTDATED_H
 
-#include "node/common/job.h"
-
 struct api_call;
 struct daemon;
 struct err;
@@ -27,8 +25,5 @@ void outdated_free(struct outdated *outdated);
 /* The tag of @spec with the digest that runs, if that is known. Fails, with the reason, when there
  * is no registry to ask. Pure. */
 int outdated_ref(const struct spec *spec, struct image_ref *ret, struct err *err);
-
-/* Run a job that asks registries. The threads begin with the first; not while the daemon stops. */
-void outdated_run(struct daemon *d, job_work_cb work, job_done_cb done, void *arg);
 
 #endif

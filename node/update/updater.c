@@ -164,7 +164,7 @@ static void on_timer(uv_timer_t *timer)
             .service_id = first->id, .revision = first->revision, .looked_ms = now_ms};
         record_copy(&spec_type, &first->spec, &u->spec);
         usage_of_service(d->store, first, &u->usage);
-        outdated_run(d, work, on_looked, u);
+        daemon_job(d, POOL_UPDATES, work, on_looked, u);
     }
     record_free_list(&service_type, services, n);
 }
