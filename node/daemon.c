@@ -135,8 +135,6 @@ static void on_watch(void *arg, uint64_t tables)
     core_on_watch(d, tables);
     if (tables & TABLE_BIT(TABLE_TOKEN))
         announcer_refresh(d);
-    if (tables & TABLE_BIT(TABLE_SERVICE))
-        updater_on_change(d->updater);
     autoscaler_on_change(d->autoscaler, tables);
     gitops_on_change(d->gitops, tables);
     if (tables & TABLE_BIT(TABLE_REGISTRY))
@@ -167,7 +165,6 @@ static void on_leader(void *arg, int64_t leader_id, bool ready)
     struct daemon *d = arg;
     if (d->waiters)
         core_on_leader(d, leader_id, ready);
-    updater_on_change(d->updater);
     autoscaler_on_leader(d->autoscaler);
     gitops_on_change(d->gitops, TABLE_BIT(TABLE_GIT_SOURCE));
 }
@@ -304,7 +301,7 @@ static void start_machine(struct daemon *d)
     sites_start(d);
     d->task->netsync = netsync_new(d, on_networks);
     imagecare_start(d);
-    d->updater = updater_new(d);
+    updater_start(d);
     d->autoscaler = autoscaler_new(d);
     d->gitops = gitops_new(d);
     d->notify = notify_new(d, api_verb("cluster.health"));
@@ -467,7 +464,6 @@ static void stop_parts(struct daemon *d)
     offsite_stop(d);
     restores_stop(d);
     backup_downloads_stop(d);
-    updater_stop(d->updater);
     autoscaler_stop(d->autoscaler);
     gitops_stop(d->gitops);
     if (d->task->reconcile) {
@@ -611,7 +607,6 @@ static void release(struct daemon *d)
     identity_free(d->identity);
     runtime_close(d->runtime);
     registries_free(d->trust->registries);
-    free(d->updater);
     autoscaler_free(d->autoscaler);
     gitops_free(d->gitops);
     outdated_free(d->outdated);

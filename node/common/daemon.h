@@ -97,7 +97,6 @@ struct daemon {
     struct dns *dns;             /* NULL of a witness */
     struct leader *leader;
     struct notify *notify;     /* NULL of a witness */
-    struct updater *updater;   /* NULL of a witness */
     struct gitops *gitops;     /* NULL of a witness */
     struct outdated *outdated; /* NULL until somebody asks */
     struct web *web;           /* the HTTP API; NULL: there is none */

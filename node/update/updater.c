@@ -4,12 +4,11 @@
 #include "base/base.h"
 #include "base/cron.h"
 #include "base/log.h"
-#include "cluster/raft/consensus.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/leader/pin_architectures.h"
 #include "node/leader/pin_rules.h"
-#include "node/member/daemon_parts.h"
-#include "node/member/propose.h"
+#include "node/member/controller_propose.h"
 #include "node/update/outdated.h"
 #include "node/update/usage.h"
 #include "runtime/image/image_newer.h"
@@ -24,14 +23,12 @@ enum {
 
 struct updater {
     struct daemon *daemon;
-    uv_timer_t timer;
-    bool busy; /* the job owns the rest then */
+    struct controller *controller;
+    /* The job owns the rest while it runs. */
     struct spec spec;
     struct image_usage usage;
     struct change_auto_update change;
 };
-
-static void on_timer(uv_timer_t *timer);
 
 static const char *choose(const struct image_versions *v, enum version_step only)
 {
@@ -96,19 +93,17 @@ static void on_proposed(void *arg, const struct change_result *result)
 {
     struct updater *u = arg;
     bool refused = result->err.code != 0 && result->err.code != ERR_CONFLICT;
-    u->busy = false;
     if (refused)
         log_warn("update", "%s", result->err.msg);
-    if (!u->daemon->stopping)
-        uv_timer_start(&u->timer, on_timer, refused ? REFUSED_MS : SOON_MS, 0);
+    controller_wake_in(u->controller, refused ? REFUSED_MS : SOON_MS);
 }
 
 static void on_looked(void *arg)
 {
     struct updater *u = arg;
-    if (!u->daemon->stopping)
-        propose_change_by(u->daemon->member->propose, AUTHOR_AUTO_UPDATE, CHANGE_AUTO_UPDATE,
-                          &u->change, PROPOSE_TIMEOUT_MS, on_proposed, u);
+    if (!controller_is_stopped(u->controller))
+        controller_propose_by(u->controller, AUTHOR_AUTO_UPDATE, CHANGE_AUTO_UPDATE, &u->change,
+                              on_proposed, u);
     record_release(&change_auto_update_type, &u->change);
     record_release(&spec_type, &u->spec);
 }
@@ -139,15 +134,13 @@ static int64_t due_ms(const struct service *s, int64_t now_ms)
     return next_ms;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct updater *u = timer->data;
+    struct updater *u = self;
     struct daemon *d = u->daemon;
     struct service *services, *first = NULL;
     size_t n;
     int64_t now_ms = daemon_now_ms(d), first_ms = INT64_MAX;
-    if (d->stopping || u->busy || !consensus_is_ready(d->consensus))
-        return;
     store_list(d->store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
     for (size_t i = 0; i < n; i++) {
         int64_t at_ms = due_ms(&services[i], now_ms);
@@ -157,37 +150,28 @@ static void on_timer(uv_timer_t *timer)
         }
     }
     if (first && first_ms > now_ms) {
-        uv_timer_start(timer, on_timer, (uint64_t)MIN(first_ms - now_ms, RETRY_MS), 0);
+        controller_wake_in(u->controller, MIN(first_ms - now_ms, RETRY_MS));
     } else if (first) {
-        u->busy = true;
         u->change = (struct change_auto_update){
             .service_id = first->id, .revision = first->revision, .looked_ms = now_ms};
         record_copy(&spec_type, &first->spec, &u->spec);
         usage_of_service(d->store, first, &u->usage);
-        daemon_job(d, POOL_UPDATES, work, on_looked, u);
+        controller_job(u->controller, POOL_UPDATES, work, on_looked, u);
     }
     record_free_list(&service_type, services, n);
 }
 
-void updater_on_change(struct updater *u)
-{
-    if (!u || u->daemon->stopping)
-        return;
-    if (!uv_is_active((uv_handle_t *)&u->timer) || uv_timer_get_due_in(&u->timer) > SOON_MS)
-        uv_timer_start(&u->timer, on_timer, SOON_MS, 0);
-}
+static const struct controller_ops ops = {
+    .flags = CONTROLLER_SERIAL | CONTROLLER_LEADER_ONLY,
+    .tables = TABLE_BIT(TABLE_SERVICE),
+    .gather_ms = SOON_MS,
+    .step = step,
+    .release = free,
+};
 
-struct updater *updater_new(struct daemon *d)
+void updater_start(struct daemon *d)
 {
     struct updater *u = mem_alloc(1, sizeof(*u));
     u->daemon = d;
-    uv_timer_init(&d->loop, &u->timer);
-    u->timer.data = u;
-    return u;
-}
-
-void updater_stop(struct updater *u)
-{
-    if (u)
-        uv_close((uv_handle_t *)&u->timer, NULL);
+    u->controller = controller_new(d, &ops, u);
 }

@@ -10,15 +10,8 @@
 #define WHERRY_NODE_UPDATE_UPDATER_H
 
 struct daemon;
-struct updater;
 
 /* Begin. It is freed with free(), after the loop has ended. */
-struct updater *updater_new(struct daemon *d);
-
-/* Services have changed, or the leader has. NULL is fine. */
-void updater_on_change(struct updater *updater);
-
-/* Begin nothing new. NULL is fine. */
-void updater_stop(struct updater *updater);
+void updater_start(struct daemon *d);
 
 #endif
