@@ -136,7 +136,6 @@ static void on_watch(void *arg, uint64_t tables)
     if (tables & TABLE_BIT(TABLE_TOKEN))
         announcer_refresh(d);
     autoscaler_on_change(d->autoscaler, tables);
-    gitops_on_change(d->gitops, tables);
     if (tables & TABLE_BIT(TABLE_REGISTRY))
         registries_on_change(d->trust->registries);
     if (!d->witness) {
@@ -166,7 +165,6 @@ static void on_leader(void *arg, int64_t leader_id, bool ready)
     if (d->waiters)
         core_on_leader(d, leader_id, ready);
     autoscaler_on_leader(d->autoscaler);
-    gitops_on_change(d->gitops, TABLE_BIT(TABLE_GIT_SOURCE));
 }
 
 static int64_t on_raft_stamp(void *arg)
@@ -303,7 +301,7 @@ static void start_machine(struct daemon *d)
     imagecare_start(d);
     updater_start(d);
     d->autoscaler = autoscaler_new(d);
-    d->gitops = gitops_new(d);
+    gitops_start(d);
     d->notify = notify_new(d, api_verb("cluster.health"));
     d->dns = dns_new(d);
     d->ingress = ingress_new(d);
@@ -465,7 +463,6 @@ static void stop_parts(struct daemon *d)
     restores_stop(d);
     backup_downloads_stop(d);
     autoscaler_stop(d->autoscaler);
-    gitops_stop(d->gitops);
     if (d->task->reconcile) {
         copies_free(steal(&d->task->copies));
         disk_watch_free(steal(&d->task->disks));
@@ -608,7 +605,6 @@ static void release(struct daemon *d)
     runtime_close(d->runtime);
     registries_free(d->trust->registries);
     autoscaler_free(d->autoscaler);
-    gitops_free(d->gitops);
     outdated_free(d->outdated);
     if (d->witness)
         close(d->lock_fd);

@@ -52,7 +52,7 @@ void git_task_end(struct git_task *t)
     record_release(&git_answer_type, &t->answer);
     record_free_list(&git_source_type, t->sources, t->sources_n);
     free(t);
-    gitops_on_change(g, TABLE_BIT(TABLE_GIT_STACK));
+    gitops_wake(g);
 }
 
 /* --- proposals -------------------------------------------------------------------------------- */

@@ -35,7 +35,7 @@ struct git_due {
 
 struct gitops {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     struct git_task *tasks;
     struct git_due *dues;
     size_t dues_n;

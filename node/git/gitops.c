@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "cluster/raft/consensus.h"
+#include "node/common/controller.h"
 #include "node/git/git_task.h"
 #include "store/git_state.h"
 
@@ -60,7 +61,7 @@ static void forget_deleted(struct gitops *g, const struct git_source *sources, s
     }
 }
 
-static void step(struct gitops *g)
+static void step_all(struct gitops *g)
 {
     struct git_source *sources;
     struct git_stack *rows;
@@ -84,58 +85,63 @@ static void step(struct gitops *g)
     record_free_list(&git_stack_type, rows, rows_n);
 }
 
-static void cancel_all(struct gitops *g)
+static void cancel_all(void *self)
 {
+    struct gitops *g = self;
     for (struct git_task *t = g->tasks; t; t = t->next)
         atomic_store(&t->cancel, true);
     g->dues_n = 0;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct gitops *g = timer->data;
+    struct gitops *g = self;
     g->wake_ms = INT64_MAX;
     if (!consensus_is_ready(g->daemon->consensus))
         cancel_all(g);
     else if (gitops_is_due(g, g->hold_ms))
-        step(g);
-    /* A change that was applied during the step has asked for another one already. */
-    if (g->wake_ms == INT64_MAX || uv_is_active((uv_handle_t *)timer))
-        return;
-    int64_t wait_ms = g->wake_ms - clock_boot_ms();
-    uv_timer_start(timer, on_timer, wait_ms > 0 ? (uint64_t)wait_ms : 1, 0);
+        step_all(g);
+    if (g->wake_ms != INT64_MAX)
+        controller_wake_in(g->controller, g->wake_ms - clock_boot_ms());
 }
 
-void gitops_on_change(struct gitops *g, uint64_t tables)
+void gitops_wake(struct gitops *g)
 {
-    const uint64_t watched = TABLE_BIT(TABLE_GIT_SOURCE) | TABLE_BIT(TABLE_GIT_STACK) |
-                             TABLE_BIT(TABLE_TOKEN) | TABLE_BIT(TABLE_STACK);
-    if (g && !g->daemon->stopping && (tables & watched) &&
-        (g->tasks || store_count(g->daemon->store, TABLE_GIT_STACK) > 0))
-        uv_timer_start(&g->timer, on_timer, 0, 0);
+    if (g->tasks || store_count(g->daemon->store, TABLE_GIT_STACK) > 0)
+        controller_wake(g->controller);
 }
 
-struct gitops *gitops_new(struct daemon *d)
+static void on_leader(void *self)
 {
-    struct gitops *g = mem_alloc(1, sizeof(*g));
-    g->daemon = d;
-    uv_timer_init(&d->loop, &g->timer);
-    g->timer.data = g;
-    gitops_on_change(g, TABLE_BIT(TABLE_GIT_SOURCE));
-    return g;
+    gitops_wake(self);
 }
 
-void gitops_stop(struct gitops *g)
+static void on_change(void *self, uint64_t tables)
 {
-    if (!g)
-        return;
-    cancel_all(g);
-    uv_close((uv_handle_t *)&g->timer, NULL);
+    (void)tables;
+    gitops_wake(self);
 }
 
-void gitops_free(struct gitops *g)
+static void release(void *self)
 {
-    if (g)
-        free(g->dues);
+    struct gitops *g = self;
+    free(g->dues);
     free(g);
+}
+
+static const struct controller_ops ops = {
+    .tables = TABLE_BIT(TABLE_GIT_SOURCE) | TABLE_BIT(TABLE_GIT_STACK) | TABLE_BIT(TABLE_TOKEN) |
+              TABLE_BIT(TABLE_STACK),
+    .step = step,
+    .on_change = on_change,
+    .on_leader = on_leader,
+    .stop = cancel_all,
+    .release = release,
+};
+
+void gitops_start(struct daemon *d)
+{
+    struct gitops *g = d->gitops = mem_alloc(1, sizeof(*g));
+    g->daemon = d;
+    g->controller = controller_new(d, &ops, g);
 }

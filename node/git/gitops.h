@@ -16,15 +16,9 @@ struct daemon;
 struct gitops;
 
 /* Begin. */
-struct gitops *gitops_new(struct daemon *d);
+void gitops_start(struct daemon *d);
 
-/* @tables (a set of TABLE_BIT()) of the state have changed, or the leader has. NULL is fine. */
-void gitops_on_change(struct gitops *g, uint64_t tables);
-
-/* Kill the children, and start nothing more. NULL is fine. */
-void gitops_stop(struct gitops *g);
-
-/* Free it, after the daemon's jobs and proposals have ended. NULL is fine. */
-void gitops_free(struct gitops *g);
+/* Take another step soon if there is anything to do. */
+void gitops_wake(struct gitops *g);
 
 #endif
