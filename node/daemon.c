@@ -139,7 +139,6 @@ static void on_watch(void *arg, uint64_t tables)
     if (tables & TABLE_BIT(TABLE_REGISTRY))
         registries_on_change(d->trust->registries);
     if (!d->witness) {
-        copies_on_change(d->task->copies, tables);
         disk_watch_on_change(d->task->disks, tables);
         restores_on_change(d, tables);
         ingress_on_change(d->ingress, tables);
@@ -309,7 +308,7 @@ static void start_machine(struct daemon *d)
     d->floating = floating_ip_new(d);
     reconcile_start(d);
     lease_start(d);
-    d->task->copies = copies_new(d);
+    copies_start(d);
     d->task->disks = disk_watch_new(d);
     restores_on_change(d, TABLE_BIT(TABLE_OFFSITE_RESTORE));
 }
@@ -464,7 +463,6 @@ static void stop_parts(struct daemon *d)
     backup_downloads_stop(d);
     autoscaler_stop(d->autoscaler);
     if (d->task->reconcile) {
-        copies_free(steal(&d->task->copies));
         disk_watch_free(steal(&d->task->disks));
         replication_stop(d);
         dns_free(steal(&d->dns));

@@ -3,9 +3,8 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
-#include "node/common/tick.h"
 #include "node/member/heartbeat.h"
 #include "node/task/daemon_parts.h"
 #include "node/volume/local_copy.h"
@@ -20,22 +19,13 @@ enum {
 
 struct copies {
     struct daemon *daemon;
-    uv_timer_t timer;
-    int references; /* the timer and the scan */
+    struct controller *controller;
     struct local_copy *list;
     struct standby_images *images;
-    bool scanned, dirty, acting, stopped;
+    bool scanned, dirty, acting;
     struct replica *found; /* by the scan */
     size_t found_n;
 };
-
-static void release(struct copies *copies)
-{
-    if (--copies->references > 0)
-        return;
-    free(copies->found);
-    free(copies);
-}
 
 static int lock_segments(struct dl_phdr_info *object, size_t size, void *arg)
 {
@@ -83,9 +73,9 @@ static void on_volume(void *arg, const void *row)
         add(copies, &replica);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct copies *copies = timer->data;
+    struct copies *copies = self;
     struct daemon *d = copies->daemon;
     cleanup_buf struct buf proc = BUF_INIT;
     bool dirty = copies->dirty;
@@ -112,14 +102,14 @@ static void on_timer(uv_timer_t *timer)
     if (!copies->list)
         return;
     standby_images_step(copies->images);
-    tick_next(timer, on_timer, POLL_MS);
+    controller_tick(copies->controller, POLL_MS);
 }
 
 static void wake(struct copies *copies)
 {
     copies->dirty = true;
-    if (copies->scanned && !copies->stopped)
-        uv_timer_start(&copies->timer, on_timer, 0, 0);
+    if (copies->scanned)
+        controller_wake(copies->controller);
 }
 
 /* Devices come first, since they know their minors. */
@@ -144,11 +134,10 @@ static void work_scan(void *arg)
 static void done_scan(void *arg)
 {
     struct copies *copies = arg;
-    for (size_t i = 0; i < copies->found_n && !copies->stopped; i++)
+    for (size_t i = 0; i < copies->found_n && !controller_is_stopped(copies->controller); i++)
         add(copies, &copies->found[i]);
     copies->scanned = true;
     wake(copies);
-    release(copies);
 }
 
 static bool is_mounted(const struct copies *copies, const struct volume *volume)
@@ -160,42 +149,46 @@ static bool is_mounted(const struct copies *copies, const struct volume *volume)
     return false;
 }
 
-struct copies *copies_new(struct daemon *d)
+static void on_change(void *self, uint64_t tables)
 {
-    struct copies *copies = mem_alloc(1, sizeof(*copies));
-    *copies = (struct copies){.daemon = d, .references = 2, .images = standby_images_new(d)};
-    uv_timer_init(&d->loop, &copies->timer);
-    copies->timer.data = copies;
-    d->task->copy_is_mounted = is_mounted;
-    daemon_job(d, POOL_GENERAL, work_scan, done_scan, copies);
-    return copies;
+    struct copies *copies = self;
+    if (tables & (TABLE_BIT(TABLE_VOLUME) | TABLE_BIT(TABLE_SERVICE)))
+        standby_images_on_change(copies->images);
+    if (tables & TABLE_BIT(TABLE_VOLUME) || (copies->list && tables & TABLE_BIT(TABLE_NODE)))
+        wake(copies);
 }
 
-static void on_closed(uv_handle_t *handle)
+static void stop(void *self)
 {
-    release(handle->data);
-}
-
-void copies_free(struct copies *copies)
-{
-    if (!copies)
-        return;
-    copies->stopped = true;
+    struct copies *copies = self;
     while (copies->list) {
         struct local_copy *copy = copies->list;
         copies->list = copy->next;
         local_copy_free(copy);
     }
     standby_images_free(copies->images);
-    uv_close((uv_handle_t *)&copies->timer, on_closed);
 }
 
-void copies_on_change(struct copies *copies, uint64_t tables)
+static void release(void *self)
 {
-    if (!copies)
-        return;
-    if (tables & (TABLE_BIT(TABLE_VOLUME) | TABLE_BIT(TABLE_SERVICE)))
-        standby_images_on_change(copies->images);
-    if (tables & TABLE_BIT(TABLE_VOLUME) || (copies->list && tables & TABLE_BIT(TABLE_NODE)))
-        wake(copies);
+    struct copies *copies = self;
+    free(copies->found);
+    free(copies);
+}
+
+static const struct controller_ops ops = {
+    .tables = TABLE_BIT(TABLE_VOLUME) | TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_NODE),
+    .step = step,
+    .on_change = on_change,
+    .stop = stop,
+    .release = release,
+};
+
+void copies_start(struct daemon *d)
+{
+    struct copies *copies = d->task->copies = mem_alloc(1, sizeof(*copies));
+    *copies = (struct copies){.daemon = d, .images = standby_images_new(d)};
+    copies->controller = controller_new(d, &ops, copies);
+    d->task->copy_is_mounted = is_mounted;
+    controller_job(copies->controller, POOL_GENERAL, work_scan, done_scan, copies);
 }

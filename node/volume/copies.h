@@ -17,12 +17,6 @@ struct copies;
 struct daemon;
 
 /* Manage the copies on @d's node. @d must outlive the result. */
-struct copies *copies_new(struct daemon *d);
-
-/* NULL is fine. */
-void copies_free(struct copies *copies);
-
-/* The state changed in @tables. NULL is fine. */
-void copies_on_change(struct copies *copies, uint64_t tables);
+void copies_start(struct daemon *d);
 
 #endif
