@@ -141,7 +141,6 @@ static void on_watch(void *arg, uint64_t tables)
     if (!d->witness) {
         disk_watch_on_change(d->task->disks, tables);
         restores_on_change(d, tables);
-        ingress_on_change(d->ingress, tables);
         floating_ip_on_change(d->floating, tables);
         if (d->dns) /* while we stop, entries are applied still */
             dns_on_change(d->dns, tables);
@@ -303,8 +302,7 @@ static void start_machine(struct daemon *d)
     gitops_start(d);
     d->notify = notify_new(d, api_verb("cluster.health"));
     d->dns = dns_new(d);
-    d->ingress = ingress_new(d);
-    d->task->ask_ingress = ingress_answer_drain;
+    ingress_start(d);
     d->floating = floating_ip_new(d);
     reconcile_start(d);
     lease_start(d);
@@ -467,7 +465,6 @@ static void stop_parts(struct daemon *d)
         replication_stop(d);
         dns_free(steal(&d->dns));
         floating_ip_free(steal(&d->floating));
-        ingress_free(steal(&d->ingress));
     }
     if (d->task->standalone) {
         sessions_stop(d->session->sessions);

@@ -6,9 +6,10 @@
 #include "base/log.h"
 #include "cluster/pki/seal.h"
 #include "node/acme/sites.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
 #include "node/ingress/haproxy_sync.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/task_drain.h"
 #include "store/route.h"
 
@@ -25,23 +26,16 @@ enum {
     RETRY_MS = 2000,
 };
 
-/* Tells when HAProxy ends. */
-struct watch {
-    uv_poll_t poll;
-    struct ingress *ingress;
-    pid_t pid;
-    int fd;
-};
-
 struct ingress {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     struct haproxy_memory memory;
-    struct watch *watch;   /* NULL: no HAProxy runs */
+    pid_t watched_pid; /* of the HAProxy whose end @pid_fd tells; 0: none */
+    int pid_fd;
     struct buf challenges; /* lines "HOST THUMBPRINT" */
     bool in_use;           /* there are routes, or a HAProxy to end */
     bool sites_due;        /* certificates are to be read again */
-    bool due, running, stopping;
+    bool due, running;
     int64_t index;              /* of the state at the last sync */
     struct haproxy_usage usage; /* … and what it found */
     struct err problem;
@@ -58,31 +52,26 @@ struct ingress_job {
     struct err err;
 };
 
-static void on_timer(uv_timer_t *timer);
-
-static void sync_within(struct ingress *ingress, uint64_t ms)
+static void sync_within(struct ingress *ingress, int64_t ms)
 {
     ingress->due = true;
-    if (!uv_is_active((uv_handle_t *)&ingress->timer) || uv_timer_get_due_in(&ingress->timer) > ms)
-        uv_timer_start(&ingress->timer, on_timer, ms, 0);
+    controller_wake_in(ingress->controller, ms);
 }
 
 /* --- watching the process -------------------------------------------------------------------- */
 
 static void unwatch(struct ingress *ingress)
 {
-    struct watch *watch = steal(&ingress->watch);
-    if (!watch)
+    if (!ingress->watched_pid)
         return;
-    uv_close((uv_handle_t *)&watch->poll, free_closed);
-    close(watch->fd);
+    ingress->watched_pid = 0;
+    controller_unwatch_fd(ingress->controller, ingress->pid_fd);
+    close(ingress->pid_fd);
 }
 
-static void on_ended(uv_poll_t *poll, int status, int events)
+static void on_ended(void *arg)
 {
-    struct ingress *ingress = ((struct watch *)poll->data)->ingress;
-    (void)status;
-    (void)events;
+    struct ingress *ingress = arg;
     if (!ingress->running) { /* else it may be a reload */
         log_warn("ingress", "HAProxy exited; restarting it");
         ingress->memory.pid = 0;
@@ -93,17 +82,14 @@ static void on_ended(uv_poll_t *poll, int status, int events)
 
 static void watch_process(struct ingress *ingress, pid_t pid)
 {
-    if (ingress->watch && ingress->watch->pid == pid)
+    if (ingress->watched_pid == pid)
         return;
     unwatch(ingress);
-    int fd = pid ? (int)syscall(SYS_pidfd_open, pid, 0) : -1;
-    if (fd < 0)
+    ingress->pid_fd = pid ? (int)syscall(SYS_pidfd_open, pid, 0) : -1;
+    if (ingress->pid_fd < 0)
         return;
-    struct watch *watch = ingress->watch = mem_alloc(1, sizeof(*watch));
-    *watch = (struct watch){.ingress = ingress, .pid = pid, .fd = fd};
-    check(uv_poll_init(&ingress->daemon->loop, &watch->poll, fd) == 0);
-    watch->poll.data = watch;
-    uv_poll_start(&watch->poll, UV_READABLE, on_ended);
+    ingress->watched_pid = pid;
+    controller_watch_fd(ingress->controller, ingress->pid_fd, on_ended, ingress);
 }
 
 /* --- one sync -------------------------------------------------------------------------------- */
@@ -159,7 +145,7 @@ static void note_result(struct ingress *ingress, struct ingress_job *job)
     ingress->in_use = job->routes.n > 0 || job->err.code != 0 || ingress->due;
     ingress->sites_due |= job->err.code != 0;
     watch_process(ingress, job->memory.pid);
-    if (ingress->due || job->err.code != 0 || (job->memory.pid && !ingress->watch))
+    if (ingress->due || job->err.code != 0 || (job->memory.pid && !ingress->watched_pid))
         sync_within(ingress, ingress->due ? GATHER_MS : RETRY_MS);
 }
 
@@ -167,9 +153,7 @@ static void done(void *arg)
 {
     struct ingress_job *job = arg;
     job->ingress->running = false;
-    if (job->ingress->stopping)
-        ingress_free(job->ingress);
-    else
+    if (!controller_is_stopped(job->ingress->controller))
         note_result(job->ingress, job);
     for (size_t i = 0; i < job->certificates_n; i++)
         seal_wipe(&job->certificates[i].pem);
@@ -185,9 +169,9 @@ static bool is_wanted(struct daemon *d)
     return !owner && !d->removed && !d->is_copy;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct ingress *ingress = timer->data;
+    struct ingress *ingress = self;
     struct daemon *d = ingress->daemon;
     if (ingress->running || store_count(d->store, TABLE_CLUSTER) == 0)
         return; /* the job's end, or the state's arrival, wakes us */
@@ -200,7 +184,7 @@ static void on_timer(uv_timer_t *timer)
         read_sites(ingress, job);
     ingress->due = ingress->sites_due = false;
     ingress->running = true;
-    daemon_job(d, POOL_INGRESS, work, done, job);
+    controller_job(ingress->controller, POOL_INGRESS, work, done, job);
 }
 
 /* --- for others ------------------------------------------------------------------------------ */
@@ -221,26 +205,35 @@ void ingress_on_change(struct ingress *ingress, uint64_t tables)
         sync_within(ingress, GATHER_MS);
 }
 
-struct ingress *ingress_new(struct daemon *d)
+static void on_change(void *self, uint64_t tables)
 {
-    struct ingress *ingress = mem_alloc(1, sizeof(*ingress));
-    cleanup_free char *folder = haproxy_path(d->runtime, "");
-    *ingress = (struct ingress){.daemon = d, .in_use = file_exists(folder)};
-    uv_timer_init(&d->loop, &ingress->timer);
-    ingress->timer.data = ingress;
-    ingress_on_change(ingress, OF_SITES);
-    return ingress;
+    ingress_on_change(self, tables);
 }
 
-void ingress_free(struct ingress *ingress)
+static void release(void *self)
 {
-    ingress->stopping = true;
+    struct ingress *ingress = self;
     unwatch(ingress);
-    if (ingress->running)
-        return; /* done() calls again */
     haproxy_usage_release(&ingress->usage);
     buf_release(&ingress->challenges);
-    uv_close((uv_handle_t *)&ingress->timer, free_closed);
+    free(ingress);
+}
+
+static const struct controller_ops ops = {
+    .tables = ANY_TABLE,
+    .step = step,
+    .on_change = on_change,
+    .release = release,
+};
+
+void ingress_start(struct daemon *d)
+{
+    struct ingress *ingress = d->ingress = mem_alloc(1, sizeof(*ingress));
+    cleanup_free char *folder = haproxy_path(d->runtime, "");
+    *ingress = (struct ingress){.daemon = d, .in_use = file_exists(folder)};
+    ingress->controller = controller_new(d, &ops, ingress);
+    d->task->ask_ingress = ingress_answer_drain;
+    ingress_on_change(ingress, OF_SITES);
 }
 
 bool ingress_answer_drain(struct daemon *d, const struct drain_message *question,

@@ -18,10 +18,7 @@ struct drain_message;
 struct ingress;
 
 /* Begin, on a member that is not a witness. */
-struct ingress *ingress_new(struct daemon *d);
-
-/* End; HAProxy serves on. The memory is gone once its job is over. */
-void ingress_free(struct ingress *ingress);
+void ingress_start(struct daemon *d);
 
 /* These tables changed (a set of TABLE_BIT()); 0: which members are reached may have. @ingress
  * may be NULL, here and below. */
