@@ -141,7 +141,6 @@ static void on_watch(void *arg, uint64_t tables)
     if (!d->witness) {
         disk_watch_on_change(d->task->disks, tables);
         restores_on_change(d, tables);
-        floating_ip_on_change(d->floating, tables);
         if (d->dns) /* while we stop, entries are applied still */
             dns_on_change(d->dns, tables);
     }
@@ -303,7 +302,7 @@ static void start_machine(struct daemon *d)
     d->notify = notify_new(d, api_verb("cluster.health"));
     d->dns = dns_new(d);
     ingress_start(d);
-    d->floating = floating_ip_new(d);
+    floating_ip_start(d);
     reconcile_start(d);
     lease_start(d);
     copies_start(d);
@@ -464,7 +463,6 @@ static void stop_parts(struct daemon *d)
         disk_watch_free(steal(&d->task->disks));
         replication_stop(d);
         dns_free(steal(&d->dns));
-        floating_ip_free(steal(&d->floating));
     }
     if (d->task->standalone) {
         sessions_stop(d->session->sessions);

@@ -7,8 +7,8 @@
 #include "base/reason.h"
 #include "cluster/bus/bus.h"
 #include "cluster/raft/consensus.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
 #include "node/ingress/ingress.h"
 #include "node/status/diagnose.h"
 #include "node/trust/daemon_parts.h"
@@ -44,9 +44,8 @@ struct address_set {
 
 struct floating_ip {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     size_t jobs_n;
-    bool stopped;
     struct address_set addresses;
     struct node *nodes;
     size_t nodes_n;
@@ -82,12 +81,6 @@ static void on_job(void *arg)
             floating_address_drop(&job->addresses.list[i], &job->err);
 }
 
-static void release_idle(struct floating_ip *f)
-{
-    if (f->jobs_n == 0 && f->stopped)
-        uv_close((uv_handle_t *)&f->timer, free_closed);
-}
-
 static void on_job_done(void *arg)
 {
     cleanup_free struct link_job *job = arg;
@@ -95,7 +88,6 @@ static void on_job_done(void *arg)
     f->jobs_n--;
     if (memcmp(&job->addresses, &f->addresses, sizeof(f->addresses)) == 0)
         f->problem = job->err;
-    release_idle(f);
 }
 
 static void set_link(struct floating_ip *f, const struct address_set *addresses, uint32_t seconds,
@@ -105,7 +97,7 @@ static void set_link(struct floating_ip *f, const struct address_set *addresses,
     *job = (struct link_job){
         .floating = f, .addresses = *addresses, .seconds = seconds, .announce = announce};
     f->jobs_n++;
-    daemon_job(f->daemon, POOL_FLOATING_IP, on_job, on_job_done, job);
+    controller_job(f->controller, POOL_FLOATING_IP, on_job, on_job_done, job);
 }
 
 /* --- who holds them --------------------------------------------------------------------------- */
@@ -177,9 +169,9 @@ static int64_t patience_ticks(const struct floating_ip *f)
     return SILENT_TICKS + RANK_TICKS * (is_last_resort(f) ? RANKS : MIN(before_us, RANKS - 1));
 }
 
-static void on_tick(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct floating_ip *f = timer->data;
+    struct floating_ip *f = self;
     if (holds(f) && !is_fit(f))
         give_up(f, f->problem.code ? f->problem.msg : "this node is not serving the sites");
     if (!holds(f) && is_fit(f) && f->ticks >= SILENT_TICKS && f->ticks >= patience_ticks(f)) {
@@ -195,12 +187,13 @@ static void on_tick(uv_timer_t *timer)
         set_link(f, &f->addresses, 0, false);
     }
     f->ticks++;
+    controller_wake_in(f->controller, TICK_MS);
 }
 
 void floating_ip_on_message(struct floating_ip *f, int64_t from, const void *data, size_t len)
 {
     uint64_t message;
-    if (!f || f->addresses.n == 0 || len < sizeof(message))
+    if (!f || controller_is_stopped(f->controller) || f->addresses.n == 0 || len < sizeof(message))
         return;
     memcpy(&message, data, sizeof(message));
     int64_t since_ms = (int64_t)le64toh(message);
@@ -250,42 +243,51 @@ static void read_addresses(struct floating_ip *f)
         set_link(f, &gone, 0, false);
     }
     if (now.n == 0) {
-        uv_timer_stop(&f->timer);
+        controller_rest(f->controller);
         f->holder = f->ticks = 0;
-    } else if (!uv_is_active((uv_handle_t *)&f->timer)) {
-        uv_timer_start(&f->timer, on_tick, TICK_MS, TICK_MS);
+    } else {
+        controller_wake_in(f->controller, TICK_MS);
     }
 }
 
-void floating_ip_on_change(struct floating_ip *f, uint64_t tables)
+static void on_change(void *self, uint64_t tables)
 {
-    if (f && tables & TABLE_BIT(TABLE_ISSUER))
+    struct floating_ip *f = self;
+    if (tables & TABLE_BIT(TABLE_ISSUER))
         read_addresses(f);
-    if (f && f->addresses.n > 0 && tables & (TABLE_BIT(TABLE_ISSUER) | TABLE_BIT(TABLE_NODE))) {
+    if (f->addresses.n > 0) {
         record_free_list(&node_type, f->nodes, f->nodes_n);
         store_list(f->daemon->store, TABLE_NODE, BY_NONE, 0, &f->nodes, &f->nodes_n);
     }
 }
 
-struct floating_ip *floating_ip_new(struct daemon *d)
+static void stop(void *self)
 {
-    struct floating_ip *f = mem_alloc(1, sizeof(*f));
-    f->daemon = d;
-    uv_timer_init(&d->loop, &f->timer);
-    f->timer.data = f;
-    floating_ip_on_change(f, TABLE_BIT(TABLE_ISSUER));
-    f->ticks = f->nodes_n > 1 ? -START_TICKS : 0;
-    return f;
-}
-
-void floating_ip_free(struct floating_ip *f)
-{
-    if (!f)
-        return;
+    struct floating_ip *f = self;
     if (holds(f) && !f->daemon->leave && count_others(f, INT64_MAX) == 0)
         set_link(f, &f->addresses, ALONE_S, false);
-    uv_timer_stop(&f->timer);
+}
+
+static void release(void *self)
+{
+    struct floating_ip *f = self;
     record_free_list(&node_type, f->nodes, f->nodes_n);
-    f->stopped = true;
-    release_idle(f);
+    free(f);
+}
+
+static const struct controller_ops ops = {
+    .tables = TABLE_BIT(TABLE_ISSUER) | TABLE_BIT(TABLE_NODE),
+    .step = step,
+    .on_change = on_change,
+    .stop = stop,
+    .release = release,
+};
+
+void floating_ip_start(struct daemon *d)
+{
+    struct floating_ip *f = d->floating = mem_alloc(1, sizeof(*f));
+    f->daemon = d;
+    f->controller = controller_new(d, &ops, f);
+    on_change(f, TABLE_BIT(TABLE_ISSUER));
+    f->ticks = f->nodes_n > 1 ? -START_TICKS : 0;
 }

@@ -22,13 +22,7 @@ struct floating_ip;
 struct health_reply;
 
 /* Begin, on a member that is not a witness. Below, @floating may be NULL. */
-struct floating_ip *floating_ip_new(struct daemon *d);
-
-/* End. The addresses stay until another member has had time to take them. */
-void floating_ip_free(struct floating_ip *floating);
-
-/* These tables changed (a set of TABLE_BIT()). */
-void floating_ip_on_change(struct floating_ip *floating, uint64_t tables);
+void floating_ip_start(struct daemon *d);
 
 /* A BUS_FLOATING came from member @from. */
 void floating_ip_on_message(struct floating_ip *floating, int64_t from, const void *data,
