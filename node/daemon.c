@@ -135,7 +135,6 @@ static void on_watch(void *arg, uint64_t tables)
     core_on_watch(d, tables);
     if (tables & TABLE_BIT(TABLE_TOKEN))
         announcer_refresh(d);
-    autoscaler_on_change(d->autoscaler, tables);
     if (tables & TABLE_BIT(TABLE_REGISTRY))
         registries_on_change(d->trust->registries);
     if (!d->witness) {
@@ -161,7 +160,6 @@ static void on_leader(void *arg, int64_t leader_id, bool ready)
     struct daemon *d = arg;
     if (d->waiters)
         core_on_leader(d, leader_id, ready);
-    autoscaler_on_leader(d->autoscaler);
 }
 
 static int64_t on_raft_stamp(void *arg)
@@ -297,7 +295,7 @@ static void start_machine(struct daemon *d)
     d->task->netsync = netsync_new(d, on_networks);
     imagecare_start(d);
     updater_start(d);
-    d->autoscaler = autoscaler_new(d);
+    autoscaler_start(d);
     gitops_start(d);
     d->notify = notify_new(d, api_verb("cluster.health"));
     d->dns = dns_new(d);
@@ -458,7 +456,6 @@ static void stop_parts(struct daemon *d)
     offsite_stop(d);
     restores_stop(d);
     backup_downloads_stop(d);
-    autoscaler_stop(d->autoscaler);
     if (d->task->reconcile) {
         disk_watch_free(steal(&d->task->disks));
         replication_stop(d);
@@ -597,7 +594,6 @@ static void release(struct daemon *d)
     identity_free(d->identity);
     runtime_close(d->runtime);
     registries_free(d->trust->registries);
-    autoscaler_free(d->autoscaler);
     outdated_free(d->outdated);
     if (d->witness)
         close(d->lock_fd);

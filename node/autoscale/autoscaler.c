@@ -6,10 +6,9 @@
 #include "base/log.h"
 #include "cluster/raft/consensus.h"
 #include "node/autoscale/load_meter.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/tick.h"
-#include "node/member/daemon_parts.h"
-#include "node/member/propose.h"
+#include "node/member/controller_propose.h"
 #include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
 #include "store/quota_demand.h"
@@ -34,7 +33,7 @@ struct watched {
 
 struct autoscaler {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     bool stale;      /* the state has changed since @services and @nodes were read */
     bool new_leader; /* their samples are from an earlier term */
     size_t waiting;  /* answers and proposals of this round; the lists stay as they are meanwhile */
@@ -49,8 +48,6 @@ struct asking {
     struct autoscaler *autoscaler;
     struct load_node *node;
 };
-
-static void on_timer(uv_timer_t *timer);
 
 /* --- what is watched -------------------------------------------------------------------------- */
 
@@ -151,8 +148,8 @@ static int64_t shortest_period_ms(const struct autoscaler *a)
 
 static void end_round(struct autoscaler *a)
 {
-    if (--a->waiting == 0 && !a->daemon->stopping)
-        tick_next(&a->timer, on_timer, (uint64_t)shortest_period_ms(a));
+    if (--a->waiting == 0)
+        controller_tick(a->controller, shortest_period_ms(a));
 }
 
 static void on_proposed(void *arg, const struct change_result *result)
@@ -195,8 +192,8 @@ static void decide(struct autoscaler *a, struct watched *w, int64_t now_ms)
         .detail = d.problem == AUTOSCALE_UNMEASURED ? w->meter.missing : cause.data,
     };
     a->waiting++;
-    propose_change_by(a->daemon->member->propose, AUTHOR_AUTOSCALER, CHANGE_AUTOSCALE, &change,
-                      PROPOSE_TIMEOUT_MS, on_proposed, a);
+    controller_propose_by(a->controller, AUTHOR_AUTOSCALER, CHANGE_AUTOSCALE, &change, on_proposed,
+                          a);
 }
 
 static void count_answer(struct autoscaler *a)
@@ -252,12 +249,10 @@ static void ask_node(struct autoscaler *a, struct load_node *node)
     forward_call(d->reach->forward, node->id, &call, ANSWER_MS, on_reply, asking);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct autoscaler *a = timer->data;
+    struct autoscaler *a = self;
     const bool leads = consensus_is_ready(a->daemon->consensus);
-    if (a->daemon->stopping)
-        return;
     if (a->new_leader || !leads)
         forget_all(a);
     if (leads && (a->stale || a->new_leader))
@@ -283,25 +278,21 @@ static void on_timer(uv_timer_t *timer)
 
 static void wake(struct autoscaler *a)
 {
-    if (!a->daemon->stopping && a->waiting == 0 && !uv_is_active((uv_handle_t *)&a->timer) &&
-        consensus_is_ready(a->daemon->consensus))
-        tick_next(&a->timer, on_timer, SOON_MS);
+    if (a->waiting == 0 && controller_due_in_ms(a->controller) < 0 && a->daemon->leads)
+        controller_tick(a->controller, SOON_MS);
 }
 
-void autoscaler_on_change(struct autoscaler *a, uint64_t tables)
+static void on_change(void *self, uint64_t tables)
 {
-    if (!a)
-        return;
-    a->stale |=
-        (tables & (TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_TASK) | TABLE_BIT(TABLE_NODE))) != 0;
+    struct autoscaler *a = self;
+    a->stale = true;
     if (tables & TABLE_BIT(TABLE_SERVICE))
         wake(a);
 }
 
-void autoscaler_on_leader(struct autoscaler *a)
+static void on_leader(void *self)
 {
-    if (!a)
-        return;
+    struct autoscaler *a = self;
     a->new_leader = true;
     wake(a);
 }
@@ -322,25 +313,25 @@ bool autoscaler_describe(const struct autoscaler *a, int64_t service_id, struct 
     return false;
 }
 
-struct autoscaler *autoscaler_new(struct daemon *d)
+static void release(void *self)
 {
-    struct autoscaler *a = mem_alloc(1, sizeof(*a));
-    a->daemon = d;
-    uv_timer_init(&d->loop, &a->timer);
-    a->timer.data = a;
-    autoscaler_on_leader(a);
-    return a;
-}
-
-void autoscaler_stop(struct autoscaler *a)
-{
-    if (a)
-        uv_close((uv_handle_t *)&a->timer, NULL);
-}
-
-void autoscaler_free(struct autoscaler *a)
-{
-    if (a)
-        forget_all(a);
+    struct autoscaler *a = self;
+    forget_all(a);
     free(a);
+}
+
+static const struct controller_ops ops = {
+    .tables = TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_TASK) | TABLE_BIT(TABLE_NODE),
+    .step = step,
+    .on_change = on_change,
+    .on_leader = on_leader,
+    .release = release,
+};
+
+void autoscaler_start(struct daemon *d)
+{
+    struct autoscaler *a = d->autoscaler = mem_alloc(1, sizeof(*a));
+    a->daemon = d;
+    a->controller = controller_new(d, &ops, a);
+    on_leader(a);
 }

@@ -20,21 +20,9 @@ struct buf;
 struct daemon;
 
 /* Start, on a node that is not a witness. The other functions accept NULL. */
-struct autoscaler *autoscaler_new(struct daemon *d);
-
-/* These tables changed (a set of TABLE_BIT()). */
-void autoscaler_on_change(struct autoscaler *a, uint64_t tables);
-
-/* The leader has changed. */
-void autoscaler_on_leader(struct autoscaler *a);
+void autoscaler_start(struct daemon *d);
 
 /* Append the latest load of a service and what will happen next. False if there is no sample. */
 bool autoscaler_describe(const struct autoscaler *a, int64_t service_id, struct buf *out);
-
-/* Begin nothing new. */
-void autoscaler_stop(struct autoscaler *a);
-
-/* Free it, after the loop has ended. */
-void autoscaler_free(struct autoscaler *a);
 
 #endif
