@@ -138,7 +138,6 @@ static void on_watch(void *arg, uint64_t tables)
     if (tables & TABLE_BIT(TABLE_REGISTRY))
         registries_on_change(d->trust->registries);
     if (!d->witness) {
-        disk_watch_on_change(d->task->disks, tables);
         restores_on_change(d, tables);
         if (d->dns) /* while we stop, entries are applied still */
             dns_on_change(d->dns, tables);
@@ -304,7 +303,7 @@ static void start_machine(struct daemon *d)
     reconcile_start(d);
     lease_start(d);
     copies_start(d);
-    d->task->disks = disk_watch_new(d);
+    disk_watch_start(d);
     restores_on_change(d, TABLE_BIT(TABLE_OFFSITE_RESTORE));
 }
 
@@ -457,7 +456,6 @@ static void stop_parts(struct daemon *d)
     restores_stop(d);
     backup_downloads_stop(d);
     if (d->task->reconcile) {
-        disk_watch_free(steal(&d->task->disks));
         replication_stop(d);
         dns_free(steal(&d->dns));
     }

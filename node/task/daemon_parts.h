@@ -25,10 +25,10 @@ struct task_parts {
     struct quota_keeper *quotas;     /* likewise */
     struct sleepers *sleepers;       /* NULL until the first task with sleep */
     struct heard_sleep *heard_sleep; /* sleep_status.h's; a witness has it too */
-    /* Of node/volume, which volume_gate.h asks. NULL once it stops. */
+    /* Of node/volume, which volume_gate.h asks. */
     struct copies *copies;
     bool (*copy_is_mounted)(const struct copies *copies, const struct volume *volume);
-    /* Of node/usage, which keeps tasks from starting for their disk quota. NULL once it stops. */
+    /* Of node/usage, which keeps tasks from starting for their disk quota. */
     struct disk_watch *disks;
     bool (*disk_holds)(struct disk_watch *disks, struct agent *a);
     struct volume_hold *holds;           /* a list */

@@ -3,8 +3,7 @@
 
 #include "base/base.h"
 #include "node/common/daemon.h"
-#include "node/member/daemon_parts.h"
-#include "node/member/propose.h"
+#include "node/member/controller_propose.h"
 #include "node/usage/disk_watch.h"
 
 enum {
@@ -46,8 +45,8 @@ static void on_reported(void *arg, const struct change_result *result)
     w->reporting = false;
     w->must_report |= result->err.code != 0;
     w->report_ms = clock_boot_ms();
-    disk_watch_on_change(w->stopped ? NULL : w, TABLE_BIT(TABLE_DISK_REPORT));
-    disk_watch_release(w);
+    w->changed |= TABLE_BIT(TABLE_DISK_REPORT);
+    disk_watch_wake(w);
 }
 
 bool disk_publish(struct disk_watch *w, int64_t now)
@@ -66,8 +65,6 @@ bool disk_publish(struct disk_watch *w, int64_t now)
             used[change.report.stacks_n++] = own->stacks[i];
     w->must_report = false;
     w->reporting = true;
-    w->references++;
-    propose_change(d->member->propose, CHANGE_DISK_REPORT, &change, NULL, PROPOSE_TIMEOUT_MS,
-                   on_reported, w);
+    controller_propose(w->controller, CHANGE_DISK_REPORT, &change, on_reported, w);
     return false;
 }

@@ -3,7 +3,6 @@
 
 #include "base/base.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
 #include "node/common/waiters.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
@@ -63,7 +62,7 @@ static void done_scan(void *arg)
     struct disk_stack *s = arg;
     struct disk_watch *w = s->watch;
     struct disk_scan *scan = steal(&s->scan);
-    if (!w->stopped) {
+    if (!controller_is_stopped(w->controller)) {
         s->cpu_ns = scan->cpu_ns;
         if (!scan->skipped)
             take_scan(s, scan);
@@ -73,7 +72,6 @@ static void done_scan(void *arg)
             waiters_wake(w->daemon->waiters);
     }
     disk_scan_free(scan);
-    disk_watch_release(w);
 }
 
 static bool is_running(const struct agent *a)
@@ -117,8 +115,7 @@ static void start_scan(struct disk_stack *s, int64_t now)
     s->due = s->asked = false;
     s->churn = (struct disk_amount){0};
     s->looked_ms = now;
-    s->watch->references++;
-    daemon_job(d, POOL_CALLS, work_scan, done_scan, s);
+    controller_job(s->watch->controller, POOL_CALLS, work_scan, done_scan, s);
 }
 
 /* Enough has happened on the disk to take the stack over its quota, or further. */

@@ -5,6 +5,7 @@
 #ifndef WHERRY_NODE_USAGE_DISK_STACK_H
 #define WHERRY_NODE_USAGE_DISK_STACK_H
 
+#include "node/common/controller.h"
 #include "node/usage/disk_growth.h"
 
 #include <uv.h>
@@ -47,9 +48,7 @@ struct disk_stack {
 
 struct disk_watch {
     struct daemon *daemon;
-    uv_timer_t timer;
-    int references; /* the timer, jobs and a proposal */
-    bool stopped;
+    struct controller *controller;
     uint64_t changed; /* tables that were not read yet */
     bool project_quotas;
     struct disk_stack **stacks;
@@ -108,8 +107,5 @@ bool disk_publish(struct disk_watch *w, int64_t now);
 
 /* Do what is due, soon. */
 void disk_watch_wake(struct disk_watch *w);
-
-/* Give up one of its references. The last one frees it. */
-void disk_watch_release(struct disk_watch *w);
 
 #endif

@@ -2,9 +2,8 @@
 #include "node/usage/disk_watch.h"
 
 #include "base/base.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
-#include "node/common/tick.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 #include "node/usage/disk_stack.h"
@@ -25,18 +24,6 @@ static const uint64_t watched_tables = TABLE_BIT(TABLE_STACK_QUOTA) | TABLE_BIT(
                                        TABLE_BIT(TABLE_DISK_REPORT) | TABLE_BIT(TABLE_STACK) |
                                        TABLE_BIT(TABLE_VOLUME) | TABLE_BIT(TABLE_TASK) |
                                        TABLE_BIT(TABLE_SLOT_DATA) | TABLE_BIT(TABLE_STORAGE_MARK);
-
-void disk_watch_release(struct disk_watch *w)
-{
-    if (--w->references > 0)
-        return;
-    for (size_t i = 0; i < w->stacks_n; i++)
-        disk_stack_free(w->stacks[i]);
-    free(w->stacks);
-    record_release(&disk_balance_type, &w->balance);
-    record_release(&disk_report_type, &w->reported);
-    free(w);
-}
 
 /* --- what calls for a scan -------------------------------------------------------------------- */
 
@@ -122,9 +109,7 @@ static void done_lift(void *arg)
 {
     struct lifting *l = arg;
     l->watch->lifting = false;
-    if (!l->watch->stopped)
-        disk_watch_wake(l->watch);
-    disk_watch_release(l->watch);
+    disk_watch_wake(l->watch);
     free(l->keep);
     free(l);
 }
@@ -137,8 +122,7 @@ static void lift_limits(struct disk_watch *w)
         LIST_ADD(l->keep) = w->stacks[i]->project;
     w->must_lift = false;
     w->lifting = true;
-    w->references++;
-    daemon_job(w->daemon, POOL_CALLS, work_lift, done_lift, l);
+    controller_job(w->controller, POOL_CALLS, work_lift, done_lift, l);
 }
 
 static void drop_unlisted(struct disk_watch *w)
@@ -154,9 +138,9 @@ static void drop_unlisted(struct disk_watch *w)
 
 /* --- the loop --------------------------------------------------------------------------------- */
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct disk_watch *w = timer->data;
+    struct disk_watch *w = self;
     int64_t now = clock_boot_ms();
     if (w->asked_ms && now - w->asked_ms > ASKED_FOR_MS) {
         w->asked_ms = 0;
@@ -169,7 +153,7 @@ static void on_timer(uv_timer_t *timer)
     if (w->lifting) /* it could undo a limit that a scan sets now */
         return;
     if (w->stacks_n > 0 && !reconcile_has_read(w->daemon->task->reconcile)) {
-        tick_next(timer, on_timer, BUSY_POLL_MS);
+        controller_tick(w->controller, BUSY_POLL_MS);
         return;
     }
     bool polls = read_shapes(w);
@@ -179,55 +163,62 @@ static void on_timer(uv_timer_t *timer)
     bool waits = disk_schedule_scans(w, now);
     waits |= disk_publish(w, now);
     if (waits || polls)
-        tick_next(timer, on_timer,
-                  waits || now - w->busy_ms < BUSY_FOR_MS ? BUSY_POLL_MS : POLL_MS);
+        controller_tick(w->controller,
+                        waits || now - w->busy_ms < BUSY_FOR_MS ? BUSY_POLL_MS : POLL_MS);
 }
 
 void disk_watch_wake(struct disk_watch *w)
 {
-    uv_timer_start(&w->timer, on_timer, 0, 0);
+    controller_wake(w->controller);
 }
 
-struct disk_watch *disk_watch_new(struct daemon *d)
-{
-    struct disk_watch *w = mem_alloc(1, sizeof(*w));
-    *w = (struct disk_watch){.daemon = d,
-                             .references = 1,
-                             .changed = watched_tables,
-                             .project_quotas = disk_scan_has_project_quotas(d->data_dir),
-                             .must_lift = true};
-    uv_timer_init(&d->loop, &w->timer);
-    w->timer.data = w;
-    d->task->disk_holds = disk_gate_holds;
-    disk_watch_wake(w);
-    return w;
-}
-
-static void on_closed(uv_handle_t *timer)
-{
-    disk_watch_release(timer->data);
-}
-
-void disk_watch_free(struct disk_watch *w)
-{
-    if (!w)
-        return;
-    w->stopped = true;
-    for (size_t i = 0; i < w->stacks_n; i++)
-        if (w->stacks[i]->scan)
-            atomic_store(&w->stacks[i]->scan->cancel, true);
-    uv_close((uv_handle_t *)&w->timer, on_closed);
-}
-
-void disk_watch_on_change(struct disk_watch *w, uint64_t tables)
+static void on_change(void *self, uint64_t tables)
 {
     const uint64_t always =
         TABLE_BIT(TABLE_STACK_QUOTA) | TABLE_BIT(TABLE_GIT_STACK) | TABLE_BIT(TABLE_DISK_REPORT);
-    if (!w)
-        return;
+    struct disk_watch *w = self;
     w->changed |= tables & watched_tables;
-    if (tables & always || (tables & watched_tables && w->stacks_n > 0))
+    if (tables & always || w->stacks_n > 0)
         disk_watch_wake(w);
+}
+
+static void stop(void *self)
+{
+    struct disk_watch *w = self;
+    for (size_t i = 0; i < w->stacks_n; i++)
+        if (w->stacks[i]->scan)
+            atomic_store(&w->stacks[i]->scan->cancel, true);
+}
+
+static void release(void *self)
+{
+    struct disk_watch *w = self;
+    for (size_t i = 0; i < w->stacks_n; i++)
+        disk_stack_free(w->stacks[i]);
+    free(w->stacks);
+    record_release(&disk_balance_type, &w->balance);
+    record_release(&disk_report_type, &w->reported);
+    free(w);
+}
+
+static const struct controller_ops ops = {
+    .tables = watched_tables,
+    .step = step,
+    .on_change = on_change,
+    .stop = stop,
+    .release = release,
+};
+
+void disk_watch_start(struct daemon *d)
+{
+    struct disk_watch *w = d->task->disks = mem_alloc(1, sizeof(*w));
+    *w = (struct disk_watch){.daemon = d,
+                             .changed = watched_tables,
+                             .project_quotas = disk_scan_has_project_quotas(d->data_dir),
+                             .must_lift = true};
+    w->controller = controller_new(d, &ops, w);
+    d->task->disk_holds = disk_gate_holds;
+    disk_watch_wake(w);
 }
 
 /* --- for callers ------------------------------------------------------------------------------ */

@@ -17,13 +17,7 @@ struct daemon;
 struct disk_watch;
 
 /* Start. @d must have its reconcile. */
-struct disk_watch *disk_watch_new(struct daemon *d);
-
-/* Stop; the memory is freed once the work under way has ended. NULL is fine. */
-void disk_watch_free(struct disk_watch *watch);
-
-/* These tables of the state changed (a set of TABLE_BIT()). NULL is fine. */
-void disk_watch_on_change(struct disk_watch *watch, uint64_t tables);
+void disk_watch_start(struct daemon *d);
 
 /* Have @stack, or all if it is "", scanned unless that was done within @age_ms, or so recently that
  * scans would take more than a twentieth of the time. Wakes the waiters when one has ended. */
