@@ -8,8 +8,8 @@
 #include "base/reason.h"
 #include "node/backup/daemon_parts.h"
 #include "node/backup/offsite_state.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
 #include "node/member/heartbeat.h"
 #include "node/offsite/claim.h"
 #include "runtime/volume/volume_capture.h"
@@ -47,7 +47,7 @@ struct lane {
 
 struct offsite {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     bool sweeping;
     bool has_swept;    /* the files of an earlier daemon are gone */
     bool has_new_urls; /* there may be caches of other targets */
@@ -59,17 +59,16 @@ struct offsite {
     struct lane lanes[2 * OFFSITE_TARGETS_MAX];
 };
 
-static void on_timer(uv_timer_t *timer);
-static void poll_all(struct offsite *o);
+static void poll_all(void *self);
 
-/* Once the daemon stops, the loop may end before a timer fires. */
+/* Once the daemon stops there are no steps, but claims must still end. */
 static void wake(void *arg)
 {
     struct offsite *o = arg;
     if (o->daemon->stopping)
         poll_all(o);
     else
-        uv_timer_start(&o->timer, on_timer, 0, 0);
+        controller_wake(o->controller);
 }
 
 /* --- one target ------------------------------------------------------------------------------- */
@@ -243,11 +242,12 @@ static void sweep_if_due(struct offsite *o)
     o->has_new_urls = false;
     o->sweeping = true;
     store_each(o->daemon->store, TABLE_OFFSITE_TARGET, add_url, o);
-    daemon_job(o->daemon, POOL_GENERAL, do_sweep, on_swept, o);
+    controller_job(o->controller, POOL_GENERAL, do_sweep, on_swept, o);
 }
 
-static void poll_all(struct offsite *o)
+static void poll_all(void *self)
 {
+    struct offsite *o = self;
     struct daemon *d = o->daemon;
     bool synced = !d->stopping && daemon_is_synced(d), in_use = false;
     int64_t next_ms = INT64_MAX;
@@ -274,26 +274,23 @@ static void poll_all(struct offsite *o)
     }
     if (!in_use) {
         d->backup->offsite = NULL;
-        uv_close((uv_handle_t *)&o->timer, free_closed);
-    } else if (d->stopping) {
-        uv_timer_stop(&o->timer);
+        controller_end(o->controller);
     } else {
         uv_update_time(&d->loop);
-        uv_timer_start(&o->timer, on_timer, (uint64_t)MAX(next_ms - clock_boot_ms(), 1), 0);
+        controller_wake_in(o->controller, MAX(next_ms - clock_boot_ms(), 1));
     }
 }
 
-static void on_timer(uv_timer_t *timer)
-{
-    poll_all(timer->data);
-}
+static const struct controller_ops ops = {
+    .step = poll_all,
+    .release = free,
+};
 
 static void start(struct daemon *d)
 {
     struct offsite *o = mem_alloc(1, sizeof(*o));
     *o = (struct offsite){.daemon = d, .has_new_urls = true, .state_index = -1};
-    uv_timer_init(&d->loop, &o->timer);
-    o->timer.data = o;
+    o->controller = controller_new(d, &ops, o);
     d->backup->offsite = o;
     wake(o);
 }
