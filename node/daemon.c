@@ -453,7 +453,6 @@ static void stop_parts(struct daemon *d)
     controllers_stop(d);
     docker_free(steal(&d->docker));
     offsite_stop(d);
-    restores_stop(d);
     backup_downloads_stop(d);
     if (d->task->reconcile) {
         replication_stop(d);

@@ -2,10 +2,10 @@
 #include "node/restore/restores.h"
 
 #include "base/base.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/member/daemon_parts.h"
+#include "node/member/controller_propose.h"
 #include "node/member/heartbeat.h"
-#include "node/member/propose.h"
 #include "node/offsite/offsite_repository.h"
 #include "node/restore/restore_run.h"
 #include "node/restore/restore_work.h"
@@ -30,23 +30,19 @@ struct names {
 
 struct restores {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     struct restore_run **runs;
     size_t runs_n;
     bool claiming;
     int64_t claim_ms; /* boot time before which nothing is claimed */
     bool sweep_due, sweeping;
     struct names in_use; /* the sweep's */
-    bool closed;
 };
-
-static void on_timer(uv_timer_t *timer);
 
 static void wake(struct daemon *d)
 {
-    struct restores *r = d->task->restores;
-    if (r && (!uv_is_active((uv_handle_t *)&r->timer) || uv_timer_get_due_in(&r->timer) > WAKE_MS))
-        uv_timer_start(&r->timer, on_timer, WAKE_MS, 0);
+    if (d->task->restores)
+        controller_wake(d->task->restores->controller);
 }
 
 static void names_release(struct names *names)
@@ -57,30 +53,14 @@ static void names_release(struct names *names)
     *names = (struct names){0};
 }
 
-static void go_on(struct restores *r)
+static void end(void *self)
 {
-    if (r->closed && !r->claiming && !r->sweeping)
-        free(r);
-    else
-        wake(r->daemon);
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    struct restores *r = handle->data;
-    r->closed = true;
-    go_on(r);
-}
-
-void restores_stop(struct daemon *d)
-{
-    struct restores *r = steal(&d->task->restores);
-    if (!r)
-        return;
+    struct restores *r = self;
+    r->daemon->task->restores = NULL;
     for (size_t i = 0; i < r->runs_n; i++)
         restore_run_abandon(r->runs[i]);
     free(r->runs);
-    uv_close((uv_handle_t *)&r->timer, on_closed);
+    controller_end(r->controller);
 }
 
 /* --- claims ----------------------------------------------------------------------------------- */
@@ -90,7 +70,7 @@ static void on_claimed(void *arg, const struct change_result *result)
     struct restores *r = arg;
     r->claiming = false;
     r->claim_ms = result->err.code != 0 ? clock_boot_ms() + STEP_MS : 0;
-    go_on(r);
+    controller_wake(r->controller);
 }
 
 static bool suits_services(struct store *store, const struct offsite_restore *row,
@@ -129,8 +109,7 @@ static void claim(struct restores *r, const struct offsite_restore *row)
     if (r->claiming || clock_boot_ms() < r->claim_ms)
         return;
     r->claiming = true;
-    propose_change(d->member->propose, CHANGE_OFFSITE_RESTORE, &change, NULL, PROPOSE_TIMEOUT_MS,
-                   on_claimed, r);
+    controller_propose(r->controller, CHANGE_OFFSITE_RESTORE, &change, on_claimed, r);
 }
 
 /* --- work directories that are left ----------------------------------------------------------- */
@@ -146,7 +125,7 @@ static void done_sweep(void *arg)
     struct restores *r = arg;
     names_release(&r->in_use);
     r->sweeping = false;
-    go_on(r);
+    controller_wake(r->controller);
 }
 
 static void sweep(struct restores *r)
@@ -155,7 +134,7 @@ static void sweep(struct restores *r)
     r->sweeping = true;
     for (size_t i = 0; i < r->runs_n; i++)
         LIST_ADD(r->in_use.list) = str_copy(restore_run_name(r->runs[i]));
-    offsite_jobs_run(r->daemon, work_sweep, done_sweep, r);
+    controller_job(r->controller, POOL_OFFSITE, work_sweep, done_sweep, r);
 }
 
 /* --- steps ------------------------------------------------------------------------------------ */
@@ -228,7 +207,7 @@ static void add_active(void *arg, const void *row)
 }
 
 /* Returns how many restores are active in the cluster. */
-static size_t step(struct restores *r)
+static size_t step_all(struct restores *r)
 {
     cleanup_of(change_offsite_restore) struct change_offsite_restore active = {0};
     struct names ours = {0};
@@ -245,16 +224,23 @@ static size_t step(struct restores *r)
     return active.restores_n;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct restores *r = timer->data;
+    struct restores *r = self;
     struct daemon *d = r->daemon;
     const bool may_act = daemon_is_synced(d) && reconcile_has_read(d->task->reconcile);
-    if (!may_act || step(r) > 0 || r->runs_n > 0 || r->sweep_due || r->sweeping || r->claiming)
-        uv_timer_start(timer, on_timer, STEP_MS, 0);
+    if (!may_act || step_all(r) > 0 || r->runs_n > 0 || r->sweep_due || r->sweeping || r->claiming)
+        controller_wake_in(r->controller, STEP_MS);
     else
-        restores_stop(d);
+        end(r);
 }
+
+static const struct controller_ops ops = {
+    .gather_ms = WAKE_MS,
+    .step = step,
+    .stop = end,
+    .release = free,
+};
 
 void restores_on_change(struct daemon *d, uint64_t tables)
 {
@@ -266,8 +252,7 @@ void restores_on_change(struct daemon *d, uint64_t tables)
             return;
         struct restores *r = d->task->restores = mem_alloc(1, sizeof(*r));
         *r = (struct restores){.daemon = d, .sweep_due = is_left};
-        uv_timer_init(&d->loop, &r->timer);
-        r->timer.data = r;
+        r->controller = controller_new(d, &ops, r);
     }
     wake(d);
 }

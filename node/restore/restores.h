@@ -17,7 +17,4 @@ struct daemon;
  * a witness. */
 void restores_on_change(struct daemon *d, uint64_t tables);
 
-/* The daemon stops: cancel what runs. */
-void restores_stop(struct daemon *d);
-
 #endif
