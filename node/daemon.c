@@ -67,7 +67,6 @@
 #include "node/peers/addresses.h"
 #include "node/peers/forward.h"
 #include "node/registry/replication.h"
-#include "node/restore/backup_download.h"
 #include "node/restore/restores.h"
 #include "node/session/session.h"
 #include "node/session/tunnel.h"
@@ -453,7 +452,6 @@ static void stop_parts(struct daemon *d)
     controllers_stop(d);
     docker_free(steal(&d->docker));
     offsite_stop(d);
-    backup_downloads_stop(d);
     if (d->task->reconcile) {
         replication_stop(d);
         dns_free(steal(&d->dns));

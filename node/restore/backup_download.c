@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "node/call/call.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/task/daemon_parts.h"
 
@@ -27,9 +28,7 @@ struct backup_download {
     struct backup_search search;
     char *entry;
     int read_fd, write_fd;
-    uv_poll_t poll;
-    uv_timer_t timer;
-    int users; /* the two handles and the job */
+    struct controller *controller;
     bool written;
     struct err err; /* the job's until @written */
     struct api_call *call;
@@ -37,48 +36,35 @@ struct backup_download {
     int64_t piece_offset;
 };
 
-static void release(struct backup_download *dl)
+static void release(void *self)
 {
-    if (--dl->users > 0)
-        return;
+    struct backup_download *dl = self;
     backup_search_release(&dl->search);
     buf_release(&dl->piece);
     free(dl->entry);
     free(dl);
 }
 
-static void on_closed(uv_handle_t *handle)
+static void give_up(void *self)
 {
-    release(handle->data);
-}
-
-static void give_up(struct backup_download *dl)
-{
+    struct backup_download *dl = self;
     if (dl->call)
         api_fail_with(steal(&dl->call), ERR_CANCELED, "the download was canceled");
     LL_DELETE(dl->daemon->task->downloads, dl);
     atomic_store(&dl->search.repository->cancel, true);
-    uv_close((uv_handle_t *)&dl->poll, on_closed);
-    uv_close((uv_handle_t *)&dl->timer, on_closed);
+    controller_end(dl->controller);
     close(dl->read_fd);
 }
 
-void backup_downloads_stop(struct daemon *d)
-{
-    while (d->task->downloads)
-        give_up(d->task->downloads);
-}
-
 /* --- pieces ----------------------------------------------------------------------------------- */
-
-static void on_timer(uv_timer_t *timer);
 
 static void answer(struct backup_download *dl, bool end)
 {
     const struct backup_piece_reply reply = {
         .data = {(unsigned char *)dl->piece.data, dl->piece.len}, .end = end};
-    uv_poll_stop(&dl->poll);
-    uv_timer_start(&dl->timer, on_timer, IDLE_MS, 0);
+    controller_unwatch_fd(dl->controller, dl->read_fd);
+    controller_rest(dl->controller);
+    controller_wake_in(dl->controller, IDLE_MS);
     if (end && dl->err.code != 0)
         api_fail(steal(&dl->call), &dl->err);
     else
@@ -87,9 +73,9 @@ static void answer(struct backup_download *dl, bool end)
         give_up(dl);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct backup_download *dl = timer->data;
+    struct backup_download *dl = self;
     if (dl->call)
         answer(dl, false);
     else
@@ -97,11 +83,10 @@ static void on_timer(uv_timer_t *timer)
 }
 
 /* The write end is closed only once the job's result is known. */
-static void on_readable(uv_poll_t *handle, int status, int events)
+static void on_readable(void *arg)
 {
-    struct backup_download *dl = handle->data;
+    struct backup_download *dl = arg;
     const ssize_t n = read(dl->read_fd, buf_reserve(&dl->piece, PIECE_BYTES), PIECE_BYTES);
-    (void)status, (void)events;
     if (n < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     if (n < 0 || (n == 0 && !dl->written)) {
@@ -133,8 +118,8 @@ void backup_download_read(struct api_call *c, const struct backup_piece_request 
         dl->call = c;
         dl->piece_offset = request->offset;
         buf_reset(&dl->piece);
-        uv_poll_start(&dl->poll, UV_READABLE, on_readable);
-        uv_timer_start(&dl->timer, on_timer, WAIT_MS, 0);
+        controller_watch_fd(dl->controller, dl->read_fd, on_readable, dl);
+        controller_wake_in(dl->controller, WAIT_MS);
     }
 }
 
@@ -152,8 +137,13 @@ static void done_dump(void *arg)
     struct backup_download *dl = arg;
     dl->written = true;
     close(dl->write_fd);
-    release(dl);
 }
+
+static const struct controller_ops ops = {
+    .step = step,
+    .stop = give_up,
+    .release = release,
+};
 
 int backup_download_start(struct daemon *d, struct backup_search *search, const char *entry,
                           char **ret_id, struct err *err)
@@ -173,17 +163,14 @@ int backup_download_start(struct daemon *d, struct backup_search *search, const 
                                    .search = *search,
                                    .entry = str_copy(entry),
                                    .read_fd = fds[0],
-                                   .write_fd = fds[1],
-                                   .users = 3};
+                                   .write_fd = fds[1]};
     *search = (struct backup_search){0};
     random_bytes(random, sizeof(random));
     hex_encode(random, sizeof(random), dl->id);
-    check(uv_poll_init(&d->loop, &dl->poll, dl->read_fd) == 0);
-    uv_timer_init(&d->loop, &dl->timer);
-    dl->poll.data = dl->timer.data = dl;
-    uv_timer_start(&dl->timer, on_timer, IDLE_MS, 0);
+    dl->controller = controller_new(d, &ops, dl);
+    controller_wake_in(dl->controller, IDLE_MS);
     LL_APPEND(d->task->downloads, dl);
-    offsite_jobs_run(d, work_dump, done_dump, dl);
+    controller_job(dl->controller, POOL_OFFSITE, work_dump, done_dump, dl);
     *ret_id = str_copy(dl->id);
     return 0;
 }

@@ -20,7 +20,4 @@ int backup_download_start(struct daemon *d, struct backup_search *search, const 
 /* Answer @c with the next piece. */
 void backup_download_read(struct api_call *c, const struct backup_piece_request *request);
 
-/* The daemon stops: give up all downloads. */
-void backup_downloads_stop(struct daemon *d);
-
 #endif
