@@ -358,7 +358,7 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
     d->verbs->callers = callers_new(d);
     d->backup->backups = backups_new(d);
     if (!d->witness)
-        d->backup->schedule = backup_schedule_new(d);
+        backup_schedule_start(d);
     d->waiters = waiters_new(&d->loop);
     replication_on_change(d, TABLE_BIT(TABLE_PUSHED));
     offsite_start(d);
@@ -417,7 +417,6 @@ static void on_consensus_stopped(void *arg)
     sleep_status_release(d);
     callers_free(d->verbs->callers);
     d->verbs->callers = NULL;
-    backup_schedule_free(steal(&d->backup->schedule));
     backups_free(d->backup->backups);
     core_free(d);
     stop_carriers(d);

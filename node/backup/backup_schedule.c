@@ -8,9 +8,8 @@
 #include "node/backup/backup.h"
 #include "node/backup/backup_folder.h"
 #include "node/backup/daemon_parts.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
-#include "node/common/tick.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/members.h"
 
@@ -21,7 +20,7 @@ enum {
 
 struct backup_schedule {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     int64_t read_index; /* of the state when the policy was read */
     struct backup_policy policy;
     struct cron cron;
@@ -165,7 +164,7 @@ static void run(struct backup_schedule *s, job_work_cb work, job_done_cb done,
     w->keep = s->policy.keep;
     str_fill(w->file.cluster, sizeof(w->file.cluster), identity_cluster(s->daemon->identity));
     str_fill(w->file.node, sizeof(w->file.node), s->daemon->name);
-    daemon_job(s->daemon, POOL_COPIES, work, done, w);
+    controller_job(s->controller, POOL_COPIES, work, done, w);
 }
 
 static void work_free(struct backup_work *w)
@@ -279,12 +278,12 @@ static void look_done(void *arg)
         s->retry_ms = clock_boot_ms() + BACKUP_RETRY_MIN_MS;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    tick_next(timer, on_timer, LOOK_MS);
-    struct backup_schedule *s = timer->data;
+    struct backup_schedule *s = self;
+    controller_tick(s->controller, LOOK_MS);
     notice_silence(s);
-    if (s->working || s->daemon->stopping)
+    if (s->working)
         return;
     read_policy(s);
     if (s->off || !s->policy.schedule || clock_boot_ms() < s->retry_ms || (s->looked && !is_due(s)))
@@ -294,9 +293,22 @@ static void on_timer(uv_timer_t *timer)
 
 /* --- its life --------------------------------------------------------------------------------- */
 
-struct backup_schedule *backup_schedule_new(struct daemon *d)
+static void release(void *self)
 {
-    struct backup_schedule *s = mem_alloc(1, sizeof(*s));
+    struct backup_schedule *s = self;
+    record_release(&backup_policy_type, &s->policy);
+    zone_release(&s->zone);
+    free(s);
+}
+
+static const struct controller_ops ops = {
+    .step = step,
+    .release = release,
+};
+
+void backup_schedule_start(struct daemon *d)
+{
+    struct backup_schedule *s = d->backup->schedule = mem_alloc(1, sizeof(*s));
     struct node node;
     s->daemon = d;
     s->times.start_ms = daemon_now_ms(d);
@@ -306,24 +318,8 @@ struct backup_schedule *backup_schedule_new(struct daemon *d)
             err_set(&s->error, ERR_FAILED, "%s", node.backup_error);
         record_release(&node_type, &node);
     }
-    uv_timer_init(&d->loop, &s->timer);
-    s->timer.data = s;
-    tick_next(&s->timer, on_timer, LOOK_MS);
-    return s;
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    struct backup_schedule *s = handle->data;
-    record_release(&backup_policy_type, &s->policy);
-    zone_release(&s->zone);
-    free(s);
-}
-
-void backup_schedule_free(struct backup_schedule *s)
-{
-    if (s)
-        uv_close((uv_handle_t *)&s->timer, on_closed);
+    s->controller = controller_new(d, &ops, s);
+    controller_tick(s->controller, LOOK_MS);
 }
 
 /* --- saying ----------------------------------------------------------------------------------- */

@@ -26,11 +26,7 @@ struct daemon;
 struct backup_policy backup_policy_of(const struct cluster *cluster);
 
 /* Begin to look now and then. */
-struct backup_schedule *backup_schedule_new(struct daemon *d);
-
-/* End, once no job of ours can run any more; its memory is gone some turns of the loop later. NULL
- * is fine. */
-void backup_schedule_free(struct backup_schedule *s);
+void backup_schedule_start(struct daemon *d);
 
 /* Where this member's backups are. Free it. */
 char *backup_schedule_folder(const struct daemon *d);
