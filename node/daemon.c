@@ -356,7 +356,7 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
         start_machine(d);
     d->mesh = mesh_new(d, d->witness ? NULL : on_mesh);
     d->verbs->callers = callers_new(d);
-    d->backup->backups = backups_new(d);
+    backups_start(d);
     if (!d->witness)
         backup_schedule_start(d);
     d->waiters = waiters_new(&d->loop);
@@ -417,7 +417,6 @@ static void on_consensus_stopped(void *arg)
     sleep_status_release(d);
     callers_free(d->verbs->callers);
     d->verbs->callers = NULL;
-    backups_free(d->backup->backups);
     core_free(d);
     stop_carriers(d);
 }

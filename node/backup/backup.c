@@ -5,8 +5,9 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "cluster/raft/consensus.h"
+#include "node/backup/daemon_parts.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
 
 enum {
     IDLE_MS = 60000, /* a copy that nobody asks for so long is dropped */
@@ -23,7 +24,7 @@ struct copy {
 
 struct backups {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     struct copy copies[BACKUP_COPIES_MAX];
 };
 
@@ -156,8 +157,9 @@ static void make_done(void *arg)
     free(m);
 }
 
-static void drop_idle(struct backups *b)
+static void drop_idle(void *self)
 {
+    struct backups *b = self;
     int64_t now = clock_boot_ms();
     size_t kept = 0;
     for (size_t i = 0; i < BACKUP_COPIES_MAX; i++) {
@@ -166,13 +168,8 @@ static void drop_idle(struct backups *b)
             copy_release(copy);
         kept += *copy->id != '\0';
     }
-    if (kept == 0)
-        uv_timer_stop(&b->timer);
-}
-
-static void on_timer(uv_timer_t *timer)
-{
-    drop_idle(timer->data);
+    if (kept > 0)
+        controller_wake_in(b->controller, LOOK_MS);
 }
 
 int backups_take(struct backups *b, backup_ready_cb cb, void *arg, struct err *err)
@@ -205,8 +202,8 @@ int backups_take(struct backups *b, backup_ready_cb cb, void *arg, struct err *e
     if (m->state.len > BACKUP_STATE_MAX)
         err_set(&m->err, ERR_TOOBIG, "the cluster state is too large to back up (%zu bytes)",
                 m->state.len);
-    uv_timer_start(&b->timer, on_timer, LOOK_MS, LOOK_MS);
-    daemon_job(d, POOL_GENERAL, make_work, make_done, m);
+    controller_wake_in(b->controller, LOOK_MS);
+    controller_job(b->controller, POOL_GENERAL, make_work, make_done, m);
     return 0;
 }
 
@@ -261,24 +258,22 @@ void backups_drop(struct backups *b, const char *id)
 
 /* --- its life --------------------------------------------------------------------------------- */
 
-struct backups *backups_new(struct daemon *d)
+static void release(void *self)
 {
-    struct backups *b = mem_alloc(1, sizeof(*b));
-    b->daemon = d;
-    uv_timer_init(&d->loop, &b->timer);
-    b->timer.data = b;
-    return b;
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    struct backups *b = handle->data;
+    struct backups *b = self;
     for (size_t i = 0; i < BACKUP_COPIES_MAX; i++)
         copy_release(&b->copies[i]);
     free(b);
 }
 
-void backups_free(struct backups *b)
+static const struct controller_ops ops = {
+    .step = drop_idle,
+    .release = release,
+};
+
+void backups_start(struct daemon *d)
 {
-    uv_close((uv_handle_t *)&b->timer, on_closed);
+    struct backups *b = d->backup->backups = mem_alloc(1, sizeof(*b));
+    b->daemon = d;
+    b->controller = controller_new(d, &ops, b);
 }

@@ -29,10 +29,7 @@ enum {
 typedef void (*backup_ready_cb)(void *arg, const struct err *err, const char *id);
 
 /* Begin: everything happens on the loop of the daemon. */
-struct backups *backups_new(struct daemon *d);
-
-/* End, once no job of ours can run any more. */
-void backups_free(struct backups *b);
+void backups_start(struct daemon *d);
 
 /* Copy the state as it is now. @cb comes later, exactly once, unless this fails: ERR_BUSY,
  * BACKUP_COPIES_MAX are kept already. */
