@@ -444,7 +444,6 @@ static void stop_parts(struct daemon *d)
 {
     uv_timer_init(&d->loop, &stop_timer);
     uv_timer_start(&stop_timer, on_stop_timeout, STOP_JOBS_MS, 0);
-    swap_free(steal(&d->swap));
     /* No new work; what runs is finished first, what is long gives up. */
     atomic_store(&d->giving_up, true);
     controllers_stop(d);

@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "base/mem_lock.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/members.h"
 #include "node/status/diagnose_swap.h"
@@ -27,25 +27,12 @@ struct swap {
     struct daemon *daemon;
     int fd; /* /proc/swaps; -1: it cannot be watched */
     uv_poll_t poll;
-    uv_timer_t retry;
+    struct controller *controller;
     bool settling;      /* the first attempt at the file has not ended */
     struct err attempt; /* the worker's */
     struct err failure; /* of the last attempt that ended */
     bool unlocked;      /* there is swap, and the daemon's memory could not be locked */
-    bool stopped;
-    size_t references; /* the handles, and an attempt */
 };
-
-/* Returns false when it has stopped: it may be gone. */
-static bool unreference(struct swap *s)
-{
-    if (--s->references > 0)
-        return !s->stopped;
-    if (s->fd >= 0)
-        close(s->fd);
-    free(s);
-    return false;
-}
 
 static void describe_again(const struct daemon *d)
 {
@@ -105,46 +92,52 @@ static void work_file(void *arg)
         swap_file_set(d->runtime, bytes > 0 ? bytes : 0, &s->attempt);
 }
 
-static void on_retry(uv_timer_t *timer);
-
 static void done_file(void *arg)
 {
     struct swap *s = arg;
-    if (!unreference(s))
+    if (controller_is_stopped(s->controller))
         return;
     if (s->attempt.code != 0 && s->attempt.code != s->failure.code)
         log_warn("swap", "cannot apply --swap: %s", s->attempt.msg);
     s->failure = s->attempt;
     if (s->failure.code != 0 && s->failure.code != ERR_UNSUPPORTED)
-        uv_timer_start(&s->retry, on_retry, RETRY_MS, 0);
+        controller_back_off(s->controller);
     if (s->settling)
         describe_again(s->daemon);
     s->settling = false;
 }
 
-static void attempt(struct swap *s)
+static void attempt(void *self)
 {
-    s->references++;
-    daemon_job(s->daemon, POOL_GENERAL, work_file, done_file, s);
+    struct swap *s = self;
+    controller_job(s->controller, POOL_GENERAL, work_file, done_file, s);
 }
 
-static void on_retry(uv_timer_t *timer)
+static void stop(void *self)
 {
-    attempt(timer->data);
+    struct swap *s = self;
+    if (s->fd < 0)
+        return;
+    uv_close((uv_handle_t *)&s->poll, NULL);
+    close(steal_fd(&s->fd));
 }
+
+static const struct controller_ops ops = {
+    .retry_ms = RETRY_MS,
+    .step = attempt,
+    .stop = stop,
+    .release = free,
+};
 
 struct swap *swap_new(struct daemon *d)
 {
     struct swap *s = mem_alloc(1, sizeof(*s));
-    *s = (struct swap){
-        .daemon = d, .fd = open(SWAP_AREAS_PATH, O_RDONLY | O_CLOEXEC), .references = 1};
-    uv_timer_init(&d->loop, &s->retry);
-    s->retry.data = s;
+    *s = (struct swap){.daemon = d, .fd = open(SWAP_AREAS_PATH, O_RDONLY | O_CLOEXEC)};
+    s->controller = controller_new(d, &ops, s);
     if (s->fd >= 0 && uv_poll_init(&d->loop, &s->poll, s->fd) < 0)
         close(steal_fd(&s->fd));
     if (s->fd >= 0) {
         s->poll.data = s;
-        s->references++;
         uv_poll_start(&s->poll, UV_PRIORITIZED, on_areas_changed);
     }
     follow_areas(s);
@@ -155,21 +148,6 @@ void swap_start(struct swap *s)
 {
     s->settling = s->daemon->options.swap_bytes > 0;
     attempt(s);
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    unreference(handle->data);
-}
-
-void swap_free(struct swap *s)
-{
-    if (!s)
-        return;
-    s->stopped = true;
-    uv_close((uv_handle_t *)&s->retry, on_closed);
-    if (s->fd >= 0)
-        uv_close((uv_handle_t *)&s->poll, on_closed);
 }
 
 /* --- reporting -------------------------------------------------------------------------------- */

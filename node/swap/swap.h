@@ -20,9 +20,6 @@ struct swap *swap_new(struct daemon *d);
 /* Start the work on the swap file, once the daemon has its runtime and its workers. */
 void swap_start(struct swap *swap);
 
-/* Stop; the memory is freed some turns of the loop later. NULL is fine. */
-void swap_free(struct swap *swap);
-
 /* Fill the empty *@ret_swap for the node's row. */
 void swap_describe(const struct daemon *d, struct node_swap *ret_swap);
 
