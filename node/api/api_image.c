@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "node/api/api.h"
 #include "node/call/elsewhere.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/images/imagejob.h"
@@ -70,14 +71,14 @@ struct attended {
 
 /* Of this process: one daemon a process; loop only. NULL while there are none. */
 static struct attendance {
-    uv_timer_t timer;
+    struct controller *controller;
     struct daemon *daemon;
     struct attended list[UPLOADS_MAX];
 } * attendance;
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct attendance *all = timer->data;
+    struct attendance *all = self;
     size_t left = 0;
     for (size_t i = 0; i < UPLOADS_MAX; i++) {
         struct attended *a = &all->list[i];
@@ -88,19 +89,23 @@ static void on_timer(uv_timer_t *timer)
         }
         left += *a->id != '\0';
     }
-    if (left == 0 || all->daemon->stopping) {
-        attendance = NULL;
-        uv_close((uv_handle_t *)timer, free_closed);
-    }
+    if (left == 0)
+        controller_end(steal(&attendance)->controller);
+    else
+        controller_wake_in(all->controller, UPLOAD_LOOK_MS);
 }
+
+static const struct controller_ops ops = {
+    .step = step,
+    .release = free,
+};
 
 static void begin_attendance(struct daemon *d)
 {
     attendance = mem_alloc(1, sizeof(*attendance));
     attendance->daemon = d;
-    uv_timer_init(&d->loop, &attendance->timer);
-    attendance->timer.data = attendance;
-    uv_timer_start(&attendance->timer, on_timer, UPLOAD_LOOK_MS, UPLOAD_LOOK_MS);
+    attendance->controller = controller_new(d, &ops, attendance);
+    controller_wake_in(attendance->controller, UPLOAD_LOOK_MS);
 }
 
 /* The caller of upload @id is there; with @beats it will say so again. */
