@@ -142,7 +142,6 @@ static void on_watch(void *arg, uint64_t tables)
             dns_on_change(d->dns, tables);
     }
     offsite_on_change(d, tables);
-    callers_on_change(d->verbs->callers, tables);
     docker_on_change(d->docker, tables);
     waiters_wake(d->waiters);
 }
@@ -355,7 +354,7 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
     if (!d->witness)
         start_machine(d);
     d->mesh = mesh_new(d, d->witness ? NULL : on_mesh);
-    d->verbs->callers = callers_new(d);
+    callers_start(d);
     backups_start(d);
     if (!d->witness)
         backup_schedule_start(d);
@@ -415,8 +414,6 @@ static void on_consensus_stopped(void *arg)
     waiters_free(d->waiters);
     d->waiters = NULL;
     sleep_status_release(d);
-    callers_free(d->verbs->callers);
-    d->verbs->callers = NULL;
     core_free(d);
     stop_carriers(d);
 }

@@ -18,9 +18,10 @@
 #include "cluster/rpc/server.h"
 #include "cluster/source.h"
 #include "node/api/api.h"
+#include "node/api/daemon_parts.h"
 #include "node/auth/rights.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/tick.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/heartbeat.h"
 #include "node/member/propose.h"
@@ -64,7 +65,7 @@ struct refused {
 
 struct callers {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     struct api_call *watched;
     struct refused *refused;
     size_t refused_n;
@@ -265,8 +266,9 @@ int64_t callers_members_sum(const struct callers *callers)
     return callers->members_sum;
 }
 
-void callers_on_change(struct callers *callers, uint64_t tables)
+static void on_change(void *self, uint64_t tables)
 {
+    struct callers *callers = self;
     if (tables & TABLE_BIT(TABLE_TOKEN))
         look(callers);
     if (tables & TABLE_BIT(TABLE_NODE))
@@ -336,8 +338,6 @@ static void refused_free(struct refused *r)
     free(r);
 }
 
-static void on_timer(uv_timer_t *timer);
-
 /* Keep @c for its refusal. */
 static void refuse_later(struct callers *callers, struct api_call *c, const struct call *call,
                          const char *source, const struct err *err)
@@ -362,7 +362,7 @@ static void refuse_later(struct callers *callers, struct api_call *c, const stru
     r->next = callers->refused;
     callers->refused = r;
     callers->refused_n++;
-    uv_timer_start(&callers->timer, on_timer, TICK_MS, TICK_MS);
+    controller_wake_in(callers->controller, TICK_MS);
 }
 
 /* The time of @r has come, or its token has become known meanwhile. True: it is through. */
@@ -485,34 +485,44 @@ int callers_admit(struct callers *callers, struct api_call *c, const struct call
 
 /* --- beginning and end ------------------------------------------------------------------------ */
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct callers *callers = timer->data;
+    struct callers *callers = self;
     int64_t now = clock_boot_ms();
     settle_all(callers);
     if (callers->refused_n == 0)
-        tick_next(timer, on_timer, LOOK_MS);
+        controller_tick(callers->controller, LOOK_MS);
+    else
+        controller_wake_in(callers->controller, TICK_MS);
     if (now < callers->look_ms)
         return;
     callers->look_ms = now + LOOK_MS - TICK_MS;
     look(callers);
 }
 
-struct callers *callers_new(struct daemon *d)
+static void stop(void *self)
 {
-    struct callers *callers = mem_alloc(1, sizeof(*callers));
-    callers->daemon = d;
-    uv_timer_init(&d->loop, &callers->timer);
-    callers->timer.data = callers;
-    sum_addresses(callers);
-    tick_next(&callers->timer, on_timer, LOOK_MS);
-    return callers;
-}
-
-void callers_free(struct callers *callers)
-{
+    struct callers *callers = self;
     settle_all(callers);
     while (callers->watched)
         callers_done(callers->watched);
-    uv_close((uv_handle_t *)&callers->timer, free_closed);
+    callers->daemon->verbs->callers = NULL;
+}
+
+static const struct controller_ops ops = {
+    .flags = CONTROLLER_STOPS_LAST,
+    .tables = TABLE_BIT(TABLE_TOKEN) | TABLE_BIT(TABLE_NODE),
+    .step = step,
+    .on_change = on_change,
+    .stop = stop,
+    .release = free,
+};
+
+void callers_start(struct daemon *d)
+{
+    struct callers *callers = d->verbs->callers = mem_alloc(1, sizeof(*callers));
+    callers->daemon = d;
+    callers->controller = controller_new(d, &ops, callers);
+    sum_addresses(callers);
+    controller_tick(callers->controller, LOOK_MS);
 }

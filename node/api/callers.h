@@ -40,10 +40,7 @@ enum {
 };
 
 /* Begin: everything happens on the loop of the daemon. */
-struct callers *callers_new(struct daemon *d);
-
-/* End: refusals that wait are said now. Its memory is gone some turns of the loop later. */
-void callers_free(struct callers *callers);
+void callers_start(struct daemon *d);
 
 /* Find out who made @call, which came from elsewhere. 0: c->caller is filled in, and the call is
  * watched until callers_done(). ERR_UNAVAILABLE: nobody is served now, the call is still the
@@ -58,9 +55,6 @@ int callers_check_state(struct daemon *d, struct err *err);
 
 /* @c is answered. Fine when it is not watched. */
 void callers_done(struct api_call *c);
-
-/* @tables (a set of TABLE_BIT()) of the state changed. */
-void callers_on_change(struct callers *callers, uint64_t tables);
 
 /* Where the members take calls, as wire_addresses_sum(). */
 int64_t callers_members_sum(const struct callers *callers);
