@@ -447,7 +447,6 @@ static void stop_parts(struct daemon *d)
     docker_free(steal(&d->docker));
     offsite_stop(d);
     if (d->task->reconcile) {
-        replication_stop(d);
         dns_free(steal(&d->dns));
     }
     if (d->task->standalone) {

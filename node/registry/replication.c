@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/job_pools.h"
 #include "node/images/blob_verbs.h"
 #include "node/images/daemon_parts.h"
 #include "node/images/fileset_gc.h"
@@ -24,7 +24,7 @@ enum {
 };
 
 struct image_replication {
-    uv_timer_t timer;
+    struct controller *controller;
     struct daemon *daemon;
     bool counting;
 };
@@ -116,25 +116,26 @@ static void read_state(struct count *c, struct store *store)
     c->gone.seen_index = store_index(store);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct image_replication *u = timer->data;
+    struct image_replication *u = self;
     struct daemon *d = u->daemon;
     char **up;
     size_t up_n, members = fileset_gc_members(d->store, &up, &up_n);
     bool ours = up_n > 0 && (str_equal(up[0], d->name) || str_equal(up[1], d->name));
     image_strings_free(up);
-    if (!ours || d->stopping)
+    controller_wake_in(u->controller, LOOK_MS);
+    if (!ours)
         return;
     if (u->counting || !daemon_is_synced(d) || restored_cluster_lacks_images(d->store)) {
-        uv_timer_start(timer, on_timer, SOON_MS, LOOK_MS);
+        controller_wake(u->controller);
         return;
     }
     struct count *c = mem_alloc(1, sizeof(*c));
     *c = (struct count){.daemon = d, .members = members};
     read_state(c, d->store);
     u->counting = true;
-    daemon_job(d, POOL_IMAGES, work, on_counted, c);
+    controller_job(u->controller, POOL_IMAGES, work, on_counted, c);
 }
 
 static void tell_runtime(struct daemon *d)
@@ -154,6 +155,12 @@ static void tell_runtime(struct daemon *d)
     record_free_list(&pushed_type, rows, n);
 }
 
+static const struct controller_ops ops = {
+    .gather_ms = SOON_MS,
+    .step = step,
+    .release = free,
+};
+
 void replication_on_change(struct daemon *d, uint64_t tables)
 {
     struct image_replication *u = d->images->upkeep;
@@ -163,20 +170,15 @@ void replication_on_change(struct daemon *d, uint64_t tables)
     if (tables & TABLE_BIT(TABLE_PUSHED))
         tell_runtime(d);
     if (store_count(d->store, TABLE_PUSHED) == 0) {
-        replication_stop(d);
+        if (u)
+            controller_end(steal(&d->images->upkeep)->controller);
         return;
     }
     if (!u) {
         u = d->images->upkeep = mem_alloc(1, sizeof(*u));
-        uv_timer_init(&d->loop, &u->timer);
-        u->timer.data = u;
+        u->controller = controller_new(d, &ops, u);
         u->daemon = d;
     }
-    uv_timer_start(&u->timer, on_timer, SOON_MS, LOOK_MS);
-}
-
-void replication_stop(struct daemon *d)
-{
-    if (d->images->upkeep)
-        uv_close((uv_handle_t *)&steal(&d->images->upkeep)->timer, free_closed);
+    controller_rest(u->controller); /* until the changes have settled */
+    controller_wake(u->controller);
 }

@@ -17,7 +17,4 @@ struct daemon;
 /* @tables (a set of TABLE_BIT()) of the state changed. */
 void replication_on_change(struct daemon *d, uint64_t tables);
 
-/* The daemon stops. The memory is gone some turns of the loop later. */
-void replication_stop(struct daemon *d);
-
 #endif
