@@ -462,7 +462,6 @@ static void stop_daemon(struct daemon *d, int code, const struct err *err)
         return;
     d->stopping = true;
     farewell_end(d);
-    repair_stop(d);
     announcer_refresh(d);
     d->exit_code = code;
     if (err)

@@ -10,6 +10,7 @@
 #include "cluster/log/acknowledged.h"
 #include "cluster/pki/identity.h"
 #include "cluster/raft/consensus.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/disk/copy.h"
 #include "node/disk/log_state.h"
@@ -31,10 +32,11 @@ enum {
 
 struct repair {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     struct peers peers;
     size_t next;
     size_t asking;
+    int64_t pause_ms;                           /* between two questions */
     unsigned char request_id[REQUEST_ID_BYTES]; /* one for all: only one new id is given out */
     int64_t said_ms;
     struct err why;     /* what is wrong with the log */
@@ -57,18 +59,11 @@ static void set_waiting(struct repair *r, const struct err *err)
     log_warn("repair", "%s", r->text);
 }
 
-static void on_closed(uv_handle_t *handle)
+static void end(void *self)
 {
-    struct repair *r = handle->data;
-    record_release(&peers_type, &r->peers);
-    free(r);
-}
-
-void repair_stop(struct daemon *d)
-{
-    struct repair *r = steal(&d->join->repair);
-    if (r)
-        uv_close((uv_handle_t *)&r->timer, on_closed);
+    struct repair *r = self;
+    r->daemon->join->repair = NULL;
+    controller_end(r->controller);
 }
 
 /* In this order: a crash in between finds the new id, and sets aside what is not its log. */
@@ -106,19 +101,20 @@ static void on_answer(void *arg, const struct err *failed, const void *data, siz
     if (err.code != 0) {
         set_waiting(r, &err);
     } else {
-        repair_stop(d);
+        end(r);
         if (replace_log(d, w.raft_id, &err) < 0)
             daemon_stop(d, err.code, &err);
     }
     record_release(&welcome_type, &w);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct repair *r = timer->data;
+    struct repair *r = self;
     struct daemon *d = r->daemon;
     unsigned char ca_hash[32];
     struct err err;
+    controller_wake_in(r->controller, r->pause_ms);
     if (r->asking >= ASKED_MAX || r->asking >= r->peers.members_n)
         return;
     if (!identity_ca_hash(d->identity, ca_hash)) {
@@ -127,7 +123,7 @@ static void on_timer(uv_timer_t *timer)
         return;
     }
     const struct known_peer *peer = &r->peers.members[r->next++ % r->peers.members_n];
-    uv_timer_set_repeat(&r->timer, r->next % r->peers.members_n == 0 ? FAILED_MS : ASK_MS);
+    r->pause_ms = r->next % r->peers.members_n == 0 ? FAILED_MS : ASK_MS;
     struct admission question = {.renew = {r->request_id, sizeof(r->request_id)},
                                  .node = {.id = identity_node_id(d->identity)}};
     cleanup_buf struct buf message = BUF_INIT;
@@ -136,6 +132,19 @@ static void on_timer(uv_timer_t *timer)
     cleanup_free char *address = book_best_address(peer, daemon_has_only_ipv6(d));
     bus_join(d->bus, str_or_empty(address), ca_hash, message.data, message.len, on_answer, d);
 }
+
+static void release(void *self)
+{
+    struct repair *r = self;
+    record_release(&peers_type, &r->peers);
+    free(r);
+}
+
+static const struct controller_ops ops = {
+    .step = step,
+    .stop = end,
+    .release = release,
+};
 
 int repair_begin(struct daemon *d, struct err *err)
 {
@@ -164,9 +173,9 @@ int repair_begin(struct daemon *d, struct err *err)
     struct err begin;
     err_set(&begin, ERR_UNAVAILABLE, "nodes to contact: %zu", peers.members_n);
     set_waiting(r, &begin);
-    uv_timer_init(&d->loop, &r->timer);
-    r->timer.data = r;
-    uv_timer_start(&r->timer, on_timer, 0, ASK_MS);
+    r->controller = controller_new(d, &ops, r);
+    r->pause_ms = ASK_MS;
+    controller_wake(r->controller);
     d->join->repair = r;
     return 0;
 }
@@ -226,7 +235,8 @@ bool repair_again(struct daemon *d)
 {
     if (!d->join->repair)
         return false;
-    uv_timer_start(&d->join->repair->timer, on_timer, 0, ASK_MS);
+    d->join->repair->pause_ms = ASK_MS;
+    controller_wake(d->join->repair->controller);
     return true;
 }
 

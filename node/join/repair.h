@@ -38,9 +38,6 @@ int repair_log_started(struct daemon *d, int64_t raft_id, struct err *err);
 /* Why this member is not at work, and what it waits for; NULL when it is. Borrowed. */
 const char *repair_text(const struct daemon *d);
 
-/* Stop waiting, if it does; nothing of it is left on the loop after the next turn. */
-void repair_stop(struct daemon *d);
-
 /* The other side: a member asks for a new raft id. */
 void repair_answer(struct daemon *d, struct bus_stranger *stranger, const struct admission *a,
                    const struct bytes *public_key);
