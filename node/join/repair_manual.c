@@ -11,6 +11,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "cluster/raft/consensus.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/disk/log_state.h"
 #include "node/join/daemon_parts.h"
@@ -30,7 +31,7 @@ enum {
 
 struct request {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     int64_t deadline_ms;
     bool handing; /* the leadership, on */
     repair_cb cb;
@@ -41,8 +42,8 @@ static void end(struct request *r, const struct err *err)
 {
     if (err->code != 0 && !r->daemon->stopping)
         members_end_own_turn(r->daemon->member->members);
+    controller_end(r->controller); /* first: the callback may stop the daemon */
     r->cb(r->arg, err);
-    uv_close((uv_handle_t *)&r->timer, free_closed);
 }
 
 static void give_up_log(struct request *r)
@@ -56,19 +57,18 @@ static void give_up_log(struct request *r)
     end(r, &err);
 }
 
-static void on_timer(uv_timer_t *timer);
-
 static void on_answer(void *arg, const struct err *failed, const struct reply *reply)
 {
     struct request *r = arg;
     struct err err = *failed;
+    controller_drop(r->controller);
     if (err.code == 0)
         reply_get_err(reply, &err);
     else /* it may have handed over and left for a new log itself */
         err_set_from(&err, failed, failed->code, "the leader did not respond (%.120s): try again",
                      failed->msg);
-    if (err.code == ERR_NOTLEADER) /* or not yet */
-        uv_timer_start(&r->timer, on_timer, POLL_MS, POLL_MS);
+    if (err.code == ERR_NOTLEADER && !r->daemon->stopping) /* or not yet */
+        controller_wake_in(r->controller, POLL_MS);
     else if (err.code == 0 ||
              err.code == ERR_UNSUPPORTED) /* a leader of release 0.8.0 is not asked */
         give_up_log(r);
@@ -81,12 +81,13 @@ static void on_handed(struct daemon *d)
     (void)d; /* the timer sees who leads */
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct request *r = timer->data;
+    struct request *r = self;
     struct daemon *d = r->daemon;
-    int64_t leader = consensus_leader(d->consensus);
+    int64_t leader = d->stopping ? 0 : consensus_leader(d->consensus);
     struct err err;
+    controller_wake_in(r->controller, POLL_MS);
     if (d->stopping || clock_boot_ms() >= r->deadline_ms) {
         err_set(&err, ERR_UNAVAILABLE,
                 "no other node is the leader, and only a leader can approve discarding this node's "
@@ -97,10 +98,24 @@ static void on_timer(uv_timer_t *timer)
         handover(d, on_handed);
     } else if (leader != 0 && leader != d->id) {
         struct call call = {.verb = (char[]){"member.repair"}};
-        uv_timer_stop(&r->timer);
+        controller_rest(r->controller);
+        controller_hold(r->controller);
         forward_call(d->reach->forward, leader, &call, ANSWER_MS, on_answer, r);
     }
 }
+
+static void stop(void *self)
+{
+    struct request *r = self;
+    if (!controller_is_busy(r->controller))
+        step(r);
+}
+
+static const struct controller_ops ops = {
+    .step = step,
+    .stop = stop,
+    .release = free,
+};
 
 void repair_manually(struct daemon *d, repair_cb cb, void *arg)
 {
@@ -123,7 +138,6 @@ void repair_manually(struct daemon *d, repair_cb cb, void *arg)
     struct request *r = mem_alloc(1, sizeof(*r));
     *r = (struct request){
         .daemon = d, .deadline_ms = clock_boot_ms() + LEADER_MS, .cb = cb, .arg = arg};
-    uv_timer_init(&d->loop, &r->timer);
-    r->timer.data = r;
-    uv_timer_start(&r->timer, on_timer, 0, POLL_MS);
+    r->controller = controller_new(d, &ops, r);
+    controller_wake(r->controller);
 }
