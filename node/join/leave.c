@@ -6,6 +6,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "cluster/raft/consensus.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/disk/log_state.h"
 #include "node/join/daemon_parts.h"
@@ -32,7 +33,7 @@ enum leave_state {
 
 struct leave {
     struct daemon *daemon;
-    uv_timer_t timer;
+    struct controller *controller;
     enum leave_state state;
     int64_t deadline_ms;
     char author[AUTHOR_NAME_SIZE];
@@ -56,7 +57,7 @@ static void answer(struct leave *l, const struct err *err)
 static void end(struct leave *l)
 {
     l->daemon->leave = NULL;
-    uv_close((uv_handle_t *)&l->timer, free_closed);
+    controller_end(l->controller);
 }
 
 static void give_up(struct leave *l, const struct err *err)
@@ -91,9 +92,9 @@ static void on_removed(void *arg, const struct change_result *result)
         give_up(l, &result->err);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    struct leave *l = timer->data;
+    struct leave *l = self;
     struct daemon *d = l->daemon;
     struct err err;
     if (d->stopping) {
@@ -102,6 +103,7 @@ static void on_timer(uv_timer_t *timer)
         end(l);
         return;
     }
+    controller_wake_in(l->controller, POLL_MS);
     if (d->removed && l->state != LEAVE_EMPTY)
         note_left(l); /* the others were quicker than the answer */
     /* What was proposed has its own time: given up earlier it could still be done. */
@@ -144,6 +146,13 @@ int leave_check(const struct daemon *d, struct err *err)
     return 0;
 }
 
+static const struct controller_ops ops = {
+    .flags = CONTROLLER_STOPS_LAST,
+    .step = step,
+    .stop = step,
+    .release = free,
+};
+
 void leave_begin(struct daemon *d, const char *author, leave_cb cb, void *arg)
 {
     struct err err;
@@ -159,9 +168,8 @@ void leave_begin(struct daemon *d, const char *author, leave_cb cb, void *arg)
                         .arg = arg};
     str_fill(l->author, sizeof(l->author), author);
     d->leave = l;
-    uv_timer_init(&d->loop, &l->timer);
-    l->timer.data = l;
-    uv_timer_start(&l->timer, on_timer, 0, POLL_MS);
+    l->controller = controller_new(d, &ops, l);
+    controller_wake(l->controller);
 }
 
 /* --- afterwards --------------------------------------------------------------------------------
