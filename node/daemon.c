@@ -384,7 +384,6 @@ static void stop_carriers(struct daemon *d)
     controllers_close(d);
     if (d->session->asking) {
         waiters_free(steal(&d->session->asking));
-        sessions_free(steal(&d->session->sessions));
         tunnels_free(steal(&d->session->tunnels));
     }
     if (d->bus)
@@ -450,7 +449,6 @@ static void stop_parts(struct daemon *d)
         dns_free(steal(&d->dns));
     }
     if (d->task->standalone) {
-        sessions_stop(d->session->sessions);
         tunnels_stop(d->session->tunnels);
     }
     job_pools_stop(d, on_jobs_stopped);
@@ -556,7 +554,7 @@ static int open_parts(struct daemon *d, struct err *err)
         d->images->blobs = blobs_new(d);
         builds_sweep(d);
         d->image_peers = blobs_peers(d->images->blobs);
-        d->session->sessions = sessions_new(d);
+        sessions_start(d);
         d->session->tunnels = tunnels_new(d);
         d->session->asking = waiters_new(&d->loop);
         standalone_start(d);

@@ -4,8 +4,10 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "node/call/call.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/common/waiters.h"
+#include "node/session/daemon_parts.h"
 #include "node/session/session_internal.h"
 #include "runtime/container/attach.h"
 
@@ -306,9 +308,9 @@ void session_on_connected(struct session *s, int fd, const struct err *err)
 /* --- the clock ---------------------------------------------------------------------------------
  */
 
-static void on_timer(uv_timer_t *timer)
+static void tick(void *self)
 {
-    struct sessions *all = timer->data;
+    struct sessions *all = self;
     int64_t now = clock_boot_ms();
     for (struct session *s = all->list, *next; s; s = next) {
         next = s->next;
@@ -318,21 +320,13 @@ static void on_timer(uv_timer_t *timer)
         else if (waits)
             step(s);
     }
-    if (!all->list)
-        uv_timer_stop(&all->timer);
+    if (all->list)
+        controller_wake_in(all->controller, TICK_MS);
 }
 
-struct sessions *sessions_new(struct daemon *d)
+static void stop(void *self)
 {
-    struct sessions *all = mem_alloc(1, sizeof(*all));
-    all->daemon = d;
-    uv_timer_init(&d->loop, &all->timer);
-    all->timer.data = all;
-    return all;
-}
-
-void sessions_stop(struct sessions *all)
-{
+    struct sessions *all = self;
     struct err err;
     err_set(&err, ERR_UNAVAILABLE, "this node is shutting down");
     for (struct session *s = all->list, *next; s; s = next) {
@@ -347,15 +341,17 @@ void sessions_stop(struct sessions *all)
     }
 }
 
-static void on_all_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
+static const struct controller_ops ops = {
+    .step = tick,
+    .stop = stop,
+    .release = free,
+};
 
-void sessions_free(struct sessions *all)
+void sessions_start(struct daemon *d)
 {
-    check(!all->list);
-    uv_close((uv_handle_t *)&all->timer, on_all_closed);
+    struct sessions *all = d->session->sessions = mem_alloc(1, sizeof(*all));
+    all->daemon = d;
+    all->controller = controller_new(d, &ops, all);
 }
 
 struct session *session_new(struct sessions *all, const char *id, const char *owner)
@@ -368,8 +364,7 @@ struct session *session_new(struct sessions *all, const char *id, const char *ow
     s->next = all->list;
     all->list = s;
     all->n++;
-    if (!uv_is_active((uv_handle_t *)&all->timer))
-        uv_timer_start(&all->timer, on_timer, TICK_MS, TICK_MS);
+    controller_wake_in(all->controller, TICK_MS);
     return s;
 }
 

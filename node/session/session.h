@@ -33,13 +33,7 @@ enum {
 };
 
 /* Begin: everything happens on the loop of the daemon. */
-struct sessions *sessions_new(struct daemon *d);
-
-/* Answer all calls that wait: this member stops. Before the jobs are stopped. */
-void sessions_stop(struct sessions *all);
-
-/* End, when no job runs any more; commands run on. */
-void sessions_free(struct sessions *all);
+void sessions_start(struct daemon *d);
 
 /* The session of that id, NULL: there is none. */
 struct session *session_find(struct sessions *all, const char *id);

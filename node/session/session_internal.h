@@ -53,7 +53,7 @@ struct sessions {
     struct daemon *daemon;
     struct session *list;
     size_t n;
-    uv_timer_t timer;
+    struct controller *controller;
 };
 
 /* A session that connects; it is found from now on. */
