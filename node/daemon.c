@@ -384,7 +384,6 @@ static void stop_carriers(struct daemon *d)
     controllers_close(d);
     if (d->session->asking) {
         waiters_free(steal(&d->session->asking));
-        tunnels_free(steal(&d->session->tunnels));
     }
     if (d->bus)
         bus_stop(d->bus, NULL, NULL);
@@ -449,7 +448,6 @@ static void stop_parts(struct daemon *d)
         dns_free(steal(&d->dns));
     }
     if (d->task->standalone) {
-        tunnels_stop(d->session->tunnels);
     }
     job_pools_stop(d, on_jobs_stopped);
 }
@@ -555,7 +553,7 @@ static int open_parts(struct daemon *d, struct err *err)
         builds_sweep(d);
         d->image_peers = blobs_peers(d->images->blobs);
         sessions_start(d);
-        d->session->tunnels = tunnels_new(d);
+        tunnels_start(d);
         d->session->asking = waiters_new(&d->loop);
         standalone_start(d);
         mount_watch_start(d);

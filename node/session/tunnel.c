@@ -4,8 +4,10 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "node/call/call.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/common/waiters.h"
+#include "node/session/daemon_parts.h"
 #include "node/session/session.h"
 #include "node/session/tunnel_internal.h"
 
@@ -236,9 +238,9 @@ static bool has_room(const struct tunnels *all, const char *owner)
     return all->connections_n < TUNNEL_CONNECTIONS_MAX && n < TUNNEL_CONNECTIONS_EACH_MAX;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void tick(void *self)
 {
-    struct tunnels *all = timer->data;
+    struct tunnels *all = self;
     struct err err;
     int64_t now = clock_boot_ms();
     for (struct tunnel *t = all->list, *next; t; t = next) {
@@ -252,8 +254,8 @@ static void on_timer(uv_timer_t *timer)
             discard(t, &err);
         }
     }
-    if (!all->list)
-        uv_timer_stop(&all->timer);
+    if (all->list)
+        controller_wake_in(all->controller, TICK_MS);
 }
 
 static struct tunnel *tunnel_new(struct tunnels *all, const char *name, const char *owner)
@@ -264,8 +266,7 @@ static struct tunnel *tunnel_new(struct tunnels *all, const char *name, const ch
     str_fill(t->owner, sizeof(t->owner), owner);
     t->next = all->list;
     all->list = t;
-    if (!uv_is_active((uv_handle_t *)&all->timer))
-        uv_timer_start(&all->timer, on_timer, TICK_MS, TICK_MS);
+    controller_wake_in(all->controller, TICK_MS);
     return t;
 }
 
@@ -306,25 +307,24 @@ void tunnel_end(struct tunnels *all, struct api_call *c, const struct port_reque
     api_reply(c, &(struct empty){0});
 }
 
-struct tunnels *tunnels_new(struct daemon *d)
+static void stop(void *self)
 {
-    struct tunnels *all = mem_alloc(1, sizeof(*all));
-    all->daemon = d;
-    uv_timer_init(&d->loop, &all->timer);
-    all->timer.data = all;
-    return all;
-}
-
-void tunnels_stop(struct tunnels *all)
-{
+    struct tunnels *all = self;
     struct err err;
     err_set(&err, ERR_UNAVAILABLE, "this node is shutting down");
     while (all->list)
         discard(all->list, &err);
 }
 
-void tunnels_free(struct tunnels *all)
+static const struct controller_ops ops = {
+    .step = tick,
+    .stop = stop,
+    .release = free,
+};
+
+void tunnels_start(struct daemon *d)
 {
-    check(!all->list);
-    uv_close((uv_handle_t *)&all->timer, free_closed);
+    struct tunnels *all = d->session->tunnels = mem_alloc(1, sizeof(*all));
+    all->daemon = d;
+    all->controller = controller_new(d, &ops, all);
 }

@@ -30,14 +30,7 @@ enum {
 };
 
 /* Begin: everything happens on the loop of the daemon. */
-struct tunnels *tunnels_new(struct daemon *d);
-
-/* Cut all connections and answer all calls that wait: this member stops. Before the jobs are
- * stopped. */
-void tunnels_stop(struct tunnels *all);
-
-/* End, when no job runs any more. */
-void tunnels_free(struct tunnels *all);
+void tunnels_start(struct daemon *d);
 
 /* Where a connection goes; one of the two is set. */
 struct tunnel_target {

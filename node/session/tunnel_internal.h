@@ -55,7 +55,7 @@ struct tunnels {
     struct daemon *daemon;
     struct tunnel *list;
     size_t connections_n;
-    uv_timer_t timer;
+    struct controller *controller;
 };
 
 /* --- tunnel.c --- */
