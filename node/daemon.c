@@ -358,7 +358,7 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
     backups_start(d);
     if (!d->witness)
         backup_schedule_start(d);
-    d->waiters = waiters_new(&d->loop);
+    d->waiters = waiters_new(d);
     replication_on_change(d, TABLE_BIT(TABLE_PUSHED));
     offsite_start(d);
     blobs_on_member(d->images->blobs);
@@ -383,7 +383,7 @@ static void stop_carriers(struct daemon *d)
 {
     controllers_close(d);
     if (d->session->asking) {
-        waiters_free(steal(&d->session->asking));
+        d->session->asking = NULL;
     }
     if (d->bus)
         bus_stop(d->bus, NULL, NULL);
@@ -409,7 +409,6 @@ static void on_consensus_stopped(void *arg)
         return;
     }
     controllers_close(d);
-    waiters_free(d->waiters);
     d->waiters = NULL;
     sleep_status_release(d);
     core_free(d);
@@ -554,7 +553,7 @@ static int open_parts(struct daemon *d, struct err *err)
         d->image_peers = blobs_peers(d->images->blobs);
         sessions_start(d);
         tunnels_start(d);
-        d->session->asking = waiters_new(&d->loop);
+        d->session->asking = waiters_new(d);
         standalone_start(d);
         mount_watch_start(d);
     }

@@ -3,9 +3,9 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "node/common/controller.h"
 
 #include <stdlib.h>
-#include <uv.h>
 
 struct waiter {
     struct waiter *next;
@@ -15,7 +15,7 @@ struct waiter {
 };
 
 struct waiters {
-    uv_timer_t timer;
+    struct controller *controller;
     struct waiter *list;
     int count;
 };
@@ -40,33 +40,36 @@ static void ask_all(struct waiters *w, bool last)
             w->list = list;
         }
     }
-    if (!w->list)
-        uv_timer_stop(&w->timer);
+    if (w->list)
+        controller_wake_in(w->controller, POLL_MS);
+    else
+        controller_rest(w->controller);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void step(void *self)
 {
-    ask_all(timer->data, false);
+    ask_all(self, false);
 }
 
-struct waiters *waiters_new(struct uv_loop_s *loop)
+static void stop(void *self)
 {
-    struct waiters *w = mem_alloc(1, sizeof(*w));
-    uv_timer_init(loop, &w->timer);
-    w->timer.data = w;
-    return w;
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
-void waiters_free(struct waiters *w)
-{
+    struct waiters *w = self;
     while (w->list)
         ask_all(w, true);
-    uv_close((uv_handle_t *)&w->timer, on_closed);
+}
+
+static const struct controller_ops ops = {
+    .flags = CONTROLLER_STOPS_LAST,
+    .step = step,
+    .stop = stop,
+    .release = free,
+};
+
+struct waiters *waiters_new(struct daemon *d)
+{
+    struct waiters *w = mem_alloc(1, sizeof(*w));
+    w->controller = controller_new(d, &ops, w);
+    return w;
 }
 
 void waiters_add(struct waiters *w, int64_t wait_ms, waiter_poll poll, void *arg)
@@ -80,8 +83,7 @@ void waiters_add(struct waiters *w, int64_t wait_ms, waiter_poll poll, void *arg
     waiter->next = w->list;
     w->list = waiter;
     w->count++;
-    if (!uv_is_active((uv_handle_t *)&w->timer))
-        uv_timer_start(&w->timer, on_timer, POLL_MS, POLL_MS);
+    controller_wake_in(w->controller, POLL_MS);
 }
 
 int waiters_count(const struct waiters *w)

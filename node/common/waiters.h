@@ -5,7 +5,7 @@
  * What is waited for is a poll: a function that is asked again whenever the state changed, after
  * waiters_wake() and every 100 ms, until it says it is done. From its deadline on it is
  * told that this is the last time: it should be done then, and is asked again until it is. At
- * waiters_free() it must be. Loop thread.
+ * controllers_close() it must be. Loop thread.
  */
 #ifndef WHERRY_NODE_COMMON_WAITERS_H
 #define WHERRY_NODE_COMMON_WAITERS_H
@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct uv_loop_s;
+struct daemon;
 struct waiters;
 
 enum {
@@ -24,10 +24,7 @@ enum {
 typedef bool (*waiter_poll)(void *arg, bool last);
 
 /* Begin: everything happens on the loop of the daemon. */
-struct waiters *waiters_new(struct uv_loop_s *loop);
-
-/* Every waiter is asked a last time and must be done; then everything is freed. */
-void waiters_free(struct waiters *w);
+struct waiters *waiters_new(struct daemon *d);
 
 /* Ask @poll now, and if it is not done for at most @wait_ms (capped at WAIT_MAX_MS). */
 void waiters_add(struct waiters *w, int64_t wait_ms, waiter_poll poll, void *arg);
