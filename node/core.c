@@ -116,6 +116,8 @@ void core_on_peer(struct daemon *d, int64_t id, bool up)
 
 void core_free(struct daemon *d)
 {
+    if (!d->reach->addresses)
+        return;
     addresses_free(d->reach->addresses);
     introduce_free(d->member->introduce);
 }

@@ -5,9 +5,9 @@
  * How changes and reads get to the leader, who is alive, who belongs to the cluster, the leader's
  * loop, reports. They talk to the consensus, the store and the bus only, so the simulation
  * (tests/sim/cluster) runs just these, put together by just this. What needs the machine is wired
- * in daemon.c.
+ * in parts.c.
  *
- *     core_start → core_on_* … → core_close → core_free
+ *     core_start → core_on_* … → controllers_close → controllers_free → core_free
  *
  * Everything runs on the loop of the daemon. d->store, d->consensus and d->bus are there.
  */
@@ -34,7 +34,7 @@ void core_on_leader(struct daemon *d, int64_t leader_id, bool ready);
 /* The connection to member @id came up, or closed. */
 void core_on_peer(struct daemon *d, int64_t id, bool up);
 
-/* After core_close(), when nobody uses the rest any more: free it. */
+/* Free the parts that are no controllers, if they were started. */
 void core_free(struct daemon *d);
 
 #endif

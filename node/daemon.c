@@ -2,8 +2,6 @@
 /* The life of the daemon: it opens its parts from the bottom up and closes them top down. */
 #include "node/common/daemon.h"
 #include "node/api/daemon_parts.h"
-#include "node/backup/daemon_parts.h"
-#include "node/git/gitops.h"
 #include "node/images/daemon_parts.h"
 #include "node/join/daemon_parts.h"
 #include "node/member/daemon_parts.h"
@@ -22,29 +20,20 @@
 #include "cluster/pki/keyring.h"
 #include "cluster/raft/consensus.h"
 #include "cluster/rpc/server.h"
-#include "node/acme/sites.h"
 #include "node/address_watch.h"
 #include "node/again.h"
 #include "node/api/api.h"
-#include "node/api/callers.h"
-#include "node/autoscale/autoscaler.h"
 #include "node/await_address.h"
-#include "node/backup/backup.h"
-#include "node/backup/backup_schedule.h"
 #include "node/backup/restore.h"
-#include "node/builds/builds.h"
 #include "node/common/controller.h"
 #include "node/common/job_pools.h"
 #include "node/common/stalls.h"
-#include "node/common/waiters.h"
 #include "node/core.h"
 #include "node/describe.h"
 #include "node/discovery/announcer.h"
 #include "node/disk/copy.h"
-#include "node/dns/dns.h"
 #include "node/docker/docker.h"
 #include "node/images/blobs.h"
-#include "node/images/imagecare.h"
 #include "node/ingress/floating_ip.h"
 #include "node/ingress/haproxy.h"
 #include "node/ingress/ingress.h"
@@ -61,23 +50,13 @@
 #include "node/member/witness.h"
 #include "node/mesh/mesh.h"
 #include "node/mesh/routing.h"
-#include "node/notify/notify.h"
-#include "node/offsite/offsite.h"
 #include "node/own_address.h"
+#include "node/parts.h"
 #include "node/peers/addresses.h"
 #include "node/peers/forward.h"
-#include "node/registry/replication.h"
-#include "node/restore/restores.h"
-#include "node/session/session.h"
-#include "node/session/tunnel.h"
 #include "node/swap/swap.h"
-#include "node/task/lease.h"
-#include "node/task/mount_watch.h"
-#include "node/task/netsync.h"
 #include "node/task/reconcile.h"
-#include "node/task/report.h"
 #include "node/task/sleep_status.h"
-#include "node/task/standalone.h"
 #include "node/task/task_drain.h"
 #include "node/tidy.h"
 #include "node/trust/certs.h"
@@ -86,9 +65,6 @@
 #include "node/ui/daemon_parts.h"
 #include "node/ui/login_links.h"
 #include "node/update/outdated.h"
-#include "node/update/updater.h"
-#include "node/usage/disk_watch.h"
-#include "node/volume/copies.h"
 #include "node/watchdog.h"
 #include "node/web/web.h"
 #include "runtime/common/registry.h"
@@ -130,20 +106,7 @@ static void on_watch(void *arg, uint64_t tables)
         return; /* still loading */
     /* After a large entry timers would be due at once, and make a long turn longer. */
     uv_update_time(&d->loop);
-    replication_on_change(d, tables); /* first: proposals that end below read the catalog */
-    core_on_watch(d, tables);
-    if (tables & TABLE_BIT(TABLE_TOKEN))
-        announcer_refresh(d);
-    if (tables & TABLE_BIT(TABLE_REGISTRY))
-        registries_on_change(d->trust->registries);
-    if (!d->witness) {
-        restores_on_change(d, tables);
-        if (d->dns) /* while we stop, entries are applied still */
-            dns_on_change(d->dns, tables);
-    }
-    offsite_on_change(d, tables);
-    docker_on_change(d->docker, tables);
-    waiters_wake(d->waiters);
+    parts_on_change(d, tables);
 }
 
 static int on_raft_send(void *arg, int64_t to, bool bulk, const void *data, size_t len)
@@ -270,41 +233,6 @@ static int start_bus(struct daemon *d, struct err *err)
     return bus_start(&config, &d->bus, err);
 }
 
-/* The address that names are asked at is there now, and other members may be reached. */
-static void on_networks(struct daemon *d)
-{
-    if (!d->dns)
-        return; /* we stop */
-    dns_listen(d->dns);
-    dns_on_change(d->dns, TABLE_BIT(TABLE_NODE));
-    ingress_on_change(d->ingress, 0);
-}
-
-static void on_mesh(struct daemon *d)
-{
-    netsync_request(d->task->netsync);
-}
-
-/* What runs services. */
-static void start_machine(struct daemon *d)
-{
-    sites_start(d);
-    d->task->netsync = netsync_new(d, on_networks);
-    imagecare_start(d);
-    updater_start(d);
-    autoscaler_start(d);
-    gitops_start(d);
-    d->notify = notify_new(d, api_verb("cluster.health"));
-    d->dns = dns_new(d);
-    ingress_start(d);
-    floating_ip_start(d);
-    reconcile_start(d);
-    lease_start(d);
-    copies_start(d);
-    disk_watch_start(d);
-    restores_on_change(d, TABLE_BIT(TABLE_OFFSITE_RESTORE));
-}
-
 static int start_member(struct daemon *d, bool bootstrap, struct err *err)
 {
     cleanup_free char *raft_dir = str_printf("%s/raft", d->data_dir);
@@ -347,21 +275,7 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
     copy_load(d);
     if (!expected && repair_log_started(d, raft_id, err) < 0)
         return err->code;
-    core_start(d);
-    space_start(d);
-    keys_start(d);
-    certs_start(d);
-    if (!d->witness)
-        start_machine(d);
-    d->mesh = mesh_new(d, d->witness ? NULL : on_mesh);
-    callers_start(d);
-    backups_start(d);
-    if (!d->witness)
-        backup_schedule_start(d);
-    d->waiters = waiters_new(d);
-    replication_on_change(d, TABLE_BIT(TABLE_PUSHED));
-    offsite_start(d);
-    blobs_on_member(d->images->blobs);
+    parts_start(d, STAGE_NODE);
     members_on_change(d->member->members);
     keys_on_change(d->trust->keys);
     certs_on_change(d->trust->certs);
@@ -382,9 +296,8 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
 static void stop_carriers(struct daemon *d)
 {
     controllers_close(d);
-    if (d->session->asking) {
-        d->session->asking = NULL;
-    }
+    d->waiters = d->session->asking = NULL;
+    sleep_status_release(d);
     if (d->bus)
         bus_stop(d->bus, NULL, NULL);
     d->bus = NULL;
@@ -404,14 +317,6 @@ static void on_consensus_stopped(void *arg)
     struct daemon *d = arg;
     d->consensus = NULL;
     space_reclaim(d);
-    if (!d->waiters) { /* it failed before the parts were made */
-        stop_carriers(d);
-        return;
-    }
-    controllers_close(d);
-    d->waiters = NULL;
-    sleep_status_release(d);
-    core_free(d);
     stop_carriers(d);
 }
 
@@ -440,14 +345,7 @@ static void stop_parts(struct daemon *d)
     uv_timer_start(&stop_timer, on_stop_timeout, STOP_JOBS_MS, 0);
     /* No new work; what runs is finished first, what is long gives up. */
     atomic_store(&d->giving_up, true);
-    controllers_stop(d);
-    docker_free(steal(&d->docker));
-    offsite_stop(d);
-    if (d->task->reconcile) {
-        dns_free(steal(&d->dns));
-    }
-    if (d->task->standalone) {
-    }
+    parts_stop(d);
     job_pools_stop(d, on_jobs_stopped);
 }
 
@@ -546,17 +444,7 @@ static int open_parts(struct daemon *d, struct err *err)
         return err->code;
     api_clean_uploads(d);
     job_pools_start(d);
-    if (!d->witness) {
-        swap_start(d->swap);
-        d->images->blobs = blobs_new(d);
-        builds_sweep(d);
-        d->image_peers = blobs_peers(d->images->blobs);
-        sessions_start(d);
-        tunnels_start(d);
-        d->session->asking = waiters_new(d);
-        standalone_start(d);
-        mount_watch_start(d);
-    }
+    parts_start(d, STAGE_MACHINE);
     if (!identity_is_member(d->identity)) {
         restore_clean(d);
         log_info("node", "%s is not part of a cluster yet: run 'wherry init' or 'wherry join'",
@@ -570,6 +458,7 @@ static int open_parts(struct daemon *d, struct err *err)
 
 static void release(struct daemon *d)
 {
+    core_free(d);
     store_free(d->store);
     quota_release(&d->verbs->quota);
     keyring_free(d->keyring);

@@ -1,0 +1,246 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/parts.h"
+
+#include "base/base.h"
+#include "node/acme/sites.h"
+#include "node/api/api.h"
+#include "node/api/callers.h"
+#include "node/autoscale/autoscaler.h"
+#include "node/backup/backup.h"
+#include "node/backup/backup_schedule.h"
+#include "node/builds/builds.h"
+#include "node/common/controller.h"
+#include "node/common/daemon.h"
+#include "node/common/waiters.h"
+#include "node/core.h"
+#include "node/discovery/announcer.h"
+#include "node/dns/dns.h"
+#include "node/docker/docker.h"
+#include "node/git/gitops.h"
+#include "node/images/blobs.h"
+#include "node/images/daemon_parts.h"
+#include "node/images/imagecare.h"
+#include "node/ingress/floating_ip.h"
+#include "node/ingress/ingress.h"
+#include "node/member/space.h"
+#include "node/mesh/mesh.h"
+#include "node/notify/notify.h"
+#include "node/offsite/offsite.h"
+#include "node/registry/replication.h"
+#include "node/restore/restores.h"
+#include "node/session/daemon_parts.h"
+#include "node/session/session.h"
+#include "node/session/tunnel.h"
+#include "node/swap/swap.h"
+#include "node/task/daemon_parts.h"
+#include "node/task/lease.h"
+#include "node/task/mount_watch.h"
+#include "node/task/netsync.h"
+#include "node/task/reconcile.h"
+#include "node/task/standalone.h"
+#include "node/trust/certs.h"
+#include "node/trust/daemon_parts.h"
+#include "node/trust/keys.h"
+#include "node/trust/registries.h"
+#include "node/update/updater.h"
+#include "node/usage/disk_watch.h"
+#include "node/volume/copies.h"
+
+/* --- what connects parts that may not include each other -------------------------------------- */
+
+/* The address of the name server exists now, and other nodes may be reached. */
+static void on_networks(struct daemon *d)
+{
+    dns_listen(d->dns);
+    dns_on_change(d->dns, TABLE_BIT(TABLE_NODE));
+    ingress_on_change(d->ingress, 0);
+}
+
+static void start_network(struct daemon *d)
+{
+    d->task->netsync = netsync_new(d, on_networks);
+}
+
+static void on_mesh(struct daemon *d)
+{
+    netsync_request(d->task->netsync);
+}
+
+static void start_mesh(struct daemon *d)
+{
+    d->mesh = mesh_new(d, d->witness ? NULL : on_mesh);
+}
+
+static void start_notify(struct daemon *d)
+{
+    d->notify = notify_new(d, api_verb("cluster.health"));
+}
+
+/* --- parts with an interface of their own ----------------------------------------------------- */
+
+static void start_swap(struct daemon *d)
+{
+    swap_start(d->swap);
+}
+
+static void start_blobs(struct daemon *d)
+{
+    d->images->blobs = blobs_new(d);
+    d->image_peers = blobs_peers(d->images->blobs);
+}
+
+static void share_blobs(struct daemon *d)
+{
+    blobs_on_member(d->images->blobs);
+}
+
+static void start_container_waiters(struct daemon *d)
+{
+    d->session->asking = waiters_new(d);
+}
+
+static void start_waiters(struct daemon *d)
+{
+    d->waiters = waiters_new(d);
+}
+
+static void wake_waiters(struct daemon *d, uint64_t tables)
+{
+    (void)tables;
+    waiters_wake(d->waiters);
+}
+
+static void start_dns(struct daemon *d)
+{
+    d->dns = dns_new(d);
+}
+
+static void tell_dns(struct daemon *d, uint64_t tables)
+{
+    if (d->dns) /* entries are still applied while the daemon stops */
+        dns_on_change(d->dns, tables);
+}
+
+static void stop_dns(struct daemon *d)
+{
+    if (d->dns)
+        dns_free(steal(&d->dns));
+}
+
+static void tell_docker(struct daemon *d, uint64_t tables)
+{
+    docker_on_change(d->docker, tables);
+}
+
+static void stop_docker(struct daemon *d)
+{
+    docker_free(steal(&d->docker));
+}
+
+static void tell_announcer(struct daemon *d, uint64_t tables)
+{
+    if (tables & TABLE_BIT(TABLE_TOKEN))
+        announcer_refresh(d);
+}
+
+static void tell_registries(struct daemon *d, uint64_t tables)
+{
+    if (tables & TABLE_BIT(TABLE_REGISTRY))
+        registries_on_change(d->trust->registries);
+}
+
+static void start_replication(struct daemon *d)
+{
+    replication_on_change(d, TABLE_BIT(TABLE_PUSHED));
+}
+
+static void start_restores(struct daemon *d)
+{
+    restores_on_change(d, TABLE_BIT(TABLE_OFFSITE_RESTORE));
+}
+
+/* --- the table -------------------------------------------------------------------------------- */
+
+enum {
+    ALL_NODES,
+    NO_WITNESS,
+};
+
+static const struct part {
+    enum part_stage stage;
+    int nodes;
+    void (*start)(struct daemon *d);
+    /* These two are for a part that is no controller, or has one only while it is in use. Its
+     * stop() is also called if it has not started. */
+    void (*on_change)(struct daemon *d, uint64_t tables);
+    void (*stop)(struct daemon *d);
+} parts[] = {
+    {STAGE_MACHINE, NO_WITNESS, .start = start_swap},
+    {STAGE_MACHINE, NO_WITNESS, .start = start_blobs},
+    {STAGE_MACHINE, NO_WITNESS, .start = builds_sweep},
+    {STAGE_MACHINE, NO_WITNESS, .start = sessions_start},
+    {STAGE_MACHINE, NO_WITNESS, .start = tunnels_start},
+    {STAGE_MACHINE, NO_WITNESS, .start = start_container_waiters},
+    {STAGE_MACHINE, NO_WITNESS, .start = standalone_start},
+    {STAGE_MACHINE, NO_WITNESS, .start = mount_watch_start},
+    /* Before the core, where proposals end that read the catalog of pushed images. */
+    {STAGE_NODE, NO_WITNESS, .start = start_replication, .on_change = replication_on_change},
+    {STAGE_NODE, ALL_NODES, .start = core_start, .on_change = core_on_watch},
+    {STAGE_NODE, ALL_NODES, .start = space_start},
+    {STAGE_NODE, ALL_NODES, .start = keys_start},
+    {STAGE_NODE, ALL_NODES, .start = certs_start},
+    {STAGE_NODE, ALL_NODES, .on_change = tell_announcer},
+    {STAGE_NODE, ALL_NODES, .on_change = tell_registries},
+    {STAGE_NODE, NO_WITNESS, .start = sites_start},
+    {STAGE_NODE, NO_WITNESS, .start = start_network},
+    {STAGE_NODE, NO_WITNESS, .start = imagecare_start},
+    {STAGE_NODE, NO_WITNESS, .start = updater_start},
+    {STAGE_NODE, NO_WITNESS, .start = autoscaler_start},
+    {STAGE_NODE, NO_WITNESS, .start = gitops_start},
+    {STAGE_NODE, NO_WITNESS, .start = start_notify},
+    {STAGE_NODE, NO_WITNESS, .start = start_dns, .on_change = tell_dns, .stop = stop_dns},
+    {STAGE_NODE, NO_WITNESS, .start = ingress_start},
+    {STAGE_NODE, NO_WITNESS, .start = floating_ip_start},
+    {STAGE_NODE, NO_WITNESS, .start = reconcile_start},
+    {STAGE_NODE, NO_WITNESS, .start = lease_start},
+    {STAGE_NODE, NO_WITNESS, .start = copies_start},
+    {STAGE_NODE, NO_WITNESS, .start = disk_watch_start},
+    {STAGE_NODE, NO_WITNESS, .start = start_restores, .on_change = restores_on_change},
+    {STAGE_NODE, ALL_NODES, .start = start_mesh},
+    {STAGE_NODE, ALL_NODES, .start = backups_start},
+    {STAGE_NODE, NO_WITNESS, .start = backup_schedule_start},
+    {STAGE_NODE, ALL_NODES, .start = offsite_start, .on_change = offsite_on_change,
+     .stop = offsite_stop},
+    {STAGE_NODE, ALL_NODES, .on_change = tell_docker, .stop = stop_docker},
+    /* After all that its callers may wait for. */
+    {STAGE_NODE, ALL_NODES, .start = start_waiters, .on_change = wake_waiters},
+    {STAGE_NODE, ALL_NODES, .start = callers_start},
+    {STAGE_NODE, ALL_NODES, .start = share_blobs},
+};
+
+static bool is_here(const struct daemon *d, const struct part *part)
+{
+    return part->nodes == ALL_NODES || !d->witness;
+}
+
+void parts_start(struct daemon *d, enum part_stage stage)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
+        if (parts[i].stage == stage && parts[i].start && is_here(d, &parts[i]))
+            parts[i].start(d);
+}
+
+void parts_on_change(struct daemon *d, uint64_t tables)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
+        if (parts[i].on_change && is_here(d, &parts[i]))
+            parts[i].on_change(d, tables);
+}
+
+void parts_stop(struct daemon *d)
+{
+    for (size_t i = ARRAY_SIZE(parts); i-- > 0;)
+        if (parts[i].stop && is_here(d, &parts[i]))
+            parts[i].stop(d);
+    controllers_stop(d);
+}
