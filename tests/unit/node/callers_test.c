@@ -8,6 +8,7 @@
 
 #include "base/digest.h"
 #include "node/member/space.h"
+#include "tests/unit/node/controllers.h"
 
 enum {
     CALLS_MAX = 200,
@@ -181,15 +182,16 @@ static int setup(void **state)
     uv_loop_init(&d.loop);
     d.store = world->store;
     d.address = (char *)(uintptr_t) "10.0.0.3:7400";
-    callers = callers_new(&d);
+    static struct verbs_parts verbs;
+    d.verbs = &verbs;
+    callers_start(&d);
+    callers = verbs.callers;
     return 0;
 }
 
 static int teardown(void **state)
 {
-    callers_free(callers);
-    uv_run(&d.loop, UV_RUN_DEFAULT);
-    assert_int_equal(uv_loop_close(&d.loop), 0);
+    assert_int_equal(end_controllers(&d), 0);
     return world_teardown(state);
 }
 
@@ -209,14 +211,14 @@ static int64_t add_token(char letter, int64_t expires_ms)
                                                    .hash = {hash, sizeof(hash)},
                                                    .expires_ms = expires_ms}};
     int64_t id = must(world, CHANGE_TOKEN_CREATE, &create);
-    callers_on_change(callers, TABLE_BIT(TABLE_TOKEN));
+    controllers_on_change(&d, TABLE_BIT(TABLE_TOKEN));
     return id;
 }
 
 static void take_back(int64_t id)
 {
     must(world, CHANGE_TOKEN_DELETE, &(struct change_token_delete){.token_id = id});
-    callers_on_change(callers, TABLE_BIT(TABLE_TOKEN));
+    controllers_on_change(&d, TABLE_BIT(TABLE_TOKEN));
 }
 
 /* A call with the token of that letter. NULL when it was not let in now. */
@@ -238,7 +240,7 @@ static struct api_call *call_with(char letter)
 static void tick(int64_t ms)
 {
     boot_ms += ms;
-    on_timer(&callers->timer);
+    step(callers);
 }
 
 static void a_good_token_gets_in(void **state)
@@ -347,7 +349,7 @@ static void another_secret_ends_the_old_ones_calls(void **state)
     int64_t id = add_token('1', 0);
     struct api_call *c = call_with('1');
     must(world, CHANGE_TOKEN_ROTATE, &(struct change_token_rotate){.token_id = id, .hash = HASH_B});
-    callers_on_change(callers, TABLE_BIT(TABLE_TOKEN));
+    controllers_on_change(&d, TABLE_BIT(TABLE_TOKEN));
     assert_int_equal(cut, 1);
     assert_int_equal(ended_connections, 1);
     answered(c);

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "tests/unit/node/controllers.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -81,10 +82,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     (void)state;
-    if (d.reach->forward)
-        forward_free(d.reach->forward);
-    uv_run(&d.loop, UV_RUN_DEFAULT);
-    return uv_loop_close(&d.loop);
+    return end_controllers(&d);
 }
 
 static int64_t call_n2(struct end *e, int64_t timeout_ms)
@@ -125,10 +123,10 @@ static void a_reply_ends_it_once(void **state)
 static void an_answer_to_an_earlier_process_is_none_to_us(void **state)
 {
     (void)state;
-    struct end before = {0}, now = {0};
+    static struct end before; /* its call ends with the daemon */
+    struct end now = {0};
     call_n2(&before, 1000);
     int64_t earlier = sent_id;
-    forward_free(d.reach->forward);
     d.reach->forward = forward_new(&d);
     call_n2(&now, 1000);
     reply(2, earlier, 5);
@@ -240,8 +238,7 @@ static void a_stop_ends_all(void **state)
     struct end e[2] = {{0}};
     call_n2(&e[0], 60000);
     call_n2(&e[1], 60000);
-    forward_free(d.reach->forward);
-    d.reach->forward = NULL;
+    controllers_close(&d);
     assert_int_equal(e[0].code, ERR_UNKNOWN);
     assert_int_equal(e[1].times, 1);
     uv_run(&d.loop, UV_RUN_DEFAULT);

@@ -5,6 +5,7 @@
 
 #include "node/member/daemon_parts.h"
 #include "node/member/heartbeat.c" /* NOLINT(bugprone-suspicious-include) */
+#include "tests/unit/node/controllers.h"
 
 static int64_t boot_ms;
 static int64_t leader_id;
@@ -155,9 +156,7 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-    heartbeat_free(beats);
-    uv_run(&d.loop, UV_RUN_DEFAULT);
-    assert_int_equal(uv_loop_close(&d.loop), 0);
+    assert_int_equal(end_controllers(&d), 0);
     return world_teardown(state);
 }
 
@@ -313,7 +312,7 @@ static void the_judge_does_not_wait_for_its_next_beat(void **state)
     boot_ms += 245;
     on_judge_check(&beats->judge_check);
     assert_true(is_up(3));
-    assert_int_equal(uv_timer_get_due_in(&beats->judge_timer), 5);
+    assert_int_equal(controller_due_in_ms(beats->judging), 5);
 }
 
 static void a_new_leader_gives_each_one_time_to_live(void **state)

@@ -2,6 +2,8 @@
 /* The leader's loop: it never sleeps while there is something to do, nor spins when it cannot. */
 #include "../store/world.h"
 
+#include "tests/unit/node/controllers.h"
+
 #include "node/leader/leader.c" /* NOLINT(bugprone-suspicious-include) */
 
 static struct world *world;
@@ -44,7 +46,7 @@ static void on_watch(void *arg, uint64_t tables)
 {
     (void)arg;
     if (l)
-        leader_on_change(l, tables);
+        controllers_on_change(&d, tables);
 }
 
 static int setup(void **state)
@@ -87,25 +89,21 @@ static void settle(int code)
 static int teardown(void **state)
 {
     settle(ERR_CANCELED);
-    struct leader *old = l;
     l = NULL;
-    leader_free(old);
-    heartbeat_free(member_parts.heartbeat);
-    uv_run(&d.loop, UV_RUN_DEFAULT);
-    assert_int_equal(uv_loop_close(&d.loop), 0);
+    assert_int_equal(end_controllers(&d), 0);
     return world_teardown(state);
 }
 
 /* When the loop next does something by itself; -1: only when something changes. */
 static int64_t due_in(void)
 {
-    return uv_is_active((uv_handle_t *)&l->timer) ? (int64_t)uv_timer_get_due_in(&l->timer) : -1;
+    return controller_due_in_ms(l->controller);
 }
 
 static void round_of(void)
 {
-    uv_timer_stop(&l->timer);
-    on_timer(&l->timer);
+    controller_rest(l->controller);
+    run_round(l);
 }
 
 static void deploy_web(int64_t replicas)
@@ -119,7 +117,7 @@ static void it_places_what_is_missing_then_rests(void **state)
     (void)state;
     deploy_web(3);
     assert_int_equal(due_in(), -1); /* we do not lead */
-    leader_on_leader(l, true);
+    controllers_on_leader(&d, true);
     assert_int_equal(due_in(), 0);
     round_of();
     assert_int_equal(proposed, 3);
@@ -134,7 +132,7 @@ static void a_change_meanwhile_is_seen_afterwards(void **state)
 {
     (void)state;
     deploy_web(1);
-    leader_on_leader(l, true);
+    controllers_on_leader(&d, true);
     round_of();
     deploy_web(2);
     assert_true(l->dirty);
@@ -149,7 +147,7 @@ static void refusals_are_tried_again_later_and_later(void **state)
 {
     (void)state;
     deploy_web(1);
-    leader_on_leader(l, true);
+    controllers_on_leader(&d, true);
     int64_t before = 0;
     for (int i = 0; i < 12; i++) {
         round_of();
@@ -167,11 +165,11 @@ static void steps_of_an_earlier_term_do_not_stop_it(void **state)
 {
     (void)state;
     deploy_web(1);
-    leader_on_leader(l, true);
+    controllers_on_leader(&d, true);
     round_of();
-    leader_on_leader(l, false);
+    controllers_on_leader(&d, false);
     assert_int_equal(due_in(), -1);
-    leader_on_leader(l, true);
+    controllers_on_leader(&d, true);
     round_of(); /* nothing yet: a step is still out */
     assert_int_equal(proposed, 1);
     settle(ERR_NOTLEADER);
@@ -179,8 +177,8 @@ static void steps_of_an_earlier_term_do_not_stop_it(void **state)
     round_of();
     assert_int_equal(proposed, 2);
     /* The same, and the step ends well without changing anything. */
-    leader_on_leader(l, false);
-    leader_on_leader(l, true);
+    controllers_on_leader(&d, false);
+    controllers_on_leader(&d, true);
     round_of();
     l->outstanding--;
     waiting_n--;
@@ -194,7 +192,7 @@ static void steps_of_an_earlier_term_do_not_stop_it(void **state)
 static void changes_that_keep_coming_do_not_put_a_round_off_for_ever(void **state)
 {
     (void)state;
-    leader_on_leader(l, true);
+    controllers_on_leader(&d, true);
     round_of();
     deploy_web(1);
     l->dirty_ms -= SETTLE_MAX_MS;
@@ -205,17 +203,17 @@ static void changes_that_keep_coming_do_not_put_a_round_off_for_ever(void **stat
 static void it_rests_after_services_changed_in_vain_but_not_from_other_changes(void **state)
 {
     (void)state;
-    leader_on_leader(l, true);
+    controllers_on_leader(&d, true);
     round_of();
-    leader_on_change(l, TABLE_BIT(TABLE_SERVICE));
+    controllers_on_change(&d, TABLE_BIT(TABLE_SERVICE));
     round_of();
     assert_true(l->rest_ms > 0);
     l->rest_ms += 3600000; /* however slow this machine is */
-    leader_on_change(l, TABLE_BIT(TABLE_SERVICE));
+    controllers_on_change(&d, TABLE_BIT(TABLE_SERVICE));
     l->dirty_ms += 3600000;
-    leader_on_change(l, TABLE_BIT(TABLE_SERVICE));
+    controllers_on_change(&d, TABLE_BIT(TABLE_SERVICE));
     assert_true(due_in() > SETTLE_MS);
-    leader_on_change(l, TABLE_BIT(TABLE_TASK));
+    controllers_on_change(&d, TABLE_BIT(TABLE_TASK));
     assert_in_range(due_in(), 0, SETTLE_MS);
     round_of();
     assert_int_equal(l->rest_ms, 0);
@@ -224,8 +222,8 @@ static void it_rests_after_services_changed_in_vain_but_not_from_other_changes(v
 static void a_follower_does_nothing(void **state)
 {
     (void)state;
-    leader_on_leader(l, true);
-    leader_on_leader(l, false);
+    controllers_on_leader(&d, true);
+    controllers_on_leader(&d, false);
     deploy_web(3);
     assert_int_equal(due_in(), -1);
     round_of();

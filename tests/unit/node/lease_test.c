@@ -9,6 +9,7 @@
 #include "node/peers/read.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
+#include "tests/unit/node/controllers.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -70,7 +71,9 @@ static int begin(void **state)
     has_single = true;
     from_at_read = from_at_start = -1;
     assert_int_equal(uv_loop_init(&machine.loop), 0);
-    lease = lease_new(&machine);
+    machine.closed = false;
+    lease_start(&machine);
+    lease = task_parts.lease;
     uv_run(&machine.loop, UV_RUN_NOWAIT);
     return 0;
 }
@@ -78,10 +81,7 @@ static int begin(void **state)
 static int end(void **state)
 {
     (void)state;
-    lease_stop(lease);
-    uv_run(&machine.loop, UV_RUN_DEFAULT);
-    lease_free(lease);
-    return uv_loop_close(&machine.loop) < 0;
+    return end_controllers(&machine);
 }
 
 static void answer(int code)

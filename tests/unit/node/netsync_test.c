@@ -3,6 +3,7 @@
  * replaced: the file is part of this program, so that its timer fires when the test says so. */
 #include "../store/world.h"
 
+#include "controllers.h"
 #include "node/task/agent.h"
 
 #include <uv.h>
@@ -11,12 +12,15 @@ static uint64_t turn_ms; /* that the turn of the loop has taken so far */
 static uv_loop_t *the_loop;
 #define uv_hrtime() ((uv_now(the_loop) + turn_ms) * 1000000)
 
+static struct net_job *running;
+#define controller_job(c, pool, work, done, job)                                                   \
+    (check(!running), (void)(work), (void)(running = (job)))
+
 #include "node/task/netsync.c" /* NOLINT(bugprone-suspicious-include) */
 
 static struct daemon d;
 static struct task_parts task_parts;
 static struct netsync *netsync;
-static struct net_job *running;
 static int reads; /* of the state */
 static const struct agent *agents;
 
@@ -45,17 +49,9 @@ bool netstate_init(struct netstate *net, struct daemon *daemon, const struct net
     return true;
 }
 
-void daemon_job(struct daemon *daemon, enum job_pool pool, job_work_cb job_work,
-                job_done_cb job_done, void *arg)
+struct netpaths *netpaths_new(struct daemon *daemon, void (*on_path)(void *arg), void *arg)
 {
-    (void)daemon, (void)pool, (void)job_work, (void)job_done;
-    assert_null(running);
-    running = arg;
-}
-
-struct netpaths *netpaths_new(struct daemon *daemon, void (*on_change)(void *arg), void *arg)
-{
-    (void)daemon, (void)on_change, (void)arg;
+    (void)daemon, (void)on_path, (void)arg;
     return NULL;
 }
 
@@ -66,15 +62,15 @@ static void on_applied(struct daemon *daemon)
 
 static uint64_t due_in(void)
 {
-    return uv_timer_get_due_in(&netsync->timer);
+    return (uint64_t)controller_due_in_ms(netsync->controller);
 }
 
 /* Time passes until the timer is due; the job runs and ends. */
 static void run_next_job(void)
 {
     d.loop.time += due_in();
-    uv_timer_stop(&netsync->timer);
-    on_timer(&netsync->timer);
+    controller_rest(netsync->controller);
+    step(netsync);
     check(running);
     done(steal(&running));
 }
@@ -95,10 +91,7 @@ static int set_up(void **state)
 
 static int tear_down(void **state)
 {
-    netsync_stop(netsync);
-    uv_run(&d.loop, UV_RUN_DEFAULT);
-    netsync_free(netsync);
-    assert_int_equal(uv_loop_close(&d.loop), 0);
+    assert_int_equal(end_controllers(&d), 0);
     return world_teardown(state);
 }
 
@@ -115,13 +108,13 @@ static void a_burst_of_changes_of_services_shares_a_later_job(void **state)
 {
     (void)state;
     for (int i = 0; i < BURST_MAX; i++) {
-        netsync_on_change(netsync, TABLE_BIT(TABLE_SERVICE));
+        controllers_on_change(&d, TABLE_BIT(TABLE_SERVICE));
         assert_int_equal(due_in(), GATHER_MS);
         run_next_job();
     }
-    netsync_on_change(netsync, TABLE_BIT(TABLE_SERVICE));
+    controllers_on_change(&d, TABLE_BIT(TABLE_SERVICE));
     assert_int_equal(due_in(), PUT_OFF_MS);
-    netsync_on_change(netsync, TABLE_BIT(TABLE_TASK));
+    controllers_on_change(&d, TABLE_BIT(TABLE_TASK));
     assert_int_equal(due_in(), GATHER_MS);
 }
 
@@ -142,7 +135,8 @@ static void a_long_turn_leaves_the_job_to_the_next(void **state)
     (void)state;
     netsync_request(netsync);
     turn_ms = LONG_TURN_MS + 1;
-    on_timer(&netsync->timer);
+    controller_rest(netsync->controller);
+    step(netsync);
     assert_null(running);
     assert_int_equal(due_in(), 1);
     turn_ms = 0;
@@ -153,7 +147,8 @@ static void a_long_turn_leaves_the_job_to_the_next(void **state)
 static void fail_to_connect(void)
 {
     netsync_request(netsync);
-    on_timer(&netsync->timer);
+    controller_rest(netsync->controller);
+    step(netsync);
     check(running);
     struct netstate *net = &running->net;
     net->endpoints = mem_alloc(1, sizeof(*net->endpoints));

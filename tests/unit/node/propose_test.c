@@ -7,6 +7,7 @@
 #include "node/member/propose.c" /* NOLINT(bugprone-suspicious-include) */
 
 #include "base/digest.h"
+#include "tests/unit/node/controllers.h"
 
 static int64_t boot_ms;
 static int64_t leader_id; /* we are member 1 */
@@ -134,20 +135,18 @@ static int setup(void **state)
     return 0;
 }
 
-static void stop(void)
+static void close_all(void)
 {
-    if (proposer)
-        propose_free(proposer);
+    controllers_close(&d);
     proposer = NULL;
-    uv_run(&d.loop, UV_RUN_DEFAULT);
 }
 
 static int teardown(void **state)
 {
-    stop();
+    close_all();
     free(deployers_token);
     deployers_token = NULL;
-    assert_int_equal(uv_loop_close(&d.loop), 0);
+    assert_int_equal(end_controllers(&d), 0);
     return world_teardown(state);
 }
 
@@ -194,7 +193,7 @@ static void scale(struct end *e)
 static void tick(int64_t ms)
 {
     boot_ms += ms;
-    on_timer(&proposer->timer);
+    step(proposer);
 }
 
 static void a_leader_without_room_says_so_or_lets_another_lead(void **state)
@@ -514,8 +513,8 @@ static void a_stop_answers_everybody(void **state)
     scale(&waiting);
     leader_id = 2;
     scale(&under_way);
-    call_fails(ERR_UNKNOWN); /* forward_free() came first */
-    stop();
+    call_fails(ERR_UNKNOWN); /* the forwarder stopped first */
+    close_all();
     assert_int_equal(waiting.times, 1);
     assert_int_equal(waiting.result.err.code, ERR_CANCELED);
     assert_int_equal(under_way.times, 1);

@@ -5,6 +5,7 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "cluster/pki/keyring.h"
+#include "controllers.h"
 #include "node/common/daemon.h"
 #include "node/member/daemon_parts.h"
 #include "node/trust/daemon_parts.h"
@@ -72,7 +73,7 @@ static int setup(void **state)
     d->id = 1;
     d->trust->registries = registries_new(d);
     d->store = f->world->store;
-    d->trust->keys = keys_new(d);
+    keys_start(d);
     *state = f;
     return 0;
 }
@@ -82,9 +83,7 @@ static int teardown(void **state)
     struct fixture *f = *state;
     struct err err;
     void *world = f->world;
-    keys_free(f->daemon.trust->keys);
-    uv_run(&f->daemon.loop, UV_RUN_DEFAULT);
-    assert_int_equal(uv_loop_close(&f->daemon.loop), 0);
+    assert_int_equal(end_controllers(&f->daemon), 0);
     registries_free(f->daemon.trust->registries);
     keyring_free(f->daemon.keyring);
     assert_int_equal(file_remove_tree(f->dir, &err), 0);

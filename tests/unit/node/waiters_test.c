@@ -2,6 +2,7 @@
 #include "node/common/waiters.h"
 
 #include "base/clock.h"
+#include "tests/unit/node/controllers.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -29,19 +30,12 @@ static bool on_poll(void *arg, bool last)
     return last || p->asked == p->done_at;
 }
 
-static void end(struct waiters *w, uv_loop_t *loop)
-{
-    waiters_free(w);
-    uv_run(loop, UV_RUN_DEFAULT);
-    assert_int_equal(uv_loop_close(loop), 0);
-}
-
 static void who_is_done_at_once_does_not_wait(void **state)
 {
     (void)state;
-    uv_loop_t loop;
-    uv_loop_init(&loop);
-    struct waiters *w = waiters_new(&loop);
+    struct daemon d = {0};
+    uv_loop_init(&d.loop);
+    struct waiters *w = waiters_new(&d);
     struct poll now = {.done_at = 1};
     struct poll no_wait = {0};
     struct poll negative = {0};
@@ -53,15 +47,15 @@ static void who_is_done_at_once_does_not_wait(void **state)
     assert_int_equal(no_wait.asked, 1);
     assert_true(no_wait.last);
     assert_int_equal(negative.asked, 1);
-    end(w, &loop);
+    assert_int_equal(end_controllers(&d), 0);
 }
 
 static void a_wake_asks_all_and_a_poll_may_add(void **state)
 {
     (void)state;
-    uv_loop_t loop;
-    uv_loop_init(&loop);
-    struct waiters *w = waiters_new(&loop);
+    struct daemon d = {0};
+    uv_loop_init(&d.loop);
+    struct waiters *w = waiters_new(&d);
     struct poll added = {.done_at = 2};
     struct poll a = {.done_at = 2, .waiters = w, .adds = &added};
     struct poll b = {.done_at = 3};
@@ -75,35 +69,35 @@ static void a_wake_asks_all_and_a_poll_may_add(void **state)
     waiters_wake(w);
     assert_int_equal(a.asked, 2);
     assert_int_equal(b.asked, 3);
-    end(w, &loop);
+    assert_int_equal(end_controllers(&d), 0);
 }
 
 static void the_deadline_is_the_last_time(void **state)
 {
     (void)state;
-    uv_loop_t loop;
-    uv_loop_init(&loop);
-    struct waiters *w = waiters_new(&loop);
+    struct daemon d = {0};
+    uv_loop_init(&d.loop);
+    struct waiters *w = waiters_new(&d);
     struct poll p = {0};
     int64_t start = clock_boot_ms();
     waiters_add(w, 150, on_poll, &p);
     while (!p.last && clock_boot_ms() - start < 5000)
-        uv_run(&loop, UV_RUN_ONCE);
+        uv_run(&d.loop, UV_RUN_ONCE);
     assert_true(p.last);
     assert_true(clock_boot_ms() - start >= 150);
-    end(w, &loop);
+    assert_int_equal(end_controllers(&d), 0);
 }
 
 static void at_the_end_all_are_asked(void **state)
 {
     (void)state;
-    uv_loop_t loop;
-    uv_loop_init(&loop);
-    struct waiters *w = waiters_new(&loop);
+    struct daemon d = {0};
+    uv_loop_init(&d.loop);
+    struct waiters *w = waiters_new(&d);
     struct poll p[3] = {{0}};
     for (int i = 0; i < 3; i++)
         waiters_add(w, 10000, on_poll, &p[i]);
-    end(w, &loop);
+    assert_int_equal(end_controllers(&d), 0);
     for (int i = 0; i < 3; i++)
         assert_true(p[i].last);
 }

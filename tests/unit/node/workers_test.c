@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/common/job.h"
-#include "node/common/tick.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -15,6 +14,7 @@
 #include <stdbool.h>
 #include <sys/resource.h>
 #include <unistd.h>
+#include <uv.h>
 
 enum {
     WORKERS = 3,
@@ -208,29 +208,6 @@ static void test_jobs_that_hang_do_not_block_the_others(void **state)
     end(&lab);
 }
 
-static void on_tick(uv_timer_t *timer)
-{
-    (void)timer;
-}
-
-static void test_ticks_fall_on_multiples_of_their_period(void **state)
-{
-    (void)state;
-    uv_loop_t loop;
-    uv_timer_t timer;
-    assert_int_equal(uv_loop_init(&loop), 0);
-    uv_timer_init(&loop, &timer);
-    for (uint64_t period = 4; period < 2000; period++) {
-        tick_next(&timer, on_tick, period);
-        uint64_t in_ms = uv_timer_get_due_in(&timer);
-        assert_int_equal((uv_now(&loop) + in_ms) % period, 0);
-        assert_in_range(in_ms, period / 4, period + period / 4);
-    }
-    uv_close((uv_handle_t *)&timer, NULL);
-    uv_run(&loop, UV_RUN_DEFAULT);
-    assert_int_equal(uv_loop_close(&loop), 0);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -240,7 +217,6 @@ int main(void)
         cmocka_unit_test(test_jobs_wait_for_a_descriptor),
         cmocka_unit_test(test_a_stop_finishes_what_waits),
         cmocka_unit_test(test_workers_do_not_inherit_the_priority_of_the_loop),
-        cmocka_unit_test(test_ticks_fall_on_multiples_of_their_period),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
