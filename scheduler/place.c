@@ -155,10 +155,13 @@ static struct node_ledger *find_spread(struct placement *placement, const struct
         }
         int order =
             best ? spread_compare(&placement->spread, i, (size_t)(best - ledger->nodes)) : -1;
-        bool first = page == from   ? stays_on(&as, &best_as)
-                     : best == from ? !stays_on(&best_as, &as)
-                                    : better(&as, &best_as);
-        if (order > 0 || (order == 0 && !first))
+        if (order == 0) {
+            const bool first = page == from   ? stays_on(&as, &best_as)
+                               : best == from ? !stays_on(&best_as, &as)
+                                              : better(&as, &best_as);
+            order = first ? -1 : 1;
+        }
+        if (order > 0)
             continue;
         best = page;
         best_as = as;
