@@ -116,7 +116,7 @@ long-lint: cri-header-if-possible
 # The default number of runs comes first: only then does cluster_test check how many faults it injected.
 long-sim:
 	$(MAKE) -j$$(nproc) check-sim
-	LONG=10 SIM_CLUSTER_DAYS=2000 SIM_DAYS=500 tests/run.sh $(SIM)
+	LONG=10 SIM_CLUSTER_DAYS=2000 SIM_DAYS=500 SIM_SYSTEM_SEEDS=800 SIM_SYSTEM_FROM=$$(date +%s) tests/run.sh $(SIM)
 
 long-fuzz:
 	$(MAKE) -j$$(nproc) fuzz FUZZ_SECONDS=60

@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What goes wrong for a while. A step's <node> is the victim. */
+#include "coordinator.h"
+
+#include "base/file.h"
+
+#include <signal.h>
+#include <sys/mount.h>
+
+enum {
+    FAILING_PERMILLE = 200,
+    SHUTDOWN_MS = 20000,
+};
+
+static struct machine *victim(const struct step *s)
+{
+    return &world->machines[s->about.node];
+}
+
+/* --- machines --------------------------------------------------------------------------------- */
+
+static void start_again(const struct step *s)
+{
+    machine_start(s->about.node);
+}
+
+static void kill_daemon(const struct step *s)
+{
+    daemon_signal(s->about.node, SIGKILL);
+}
+
+static void stop_daemon(const struct step *s)
+{
+    daemon_signal(s->about.node, SIGTERM);
+}
+
+static void cut_power(const struct step *s)
+{
+    machine_cut_power(s->about.node);
+}
+
+static void shut_down(const struct step *s)
+{
+    const int64_t until_ms = world->now_ms + SHUTDOWN_MS;
+    stop_daemon(s);
+    while (world->processes[s->about.node].pid && world->now_ms < until_ms)
+        world_run(world->now_ms + 100, NULL);
+    cut_power(s);
+}
+
+static void set_clock_forward(const struct step *s)
+{
+    victim(s)->skew_ms = INT64_C(1000) << (4 * s->about.number + 1);
+}
+
+static void set_clock_back(const struct step *s)
+{
+    victim(s)->skew_ms = -(INT64_C(1000) << (4 * s->about.number + 1));
+}
+
+static void set_clock_right(const struct step *s)
+{
+    victim(s)->skew_ms = 0;
+}
+
+static void take_port(const struct step *s)
+{
+    victim(s)->taken_port = (uint16_t)stack_port(s->about.stack, 0);
+}
+
+static void free_port(const struct step *s)
+{
+    victim(s)->taken_port = 0;
+}
+
+/* --- disks ------------------------------------------------------------------------------------ */
+
+static void lose_disk(const struct step *s)
+{
+    cleanup_free char *volumes = machine_path(s->about.node, DATA_DIR "/volumes");
+    cut_power(s);
+    check(mount("tmpfs", volumes, "tmpfs", 0, NULL) == 0);
+    start_again(s);
+}
+
+/* What was written meanwhile is hidden, but not gone. */
+static void find_disk(const struct step *s)
+{
+    cleanup_free char *volumes = machine_path(s->about.node, DATA_DIR "/volumes");
+    cleanup_free char *hidden = str_printf(ROOTS "/hidden/%p", (const void *)s);
+    check(file_mkdirs(hidden, 0755, NULL) == 0);
+    check(mount(volumes, hidden, NULL, MS_MOVE, NULL) == 0);
+}
+
+static void fill_disk(const struct step *s)
+{
+    victim(s)->disk_full = true;
+}
+
+static void free_disk(const struct step *s)
+{
+    victim(s)->disk_full = false;
+}
+
+static void damage_copies(const struct step *s)
+{
+    mirrors_damage(s->about.node);
+}
+
+/* --- the network, and what is beyond it ------------------------------------------------------- */
+
+static void set_cut_off(const struct step *s, bool cut)
+{
+    for (int other = 0; other < MACHINES; other++) {
+        wire_cut(s->about.node, other, cut);
+        wire_cut(other, s->about.node, cut);
+    }
+}
+
+static void cut_off(const struct step *s)
+{
+    set_cut_off(s, true);
+}
+
+static void cut_one_way(const struct step *s)
+{
+    wire_cut(s->about.node, (s->about.node + 1) % NODES, true);
+}
+
+static void reconnect(const struct step *s)
+{
+    set_cut_off(s, false);
+}
+
+#define SWITCH(name, variable, value)                                                              \
+    static void name##_begins(const struct step *s)                                                \
+    {                                                                                              \
+        (void)s;                                                                                   \
+        world->variable = (value);                                                                 \
+    }                                                                                              \
+    static void name##_ends(const struct step *s)                                                  \
+    {                                                                                              \
+        (void)s;                                                                                   \
+        world->variable = 0;                                                                       \
+    }
+
+SWITCH(registry_outage, registry_away, true)
+SWITCH(target_outage, target_away, true)
+SWITCH(target_damage, target_damaged, true)
+SWITCH(failing, failing_permille, FAILING_PERMILLE)
+
+/* --- visitors --------------------------------------------------------------------------------- */
+
+static void begin_load(const struct step *s)
+{
+    programs_load(s->about.stack, APP, true);
+}
+
+static void end_load(const struct step *s)
+{
+    programs_load(s->about.stack, APP, false);
+}
+
+static void stay_away(const struct step *s)
+{
+    pass_time(s->lasts_ms);
+}
+
+#define ROW(text, begin, end)                                                                      \
+    {                                                                                              \
+        FAULTS, FAULT, text, NO_STORAGE, begin, end                                                \
+    }
+
+const struct action faults[] = {
+    ROW("the daemon of <node> is killed", kill_daemon, start_again),
+    ROW("the daemon of <node> is stopped", stop_daemon, start_again),
+    ROW("<node> loses power", cut_power, start_again),
+    ROW("<node> loses power", cut_power, start_again),
+    ROW("<node> is shut down", shut_down, start_again),
+    ROW("the clock of <node> is ahead", set_clock_forward, set_clock_right),
+    ROW("the clock of <node> is behind", set_clock_back, set_clock_right),
+    ROW("another program listens on the ports of <stack> on <node>", take_port, free_port),
+    ROW("<node> reboots, and the disk with its volumes is missing", lose_disk, find_disk),
+    ROW("the disk of <node> is full", fill_disk, free_disk),
+    ROW("the second copies on <node> are damaged", damage_copies, NULL),
+    ROW("<node> is cut off", cut_off, reconnect),
+    ROW("nothing from <node> reaches the next node", cut_one_way, reconnect),
+    ROW("the registry is away", registry_outage_begins, registry_outage_ends),
+    ROW("the backup target is away", target_outage_begins, target_outage_ends),
+    ROW("the backup target returns damaged data", target_damage_begins, target_damage_ends),
+    ROW("some calls to the machine fail", failing_begins, failing_ends),
+    {MANAGING, LOAD, "<stack>.app is under load", NO_STORAGE, begin_load, end_load},
+    {MANAGING, 0, "nobody does anything for a while", NO_STORAGE, stay_away, NULL},
+    {0},
+};

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * In place of git and its sandbox. A repository is a directory on the file server, with one
+ * Compose file for each commit, and the file HEAD. The child that deploys them is real.
+ */
+#include "world.h"
+
+#include "base/file.h"
+#include "base/process.h"
+#include "cli/git/git_fetch.h"
+#include "cli/git/git_sandbox.h"
+
+#include <sched.h>
+#include <sys/mount.h>
+#include <unistd.h>
+
+enum {
+    FILE_MAX = 1 << 20,
+    POLL_MS = 50,
+};
+
+/* --- in the daemon ---------------------------------------------------------------------------- */
+
+static struct child *free_child(void)
+{
+    for (;; fiber_sleep(POLL_MS))
+        for (struct child *c = world->children; c < world->children + CHILDREN; c++)
+            if (c->state == CHILD_NONE)
+                return c;
+}
+
+/* The machines have no other program. */
+int process_communicate(const struct process *p, const struct process_io *io,
+                        const struct process_limits *limits, struct err *err)
+{
+    if (!str_equal(p->argv[0], "wherry"))
+        return err_set(err, ERR_NOTFOUND, "%s is not installed", p->argv[0]);
+    struct child *c = free_child();
+    *c = (struct child){.state = CHILD_WANTED, .machine = me->machine, .life = me->life};
+    snprintf(c->directory, sizeof(c->directory), "/tmp/child-%d", (int)(c - world->children));
+    cleanup_free char *order = str_printf("%s/order", c->directory);
+    cleanup_free char *answer = str_printf("%s/answer", c->directory);
+    check(file_remove_tree(c->directory, err) == 0 && file_mkdirs(c->directory, 0755, err) == 0);
+    check(file_write_fast(order, io->input->data, io->input->len, 0600, err) == 0);
+    for (world->children_changed = true; c->state != CHILD_ENDED; fiber_sleep(POLL_MS))
+        if (c->state == CHILD_RUNNING && atomic_load(limits->cancel)) {
+            c->state = CHILD_CANCELED;
+            world->children_changed = true;
+        }
+    file_read(answer, FILE_MAX, io->out, NULL);
+    c->state = CHILD_NONE;
+    return atomic_load(limits->cancel) ? err_set(err, ERR_CANCELED, "canceled") : c->status;
+}
+
+/* --- in its child ----------------------------------------------------------------------------- */
+
+static void read_repository(const struct git_order *order, const char *name, struct buf *out)
+{
+    cleanup_free char *path =
+        str_printf("/server/git%s/%s", strrchr(order->settings.url, '/'), name);
+    file_read(path, FILE_MAX, out, NULL);
+}
+
+void git_fetch_refs(const struct git_order *order, struct git_answer *answer)
+{
+    cleanup_buf struct buf head = BUF_INIT;
+    read_repository(order, "HEAD", &head);
+    const char *commit = head.len > 0 ? head.data : "0000";
+    /* A second branch comes and goes. */
+    answer->listing =
+        str_printf("ref: refs/heads/main\tHEAD\n%s\tHEAD\n%s\trefs/heads/main\n%s\trefs/%s\n",
+                   commit, commit, commit, commit[3] % 3 ? "heads/try/it" : "tags/v1");
+}
+
+void git_fetch_commit(const struct git_order *order, struct git_answer *answer)
+{
+    cleanup_buf struct buf text = BUF_INIT;
+    (void)answer;
+    read_repository(order, order->stack.commit, &text);
+    check(file_write_fast(GIT_CHECKOUT "/compose.yaml", text.data, text.len, 0644, NULL) == 0);
+}
+
+/* The checkout is this process's own. */
+int git_sandbox_run(const struct git_order *order, git_stage_cb stage, struct git_answer *ret,
+                    struct err *err)
+{
+    fiber_sleep(world_below(300));
+    if (boundary_may_fail("git", err) < 0)
+        return err->code;
+    check(file_mkdirs(GIT_WORK GIT_CHECKOUT, 0755, err) == 0 &&
+          file_mkdirs(GIT_CHECKOUT, 0755, err) == 0);
+    check(unshare(CLONE_NEWNS) == 0 && mount("tmpfs", GIT_CHECKOUT, "tmpfs", 0, NULL) == 0);
+    stage(order, ret);
+    return 0;
+}
+
+int git_sandbox_lock(struct err *err)
+{
+    (void)err;
+    return 0;
+}
+
+/* The coordinator ends it with its daemon (children.c). */
+void git_sandbox_follow_parent(void)
+{
+}

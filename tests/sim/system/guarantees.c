@@ -1,0 +1,359 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The guarantees about services and commands. Those about data are in data.c. */
+#include "guarantees.h"
+
+#include "runtime/container/container.h"
+
+#include <stdarg.h>
+#include <sys/param.h>
+
+enum {
+    RELEASES_MAX = STEPS_MAX + 1,
+    EXIT_TIMEOUT = 8,
+    LASTING = OLD_DISK | NEW_MACHINE | RESTORED_FROM_FILE | RESTORED_ON_OLD_DISKS |
+              RESTORED_ON_NEW_DISKS | FOLLOWS_GIT,
+};
+
+struct outcome *outcome;
+
+struct service_state {
+    bool stopped;               /* a person may have stopped it */
+    int64_t serving_release;    /* when the last round ended; 0: it did not serve */
+    bool started[RELEASES_MAX]; /* a program of each release has */
+};
+
+static struct stack_state {
+    struct service_state services[SERVICES];
+    unsigned effects;        /* of this round's steps about it */
+    const struct step *last; /* the latest step that may have changed it */
+    bool rolled_back;        /* that was a rollback, and it has succeeded */
+    bool overlapped;         /* in this round, it was changed while another command ran */
+    bool busy;               /* at the last look, a change was still under way or waiting */
+    bool migrated[RELEASES_MAX];
+    int64_t schema, settled_schema;
+} stacks[STACKS];
+
+static unsigned effects;
+static bool ended;
+static const struct step *last_step;
+static int last_status; /* of the command that has ended last */
+
+/* The plan that came just before the deploy of @step. */
+static struct {
+    const struct step *step;
+    char *output;
+} planned;
+
+void violation(const char *kind, const char *fmt, ...)
+{
+    struct finding found = {.circumstances = effects & CIRCUMSTANCES, .at_ms = world->now_ms};
+    va_list args;
+    if (ended && !str_starts(kind, "daemon-"))
+        return;
+    va_start(args, fmt);
+    vsnprintf(found.text, sizeof(found.text), fmt, args);
+    va_end(args);
+    str_fill(found.kind, sizeof(found.kind), kind);
+    if (world->verbose)
+        fprintf(stderr, "%9.3f VIOLATION %s: %s\n", (double)world->now_ms / 1000, kind, found.text);
+    /* What follows from an earlier finding of this kind may come in any circumstances. */
+    for (size_t i = 0; i < outcome->findings_n; i++)
+        if (str_equal(outcome->findings[i].kind, kind))
+            return;
+    if (outcome->findings_n < FINDINGS_MAX)
+        outcome->findings[outcome->findings_n++] = found;
+}
+
+void guarantees_end(void)
+{
+    ended = true;
+}
+
+unsigned guarantees_effects(void)
+{
+    return effects;
+}
+
+const struct box *next_running(const char *service, const struct box *after)
+{
+    for (const struct box *b = after ? after + 1 : world->boxes; b < world->boxes + world->boxes_n;
+         b++)
+        if (*b->id && b->status == CONTAINER_RUNNING && str_equal(b->does.service, service))
+            return b;
+    return NULL;
+}
+
+/* A container of @service other than @except that serves, or NULL. */
+static const struct box *find_serving(const char *service, const struct box *except)
+{
+    const struct box *b = NULL;
+    while ((b = next_running(service, b)) && (!b->serves || b == except))
+        continue;
+    return b;
+}
+
+static bool is_asked(const struct stack_state *stack)
+{
+    return stack->effects & (CHANGES | FOLLOWS_GIT) || effects & CHANGES_ALL;
+}
+
+/* --- what people do --------------------------------------------------------------------------- */
+
+void guarantees_on_step(const struct step *step)
+{
+    struct stack_state *stack = &stacks[step->about.stack];
+    const unsigned its = step->action->effects;
+    last_step = step;
+    if (step->trespasses)
+        return;
+    effects |= its;
+    stack->effects |= its;
+    stack->services[step->about.service].stopped |= (its & STOPS) != 0;
+    if (its & CHANGES) {
+        stack->last = step;
+        stack->overlapped |= commands_are_running();
+        stack->rolled_back = false;
+    }
+    data_on_step(step);
+}
+
+void guarantees_on_plan(const struct step *step, const struct user_command *plan)
+{
+    free(planned.output);
+    planned.step = plan->status == 0 && !commands_are_running() ? step : NULL;
+    planned.output = str_copy(plan->output);
+}
+
+/* Whether @output has the line "@action @name ...". */
+static bool announces(const char *output, const char *action, const char *name)
+{
+    for (const char *line = output; line; line = strchr(line + 1, '\n')) {
+        const char *word = line + strspn(line, "\n");
+        const char *object = word + strcspn(word, " ");
+        object += strspn(object, " ");
+        if (str_starts(word, action) && str_starts(object, name) &&
+            strchr(" \n", object[strlen(name)]))
+            return true;
+    }
+    return false;
+}
+
+static void judge_plan(const struct user_command *c)
+{
+    static const char *const actions[] = {"create", "update", "remove"};
+    /* Invalid, exists, conflict and denied. */
+    if (c->status == 2 || (c->status >= 4 && c->status <= 6))
+        violation("plan-misses-refusal", "the plan passed, but not the deploy: %.200s",
+                  str_or_empty(strstr(c->output, "wherry: ")));
+    for (int i = 0; c->status == 0 && i < SERVICES * (int)ARRAY_SIZE(actions); i++) {
+        const char *action = actions[i / SERVICES];
+        cleanup_free char *name =
+            str_printf("%s.%s", stack_names[c->step->about.stack], service_names[i % SERVICES]);
+        if (announces(planned.output, action, name) != announces(c->output, action, name))
+            violation("deploy-differs-from-plan", "only one of them says '%s %s'", action, name);
+    }
+}
+
+static void judge_deploy(const struct user_command *c)
+{
+    const struct step *step = c->step;
+    const struct stack_state *stack = &stacks[step->about.stack];
+    if (planned.step == step && last_step == step && !(stack->effects & FOLLOWS_GIT))
+        judge_plan(c);
+    for (int role = 0; role < JOB && c->status == 0; role++) {
+        const struct service_state *s = &stack->services[role];
+        if (step->file.services[role].defect != WORKS && s->started[step->file.release] &&
+            !s->stopped)
+            violation(stack->overlapped ? "replaced-deploy-succeeds" : "deploy-hides-failure",
+                      "a deploy succeeded, but release %d of %s.%s never worked",
+                      step->file.release, stack_names[step->about.stack], service_names[role]);
+    }
+}
+
+static void judge_trespass(const struct user_command *c)
+{
+    if (c->status == 0 && c->step->action->effects & (CHANGES | GIVES_UP))
+        violation("token-changes-another-stack", "'%s' succeeded", c->line);
+    if (strstr(c->output, "example/"))
+        violation("token-reads-another-stack", "'%s' printed an image", c->line);
+}
+
+void guarantees_on_command(const struct user_command *c)
+{
+    const struct step *step = c->step;
+    struct stack_state *stack = &stacks[step->about.stack];
+    last_status = c->status;
+    if (step->trespasses) {
+        judge_trespass(c);
+        return;
+    }
+    if (step->action->group == DEPLOYING)
+        judge_deploy(c);
+    if (step->action->effects & ROLLS_BACK && stack->last == step)
+        stack->rolled_back = c->status == 0;
+    data_on_command(step, c->status);
+}
+
+void guarantees_after_command(const struct step *step)
+{
+    if (step->action->group != DEPLOYING || last_status != EXIT_TIMEOUT || effects & FAULT ||
+        commands_are_running())
+        return;
+    struct user_command *why =
+        user_command_run(step->machine, "why %s", stack_names[step->about.stack]);
+    if (strstr(why->output, "No problems found"))
+        violation("deploy-waits-for-nothing",
+                  "a deploy timed out, and 'wherry why' finds no cause");
+    user_command_free(why);
+}
+
+/* --- starts and stops ------------------------------------------------------------------------- */
+
+int64_t guarantees_schema(int stack)
+{
+    return stacks[stack].schema;
+}
+
+static void judge_dependency(const struct box *b, const struct stack_state *stack)
+{
+    if (str_ends(b->does.needs, ".migrate") && !stack->migrated[b->does.release])
+        violation("starts-without-migration",
+                  "release %lld of %s starts, but its migration has not succeeded",
+                  (long long)b->does.release, b->does.service);
+    const struct box *needed = next_running(b->does.needs, NULL);
+    if (b->lost_run + 1 == b->run && b->lost_run > 0 && needed && needed->machine == b->machine &&
+        !needed->does.runs_once && !find_serving(b->does.needs, NULL))
+        violation("starts-before-dependency", "after a reboot, %s starts before %s is healthy",
+                  b->does.service, b->does.needs);
+}
+
+void guarantees_on_start(const struct box *b)
+{
+    int index, role;
+    world->trace = hash_bytes(world->trace + (uint64_t)world->now_ms, b->id, strlen(b->id));
+    if (b->does.only_once && b->starts > 1)
+        violation("reruns-container", "container %s was started with --rm, and runs again", b->id);
+    if (!service_parse(b->does.service, &index, &role))
+        return;
+    struct stack_state *stack = &stacks[index];
+    struct service_state *service = &stack->services[role];
+    if (b->does.migrates && !(stack->effects & (DEPLOYS | FOLLOWS_GIT)) &&
+        stack->migrated[b->does.release] && b->does.release <= stack->settled_schema &&
+        (!(stack->effects & CHANGES) || stack->effects & ROLLS_BACK))
+        violation("reruns-migration", "release %lld of %s runs again", (long long)b->does.release,
+                  b->does.service);
+    if ((b->does.fails || b->does.never_ready) && b->run == 1 &&
+        service->started[b->does.release] && service->serving_release && !is_asked(stack))
+        violation("failed-release-starts-again", "%s gets a new task of release %lld, not of %lld",
+                  b->does.service, (long long)b->does.release, (long long)service->serving_release);
+    service->started[b->does.release] = true;
+    if (*b->does.needs)
+        judge_dependency(b, stack);
+}
+
+void guarantees_on_exit(const struct box *b, int exit_code)
+{
+    int index, role;
+    if (!service_parse(b->does.service, &index, &role))
+        return;
+    struct stack_state *stack = &stacks[index];
+    if (b->does.migrates && exit_code == 0) {
+        stack->migrated[b->does.release] = true;
+        stack->schema = MAX(stack->schema, b->does.release);
+    }
+    if (b->signal && b->serves && b->does.port && !b->asleep_run && !is_asked(stack) &&
+        !(effects & (FAULT | DRAINS)) && !find_serving(b->does.service, b))
+        violation("stops-last-task-unasked", "%s on n%d is stopped, and no other task serves",
+                  b->does.service, b->machine + 1);
+}
+
+/* --- at rest ---------------------------------------------------------------------------------- */
+
+static bool is_starting(const char *service)
+{
+    for (const struct box *b = NULL; (b = next_running(service, b));)
+        if (!b->serves && !b->does.fails && !b->does.never_ready)
+            return true;
+    return false;
+}
+
+/* @line is "NAME:STATE:REPLICAS". Returns false if it neither serves nor is explained by @status.
+ */
+static bool judge_service(char *line, const struct user_command *status, bool last)
+{
+    const char *name = strsep(&line, ":"), *state = strsep(&line, ":");
+    int stack, role;
+    if (!line || !service_parse(name, &stack, &role))
+        return true;
+    const bool stopped = str_equal(state, "stopped");
+    const bool changes = strstr("starting updating rolling back removing", state);
+    stacks[stack].busy |= changes || str_equal(state, "waiting");
+    if (role == JOB)
+        return true;
+    if ((is_starting(name) || changes) && !last && status->status == 0)
+        return false;
+    if (role == MIGRATE || find_serving(name, NULL) || str_equal(line, "0") ||
+        (stopped && stacks[stack].services[role == SIDECAR ? APP : role].stopped))
+        return !is_starting(name) || last;
+    if (status->status == 1 && !stopped && strstr(status->output, name))
+        return true;
+    if (last || stopped)
+        violation(stopped ? "stopped-unasked" : "down-unexplained",
+                  "%s does not serve, and 'wherry status' exits with %d without a cause", name,
+                  status->status);
+    return last || stopped;
+}
+
+static void judge_releases(int index)
+{
+    struct stack_state *stack = &stacks[index];
+    int64_t common = 0;
+    for (int role = 0; role < JOB; role++) {
+        cleanup_free char *name = str_printf("%s.%s", stack_names[index], service_names[role]);
+        const struct box *serving = find_serving(name, NULL);
+        stack->services[role].serving_release = serving ? serving->does.release : 0;
+        if (!serving)
+            continue;
+        stack->services[role].stopped = false;
+        if (common && common != serving->does.release && stack->rolled_back && !stack->busy)
+            violation("rollback-mixes-releases",
+                      "a rollback succeeded, and %s runs releases %lld and %lld",
+                      stack_names[index], (long long)common, (long long)serving->does.release);
+        common = serving->does.release;
+    }
+}
+
+static void end_round(void)
+{
+    data_at_rest();
+    for (int stack = 0; stack < STACKS; stack++) {
+        judge_releases(stack);
+        stacks[stack].effects |= effects & (CHANGES_ALL | DRAINS) ? CHANGES : 0;
+        if (!stacks[stack].busy) {
+            stacks[stack].effects &= LASTING;
+            data_on_calm(stack);
+        }
+        stacks[stack].rolled_back = stacks[stack].overlapped = false;
+        stacks[stack].settled_schema = stacks[stack].schema;
+    }
+    effects &= LASTING;
+}
+
+bool guarantees_hold_at_rest(bool last)
+{
+    const int machine = (int)world_below(NODES);
+    struct user_command *list = user_command_run(machine, "ls --format {name}:{state}:{replicas}");
+    struct user_command *status = user_command_run(machine, "status");
+    bool holds = list->status == 0;
+    for (int stack = 0; stack < STACKS; stack++)
+        stacks[stack].busy = !holds || strstr(status->output, "wherry backup restores");
+    if (!holds && last)
+        violation("cluster-stays-down", "%s: %.200s", list->line, list->output);
+    for (char *rest = holds ? list->output : NULL; rest;)
+        holds &= judge_service(strsep(&rest, "\n"), status, last);
+    user_command_free(list);
+    user_command_free(status);
+    if (holds || last)
+        end_round();
+    return holds || last;
+}

@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* In place of what needs a kernel of one's own: cgroups, mounts, networks and HAProxy. */
+#include "world.h"
+
+#include "base/file.h"
+#include "node/dns/dns.h"
+#include "node/ingress/haproxy.h"
+#include "node/ingress/haproxy_sync.h"
+#include "node/peers/portcheck.h"
+#include "node/task/netpaths.h"
+#include "node/task/port_check.h"
+#include "runtime/common/internal.h"
+#include "runtime/container/mount_probe.h"
+#include "runtime/container/oci.h"
+#include "runtime/net/fastpath/fastpath.h"
+#include "runtime/net/host_address.h"
+#include "runtime/net/listeners.h"
+#include "runtime/net/netns.h"
+#include "runtime/net/netwatch.h"
+#include "runtime/net/network.h"
+#include "runtime/net/tcp_connections.h"
+#include "runtime/net/wireguard/wireguard.h"
+#include "runtime/volume/volume.h"
+
+#include <errno.h>
+#include <sys/eventfd.h>
+#include <sys/mount.h>
+#include <unistd.h>
+
+int boundary_may_fail(const char *what, struct err *err)
+{
+    if (world->machines[me->machine].disk_full && !str_equal(what, "remove"))
+        return err_errno(err, ENOSPC, "%s", what);
+    if (world->failing_permille == 0 || world_below(1000) >= world->failing_permille)
+        return 0;
+    return err_set(err, ERR_IO, "%s: simulated failure", what);
+}
+
+/* --- cgroups and the OCI runtime -------------------------------------------------------------- */
+
+int cgroup_probe(struct runtime *rt, struct err *err)
+{
+    (void)err;
+    rt->cgroup_mode = CGROUP_V2;
+    return 0;
+}
+
+int cgroup_make(const struct runtime *rt, const char *group, struct err *err)
+{
+    (void)rt, (void)group, (void)err;
+    return 0;
+}
+
+int oci_open(struct runtime *rt, const char *wanted, const char *const *more, struct err *err)
+{
+    (void)rt, (void)wanted, (void)more, (void)err;
+    return 0;
+}
+
+void oci_close(struct runtime *rt)
+{
+    (void)rt;
+}
+
+const char *runtime_oci_version(const struct runtime *rt)
+{
+    (void)rt;
+    return "crun 1.8.1";
+}
+
+bool runtime_oci_all_tried(const struct runtime *rt)
+{
+    (void)rt;
+    return true;
+}
+
+void runtime_oci_list(const struct runtime *rt, struct runtime_oci **ret_list, size_t *ret_n)
+{
+    const struct runtime_oci crun = {.name = str_copy("crun"),
+                                     .path = str_copy("/usr/bin/crun"),
+                                     .version = str_copy(runtime_oci_version(rt)),
+                                     .reason = str_copy(""),
+                                     .works = true,
+                                     .is_default = true};
+    *ret_list = mem_copy(&crun, sizeof(crun));
+    *ret_n = 1;
+}
+
+/* --- mounts ----------------------------------------------------------------------------------- */
+
+/* No file system hangs. */
+int mount_probe(const char *path, struct err *err)
+{
+    (void)path, (void)err;
+    return 0;
+}
+
+/* Every machine has the file server's directory at /server. */
+int volume_mount(const char *path, const struct volume_mount *m, struct err *err)
+{
+    cleanup_free char *share = str_printf("/server%s", strchr(m->device, ':') + 1);
+    if (volume_is_mounted(path))
+        return 0;
+    if (boundary_may_fail("mount", err) < 0 || file_mkdirs(share, 0755, err) < 0)
+        return err->code;
+    return mount(share, path, NULL, MS_BIND, NULL) < 0 ? err_errno(err, errno, "mount") : 0;
+}
+
+/* --- networks --------------------------------------------------------------------------------- */
+
+int network_apply_each(struct network_memory *memory, const struct network_state *state,
+                       bool *ret_connected, struct err *err)
+{
+    (void)memory;
+    fiber_sleep(world_below(5));
+    const int rv = boundary_may_fail("configure the network", err);
+    for (size_t i = 0; i < state->endpoints_n; i++)
+        ret_connected[i] = rv == 0 && file_exists(state->endpoints[i].netns);
+    return rv;
+}
+
+int network_netns_create(const char *path, struct err *err)
+{
+    return file_write_fast(path, "", 0, 0600, err);
+}
+
+int network_netns_remove(const char *path, struct err *err)
+{
+    (void)err;
+    unlink(path);
+    return 0;
+}
+
+bool network_has_ipv6(void)
+{
+    return true;
+}
+
+int netwatch_open(int bus, struct err *err)
+{
+    (void)bus, (void)err;
+    return eventfd(0, EFD_CLOEXEC); /* nobody else changes the network */
+}
+
+int host_address_find6(struct in_addr beside, const struct in6_addr *current, struct in6_addr *ret,
+                       struct err *err)
+{
+    (void)beside, (void)current, (void)ret;
+    return err_set(err, ERR_NOTFOUND, "no IPv6 address");
+}
+
+static const char *entered; /* the network namespace; NULL: the machine's */
+
+int netns_enter(const char *path, int *ret_home, struct err *err)
+{
+    (void)err;
+    entered = path;
+    *ret_home = -1;
+    return 0;
+}
+
+void netns_leave(int home)
+{
+    (void)home;
+    entered = NULL;
+}
+
+/* The port that the program in @netns listens on; 0: none. */
+static uint16_t port_in(const char *netns)
+{
+    const struct box *b = box_in(netns);
+    return b && b->serves ? (uint16_t)b->does.port : 0;
+}
+
+int listeners_read(struct listener **ret, size_t *ret_n, struct err *err)
+{
+    const uint16_t first = entered ? port_in(entered) : world->machines[me->machine].taken_port;
+    (void)err;
+    *ret = NULL;
+    *ret_n = 0;
+    for (int i = 0; first && i < (entered ? 1 : 5); i++)
+        ARRAY_ADD(*ret, *ret_n) =
+            (struct listener){.protocol = IPPROTO_TCP, .port = (uint16_t)(first + i), .six = true};
+    return 0;
+}
+
+void port_check_run(struct port_check *ports, struct runtime *rt, const char *id)
+{
+    const struct listener only = {
+        .protocol = IPPROTO_TCP, .port = port_in(ports->netns), .six = true};
+    (void)rt, (void)id;
+    port_check_evaluate(ports, &only, only.port != 0);
+}
+
+bool port_check_is_reachable(const char *netns)
+{
+    return port_in(netns) != 0;
+}
+
+void listener_holder(const struct listener *listener, char out[LISTENERS_HOLDER])
+{
+    (void)listener;
+    str_fill(out, LISTENERS_HOLDER, "another program");
+}
+
+int tcp_connections_read(const char *netns, struct tcp_connection **ret, size_t *ret_n,
+                         struct err *err)
+{
+    (void)netns, (void)err;
+    *ret = NULL;
+    *ret_n = 0;
+    return 0;
+}
+
+int tcp_connections_read_all(const char *netns, struct tcp_connection **ret, size_t *ret_n,
+                             struct err *err)
+{
+    return tcp_connections_read(netns, ret, ret_n, err);
+}
+
+enum wireguard_kind wireguard_support(void)
+{
+    return WIREGUARD_NONE;
+}
+
+struct netpaths *netpaths_new(struct daemon *d, void (*on_change)(void *arg), void *arg)
+{
+    (void)d, (void)on_change, (void)arg;
+    return NULL;
+}
+
+/* No firewall is in the way. */
+void portcheck_run(struct daemon *d, const struct node *nodes, size_t n, portcheck_cb cb, void *arg)
+{
+    (void)d, (void)nodes, (void)n;
+    cb(arg, (const char *[]){NULL}, 0);
+}
+
+/* Programs find each other without a name server. */
+void dns_listen(struct dns *dns)
+{
+    (void)dns;
+}
+
+/* --- HAProxy ---------------------------------------------------------------------------------- */
+
+int haproxy_sync(const struct runtime *rt, struct haproxy_memory *memory,
+                 const struct routes *routes, const struct buf *challenges,
+                 struct haproxy_usage *usage, struct err *err)
+{
+    (void)rt, (void)memory, (void)routes, (void)challenges, (void)usage;
+    return boundary_may_fail("configure HAProxy", err);
+}
+
+int haproxy_remove(const struct runtime *rt, struct err *err)
+{
+    (void)rt, (void)err;
+    return 0;
+}

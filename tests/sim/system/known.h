@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * known - the violations that today's code has. Any other fails the test suite.
+ *
+ * An entry covers the findings of its kind that have at least its circumstances. To see one as
+ * commands, run "system_test --seed SEED KIND". Delete an entry when its fault is fixed.
+ */
+#ifndef WHERRY_TESTS_SIM_SYSTEM_KNOWN_H
+#define WHERRY_TESTS_SIM_SYSTEM_KNOWN_H
+
+#include "story.h"
+
+static const struct known_violation {
+    const char *kind;
+    unsigned circumstances;
+    uint64_t seed;
+} known_violations[] = {
+    /* A move overlaps where an update would not, and does not wait for a task's port. */
+    {"two-writers-shared", 0, 19},
+    {"stops-last-task-unasked", 0, 29},
+    /* A new task ignores what holds a rollout back, and a reboot ignores dependencies. */
+    {"failed-release-starts-again", FAULT, 16},
+    {"starts-without-migration", 0, 78},
+    {"starts-before-dependency", FAULT, 25},
+    /* A service that runs once is treated as one that keeps running. */
+    {"reruns-migration", ROLLS_BACK, 13},
+    {"reruns-migration", RESTORED_FROM_FILE, 112},
+    {"reruns-migration", RESTORED_ON_OLD_DISKS, 155},
+    {"reruns-migration", RESTORED_ON_NEW_DISKS, 1},
+    /* Commands say something else than what happens. */
+    {"rollback-mixes-releases", ROLLS_BACK, 5},
+    {"replaced-deploy-succeeds", 0, 116},
+    {"plan-misses-refusal", 0, 45},
+    /* What Wherry has stopped counts as stopped by a person. */
+    {"stopped-unasked", MOVES, 119},
+    /* A restore replaces newer data, or leaves anonymous volumes out. */
+    {"loses-writes-*", RESTORED_ON_OLD_DISKS, 12},
+    {"loses-writes-*", RESTORED_FROM_FILE, 112},
+    {"loses-writes-*", RESTORED_ON_NEW_DISKS, 50},
+    /* A drain overrides 'failover: never' without asking. */
+    {"*-pinned", FAULT | DRAINS, 238},
+    /* A node is known by its name, which a new machine can take. */
+    {"recovers-nothing-*", RECOVERS | NEW_MACHINE, 3217},
+    /* A primary copy counts as current after its disk has gone back to a snapshot. */
+    {"loses-writes-named", OLD_DISK, 24},
+    /* A volume has no recorded owner. */
+    {"stack-reads-another", 0, 37},
+};
+
+#endif

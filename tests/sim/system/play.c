@@ -1,0 +1,288 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "coordinator.h"
+
+#include "base/file.h"
+#include "guarantees.h"
+
+#include <inttypes.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+enum {
+    BOOT_MS = 500,
+    COMMANDS_END_MS = 600000,
+    REST_MS = 4000, /* before the first look at a cluster that settles; it doubles */
+    REST_MAX_MS = 32000,
+    SETTLE_MAX_MS = 400000,
+    STOP_MS = 20000,
+};
+
+const struct action settling = {.text = "", .begin = settle};
+
+static FILE *script;
+static char *tenant_token;
+
+/* The faults that go on. */
+static struct lasting {
+    const struct step *step;
+    int64_t end_ms;
+} lasting[STEPS_MAX];
+static size_t lasting_n;
+
+void tell(const char *fmt, ...)
+{
+    va_list args;
+    if (!script)
+        return;
+    va_start(args, fmt);
+    vfprintf(script, fmt, args);
+    va_end(args);
+    fprintf(script, "\n");
+    fflush(script);
+}
+
+/* --- the cluster ------------------------------------------------------------------------------ */
+
+struct user_command *play_command(int machine, const char *fmt, ...)
+{
+    char arguments[400];
+    va_list args;
+    va_start(args, fmt);
+    vsnprintf(arguments, sizeof(arguments), fmt, args);
+    va_end(args);
+    struct user_command *c = user_command_run(machine, "%s", arguments);
+    tell("%s", c->line);
+    return c;
+}
+
+static _Noreturn void end_run(void)
+{
+    outcome->trace = world->trace;
+    outcome->simulated_ms = world->now_ms;
+    _exit(0);
+}
+
+char *must_succeed(struct user_command *c)
+{
+    if (c->status != 0) {
+        violation("manual-fails", "%s: %.200s", c->line, c->output);
+        end_run();
+    }
+    char *line = str_printf("%.*s", (int)strcspn(c->output, "\n"), c->output);
+    user_command_free(c);
+    return line;
+}
+
+void admit_node(int machine, int via)
+{
+    cleanup_free char *token = must_succeed(user_command_run(via, "token -q"));
+    free(
+        must_succeed(play_command(machine, "join 10.0.0.%d --token %s --replace", via + 1, token)));
+}
+
+void admit_tenant(void)
+{
+    free(tenant_token);
+    tenant_token = must_succeed(user_command_run(
+        0, "token create -q --role deployer --stack %s tenant", stack_names[TENANT]));
+}
+
+static void form_cluster(void)
+{
+    for (int machine = 0; machine < NODES; machine++)
+        machine_start(machine);
+    pass_time(BOOT_MS);
+    free(must_succeed(user_command_run(0, "init --encrypt off")));
+    for (int machine = 1; machine < NODES; machine++)
+        admit_node(machine, 0);
+    admit_tenant();
+    pass_time(1000);
+}
+
+/* They may do anything, so all that counts afterwards is that no daemon crashes or hangs. */
+static void make_wrong_calls(uint64_t seed)
+{
+    guarantees_end();
+    user_command_free(play_command((int)world_below(NODES), "wrong-calls %" PRIu64, seed));
+    pass_time(REST_MS);
+}
+
+static void stop_cluster(void)
+{
+    for (int machine = 0; machine < NODES; machine++)
+        daemon_signal(machine, SIGTERM);
+    pass_time(STOP_MS);
+    for (int machine = 0; machine < NODES; machine++)
+        if (world->processes[machine].pid)
+            violation("daemon-never-stops", "n%d runs 20 s after SIGTERM", machine + 1);
+}
+
+/* --- time ------------------------------------------------------------------------------------- */
+
+/* End the faults that are due by @by_ms, and return when the next one is. */
+static int64_t end_faults(int64_t by_ms)
+{
+    int64_t next_ms = NEVER;
+    for (size_t i = lasting_n; i-- > 0;) {
+        if (lasting[i].end_ms > by_ms) {
+            next_ms = MIN(next_ms, lasting[i].end_ms);
+            continue;
+        }
+        lasting[i].step->action->end(lasting[i].step);
+        lasting[i] = lasting[--lasting_n];
+    }
+    return next_ms;
+}
+
+/* As world_run(), while faults end. The command of a step is freed when it ends. */
+static void run_until(int64_t until_ms, const struct user_command *command)
+{
+    const int64_t life = command ? command->process->life : 0;
+    while (world->now_ms < until_ms &&
+           (!command || (command->process && command->process->life == life))) {
+        const int64_t fault_ms = end_faults(world->now_ms);
+        world_run(MIN(until_ms, fault_ms), command);
+    }
+}
+
+void pass_time(int64_t ms)
+{
+    run_until(world->now_ms + ms, NULL);
+}
+
+void settle(const struct step *step)
+{
+    const int64_t begin_ms = world->now_ms;
+    (void)step;
+    tell("# all faults end, and the cluster settles");
+    end_faults(NEVER);
+    while (commands_are_running() && world->now_ms < begin_ms + COMMANDS_END_MS)
+        pass_time(500);
+    if (commands_are_running()) {
+        violation("command-never-ends", "a command still runs ten minutes after all faults ended");
+        end_run();
+    }
+    const int64_t end_ms = world->now_ms + SETTLE_MAX_MS;
+    for (int64_t rest_ms = REST_MS;; rest_ms = MIN(2 * rest_ms, REST_MAX_MS)) {
+        for (int64_t left_ms = rest_ms; left_ms > 0; left_ms -= REST_MS) {
+            programs_visit();
+            pass_time(REST_MS);
+        }
+        if (guarantees_hold_at_rest(world->now_ms >= end_ms))
+            return;
+    }
+}
+
+/* --- steps ------------------------------------------------------------------------------------ */
+
+static void put_file(const char *directory, const char *name, const struct buf *text)
+{
+    cleanup_free char *path = str_printf("%s/%s", directory, name);
+    check(file_mkdirs(directory, 0755, NULL) == 0);
+    check(file_write_fast(path, text->data, text->len, 0644, NULL) == 0);
+}
+
+static void push_file(const struct step *s, const struct buf *text)
+{
+    cleanup_free char *repository = str_printf(ROOTS "/server/git/%s", stack_names[s->about.stack]);
+    cleanup_buf struct buf commit = BUF_INIT;
+    buf_printf(&commit, "%04d%036d", s->file.release, 0);
+    put_file(repository, commit.data, text);
+    put_file(repository, "HEAD", &commit);
+    tell("n%d$ git commit -a -m 'Release %d' && git push", s->machine + 1, s->file.release);
+}
+
+/* Returns its directory, which the caller frees. */
+static char *write_file(const struct step *s)
+{
+    char *directory = str_printf("/root/%s", stack_names[s->about.stack]);
+    cleanup_free char *outside = machine_path(s->machine, directory);
+    cleanup_buf struct buf text = BUF_INIT;
+    stack_write(&s->file, &text);
+    put_file(outside, "compose.yaml", &text);
+    tell("n%d$ cat >compose.yaml <<END\n%sEND", s->machine + 1, text.data);
+    if (s->action->group == GIT)
+        push_file(s, &text);
+    return directory;
+}
+
+static struct user_command *start(const struct step *s, const char *directory, const char *text)
+{
+    cleanup_buf struct buf arguments = BUF_INIT;
+    if (s->trespasses || (s->about.stack == TENANT && s->action->effects & TENANTS))
+        buf_printf(&arguments, "-H 10.0.0.%d --token %s ", s->machine + 1, tenant_token);
+    placeholders_fill(text, &s->about, &arguments);
+    struct user_command *c = user_command_start(s->machine, directory, arguments.data);
+    tell("%s", c->line);
+    return c;
+}
+
+static void run_command(const struct step *s)
+{
+    cleanup_free char *directory = s->action->effects & WITH_FILE ? write_file(s) : str_copy("/");
+    if (s->plans) {
+        struct user_command *plan = start(s, directory, "plan --adopt --prune");
+        run_until(NEVER, plan);
+        guarantees_on_plan(s, plan);
+        user_command_free(plan);
+    }
+    struct user_command *c = start(s, directory, s->action->text);
+    c->step = s;
+    if (s->dies_ms) {
+        c->dies_ms = world->now_ms + s->dies_ms;
+        tell("# that command is killed after %d ms", s->dies_ms);
+    }
+    if (!s->waits) {
+        tell("# nobody waits for that command");
+        return;
+    }
+    run_until(world->now_ms + COMMANDS_END_MS, c);
+    guarantees_after_command(s);
+}
+
+static void begin_fault(const struct step *s)
+{
+    cleanup_buf struct buf text = BUF_INIT;
+    placeholders_fill(s->action->text, &s->about, &text);
+    if (s->action->end)
+        tell("# %s for %g s", text.data, s->lasts_ms / 1000.0);
+    else if (text.len > 0)
+        tell("# %s", text.data);
+    s->action->begin(s);
+    if (s->action->end)
+        lasting[lasting_n++] = (struct lasting){s, world->now_ms + s->lasts_ms};
+}
+
+void play_step(const struct step *s)
+{
+    if (!s->action->begin && !world->machines[s->machine].powered)
+        return;
+    outcome->operations++;
+    if (s->action->group != DISASTERS)
+        guarantees_on_step(s);
+    if (s->action->begin)
+        begin_fault(s);
+    else
+        run_command(s);
+    if (s->pause_ms)
+        tell("# %g s pass", s->pause_ms / 1000.0);
+    pass_time(s->pause_ms);
+}
+
+void play(const struct story *story, FILE *to, bool verbose)
+{
+    world_create(story->seed);
+    world->verbose = verbose;
+    machines_create(NODES);
+    form_cluster();
+    script = to;
+    for (size_t i = 0; i < story->n; i++)
+        play_step(&story->steps[i]);
+    settle(NULL);
+    if (story->ends_with_wrong_calls)
+        make_wrong_calls(story->seed);
+    stop_cluster();
+    end_run();
+}

@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A program reads the file "rows" in its mount when it starts, and then appends numbered
+ * rows to it. Like a bind mount, it keeps the directory that it started with.
+ */
+#include "coordinator.h"
+
+#include "base/file.h"
+#include "guarantees.h"
+#include "runtime/container/container.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+enum {
+    WRITE_MS = 2000,
+    CRASH_MS = 200,
+    HOARD_BYTES = 2 << 20,
+};
+
+void (*programs_on_start)(struct box *box);
+void (*programs_on_change)(void);
+
+static bool loaded[STACKS][SERVICES];
+
+static void unmount(struct box *b)
+{
+    if (*b->mount.source && !b->fresh)
+        close(b->mount.fd);
+    b->serves = b->fresh = b->asleep = b->paused = false;
+    b->next_ms = NEVER;
+}
+
+static void end(struct box *b, int exit_code)
+{
+    cleanup_free char *name = str_printf(RUN_DIR "/exits/%s", b->id);
+    cleanup_free char *path = machine_path(b->machine, name);
+    guarantees_on_exit(b, exit_code);
+    unmount(b);
+    b->status = CONTAINER_EXITED;
+    b->exit_code = exit_code;
+    b->steps_done = exit_code == 0 ? MAX(b->steps_done, b->step) : b->steps_done;
+    b->finished_ms = world->now_ms;
+    file_write_fast(path, "\n", 1, 0600, NULL);
+    world->processes[b->machine].poked = true;
+}
+
+static void hoard(const struct box *b)
+{
+    static char zeros[HOARD_BYTES];
+    cleanup_free char *layer = str_printf(DATA_DIR "/containers/%s/upper", b->id);
+    cleanup_free char *directory = machine_path(b->machine, layer);
+    cleanup_free char *path = str_printf("%s/hoard-%lld", directory, (long long)world->now_ms);
+    file_mkdirs(directory, 0755, NULL);
+    file_write_fast(path, zeros, sizeof(zeros), 0644, NULL);
+}
+
+static void begin(struct box *b)
+{
+    b->fresh = false;
+    if (programs_on_start)
+        programs_on_start(b);
+    b->next_ms =
+        world->now_ms + (b->does.fails && !b->does.runs_once ? CRASH_MS : b->does.starts_ms);
+    guarantees_on_start(b);
+    if (b->does.hoards)
+        hoard(b);
+    if (!*b->mount.source)
+        return;
+    cleanup_free char *path = machine_path(b->machine, b->mount.source);
+    cleanup_free char *file = str_printf("%s/rows", path);
+    cleanup_buf struct buf rows = BUF_INIT;
+    b->mount.fd = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    file_read(file, ROWS_MAX, &rows, NULL);
+    data_on_start(b, str_or_empty(rows.data));
+}
+
+static void write_row(const struct box *b)
+{
+    struct copy *copy = mirror_below(b);
+    if (copy ? !mirror_takes_writes(copy) : world->machines[b->machine].disk_full)
+        return;
+    cleanup_close int fd =
+        openat(b->mount.fd, "rows", O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0644);
+    if (fd < 0)
+        return;
+    /* The daemon watches an empty directory for its first file. */
+    world->processes[b->machine].poked |= lseek(fd, 0, SEEK_END) == 0;
+    const char *row = data_next_row(b);
+    check(write(fd, row, strlen(row)) > 0);
+    data_on_write(b, copy && mirror_send(copy));
+}
+
+static void set_busy(struct box *b)
+{
+    int stack, service;
+    box_cpu_ms(b);
+    b->busy =
+        b->serves && service_parse(b->does.service, &stack, &service) && loaded[stack][service];
+}
+
+/* A migration refuses a schema that is newer than it knows. */
+static bool cannot_migrate(const struct box *b)
+{
+    int stack, service;
+    return b->does.migrates && service_parse(b->does.service, &stack, &service) &&
+           guarantees_schema(stack) > b->does.release;
+}
+
+static void act(struct box *b)
+{
+    if (b->does.fails || b->does.runs_once) {
+        end(b, b->does.fails ? b->does.exit_code : cannot_migrate(b));
+        return;
+    }
+    b->serves = !b->does.never_ready;
+    set_busy(b);
+    b->next_ms = b->serves && *b->mount.source ? world->now_ms + WRITE_MS : NEVER;
+    if (b->next_ms != NEVER && !b->asleep && !b->paused)
+        write_row(b);
+}
+
+/* Returns when it next does something. */
+static int64_t step_box(struct box *b)
+{
+    if (b->fresh)
+        begin(b);
+    const bool fenced = b->deadline_ms && b->deadline_ms <= world->now_ms;
+    if (fenced || b->signal == SIGKILL)
+        end(b, 128 + SIGKILL);
+    else if (b->signal == SIGTERM && !b->does.ignores_signals)
+        end(b, b->does.runs_once ? 128 + SIGTERM : 0);
+    else if (b->next_ms <= world->now_ms)
+        act(b);
+    b->signal = 0;
+    return b->deadline_ms && b->status == CONTAINER_RUNNING ? MIN(b->next_ms, b->deadline_ms)
+                                                            : b->next_ms;
+}
+
+int64_t programs_step(void)
+{
+    static int64_t next_ms;
+    if (!world->boxes_changed && next_ms > world->now_ms)
+        return next_ms;
+    world->boxes_changed = false;
+    next_ms = NEVER;
+    for (struct box *b = world->boxes; b < world->boxes + world->boxes_n; b++) {
+        const int64_t due_ms = *b->id && b->status == CONTAINER_RUNNING ? step_box(b) : NEVER;
+        next_ms = MIN(next_ms, due_ms);
+    }
+    if (programs_on_change)
+        programs_on_change();
+    return next_ms;
+}
+
+/* Returns false if no daemon listens there (sleepers.c). */
+static bool send_request(const struct box *b, const char *kind)
+{
+    cleanup_free char *name = str_printf("%s.%s", b->netns, kind);
+    cleanup_free char *path = machine_path(b->machine, name);
+    cleanup_close int fd = open(path, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
+    world->processes[b->machine].poked = true;
+    return fd >= 0 && write(fd, "", 1) == 1;
+}
+
+int programs_visit(void)
+{
+    int sleepers = 0;
+    for (struct box *b = world->boxes; b < world->boxes + world->boxes_n; b++) {
+        if (!*b->id || !b->does.port)
+            continue;
+        sleepers += b->asleep || (b->asleep_run && b->status != CONTAINER_RUNNING);
+        send_request(b, "hold");
+        if (!send_request(b, "watch"))
+            b->asleep = false; /* its shim does that */
+    }
+    return sleepers;
+}
+
+void programs_load(int stack, int service, bool busy)
+{
+    loaded[stack][service] = busy;
+    for (struct box *b = world->boxes; b < world->boxes + world->boxes_n; b++)
+        set_busy(b);
+}
+
+void programs_on_power_cut(int machine)
+{
+    for (struct box *b = world->boxes; b < world->boxes + world->boxes_n; b++) {
+        if (!*b->id || b->machine != machine)
+            continue;
+        b->deadline_ms = b->steps_done = 0;
+        if (b->status != CONTAINER_RUNNING)
+            continue;
+        unmount(b);
+        b->status = CONTAINER_SHIM_LOST;
+        b->rebooted = true;
+        b->lost_run = b->run;
+    }
+}

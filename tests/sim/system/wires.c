@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Connections behave like TCP's: a cut one holds its messages back, and breaks after a while. */
+#include "coordinator.h"
+
+#include <sys/param.h>
+
+enum {
+    TIMEOUT_MS = 5000,
+};
+
+/* When each connection, by its lower machine first, breaks although nothing is cut; 0: never. */
+static int64_t breaks_ms[MACHINES][MACHINES];
+
+static struct wire *wire_of(int from, int to)
+{
+    return &world->machines[from].wires[to];
+}
+
+static bool accepts(const struct machine *a, const struct machine *b)
+{
+    for (size_t i = 0; a->listens && i < a->peers_n; i++)
+        if (a->peers[i].id == b->node_id && a->peers[i].key == b->key)
+            return true;
+    return false;
+}
+
+static void set_connected(int from, int to, bool connected)
+{
+    struct wire *wire = wire_of(from, to);
+    wire->connected = connected;
+    queue_clear(&wire->queue);
+    if (connected)
+        wire->peer_id = world->machines[from].node_id;
+    if (!world->processes[to].pid)
+        return;
+    struct message *m =
+        message_new(connected ? MESSAGE_PEER_UP : MESSAGE_PEER_DOWN, wire->peer_id, NULL, 0);
+    m->from = from;
+    process_post(&world->processes[to], m);
+}
+
+static void set_pair(int a, int b, bool connected)
+{
+    breaks_ms[a][b] = 0;
+    set_connected(a, b, connected);
+    set_connected(b, a, connected);
+}
+
+/* Returns when it breaks. */
+static int64_t step_pair(int a, int b)
+{
+    const struct wire *there = wire_of(a, b), *back = wire_of(b, a);
+    const bool wanted = accepts(&world->machines[a], &world->machines[b]) &&
+                        accepts(&world->machines[b], &world->machines[a]);
+    int64_t end_ms = breaks_ms[a][b] ? breaks_ms[a][b] : NEVER;
+    if (there->cut)
+        end_ms = MIN(end_ms, there->cut_ms + TIMEOUT_MS);
+    if (back->cut)
+        end_ms = MIN(end_ms, back->cut_ms + TIMEOUT_MS);
+    /* A machine that is back resets what is left of its old connections. */
+    if (there->connected && (end_ms <= world->now_ms || wanted == (breaks_ms[a][b] != 0)))
+        set_pair(a, b, false);
+    if (!there->connected && wanted && !there->cut && !back->cut) {
+        set_pair(a, b, true);
+        return NEVER;
+    }
+    return there->connected ? end_ms : NEVER;
+}
+
+int64_t wires_step(void)
+{
+    static int64_t next_break_ms;
+    if (world->wires_changed || next_break_ms <= world->now_ms) {
+        world->wires_changed = false;
+        next_break_ms = NEVER;
+        for (int a = 0; a < MACHINES; a++)
+            for (int b = a + 1; b < MACHINES; b++) {
+                const int64_t end_ms = step_pair(a, b);
+                next_break_ms = MIN(next_break_ms, end_ms);
+            }
+    }
+    return next_break_ms;
+}
+
+void wire_cut(int from, int to, bool cut)
+{
+    struct wire *wire = wire_of(from, to);
+    if (cut && !wire->cut)
+        wire->cut_ms = world->now_ms;
+    wire->cut = cut;
+    world->wires_changed = true;
+}
+
+void wires_on_down(int machine, bool silently)
+{
+    world->machines[machine].listens = false;
+    world->machines[machine].peers_n = 0;
+    world->wires_changed = true;
+    for (int other = 0; other < MACHINES; other++) {
+        const int a = MIN(machine, other), b = MAX(machine, other);
+        if (!wire_of(a, b)->connected)
+            continue;
+        if (silently)
+            breaks_ms[a][b] = world->now_ms + TIMEOUT_MS;
+        else
+            set_pair(a, b, false);
+    }
+}

@@ -1,0 +1,282 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Random runs of a whole cluster (system/world.h), each from a seed.
+ *
+ *     system_test                         the runs of the test suite
+ *     system_test --seeds N [--from M]    N runs, and what they find
+ *     system_test --seed N [KIND]         one run as commands, shrunk to what KIND needs
+ *     system_test --verbose N [KIND]      the same with all output and logs
+ *
+ * SIM_SYSTEM_SEEDS=N and SIM_SYSTEM_FROM=M choose the runs of the test suite.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "system/guarantees.h"
+#include "system/known.h"
+#include "system/shrink.h"
+
+#include <fnmatch.h>
+#include <inttypes.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum {
+    SEEDS = 50,
+    KINDS_MAX = 256,
+};
+
+/* Plays it in a process of its own. */
+static struct outcome run(const struct story *story, FILE *script, bool verbose)
+{
+    int status;
+    if (!outcome)
+        outcome =
+            mmap(NULL, sizeof(*outcome), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    check(outcome != MAP_FAILED);
+    *outcome = (struct outcome){0};
+    fflush(NULL);
+    const pid_t pid = fork();
+    check(pid >= 0);
+    if (pid == 0)
+        play(story, script, verbose);
+    check(waitpid(pid, &status, 0) == pid);
+    struct outcome result = *outcome;
+    if (status != 0) {
+        result.findings[0] =
+            (struct finding){.kind = "simulation-fails", .text = "the coordinator has crashed"};
+        result.findings_n = 1;
+    }
+    return result;
+}
+
+static struct outcome run_seed(uint64_t seed)
+{
+    static struct story story;
+    story_draw(seed, &story);
+    return run(&story, NULL, false);
+}
+
+/* As run_seed(), but each of the first seeds runs only once. */
+static struct outcome recall_seed(uint64_t seed)
+{
+    static struct outcome earlier[SEEDS + 1];
+    if (seed > SEEDS)
+        return run_seed(seed);
+    if (earlier[seed].operations == 0)
+        earlier[seed] = run_seed(seed);
+    return earlier[seed];
+}
+
+static const struct finding *find_kind(const struct outcome *result, const char *kind)
+{
+    for (size_t i = 0; i < result->findings_n; i++)
+        if (fnmatch(kind, result->findings[i].kind, 0) == 0)
+            return &result->findings[i];
+    return NULL;
+}
+
+/* The first entry of the list that covers @finding, or NULL. */
+static const struct known_violation *find_known(const struct finding *finding)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(known_violations); i++)
+        if (fnmatch(known_violations[i].kind, finding->kind, 0) == 0 &&
+            (known_violations[i].circumstances & ~finding->circumstances) == 0)
+            return &known_violations[i];
+    return NULL;
+}
+
+static void print_finding(const struct finding *finding)
+{
+    static const char *const names[] = {"FAULT",
+                                        "LOAD",
+                                        "DRAINS",
+                                        "MOVES",
+                                        "ROLLS_BACK",
+                                        "RESTORES",
+                                        "RECOVERS",
+                                        "OLD_DISK",
+                                        "NEW_MACHINE",
+                                        "RESTORED_FROM_FILE",
+                                        "RESTORED_ON_OLD_DISKS",
+                                        "RESTORED_ON_NEW_DISKS"};
+    _Static_assert(CIRCUMSTANCES == (1 << ARRAY_SIZE(names)) - 1, "each has a name");
+    printf("%s", finding->kind);
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+        if (finding->circumstances & 1U << i)
+            printf(" %s", names[i]);
+    printf(": %.*s\n", (int)strcspn(finding->text, "\n"), finding->text);
+}
+
+/* --- one run ---------------------------------------------------------------------------------- */
+
+/* It must not turn into a known violation, or into another one. */
+static bool finds_the_same(const struct story *story, void *arg)
+{
+    const struct finding *wanted = arg;
+    const struct outcome result = run(story, NULL, false);
+    const struct finding *found = find_kind(&result, wanted->kind);
+    return found && find_known(found) == find_known(wanted);
+}
+
+/* Print the run of @seed, shrunk for @kind unless that is NULL. Returns how much it found. */
+static size_t show(uint64_t seed, const char *kind, bool verbose)
+{
+    static struct story story;
+    story_draw(seed, &story);
+    struct outcome result = kind ? run(&story, NULL, false) : (struct outcome){0};
+    if (kind && find_kind(&result, kind)) {
+        struct finding wanted = *find_kind(&result, kind);
+        story_shrink(&story, finds_the_same, &wanted);
+    }
+    result = run(&story, verbose ? stderr : stdout, verbose);
+    for (const struct finding *f = result.findings; f < result.findings + result.findings_n; f++) {
+        printf("after %.1f s, ", (double)f->at_ms / 1000);
+        print_finding(f);
+    }
+    return result.findings_n;
+}
+
+/* --- many runs -------------------------------------------------------------------------------- */
+
+struct tally {
+    struct {
+        struct finding first;
+        uint64_t seed;
+        int runs;
+    } kinds[KINDS_MAX];
+    size_t n;
+};
+
+static bool is_alike(const struct finding *a, const struct finding *b)
+{
+    return find_known(a) == find_known(b) &&
+           (find_known(a) ||
+            (str_equal(a->kind, b->kind) && (a->circumstances & ~b->circumstances) == 0));
+}
+
+static void count(struct tally *tally, uint64_t seed, const struct finding *finding)
+{
+    size_t i = 0;
+    while (i < tally->n && !is_alike(&tally->kinds[i].first, finding))
+        i++;
+    if (i == tally->n) {
+        check(tally->n++ < KINDS_MAX);
+        tally->kinds[i].first = *finding;
+        tally->kinds[i].seed = seed;
+    }
+    tally->kinds[i].runs++;
+}
+
+static double cpu_seconds(void)
+{
+    struct rusage u;
+    getrusage(RUSAGE_CHILDREN, &u);
+    return (double)(u.ru_utime.tv_sec + u.ru_stime.tv_sec) +
+           (double)(u.ru_utime.tv_usec + u.ru_stime.tv_usec) / 1e6;
+}
+
+static void run_seeds(uint64_t from, uint64_t n, struct tally *ret)
+{
+    struct outcome sum = {0};
+    const double before = cpu_seconds();
+    *ret = (struct tally){0};
+    for (uint64_t seed = from; seed < from + n; seed++) {
+        const struct outcome result = recall_seed(seed);
+        for (size_t i = 0; i < result.findings_n; i++)
+            count(ret, seed, &result.findings[i]);
+        sum.operations += result.operations;
+        sum.commands += result.commands;
+        sum.simulated_ms += result.simulated_ms;
+    }
+    for (size_t i = 0; i < ret->n; i++) {
+        printf("%s in %d runs, first with seed %" PRIu64 ": ",
+               find_known(&ret->kinds[i].first) ? "known" : "NEW", ret->kinds[i].runs,
+               ret->kinds[i].seed);
+        print_finding(&ret->kinds[i].first);
+    }
+    printf("%" PRIu64 " runs, %" PRId64 " operations, %" PRId64 " commands and %" PRId64
+           " simulated minutes in %.1f CPU seconds\n",
+           n, sum.operations, sum.commands, sum.simulated_ms / 60000, cpu_seconds() - before);
+}
+
+/* --- tests ------------------------------------------------------------------------------------ */
+
+static uint64_t number_from(const char *text, uint64_t otherwise)
+{
+    return text ? strtoull(text, NULL, 10) : otherwise;
+}
+
+static void random_runs_find_only_known_violations(void **state)
+{
+    static struct tally tally;
+    (void)state;
+    run_seeds(number_from(getenv("SIM_SYSTEM_FROM"), 1),
+              number_from(getenv("SIM_SYSTEM_SEEDS"), SEEDS), &tally);
+    for (size_t i = 0; i < tally.n; i++) {
+        const char *kind = tally.kinds[i].first.kind;
+        if (find_known(&tally.kinds[i].first))
+            continue;
+        show(tally.kinds[i].seed, kind, false);
+        fail_msg("again: system_test --verbose %" PRIu64 " %s", tally.kinds[i].seed, kind);
+    }
+}
+
+/* Otherwise it was fixed, and must leave the list so that it cannot return. */
+static void each_known_violation_shows_with_its_seed(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(known_violations); i++) {
+        const struct outcome result = recall_seed(known_violations[i].seed);
+        const struct finding *found = find_kind(&result, known_violations[i].kind);
+        if (!found || find_known(found) != &known_violations[i])
+            fail_msg("%s is fixed, or needs another seed: see system/known.h",
+                     known_violations[i].kind);
+    }
+}
+
+static void a_seed_gives_the_same_run_every_time(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 5; seed++) {
+        const uint64_t first = recall_seed(seed).trace;
+        assert_int_equal(run_seed(seed).trace, first);
+    }
+    assert_int_not_equal(recall_seed(1).trace, recall_seed(2).trace);
+}
+
+/* Only a build for coverage has these (system/counters.ld). */
+extern char coverage_counters[] __attribute__((weak)),
+    coverage_counters_end[] __attribute__((weak));
+
+static void share_counters(void)
+{
+    const size_t bytes = (uintptr_t)coverage_counters_end - (uintptr_t)coverage_counters;
+    check(bytes == 0 || mmap(coverage_counters, bytes, PROT_READ | PROT_WRITE,
+                             MAP_SHARED | MAP_ANONYMOUS | MAP_FIXED, -1, 0) != MAP_FAILED);
+}
+
+int main(int argc, char **argv)
+{
+    static struct tally tally;
+    share_counters();
+    libc_prepare();
+    if (argc >= 3 && (str_equal(argv[1], "--seed") || str_equal(argv[1], "--verbose")))
+        return show(number_from(argv[2], 0), argv[3], str_equal(argv[1], "--verbose")) > 0;
+    if (argc >= 3 && str_equal(argv[1], "--seeds")) {
+        run_seeds(number_from(argc == 5 ? argv[4] : NULL, 1), number_from(argv[2], 0), &tally);
+        return 0;
+    }
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(random_runs_find_only_known_violations),
+        cmocka_unit_test(each_known_violation_shows_with_its_seed),
+        cmocka_unit_test(a_seed_gives_the_same_run_every_time),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
