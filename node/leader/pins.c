@@ -461,6 +461,8 @@ static void begin_one(struct pins *p, size_t i, bool may_ask)
     struct spec *spec = &service->spec;
     struct service deployed;
     char *digest;
+    if (!spec->image) /* the request is checked only after its images are resolved */
+        spec->image = str_copy("");
     bool known = find_deployed(d, p->deploy->name, service->name, &deployed);
     keep_update(p, spec, known ? &deployed.spec : NULL);
     enum pin_way way = pin_decide(spec, known ? &deployed.spec : NULL, p->deploy->pull, &digest);
