@@ -2,7 +2,7 @@
 
 TEST_LIB = $(O)/libwherry.a
 UNIT = $(patsubst tests/unit/%.c,$(O)/tests/unit/%,$(filter-out $(CRI_LEFT_OUT),$(wildcard tests/unit/*/*_test.c)))
-SIM = $(patsubst tests/sim/%.c,$(O)/tests/sim/%,$(filter-out $(if $(SAN),%/system_test.c),$(wildcard tests/sim/*_test.c)))
+SIM = $(patsubst tests/sim/%.c,$(O)/tests/sim/%,$(filter-out $(if $(SAN),%/system_test.c %/staged_test.c),$(wildcard tests/sim/*_test.c)))
 FETCH_LIB_SRC = $(filter-out runtime/image_helper/main.c,$(FETCH))
 
 .PHONY: unit sim check-unit check-sim
@@ -40,7 +40,8 @@ $(O)/tests/sim/cluster_test: TEST_LDFLAGS = \
   $(patsubst %,-Wl$(comma)--wrap=%,store_apply async_apply_begin async_apply_end store_snapshot store_restore_trusted)
 
 # Real daemons and commands on modelled machines. It replaces threads and system calls, which sanitizers do too.
-$(O)/tests/sim/system_test: $(call obj,$(wildcard tests/sim/system/*.c))
+$(O)/tests/sim/system_test $(O)/tests/sim/staged_test: $(call obj,$(wildcard tests/sim/system/*.c))
+$(O)/tests/sim/staged_test: $(call obj,$(wildcard tests/sim/staged/*.c))
 
 # Which lines its random runs execute. The compiler's own fork() would clear the counters, which they all share.
 SEEDS = 300
@@ -180,7 +181,7 @@ check-warnings: cri-header-if-possible
 # which sanitizers prevent. So do these, to get through more runs (tests/unit/scale.h).
 UNSANITIZED = $(patsubst %.c,$(O)/%,$(filter-out $(CRI_LEFT_OUT),$(shell grep -l __SANITIZE_ tests/unit/*/*_test.c))) \
   $(addprefix $(O)/tests/,unit/runtime/confine_test unit/runtime/image_load_test unit/store/alike_test \
-  unit/scheduler/random_test sim/cluster_test sim/lease_test sim/system_test)
+  unit/scheduler/random_test sim/cluster_test sim/lease_test sim/staged_test sim/system_test)
 check-unsanitized: $(UNSANITIZED)
 	SIM_CLUSTER_DAYS=30 tests/run.sh $^
 

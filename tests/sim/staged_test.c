@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The runs in staged/, each with a few seeds. LONG=10 gives them ten times as many.
+ *
+ *     staged_test [PATTERN]           the runs whose names match
+ *     staged_test --verbose NAME SEED one run, with the logs of the nodes
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "staged/stage.h"
+
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum {
+    RUNS_MAX = 256,
+    SEEDS = 2,
+    TAIL_BYTES = 3000, /* of the transcript of a run that fails */
+};
+
+static struct staged {
+    const char *name;
+    void (*run)(void);
+} runs[RUNS_MAX];
+static size_t runs_n;
+
+void stage_add(const char *name, void (*run)(void))
+{
+    check(runs_n < RUNS_MAX);
+    runs[runs_n++] = (struct staged){name, run};
+}
+
+static bool passes(const struct staged *staged, uint64_t seed, FILE *transcript)
+{
+    int status;
+    fflush(NULL);
+    const pid_t pid = fork();
+    check(pid >= 0);
+    if (pid == 0)
+        stage_play(staged->run, seed, transcript);
+    check(waitpid(pid, &status, 0) == pid);
+    return status == 0;
+}
+
+static void print_tail(FILE *transcript)
+{
+    char text[TAIL_BYTES];
+    if (fseek(transcript, -TAIL_BYTES, SEEK_END) < 0)
+        rewind(transcript);
+    fwrite(text, 1, fread(text, 1, sizeof(text), transcript), stdout);
+}
+
+static void play_with_seeds(void **state)
+{
+    const struct staged *staged = *state;
+    const char *factor = getenv("LONG");
+    for (int seed = 1; seed <= SEEDS * (factor ? strtol(factor, NULL, 10) : 1); seed++) {
+        FILE *transcript = tmpfile();
+        assert_non_null(transcript);
+        const bool passed = passes(staged, (uint64_t)seed, transcript);
+        if (!passed)
+            print_tail(transcript);
+        fclose(transcript);
+        if (!passed)
+            fail_msg("again: staged_test --verbose %s %d", staged->name, seed);
+    }
+}
+
+int main(int argc, char **argv)
+{
+    static struct CMUnitTest tests[RUNS_MAX];
+    libc_prepare();
+    for (size_t i = 0; i < runs_n; i++) {
+        if (argc == 4 && str_equal(argv[2], runs[i].name))
+            return !passes(&runs[i], strtoull(argv[3], NULL, 10), stderr);
+        tests[i] = (struct CMUnitTest){
+            .name = runs[i].name, .test_func = play_with_seeds, .initial_state = &runs[i]};
+    }
+    if (argc > 2) {
+        fprintf(stderr, "there is no such run\n");
+        return 2;
+    }
+    if (argc == 2)
+        cmocka_set_test_filter(argv[1]);
+    return _cmocka_run_group_tests("staged", tests, runs_n, NULL, NULL);
+}
