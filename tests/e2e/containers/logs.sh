@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Logs: no line is lost or doubled over rotation and the daemon's death, followed from another machine;
-# the number and size of files are as asked for; a log that is thrown away.
+# the number and size of files are as asked for; a log that is thrown away; the logs of jobs.
 . "$(dirname "$0")/../lib.sh"
 
 begin logs 2
@@ -104,5 +104,24 @@ test_case "and after a restart of the daemon" wait_for 30 "the log" kept
 w 1 start logs.small >/dev/null
 w 1 rm logs.count >/dev/null
 test_case "they are deleted when the service is started or removed" wait_for 30 "no logs" none_kept
+
+file=$(compose jobs <<'YAML'
+services:
+  five:
+    image: demo/busybox:1
+    command: ["echo", "made"]
+    deploy: {mode: replicated-job, replicas: 5}
+    x-wherry: {parallelism: 2}
+  tick:
+    image: demo/busybox:1
+    command: ["echo", "tick"]
+    deploy: {mode: replicated-job}
+    x-wherry: {schedule: "@every 2s", history: 3}
+YAML
+)
+w 1 deploy -f "$file" >/dev/null
+test_case "each completed task of a job keeps its log" [ "$(w 2 logs jobs.five | grep -c made)" = 5 ]
+ticks() { [ "$(w 1 job runs -q jobs.tick | tail -1)" -ge 5 ] && [ "$(w 2 logs jobs.tick | grep -c tick)" -ge 2 ]; }
+test_case "the last runs of a scheduled job keep their logs" wait_for 30 "two lines" ticks
 
 finish
