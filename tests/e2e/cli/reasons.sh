@@ -52,6 +52,8 @@ services:
   good: {image: demo/busybox:1, command: sleep 1000, init: true, ports: ["8080:80"], secrets: [pw], volumes: ["data:/data"]}
   missing: {image: demo/busybox:1, entrypoint: no-such-program, restart: "no"}
   unpulled: {image: "127.0.0.1:1/none:1"}
+  lost: {image: "demo/none:1", pull_policy: never}
+  stranger: {image: demo/busybox:1, user: stranger}
   nowhere: {image: demo/busybox:1, deploy: {placement: {constraints: [node.labels.zone == none]}}}
 secrets: {pw: {external: true}}
 volumes: {data: {}}
@@ -61,6 +63,9 @@ test_case "a task that cannot start has a reason" wait_for 60 "the reason" json_
 test_case "a failed pull has a reason" wait_for 60 "the reason" json_has '.object == "app.unpulled.1" and .reason == "pull_failed"' why
 test_case "a slot without a node has a reason" json_has '.name == "app.nowhere.1" and .reason == "unschedulable"' ps
 test_case "an item of why has a reason" json_has '.object == "app.missing.1" and .reason == "command_not_found"' why
+test_case "why names an image that no node has" wait_for 30 "the image" json_has '.cause // "" | test("demo/none:1")' why app.lost
+advised() { w "$node" why | grep "^app.stranger: check its"; }
+test_case "the advice of why names its service" wait_for 30 "the advice" advised
 findings_have_reasons() {
     w "$node" status --json | jq -e '[.. | .findings? // empty | .[]] | any(.about == "app.missing" and .reason == "tasks_failing") and all(.reason != "")'
 }

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* 'wherry why' has a line for each cause for which something waits, fails or is stopped. */
+#include "stage.h"
+
+static void deploy(const char *services)
+{
+    compose("app", "services: {%s}", services);
+    succeeds(N1, "deploy -d -f app/compose.yaml");
+}
+
+/* True if a line OBJECT:NODE:STATE:CAUSE begins with @pattern. */
+static bool because(const char *pattern)
+{
+    return lines(succeeds(N1, "why --format {object}:{node}:{state}:{cause} app"), "^%s", pattern);
+}
+
+STAGED_RUN(why_says_what_keeps_a_task_from_each_node)
+{
+    form_cluster_of(3);
+    deploy("big: {image: web, deploy: {resources: {reservations: {memory: 1000000g}}}},"
+           "far: {image: web, deploy: {placement: {constraints: [node.labels.zone == moon]}}},"
+           "other: {image: web, runtime: runsc},"
+           "late: {image: web, depends_on: [big]}");
+    within(20, because("app.big.1:n2:no:.*MiB of memory unreserved, 1024000000 MiB requested"));
+    expect(because("app.far.1:n1:no:does not meet constraint node.labels.zone == moon"));
+    within(20, because("app.other.1:n1:no:has no working OCI runtime runsc, only crun$"));
+    expect(because("app.late.1::waits:waits for app.big to be started"));
+    expect(lines(succeeds(N1, "why"), "^app.big.1 +n3 +unsuitable "));
+}
+
+STAGED_RUN(why_names_a_crash_loop)
+{
+    form_cluster_of(3);
+    deploy("crash: {image: web, environment: {DOES: fail, EXIT: 7}}");
+    within(30, because("app.crash.1:n.:waiting:.*exited with code 7; restarted"));
+}
+
+STAGED_RUN(why_tells_a_stopped_service_from_a_running_and_a_missing_one)
+{
+    form_cluster_of(3);
+    deploy("good: {image: web, environment: {SERVICE: good}}, idle: {image: web}");
+    succeeds(N1, "stop app.idle");
+    expect(because("app.idle::stopped:.*by hand"));
+    expect(lines(succeeds(N1, "why app.idle"), "wherry start app.idle"));
+    within(20, serving("good") && str_equal(succeeds(N1, "why app.good"), "No problems found.\n"));
+    expect(lines(exits(3, N1, "why app.none"), "no such stack or service: app.none"));
+}
+
+static struct box *program;
+
+static void fail_at_first(struct box *box)
+{
+    box->does.fails = box->starts == 1;
+    program = box;
+}
+
+static bool task_is(const char *format, const char *line)
+{
+    return lines(succeeds(N1, "ps --format %s app.once", format), "^%s$", line);
+}
+
+/* The message of its first health check replaces the one of its exit. */
+STAGED_RUN(why_names_the_last_failure_of_a_task_until_it_has_recovered)
+{
+    static const char both[] =
+        "health check exited with code 1.*; last failure: exited with code 9";
+    form_cluster_of(3);
+    programs_on_start = fail_at_first;
+    deploy("once: {image: web, environment: {DOES: hang, EXIT: 9}, volumes: [/data],"
+           " healthcheck: {test: [CMD, check], start_period: 1h}}");
+    within(30, task_is("{run}:{reason}", "2:health_check_pending"));
+    expect(lines(succeeds(N1, "why app.once"), "%s; restarted 1 time", both));
+    expect(lines(succeeds(N1, "ps app.once"), "%s", both));
+    expect(lines(wherry(N1, "status")->output, "app.once.*last failure: exited with code 9"));
+
+    program->serves = true;
+    within(30, task_is("{run}:{health}:{last_failure}:{summary}", "2:healthy::"));
+}
