@@ -275,10 +275,10 @@ static bool ends_in_number(const char *name)
 /* "t42-0" or "c-web-0": made for one container, by its id. */
 static bool is_anonymous(const char *name)
 {
-    const char *digits = name + 1;
-    size_t n = strspn(digits, "0123456789");
     if (!ends_in_number(name))
         return false;
+    const char *digits = name + 1;
+    size_t n = strspn(digits, "0123456789");
     return (name[0] == 't' && n > 0 && digits[n] == '-' && strrchr(name, '-') == digits + n) ||
            str_starts(name, "c-");
 }
