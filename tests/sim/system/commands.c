@@ -143,9 +143,9 @@ const struct action commands[] = {
     ROW(ONE_OFFS, 0, "quota set docker-run disk=1g"),
 
     ROW(SETTINGS, CHANGES, "quota set <stack> memory=<n>g cpus=2 processes=200"),
-    ROW(SETTINGS, CHANGES, "quota set <stack> tasks=<n> disk=1m"),
+    ROW(SETTINGS, CHANGES | SETS_QUOTA, "quota set <stack> tasks=<n> disk=1m"),
     ROW(SETTINGS, CHANGES_ALL, "quota set --token tenant memory=4g tasks=6"),
-    ROW(SETTINGS, CHANGES, "quota rm <stack>"),
+    ROW(SETTINGS, CHANGES | SETS_QUOTA, "quota rm <stack>"),
     ROW(SETTINGS, CHANGE, "secret update <stack>_password /etc/hostname"),
     ROW(SETTINGS, 0, "secret create spare<n> /etc/hostname"),
     ROW(SETTINGS, 0, "secret rm spare<n>"),

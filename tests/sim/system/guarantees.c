@@ -31,6 +31,9 @@ static struct stack_state {
     bool busy;               /* at the last look, a change was still under way or waiting */
     bool migrated[RELEASES_MAX];
     int64_t schema, settled_schema;
+    int64_t quota; /* of tasks; 0: it has none for sure */
+    int64_t tasks,
+        tasks_max; /* that it wants; and may have, or 0 until it is calm with its quota */
 } stacks[STACKS];
 
 static unsigned effects;
@@ -109,6 +112,8 @@ void guarantees_on_step(const struct step *step)
     effects |= its;
     stack->effects |= its;
     stack->services[step->about.service].stopped |= (its & STOPS) != 0;
+    if (its & SETS_QUOTA)
+        stack->quota = stack->tasks_max = 0;
     if (its & CHANGES) {
         stack->last = step;
         stack->overlapped |= commands_are_running();
@@ -191,6 +196,9 @@ void guarantees_on_command(const struct user_command *c)
         judge_deploy(c);
     if (step->action->effects & ROLLS_BACK && stack->last == step)
         stack->rolled_back = c->status == 0;
+    if (step->action->effects & SETS_QUOTA && c->status == 0 && stack->last == step &&
+        !stack->overlapped && strstr(c->line, "tasks="))
+        stack->quota = step->about.number;
     data_on_command(step, c->status);
 }
 
@@ -277,6 +285,14 @@ static bool is_starting(const char *service)
     return false;
 }
 
+static int64_t count_running(const char *service)
+{
+    int64_t n = 0;
+    for (const struct box *b = NULL; (b = next_running(service, b));)
+        n++;
+    return n;
+}
+
 /* @line is "NAME:STATE:REPLICAS". Returns false if it neither serves nor is explained by @status.
  */
 static bool judge_service(char *line, const struct user_command *status, bool last)
@@ -290,6 +306,7 @@ static bool judge_service(char *line, const struct user_command *status, bool la
     stacks[stack].busy |= changes || str_equal(state, "waiting");
     if (role == JOB)
         return true;
+    stacks[stack].tasks += stopped ? 0 : MAX(strtoll(line, NULL, 10), count_running(name));
     if ((is_starting(name) || changes) && !last && status->status == 0)
         return false;
     if (role == MIGRATE || find_serving(name, NULL) || str_equal(line, "0") ||
@@ -323,6 +340,22 @@ static void judge_releases(int index)
     }
 }
 
+/* A quota does not take away what a stack has already, but it must not get more. */
+static void judge_quota(int index)
+{
+    struct stack_state *stack = &stacks[index];
+    int64_t tasks = 0;
+    for (int role = 0; role < SERVICES; role++) {
+        cleanup_free char *name = str_printf("%s.%s", stack_names[index], service_names[role]);
+        tasks += role == JOB ? 0 : count_running(name);
+    }
+    if (stack->tasks_max && tasks > stack->tasks_max)
+        violation("grows-beyond-quota", "%s runs %lld tasks, and its quota is %lld",
+                  stack_names[index], (long long)tasks, (long long)stack->quota);
+    if (stack->quota && !stack->tasks_max)
+        stack->tasks_max = MAX(stack->quota, stack->tasks);
+}
+
 static void end_round(void)
 {
     data_at_rest();
@@ -332,6 +365,7 @@ static void end_round(void)
         if (!stacks[stack].busy) {
             stacks[stack].effects &= LASTING;
             data_on_calm(stack);
+            judge_quota(stack);
         }
         stacks[stack].rolled_back = stacks[stack].overlapped = false;
         stacks[stack].settled_schema = stacks[stack].schema;
@@ -345,8 +379,10 @@ bool guarantees_hold_at_rest(bool last)
     struct user_command *list = user_command_run(machine, "ls --format {name}:{state}:{replicas}");
     struct user_command *status = user_command_run(machine, "status");
     bool holds = list->status == 0;
-    for (int stack = 0; stack < STACKS; stack++)
+    for (int stack = 0; stack < STACKS; stack++) {
         stacks[stack].busy = !holds || strstr(status->output, "wherry backup restores");
+        stacks[stack].tasks = 0;
+    }
     if (!holds && last)
         violation("cluster-stays-down", "%s: %.200s", list->line, list->output);
     for (char *rest = holds ? list->output : NULL; rest;)

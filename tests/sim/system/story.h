@@ -40,11 +40,13 @@ enum effect {
     DELETES = 1 << 17,  /* all data that is not in use */
     BACKS_UP = 1 << 18,
     FOLLOWS_GIT = 1 << 19, /* from now on the stack may change at any time */
+    SETS_QUOTA = 1 << 20,  /* or removes it */
 
     /* These say how to carry it out. */
-    WITH_FILE = 1 << 20, /* the stack's next Compose file is written first */
-    TENANTS = 1 << 21,   /* the tenant may do this to its own stack */
-    PREPARES = 1 << 22,  /* it comes once, in its order, before the rest of its group */
+    WITH_FILE = 1 << 21,      /* the stack's next Compose file is written first */
+    TENANTS = 1 << 22,        /* the tenant may do this to its own stack */
+    PREPARES = 1 << 23,       /* it comes once, in its order, before the rest of its group */
+    ONLY_SIMULATED = 1 << 24, /* real machines leave this fault out */
 };
 
 enum group {
