@@ -13,6 +13,7 @@ LONG_cluster = $(call scripts,fault/kills fault/nemesis fault/power fault/disk f
 LONG_storage = $(call scripts,e2e/volumes/storage_random e2e/volumes/storage e2e/volumes/identity)
 LONG_apps = $(wildcard tests/e2e/apps/*.sh) tests/e2e/services/real_app.sh
 LONG_churn = $(call scripts,e2e/cluster/churn)
+LONG_stories = $(call scripts,e2e/cluster/stories_long)
 LONG_services = $(call scripts,fault/single fault/reboots fault/daemon_kills e2e/security/ways_out e2e/web/notify \
   e2e/compose/partners_long)
 LONG_images = $(call scripts,fault/image_power fault/registry e2e/builds/build_long \
@@ -47,7 +48,7 @@ FROM_0_9_0 = $(call scripts,e2e/machines/devices_upgrade e2e/machines/upgrade_da
 # This one also gets every fault script that no other part names.
 LONG_runtime = $(call scripts,e2e/docker/docker_streams e2e/docker/docker_lost_node) \
   $(filter-out $(foreach part,$(filter-out runtime,$(SCRIPT_PARTS)),$(LONG_$(part))),$(FAULT))
-SCRIPT_PARTS = cluster network storage backups apps churn services runtime docker images ingress git security sleep tenants kubernetes cri ui vm replicas power-cuts boot os machines release docs
+SCRIPT_PARTS = cluster network storage backups apps churn stories services runtime docker images ingress git security sleep tenants kubernetes cri ui vm replicas power-cuts boot os machines release docs
 LONG_SCRIPTS = $(foreach part,$(SCRIPT_PARTS),$(LONG_$(part)))
 
 # Two guests keep two processors busy.
@@ -58,6 +59,11 @@ long-sleep: export CHECK_JOBS = 1
 
 # What else a part builds.
 BUILD_cri = cri $(O)/tests/unit/runtime/pod_test
+BUILD_stories = $(O)/tests/sim/system_test sanitized-programs
+
+.PHONY: sanitized-programs
+sanitized-programs:
+	$(MAKE) $(QUICK_SAN) $(addprefix build/san-quick/,bin/wherry tests/sim/story_client)
 
 # What a part runs after its scripts.
 AFTER_boot = BUILDS=1 tests/vm/check.sh

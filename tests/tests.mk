@@ -43,6 +43,10 @@ $(O)/tests/sim/cluster_test: TEST_LDFLAGS = \
 $(O)/tests/sim/system_test $(O)/tests/sim/staged_test: $(call obj,$(wildcard tests/sim/system/*.c))
 $(O)/tests/sim/staged_test: $(call obj,$(wildcard tests/sim/staged/*.c))
 
+$(O)/tests/sim/story_client: $(call obj,tests/sim/story_client.c $(addprefix tests/sim/system/,docker_client.c stacks.c world.c wrong_calls.c)) $(TEST_LIB)
+	$(call say,LD $@)
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LIBS)
+
 # Which lines its random runs execute. The compiler's own fork() would clear the counters, which they all share.
 SEEDS = 300
 COUNTED = $(foreach dir,cluster node scheduler store,$(call objects_in,build/sim-coverage,$(dir)))

@@ -6,6 +6,7 @@
  *     system_test --seeds N [--from M]    N runs, and what they find
  *     system_test --seed N [KIND]         one run as commands, shrunk to what KIND needs
  *     system_test --verbose N [KIND]      the same with all output and logs
+ *     system_test --replay N              one run as a script for real machines
  *
  * SIM_SYSTEM_SEEDS=N and SIM_SYSTEM_FROM=M choose the runs of the test suite.
  */
@@ -269,6 +270,10 @@ int main(int argc, char **argv)
     libc_prepare();
     if (argc >= 3 && (str_equal(argv[1], "--seed") || str_equal(argv[1], "--verbose")))
         return show(number_from(argv[2], 0), argv[3], str_equal(argv[1], "--verbose")) > 0;
+    if (argc == 3 && str_equal(argv[1], "--replay")) {
+        replay_script = stdout;
+        return run_seed(number_from(argv[2], 0)).operations == 0;
+    }
     if (argc >= 3 && str_equal(argv[1], "--seeds")) {
         run_seeds(number_from(argc == 5 ? argv[4] : NULL, 1), number_from(argv[2], 0), &tally);
         return 0;

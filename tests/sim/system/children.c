@@ -9,8 +9,7 @@ static void step_child(struct child *child, struct user_command **command)
     const struct sim_process *daemon = &world->processes[child->machine];
     const bool orphaned = !daemon->pid || daemon->life != child->life;
     if (child->state == CHILD_WANTED && !orphaned && user_command_has_room()) {
-        *command = user_command_start(child->machine, child->directory, "git-job");
-        (*command)->is_child = true;
+        *command = user_command_start(child->machine, child->directory, CHILD_ARGUMENTS);
         child->state = CHILD_RUNNING;
     }
     if (*command && (*command)->process && (orphaned || child->state == CHILD_CANCELED))

@@ -8,6 +8,7 @@
  *   wires.c      the connections between nodes
  *   mirrors.c    those between the copies of a volume
  *   programs.c   what runs in the containers
+ *   replay.c     the same run as a script for real machines
  */
 #ifndef WHERRY_TESTS_SIM_SYSTEM_COORDINATOR_H
 #define WHERRY_TESTS_SIM_SYSTEM_COORDINATOR_H
@@ -17,7 +18,8 @@
 
 #include <stdio.h>
 
-#define ROOTS "/tmp" /* of the machines; hidden by a file system of ours */
+#define ROOTS           "/tmp"    /* of the machines; hidden by a file system of ours */
+#define CHILD_ARGUMENTS "git-job" /* of the only child that daemons start */
 
 /* --- processes.c ------------------------------------------------------------------------------ */
 
@@ -94,6 +96,14 @@ void pass_time(int64_t ms);
 
 /* End all faults, wait until the cluster is calm, and judge it. */
 void settle(const struct step *step);
+
+/* --- replay.c --------------------------------------------------------------------------------- */
+
+/* Where replay() writes, or NULL. */
+extern FILE *replay_script;
+
+/* Write what happens now as a call of a function of tests/e2e/lib/stories/machines.sh. */
+void replay(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
 /* --- machines.c ------------------------------------------------------------------------------- */
 

@@ -54,6 +54,7 @@ static void lose_state(int machine)
 {
     cleanup_free char *identity = machine_path(machine, DATA_DIR "/identity");
     cleanup_free char *log = machine_path(machine, DATA_DIR "/raft");
+    replay("lose_state %d", machine + 1);
     check(file_remove_tree(identity, NULL) == 0 && file_remove_tree(log, NULL) == 0);
 }
 

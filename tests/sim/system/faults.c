@@ -66,11 +66,13 @@ static void set_clock_right(const struct step *s)
 static void take_port(const struct step *s)
 {
     victim(s)->taken_port = (uint16_t)stack_port(s->about.stack, 0);
+    replay("take_ports %d %d 1", s->about.node + 1, victim(s)->taken_port);
 }
 
 static void free_port(const struct step *s)
 {
     victim(s)->taken_port = 0;
+    replay("take_ports %d 0 0", s->about.node + 1);
 }
 
 /* --- disks ------------------------------------------------------------------------------------ */
@@ -79,6 +81,7 @@ static void lose_disk(const struct step *s)
 {
     cleanup_free char *volumes = machine_path(s->about.node, DATA_DIR "/volumes");
     cut_power(s);
+    replay("lose_volumes %d 1", s->about.node + 1);
     check(mount("tmpfs", volumes, "tmpfs", 0, NULL) == 0);
     start_again(s);
 }
@@ -88,6 +91,7 @@ static void find_disk(const struct step *s)
 {
     cleanup_free char *volumes = machine_path(s->about.node, DATA_DIR "/volumes");
     cleanup_free char *hidden = str_printf(ROOTS "/hidden/%p", (const void *)s);
+    replay("lose_volumes %d 0", s->about.node + 1);
     check(file_mkdirs(hidden, 0755, NULL) == 0);
     check(mount(volumes, hidden, NULL, MS_MOVE, NULL) == 0);
 }
@@ -95,11 +99,13 @@ static void find_disk(const struct step *s)
 static void fill_disk(const struct step *s)
 {
     victim(s)->disk_full = true;
+    replay("fill_disk %d 1", s->about.node + 1);
 }
 
 static void free_disk(const struct step *s)
 {
     victim(s)->disk_full = false;
+    replay("fill_disk %d 0", s->about.node + 1);
 }
 
 static void damage_copies(const struct step *s)
@@ -137,11 +143,13 @@ static void reconnect(const struct step *s)
     {                                                                                              \
         (void)s;                                                                                   \
         world->variable = (value);                                                                 \
+        replay(#variable " 1");                                                                    \
     }                                                                                              \
     static void name##_ends(const struct step *s)                                                  \
     {                                                                                              \
         (void)s;                                                                                   \
         world->variable = 0;                                                                       \
+        replay(#variable " 0");                                                                    \
     }
 
 SWITCH(registry_outage, registry_away, true)
@@ -171,25 +179,32 @@ static void stay_away(const struct step *s)
         FAULTS, FAULT, text, NO_STORAGE, begin, end                                                \
     }
 
+#define SIMULATED_ROW(text, begin, end)                                                            \
+    {                                                                                              \
+        FAULTS, FAULT | ONLY_SIMULATED, text, NO_STORAGE, begin, end                               \
+    }
+
 const struct action faults[] = {
     ROW("the daemon of <node> is killed", kill_daemon, start_again),
     ROW("the daemon of <node> is stopped", stop_daemon, start_again),
     ROW("<node> loses power", cut_power, start_again),
     ROW("<node> loses power", cut_power, start_again),
     ROW("<node> is shut down", shut_down, start_again),
-    ROW("the clock of <node> is ahead", set_clock_forward, set_clock_right),
-    ROW("the clock of <node> is behind", set_clock_back, set_clock_right),
+    SIMULATED_ROW("the clock of <node> is ahead", set_clock_forward, set_clock_right),
+    SIMULATED_ROW("the clock of <node> is behind", set_clock_back, set_clock_right),
     ROW("another program listens on the ports of <stack> on <node>", take_port, free_port),
     ROW("<node> reboots, and the disk with its volumes is missing", lose_disk, find_disk),
     ROW("the disk of <node> is full", fill_disk, free_disk),
-    ROW("the second copies on <node> are damaged", damage_copies, NULL),
+    SIMULATED_ROW("the second copies on <node> are damaged", damage_copies, NULL),
     ROW("<node> is cut off", cut_off, reconnect),
     ROW("nothing from <node> reaches the next node", cut_one_way, reconnect),
     ROW("the registry is away", registry_outage_begins, registry_outage_ends),
     ROW("the backup target is away", target_outage_begins, target_outage_ends),
-    ROW("the backup target returns damaged data", target_damage_begins, target_damage_ends),
-    ROW("some calls to the machine fail", failing_begins, failing_ends),
-    {MANAGING, LOAD, "<stack>.app is under load", NO_STORAGE, begin_load, end_load},
+    SIMULATED_ROW("the backup target returns damaged data", target_damage_begins,
+                  target_damage_ends),
+    SIMULATED_ROW("some calls to the machine fail", failing_begins, failing_ends),
+    {MANAGING, LOAD | ONLY_SIMULATED, "<stack>.app is under load", NO_STORAGE, begin_load,
+     end_load},
     {MANAGING, 0, "nobody does anything for a while", NO_STORAGE, stay_away, NULL},
     {0},
 };

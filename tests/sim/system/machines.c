@@ -126,6 +126,7 @@ static void power_on(int machine)
     cleanup_free char *boot_id =
         str_printf("%08x-0000-0000-0000-000000000000\n", (unsigned)world->now_ms);
     world->machines[machine].powered = true;
+    replay("power_on %d", machine + 1);
     mount_on(machine, "/run", NULL);
     put_machine_file(machine, "/proc/sys/kernel/random/boot_id", boot_id);
 }
@@ -157,6 +158,7 @@ void machine_cut_power(int machine)
         return;
     world->machines[machine].powered = false;
     processes_on_power_cut(machine);
+    replay("cut_power %d", machine + 1);
     programs_on_power_cut(machine);
     mirrors_on_power_cut(machine);
     unmount_all(machine);
@@ -181,6 +183,7 @@ void machine_wipe(int machine)
 {
     cleanup_free char *root = machine_path(machine, "");
     check(!world->machines[machine].powered && umount2(root, MNT_DETACH) == 0);
+    replay("wipe %d", machine + 1);
     make_root(machine);
     forget_containers(machine);
 }
@@ -201,12 +204,14 @@ static void copy_disk(int machine, bool back)
 
 void machine_save_disk(int machine)
 {
+    replay("save_disk %d", machine + 1);
     copy_disk(machine, false);
     memcpy(saved_copies[machine], world->copies, sizeof(world->copies));
 }
 
 void machine_roll_back_disk(int machine)
 {
+    replay("roll_back_disk %d", machine + 1);
     copy_disk(machine, true);
     forget_containers(machine);
     for (int i = 0; i < COPIES; i++)

@@ -17,6 +17,8 @@ enum {
     REST_MAX_MS = 32000,
     SETTLE_MAX_MS = 400000,
     STOP_MS = 20000,
+    ROUNDS = 2, /* of wrong calls; sanitizers see more, so real daemons get more */
+    REPLAYED_ROUNDS = 12,
 };
 
 const struct action settling = {.text = "", .begin = settle};
@@ -105,7 +107,9 @@ static void form_cluster(void)
 static void make_wrong_calls(uint64_t seed)
 {
     guarantees_end();
-    user_command_free(play_command((int)world_below(NODES), "wrong-calls %" PRIu64, seed));
+    replay("unlike 'the wrong calls'");
+    user_command_free(play_command((int)world_below(NODES), "wrong-calls %" PRIu64 " %d", seed,
+                                   replay_script ? REPLAYED_ROUNDS : ROUNDS));
     pass_time(REST_MS);
 }
 
@@ -203,6 +207,9 @@ static char *write_file(const struct step *s)
     stack_write(&s->file, &text);
     put_file(outside, "compose.yaml", &text);
     tell("n%d$ cat >compose.yaml <<END\n%sEND", s->machine + 1, text.data);
+    replay("write_file %d %s <<'END'\n%sEND", s->machine + 1, directory, text.data);
+    if (strstr(text.data, "type: nfs") || strstr(text.data, "copies: 2") || s->action->group == GIT)
+        replay("unlike 'a stack with NFS, DRBD or git'");
     if (s->action->group == GIT)
         push_file(s, &text);
     return directory;
@@ -250,6 +257,8 @@ static void begin_fault(const struct step *s)
         tell("# %s for %g s", text.data, s->lasts_ms / 1000.0);
     else if (text.len > 0)
         tell("# %s", text.data);
+    if (s->action->effects & ONLY_SIMULATED)
+        replay("unlike '%s'", text.data);
     s->action->begin(s);
     if (s->action->end)
         lasting[lasting_n++] = (struct lasting){s, world->now_ms + s->lasts_ms};
@@ -281,7 +290,7 @@ void play(const struct story *story, FILE *to, bool verbose)
     for (size_t i = 0; i < story->n; i++)
         play_step(&story->steps[i]);
     settle(NULL);
-    if (story->ends_with_wrong_calls)
+    if (story->ends_with_wrong_calls || replay_script)
         make_wrong_calls(story->seed);
     stop_cluster();
     end_run();

@@ -18,6 +18,7 @@ enum {
     RESTART_MS = 1000, /* of a daemon that has ended by itself, as under systemd */
     OUTPUT_MAX = 1 << 20,
     ARGUMENTS_MAX = 24,
+    ID_MIN = 32,
     COMMAND_MAX_MS = 600000,
 };
 
@@ -91,12 +92,26 @@ static char *output_path(const struct sim_process *p)
     return str_printf(ROOTS "/output-%d", (int)(p - world->processes));
 }
 
+/* A long word may be a token or an id that a later command uses. */
+static void replay_end(const struct user_command *c, int status)
+{
+    const size_t len = strspn(c->output, "abcdefghijklmnopqrstuvwxyz0123456789-");
+    const bool is_word = len >= ID_MIN && str_equal(c->output + len, "\n");
+    const int place = (int)(c->process - world->processes);
+    if (c->is_child)
+        return;
+    if (status == 128 + SIGKILL)
+        replay("kill_command %d", place);
+    replay("command_has_ended %d %d %.*s", place, status, is_word ? (int)len : 0, c->output);
+}
+
 static void on_command_ended(struct user_command *c, int status)
 {
     cleanup_free char *path = output_path(c->process);
     struct buf output = BUF_INIT;
     file_read(path, OUTPUT_MAX, &output, NULL);
     c->output = buf_take(&output);
+    replay_end(c, status);
     c->process = NULL;
     c->status = status;
     world->trace =
@@ -122,6 +137,8 @@ static void on_daemon_ended(int machine, int status)
         world->processes[i].poked = true;
     if (status != EXIT_AGAIN && status != 0 && status != 128 + SIGKILL)
         violation("daemon-crashes", "the daemon of n%d ended with status %d", machine + 1, status);
+    if (signalled[machine])
+        replay("daemon_has_ended %d", machine + 1);
     restart_ms[machine] = signalled[machine] ? 0 : world->now_ms + RESTART_MS;
 }
 
@@ -180,8 +197,10 @@ void daemon_start(int machine)
                    machine + 1, str_or_empty(world->machines[machine].options));
     signalled[machine] = false;
     restart_ms[machine] = 0;
-    if (!world->processes[machine].pid)
-        spawn(&world->processes[machine], machine, "/", NULL, arguments);
+    if (world->processes[machine].pid)
+        return;
+    replay("start_daemon %d", machine + 1);
+    spawn(&world->processes[machine], machine, "/", NULL, arguments);
 }
 
 void daemon_signal(int machine, int signal)
@@ -191,6 +210,7 @@ void daemon_signal(int machine, int signal)
     restart_ms[machine] = 0;
     if (!p->pid)
         return;
+    replay("signal_daemon %d %d", machine + 1, signal);
     /* Before it takes calls, it has no handler either. */
     if (signal == SIGKILL || !world->machines[machine].takes_calls) {
         kill_now(p);
@@ -240,10 +260,14 @@ struct user_command *user_command_start(int machine, const char *directory, cons
     while (c->in_use)
         check(++c < typed + ARRAY_SIZE(typed));
     *c = (struct user_command){.process = free_place(), .dies_ms = NEVER, .in_use = true};
+    c->is_child = str_equal(arguments, CHILD_ARGUMENTS);
     describe(c, machine, arguments);
     cleanup_free char *output = output_path(c->process);
     command_of[c->process - world->processes] = c;
     outcome->commands++;
+    if (!c->is_child)
+        replay("begin_command %d %d %s '%s'", (int)(c->process - world->processes), machine + 1,
+               directory, arguments);
     spawn(c->process, machine, directory, output, arguments);
     return c;
 }

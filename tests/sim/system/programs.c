@@ -167,11 +167,13 @@ static bool send_request(const struct box *b, const char *kind)
 
 int programs_visit(void)
 {
-    int sleepers = 0;
+    int sleepers = 0, stack, service;
     for (struct box *b = world->boxes; b < world->boxes + world->boxes_n; b++) {
         if (!*b->id || !b->does.port)
             continue;
         sleepers += b->asleep || (b->asleep_run && b->status != CONTAINER_RUNNING);
+        if ((b->asleep || b->asleep_run) && service_parse(b->does.service, &stack, &service))
+            replay("visit %d %d", b->machine + 1, stack_port(stack, service));
         send_request(b, "hold");
         if (!send_request(b, "watch"))
             b->asleep = false; /* its shim does that */

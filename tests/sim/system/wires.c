@@ -85,6 +85,8 @@ int64_t wires_step(void)
 void wire_cut(int from, int to, bool cut)
 {
     struct wire *wire = wire_of(from, to);
+    if (cut != wire->cut && from != to && from < NODES && to < NODES)
+        replay("cut_wire %d %d %d", from + 1, to + 1, cut);
     if (cut && !wire->cut)
         wire->cut_ms = world->now_ms;
     wire->cut = cut;

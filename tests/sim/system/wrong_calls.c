@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * "wrong-calls SEED" calls each method of the API and each Docker route. The requests have values
- * that exist in a story, but seldom fit together.
+ * "wrong-calls SEED N" calls each method of the API and each Docker route N times. The requests
+ * have values that exist in a story, but seldom fit together.
  */
 #include "world.h"
 
@@ -11,7 +11,6 @@
 #include "story.h"
 
 enum {
-    ROUNDS = 2,
     TIMEOUT_MS = 1000,
     DEPTH_MAX = 3,
 };
@@ -44,7 +43,7 @@ static char *draw_text(const char *name)
         {"volume", "<volume>"},
         {"image", "example/<name>:<n>"},
         {"path", "/srv/<volume>"},
-        {"url", "/server/backups"},
+        {"url", "/srv/backups"},
         {"target", "default"},
         {"address", "10.0.0.<n>"},
         {"host", "<name>.<stack>.test"},
@@ -222,11 +221,11 @@ int wrong_calls_main(int argc, char **argv)
 {
     struct client *client;
     struct err err;
-    check(argc == 2);
+    check(argc == 3);
     state = strtoull(argv[1], NULL, 10);
     if (client_open("unix://" RUN_DIR "/wherry.sock", NULL, &client, &err) < 0)
         return 1;
-    for (size_t round = 0; round < ROUNDS; round++) {
+    for (long rounds = strtol(argv[2], NULL, 10); rounds > 0; rounds--) {
         call_routes();
         call_methods(client, false);
     }
