@@ -89,10 +89,10 @@ static bool is_out_of_contact(const struct daemon *d)
 
 void introduce_on_hello(struct daemon *d, int64_t id, const struct bytes *public_key)
 {
-    struct introduce *i = d->member->introduce;
-    struct peers *all = &i->learned;
-    if (!is_out_of_contact(d) || id <= store_last_node_id(d->store) || peers_find(all, id) ||
-        all->members_n >= CALLERS_MAX)
+    if (!is_out_of_contact(d))
+        return;
+    struct peers *all = &d->member->introduce->learned;
+    if (id <= store_last_node_id(d->store) || peers_find(all, id) || all->members_n >= CALLERS_MAX)
         return;
     struct known_peer *caller = &LIST_ADD(all->members);
     *caller = (struct known_peer){.id = id};
