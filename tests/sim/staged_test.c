@@ -3,7 +3,7 @@
  * The runs in staged/, each with a few seeds. LONG=10 gives them ten times as many.
  *
  *     staged_test [PATTERN]           the runs whose names match
- *     staged_test --verbose NAME SEED one run, with the logs of the nodes
+ *     staged_test --verbose NAME SEED one run, with its whole transcript
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -35,40 +35,33 @@ void stage_add(const char *name, void (*run)(void))
     runs[runs_n++] = (struct staged){name, run};
 }
 
-static bool passes(const struct staged *staged, uint64_t seed, FILE *transcript)
+/* Prints the end of the transcript if the run fails, and all of it if @verbose. */
+static bool passes(const struct staged *staged, uint64_t seed, bool verbose)
 {
+    FILE *file = tmpfile();
     int status;
+    check(file);
     fflush(NULL);
     const pid_t pid = fork();
     check(pid >= 0);
     if (pid == 0)
-        stage_play(staged->run, seed, transcript);
+        stage_play(staged->run, seed, fileno(file));
     check(waitpid(pid, &status, 0) == pid);
+    if (verbose || fseek(file, -TAIL_BYTES, SEEK_END) < 0)
+        rewind(file);
+    for (int c; (verbose || status != 0) && (c = getc(file)) != EOF;)
+        putchar(c);
+    fclose(file);
     return status == 0;
-}
-
-static void print_tail(FILE *transcript)
-{
-    char text[TAIL_BYTES];
-    if (fseek(transcript, -TAIL_BYTES, SEEK_END) < 0)
-        rewind(transcript);
-    fwrite(text, 1, fread(text, 1, sizeof(text), transcript), stdout);
 }
 
 static void play_with_seeds(void **state)
 {
     const struct staged *staged = *state;
     const char *factor = getenv("LONG");
-    for (int seed = 1; seed <= SEEDS * (factor ? strtol(factor, NULL, 10) : 1); seed++) {
-        FILE *transcript = tmpfile();
-        assert_non_null(transcript);
-        const bool passed = passes(staged, (uint64_t)seed, transcript);
-        if (!passed)
-            print_tail(transcript);
-        fclose(transcript);
-        if (!passed)
+    for (int seed = 1; seed <= SEEDS * (factor ? strtol(factor, NULL, 10) : 1); seed++)
+        if (!passes(staged, (uint64_t)seed, false))
             fail_msg("again: staged_test --verbose %s %d", staged->name, seed);
-    }
 }
 
 int main(int argc, char **argv)
@@ -77,7 +70,7 @@ int main(int argc, char **argv)
     libc_prepare();
     for (size_t i = 0; i < runs_n; i++) {
         if (argc == 4 && str_equal(argv[2], runs[i].name))
-            return !passes(&runs[i], strtoull(argv[3], NULL, 10), stderr);
+            return !passes(&runs[i], strtoull(argv[3], NULL, 10), true);
         tests[i] = (struct CMUnitTest){
             .name = runs[i].name, .test_func = play_with_seeds, .initial_state = &runs[i]};
     }

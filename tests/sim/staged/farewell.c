@@ -1,20 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* With --drain-on-stop, a daemon drains its node before it stops, and activates it when it is back.
- */
+/* With --drain-on-stop, a daemon drains its node before it stops, and activates it again. */
 #include "stage.h"
 
-#include "base/file.h"
-
-#include <fcntl.h>
 #include <signal.h>
-#include <unistd.h>
-
-#define LOG ROOTS "/log"
 
 enum {
     REPLICAS = 6,
     CALM_MS = 10000,
-    LOG_MAX = 1 << 20,
 };
 
 static void form_cluster(void)
@@ -62,25 +54,7 @@ STAGED_RUN(a_daemon_drains_its_node_until_it_is_back)
 
     daemon_start(N3);
     within(30, is_shown("up", "active"));
-}
-
-STAGED_RUN(a_daemon_logs_that_it_has_activated_its_node)
-{
-    /* Daemons log to the standard error that they inherit, and only while the world is verbose. */
-    const bool is_watched = world->verbose;
-    cleanup_close int file = open(LOG, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-    check(is_watched || dup2(file, STDERR_FILENO) >= 0);
-    form_cluster();
-    daemon_signal(N3, SIGTERM);
-    within(15, has_stopped());
-
-    world->verbose = true;
-    daemon_start(N3);
-    within(30, is_shown("up", "active"));
-    pass_time(1000);
-    cleanup_buf struct buf log = BUF_INIT;
-    check(file_read(LOG, LOG_MAX, &log, NULL) == 0);
-    expect(is_watched || lines(str_or_empty(log.data), "n3 info .*accepts tasks again"));
+    within(5, lines(transcript(), "n3 info .*accepts tasks again"));
 }
 
 STAGED_RUN(a_daemon_does_not_undo_the_drain_of_an_operator)

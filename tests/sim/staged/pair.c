@@ -4,14 +4,10 @@
 
 #include "base/file.h"
 
-#include <fcntl.h>
 #include <unistd.h>
-
-#define ERRORS ROOTS "/errors"
 
 enum {
     BOOT_MS = 500,
-    ERRORS_MAX = 1 << 16,
 };
 
 static bool has_nodes(int asked, const char *nodes)
@@ -41,21 +37,11 @@ STAGED_RUN(the_only_voter_of_two_nodes_can_remove_itself)
     within(30, has_nodes(N2, "n2:up:voter\n"));
 }
 
-/* Start @machine with a daemon whose standard error goes to ERRORS. */
-static void start_with_errors_kept(int machine)
-{
-    cleanup_close int own = dup(STDERR_FILENO);
-    cleanup_close int file = open(ERRORS, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    check(dup2(file, STDERR_FILENO) >= 0);
-    machine_start(machine);
-    check(dup2(own, STDERR_FILENO) >= 0);
-    pass_time(BOOT_MS);
-}
-
 STAGED_RUN(a_join_that_stops_half_way_is_completed_by_a_restart)
 {
     form_cluster_of(1);
-    start_with_errors_kept(N2);
+    machine_start(N2);
+    pass_time(BOOT_MS);
     /* A directory is in the way of the file which notes that the log has begun. An init that failed
      * has left its mark too. */
     const pid_t pid = world->processes[N2].pid;
@@ -67,14 +53,8 @@ STAGED_RUN(a_join_that_stops_half_way_is_completed_by_a_restart)
     const char *token = succeeds(N1, "token -q");
     expect(lines(exits(11, N2, "join 10.0.0.1 --token %.*s", (int)strcspn(token, "\n"), token),
                  "must be restarted"));
-    within(20, !world->processes[N2].pid);
-    /* The simulation takes this exit for a crash. */
-    expect(outcome->findings_n == 1 &&
-           lines(outcome->findings[0].text, "n2 ended with status 11$"));
-    outcome->findings_n = 0;
-    cleanup_buf struct buf errors = BUF_INIT;
-    check(file_read(ERRORS, ERRORS_MAX, &errors, NULL) == 0);
-    expect(lines(str_or_empty(errors.data), "raft\\.tmp.*Is a directory"));
+    await_daemon_failure(N2, 11);
+    expect(lines(transcript(), "raft\\.tmp.*Is a directory"));
 
     check(rmdir(obstacle) == 0);
     daemon_start(N2);

@@ -3,6 +3,7 @@
 
 #include "base/file.h"
 
+#include <fcntl.h>
 #include <regex.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -14,9 +15,8 @@ enum {
     MOMENT_MS = 250,
     COMMAND_MAX_MS = 600000,
     VOTERS_MAX = 5,
+    TRANSCRIPT_MAX = 16 << 20,
 };
-
-static FILE *transcript;
 
 /* Declares @text, from the format and the arguments of the calling function. */
 #define FORMAT_INTO(text, fmt)                                                                     \
@@ -26,13 +26,13 @@ static FILE *transcript;
     check(vasprintf(&(text), fmt, args) >= 0);                                                     \
     va_end(args)
 
-void stage_play(void (*run)(void), uint64_t seed, FILE *to)
+void stage_play(void (*run)(void), uint64_t seed, int fd)
 {
     static struct outcome found;
     outcome = &found;
-    transcript = to;
+    check(fcntl(fd, F_SETFL, O_APPEND) == 0 && dup2(fd, STDERR_FILENO) >= 0);
     world_create(seed);
-    world->verbose = to == stderr;
+    world->verbose = true;
     machines_create(MACHINES);
     guarantees_end();
     run();
@@ -46,8 +46,7 @@ void stage_play(void (*run)(void), uint64_t seed, FILE *to)
 void stage_fail(const char *fmt, ...)
 {
     FORMAT_INTO(text, fmt);
-    fprintf(transcript, "%9.3f FAILED %s\n", (double)world->now_ms / 1000, text);
-    fflush(transcript);
+    fprintf(stderr, "%9.3f FAILED %s\n", (double)world->now_ms / 1000, text);
     _exit(1);
 }
 
@@ -69,6 +68,22 @@ int lines(const char *text, const char *fmt, ...)
         n += regexec(&regex, strsep(&rest, "\n"), 0, NULL, 0) == 0;
     regfree(&regex);
     return n;
+}
+
+const char *transcript(void)
+{
+    static struct buf text;
+    buf_reset(&text);
+    check(file_read("/proc/self/fd/2", TRANSCRIPT_MAX, &text, NULL) == 0);
+    return str_or_empty(text.data);
+}
+
+void await_daemon_failure(int machine, int status)
+{
+    within(20, !world->processes[machine].pid);
+    expect(outcome->findings_n == 1 &&
+           lines(outcome->findings[0].text, "n%d ended with status %d$", machine + 1, status));
+    outcome->findings_n = 0;
 }
 
 /* --- the cluster ------------------------------------------------------------------------------ */
@@ -131,9 +146,6 @@ const struct user_command *wherry_await(struct user_command *command)
     struct user_command *kept = mem_copy(command, sizeof(*command));
     command->output = NULL;
     user_command_free(command);
-    if (!world->verbose)
-        fprintf(transcript, "%9.3f %s: exit status %d\n%s", (double)world->now_ms / 1000,
-                kept->line, kept->status, kept->output);
     if (kept->status > 128 && kept->status != 128 + SIGKILL)
         stage_fail("that command has crashed");
     return kept;

@@ -43,9 +43,9 @@ enum {
 /* Add a run to those of the test program (staged_test.c). */
 void stage_add(const char *name, void (*run)(void));
 
-/* Play @run in this process, and exit with 0 if it passes. Its commands and their output go to
- * @transcript. */
-_Noreturn void stage_play(void (*run)(void), uint64_t seed, FILE *transcript);
+/* Play @run in this process, and exit with 0 if it passes. Its commands, their output and the
+ * logs of the nodes are appended to the file @fd. */
+_Noreturn void stage_play(void (*run)(void), uint64_t seed, int fd);
 
 /* --- checks ----------------------------------------------------------------------------------- */
 
@@ -65,6 +65,12 @@ void stage_wait(int64_t end_ms, const char *file, int line, const char *conditio
 
 /* How many lines of @text match the extended regular expression that @fmt makes. */
 int lines(const char *text, const char *fmt, ...) PRINTF_LIKE(2);
+
+/* The transcript so far. A daemon's log lines have the form "TIME n3 info AREA: TEXT". */
+const char *transcript(void);
+
+/* Wait for the daemon of @machine to exit with @status. Any other such exit fails the run. */
+void await_daemon_failure(int machine, int status);
 
 /* --- the cluster ------------------------------------------------------------------------------ */
 
