@@ -111,7 +111,7 @@ DRIVERS = $(addprefix $(O)/tests/,e2e/netdriver e2e/imagedriver e2e/resticdriver
   fault/rundriver fault/rulechurn unit/runtime/container_test) cri-if-possible
 # Those that take longest begin first, so that none of them goes on alone in the end.
 LONGEST = $(VM) $(patsubst %,tests/%.sh,e2e/network/ways e2e/volumes/storage e2e/services/breakages e2e/machines/upgrade e2e/machines/package fault/single e2e/network/docker_rules fault/kills \
-  e2e/web/ui e2e/services/rollout e2e/cli/guide fault/reboots fault/daemon_kills fault/registry fault/nemesis)
+  e2e/web/ui e2e/cli/guide fault/reboots fault/daemon_kills fault/registry fault/nemesis)
 
 .PHONY: check check-scripts check-computed check-san check-layers check-symbols check-tidy check-e2e check-fault check-vm
 .PHONY: check-listed check-warnings check-unsanitized check-tidy-quick test-images quick-jq
