@@ -23,11 +23,11 @@ struct kind {
         RUNS,  /* on every change */
         WAITS, /* for a command or its schedule */
     } on_change;
-    const char *state; /* a pattern for its state after a deploy */
     enum {
         STAYS,
         EXITS
     } program;
+    const char *state;   /* a pattern for its state after a deploy */
     const char *command; /* for after the first deploy, or NULL */
     const char *text;    /* Compose keys, or a manifest up to the spec of its pod */
 };
@@ -36,30 +36,30 @@ struct kind {
 #define YEARLY JOB ", x-wherry: {schedule: '@every 8760h'}"
 
 static const struct kind services[] = {
-    {"replicated", RUNS, "running", STAYS, NULL,
+    {"replicated", RUNS, STAYS, "running", NULL,
      "deploy: {replicas: 2, update_config: {parallelism: 2, monitor: 1ms}}"},
-    {"overlapping", RUNS, "running", STAYS, NULL,
+    {"overlapping", RUNS, STAYS, "running", NULL,
      "deploy: {update_config: {order: start-first, monitor: 1ms}}"},
-    {"global", RUNS, "running", STAYS, NULL, "deploy: {mode: global}"},
-    {"single", RUNS, "running", STAYS, NULL, "x-wherry: {single: true}"},
-    {"stateful", RUNS, "running", STAYS, NULL, "x-wherry: {stateful: true}"},
-    {"sleeping", RUNS, "running", STAYS, NULL, "x-wherry: {sleep: 100ms}, expose: [80]"},
-    {"autoscaled", RUNS, "running", STAYS, NULL,
+    {"global", RUNS, STAYS, "running", NULL, "deploy: {mode: global}"},
+    {"single", RUNS, STAYS, "running", NULL, "x-wherry: {single: true}"},
+    {"stateful", RUNS, STAYS, "running", NULL, "x-wherry: {stateful: true}"},
+    {"sleeping", RUNS, STAYS, "running", NULL, "x-wherry: {sleep: 100ms}, expose: [80]"},
+    {"autoscaled", RUNS, STAYS, "running", NULL,
      "x-wherry: {autoscale: {max: 2, cpu: 90}}, cpus: 1"},
-    {"init", RUNS, "running", STAYS, NULL, "pre_start: [{command: ['true']}]"},
-    {"sidecar", RUNS, "running", STAYS, NULL,
+    {"init", RUNS, STAYS, "running", NULL, "pre_start: [{command: ['true']}]"},
+    {"sidecar", RUNS, STAYS, "running", NULL,
      "x-wherry: {sidecar: true}, network_mode: 'service:init'"},
-    {"zero", WAITS, "running", STAYS, NULL, "deploy: {replicas: 0}"},
-    {"stopped", WAITS, "stopped", STAYS, "stop", "labels: {}"},
-    {"one-shot", RUNS, "running", EXITS, NULL, "restart: 'no'"},
-    {"job", RUNS, "complete", EXITS, NULL, JOB},
-    {"global-job", RUNS, "complete", EXITS, NULL, "deploy: {mode: global-job}"},
-    {"rerun-job", RUNS, "complete", EXITS, "job run", JOB},
-    {"stopped-job", WAITS, "stopped", EXITS, "stop", JOB},
-    {"never-run", WAITS, "scheduled", EXITS, NULL, YEARLY},
-    {"has-run", WAITS, "scheduled", EXITS, "job run", YEARLY},
-    {"in-progress", WAITS, "[a-z]*ing", STAYS, "job run -d", YEARLY},
-    {"dependent", RUNS, "running", STAYS, NULL,
+    {"zero", WAITS, STAYS, "running", NULL, "deploy: {replicas: 0}"},
+    {"stopped", WAITS, STAYS, "stopped", "stop", "labels: {}"},
+    {"one-shot", RUNS, EXITS, "running", NULL, "restart: 'no'"},
+    {"job", RUNS, EXITS, "complete", NULL, JOB},
+    {"global-job", RUNS, EXITS, "complete", NULL, "deploy: {mode: global-job}"},
+    {"rerun-job", RUNS, EXITS, "complete", "job run", JOB},
+    {"stopped-job", WAITS, EXITS, "stopped", "stop", JOB},
+    {"never-run", WAITS, EXITS, "scheduled", NULL, YEARLY},
+    {"has-run", WAITS, EXITS, "scheduled", "job run", YEARLY},
+    {"in-progress", WAITS, STAYS, "[a-z]*ing", "job run -d", YEARLY},
+    {"dependent", RUNS, STAYS, "running", NULL,
      "depends_on: {job: &done {condition: service_completed_successfully}, one-shot: *done}"},
     {0},
 };
@@ -73,14 +73,14 @@ static const struct kind services[] = {
 #define CRON_JOB(keys) MANIFEST("batch/v1", "CronJob") keys "\n jobTemplate:\n  spec:" ONCE
 
 static const struct kind manifests[] = {
-    {"deployment", RUNS, "running", STAYS, NULL, CONTROLLER("Deployment")},
-    {"replicaset", RUNS, "running", STAYS, NULL, CONTROLLER("ReplicaSet")},
-    {"statefulset", RUNS, "running", STAYS, NULL, CONTROLLER("StatefulSet")},
-    {"daemonset", RUNS, "running", STAYS, NULL, CONTROLLER("DaemonSet")},
-    {"pod", RUNS, "running", STAYS, NULL, MANIFEST("v1", "Pod")},
-    {"job", RUNS, "complete", EXITS, NULL, MANIFEST("batch/v1", "Job") ONCE},
-    {"cronjob", WAITS, "scheduled", EXITS, "job run", CRON_JOB("\n schedule: '0 3 29 2 *'")},
-    {"suspended", WAITS, "scheduled", EXITS, "job run",
+    {"deployment", RUNS, STAYS, "running", NULL, CONTROLLER("Deployment")},
+    {"replicaset", RUNS, STAYS, "running", NULL, CONTROLLER("ReplicaSet")},
+    {"statefulset", RUNS, STAYS, "running", NULL, CONTROLLER("StatefulSet")},
+    {"daemonset", RUNS, STAYS, "running", NULL, CONTROLLER("DaemonSet")},
+    {"pod", RUNS, STAYS, "running", NULL, MANIFEST("v1", "Pod")},
+    {"job", RUNS, EXITS, "complete", NULL, MANIFEST("batch/v1", "Job") ONCE},
+    {"cronjob", WAITS, EXITS, "scheduled", "job run", CRON_JOB("\n schedule: '0 3 29 2 *'")},
+    {"suspended", WAITS, EXITS, "scheduled", "job run",
      CRON_JOB("\n schedule: '0 3 * * *'\n suspend: true")},
     {0},
 };
