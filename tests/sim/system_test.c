@@ -271,8 +271,11 @@ int main(int argc, char **argv)
     if (argc >= 3 && (str_equal(argv[1], "--seed") || str_equal(argv[1], "--verbose")))
         return show(number_from(argv[2], 0), argv[3], str_equal(argv[1], "--verbose")) > 0;
     if (argc == 3 && str_equal(argv[1], "--replay")) {
+        static struct story story;
+        story_draw(number_from(argv[2], 0), &story);
+        story_fit_for_replay(&story);
         replay_script = stdout;
-        return run_seed(number_from(argv[2], 0)).operations == 0;
+        return run(&story, NULL, false).operations == 0;
     }
     if (argc >= 3 && str_equal(argv[1], "--seeds")) {
         run_seeds(number_from(argc == 5 ? argv[4] : NULL, 1), number_from(argv[2], 0), &tally);

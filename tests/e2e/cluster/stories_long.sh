@@ -54,7 +54,7 @@ end_lab() {
 
 play() { # play SEED
     local -A real_words=()
-    local crashed=() hung=() disagreements=() is_started=() listeners=() volumes_missing=() full=() compared=0 differs='' last_step_us=0
+    local crashed=() hung=() disagreements=() is_started=() listeners=() volumes_missing=() full=() compared=0 compares=yes last_step_us=0
     local failed_before=$failed kept=$top/build/stories/$1
     lab_up "wherry-stories${LAB_SUFFIX:-}" 10.0.0
     rm -rf /run/reports && mkdir -p /run/reports "$LAB_DATA/server"
@@ -66,7 +66,7 @@ play() { # play SEED
     test_case "seed $1: everything ends" none "${hung[@]}"
     test_case "seed $1: the sanitizers report nothing" no_reports
     test_case "seed $1: containers have run" grep -q ':running:' "$LAB_RUN/transcript"
-    echo "note seed $1: $((compared - ${#disagreements[@]})) of $compared commands ended as simulated${differs:+, before $differs}"
+    echo "note seed $1: $((compared - ${#disagreements[@]})) of $compared commands ended as simulated"
     [ ${#disagreements[@]} = 0 ] || printf '     | %s\n' "${disagreements[@]}"
     if [ $failed != "$failed_before" ] || [ ${#disagreements[@]} != 0 ]; then
         mkdir -p "$kept" && cp -r "$LAB_RUN"/{story,transcript,[0-9].log} /run/reports "$kept/" && echo "     | see $kept"

@@ -168,7 +168,7 @@ const struct action commands[] = {
     ROW(SETTINGS, 0, "token rm viewer<n>"),
     ROW(SETTINGS, 0, "cluster set spread=zone"),
     ROW(SETTINGS, 0, "cluster set rebalance=off"),
-    ROW(SETTINGS, 0, "cluster set copies=2"),
+    ROW(SETTINGS, ONLY_SIMULATED, "cluster set copies=2"),
     ROW(SETTINGS, 0, "key rotate"),
     ROW(SETTINGS, 0, "notify add --name hook<n> --after 5s https://hooks.test/<n>"),
     ROW(SETTINGS, 0, "notify rm hook<n>"),

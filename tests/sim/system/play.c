@@ -107,7 +107,7 @@ static void form_cluster(void)
 static void make_wrong_calls(uint64_t seed)
 {
     guarantees_end();
-    replay("unlike 'the wrong calls'");
+    replay("stop_comparing");
     user_command_free(play_command((int)world_below(NODES), "wrong-calls %" PRIu64 " %d", seed,
                                    replay_script ? REPLAYED_ROUNDS : ROUNDS));
     pass_time(REST_MS);
@@ -208,8 +208,6 @@ static char *write_file(const struct step *s)
     put_file(outside, "compose.yaml", &text);
     tell("n%d$ cat >compose.yaml <<END\n%sEND", s->machine + 1, text.data);
     replay("write_file %d %s <<'END'\n%sEND", s->machine + 1, directory, text.data);
-    if (strstr(text.data, "type: nfs") || strstr(text.data, "copies: 2") || s->action->group == GIT)
-        replay("unlike 'a stack with NFS, DRBD or git'");
     if (s->action->group == GIT)
         push_file(s, &text);
     return directory;
@@ -257,8 +255,6 @@ static void begin_fault(const struct step *s)
         tell("# %s for %g s", text.data, s->lasts_ms / 1000.0);
     else if (text.len > 0)
         tell("# %s", text.data);
-    if (s->action->effects & ONLY_SIMULATED)
-        replay("unlike '%s'", text.data);
     s->action->begin(s);
     if (s->action->end)
         lasting[lasting_n++] = (struct lasting){s, world->now_ms + s->lasts_ms};
@@ -290,7 +286,7 @@ void play(const struct story *story, FILE *to, bool verbose)
     for (size_t i = 0; i < story->n; i++)
         play_step(&story->steps[i]);
     settle(NULL);
-    if (story->ends_with_wrong_calls || replay_script)
+    if (story->ends_with_wrong_calls)
         make_wrong_calls(story->seed);
     stop_cluster();
     end_run();

@@ -235,3 +235,19 @@ void story_draw(uint64_t seed, struct story *ret)
         add_random_step(&a);
     ret->ends_with_wrong_calls = chance(&a, 25);
 }
+
+void story_fit_for_replay(struct story *story)
+{
+    size_t n = 0;
+    for (struct step *s = story->steps; s < story->steps + story->n; s++) {
+        for (int role = 0; role < SERVICES; role++) {
+            struct service_file *service = &s->file.services[role];
+            service->copies = 0;
+            service->storage = service->storage == SHARED ? HOST_PATH : service->storage;
+        }
+        if (!(s->action->effects & ONLY_SIMULATED) && s->action->group != GIT)
+            story->steps[n++] = *s;
+    }
+    story->n = n;
+    story->ends_with_wrong_calls = true;
+}

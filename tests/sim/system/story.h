@@ -46,7 +46,7 @@ enum effect {
     WITH_FILE = 1 << 21,      /* the stack's next Compose file is written first */
     TENANTS = 1 << 22,        /* the tenant may do this to its own stack */
     PREPARES = 1 << 23,       /* it comes once, in its order, before the rest of its group */
-    ONLY_SIMULATED = 1 << 24, /* real machines leave this fault out */
+    ONLY_SIMULATED = 1 << 24, /* see story_fit_for_replay() */
 };
 
 enum group {
@@ -106,5 +106,9 @@ struct story {
 
 /* Draw the story of @seed. It uses a random subset of the features and faults. */
 void story_draw(uint64_t seed, struct story *ret);
+
+/* Leave out what the machines of a replay lack: some faults, DRBD, a file server and a git server.
+ * The story then ends with wrong calls. */
+void story_fit_for_replay(struct story *story);
 
 #endif

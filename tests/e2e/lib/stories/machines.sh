@@ -108,9 +108,6 @@ target_away() {
     if [ "$1" = 1 ]; then mv -T "$target" "$target.away"; else mv -T "$target.away" "$target"; fi 2>/dev/null
 }
 
-target_damaged() { :; }
-failing_permille() { :; }
-
 # --- users ----------------------------------------------------------------------------------------
 
 # Tokens and cluster ids differ from those of the simulation, and so do some paths.
@@ -149,15 +146,14 @@ command_has_ended() { # command_has_ended PLACE STATUS [OUTPUT]: how it ended in
     { echo "${typed[$1]}: exit status $status, simulated $2" && cat "$LAB_RUN/output$1"; } >>"$LAB_RUN/transcript"
     [ $status != 124 ] || hung+=("${typed[$1]}")
     [ $status -le 128 ] || [ $status = 137 ] || crashed+=("${typed[$1]}")
-    [ -z "$differs" ] && [ "$2" != 137 ] || return 0
+    [ -n "$compares" ] && [ "$2" != 137 ] || return 0
     compared=$((compared + 1))
     [ $status = "$2" ] || disagreements+=("${typed[$1]}: exit status $status, not $2: $(tail -1 "$LAB_RUN/output$1" | cut -c1-200)")
 }
 
 visit() { curl -s -m 3 -o /dev/null "http://10.0.0.$1:$2/" & }
 
-# From here on, the simulation does something that this lab cannot. Its commands may end otherwise.
-unlike() { differs=${differs:-$1}; }
+stop_comparing() { compares=; }
 
 # The time that the lab needs for a step counts as part of the pause after it.
 after() {
