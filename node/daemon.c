@@ -85,6 +85,7 @@ enum {
 /* Runs while the stop waits for jobs. */
 static uv_timer_t stop_timer;
 static bool jobs_abandoned;
+static bool signalled; /* then it must end, even if it was about to restart itself */
 
 /* --- for others ------------------------------------------------------------------------------- */
 
@@ -372,6 +373,7 @@ static void on_signal(uv_signal_t *signal, int number)
 {
     struct daemon *d = signal->data;
     log_info("node", "received signal %d", number);
+    signalled = true;
     if (!farewell_begin(d))
         daemon_stop(d, 0, NULL);
 }
@@ -538,10 +540,11 @@ int node_run(const struct node_options *options, struct err *err)
     }
     if (d->runtime)
         replica_release_at_shutdown(d->runtime);
-    if (jobs_abandoned && !d->join->again && !d->join->left)
+    const bool again = (d->join->again || d->join->left) && !signalled;
+    if (jobs_abandoned && !again)
         fd_release_all();
     if (jobs_abandoned && d->exit_code == 0)
-        return d->join->again || d->join->left ? again_run(err) : 0;
+        return again ? again_run(err) : 0;
     if (jobs_abandoned) {
         *err = d->fatal;
         return d->exit_code;
@@ -559,7 +562,6 @@ int node_run(const struct node_options *options, struct err *err)
     if (d->join->left && d->runtime && haproxy_remove(d->runtime, &failed) < 0)
         log_warn("ingress", "%s", failed.msg);
     release(d);
-    bool again = code == 0 && (d->join->again || d->join->left);
     if (code == 0 && d->join->left)
         code = leave_forget(options->data_dir ? options->data_dir : NODE_DATA_DIR, err);
     free(d);

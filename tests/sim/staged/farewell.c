@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* With --drain-on-stop, a daemon drains its node before it stops, and activates it again. */
+/* How a daemon stops. With --drain-on-stop, it drains its node until it is back. */
 #include "stage.h"
 
 #include <signal.h>
@@ -88,4 +88,14 @@ STAGED_RUN(a_second_signal_stops_a_draining_daemon_at_once)
     expect(is_shown("up", "drain") && !has_stopped());
     daemon_signal(N3, SIGTERM);
     within(2, has_stopped());
+}
+
+STAGED_RUN(a_daemon_that_is_about_to_restart_itself_obeys_a_signal)
+{
+    form_cluster_of(3);
+    expect(leading_machine(N1) == N1); /* A leader takes a moment to hand over. */
+    succeeds(N1, "node repair");
+    expect(world->processes[N1].pid);
+    daemon_signal(N1, SIGTERM);
+    within(20, !world->processes[N1].pid);
 }

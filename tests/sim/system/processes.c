@@ -137,6 +137,8 @@ static void on_daemon_ended(int machine, int status)
         world->processes[i].poked = true;
     if (status != EXIT_AGAIN && status != 0 && status != 128 + SIGKILL)
         violation("daemon-crashes", "the daemon of n%d ended with status %d", machine + 1, status);
+    if (status == EXIT_AGAIN && signalled[machine])
+        violation("daemon-never-stops", "n%d restarts itself after SIGTERM", machine + 1);
     if (signalled[machine])
         replay("daemon_has_ended %d", machine + 1);
     restart_ms[machine] = signalled[machine] ? 0 : world->now_ms + RESTART_MS;
