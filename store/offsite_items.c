@@ -325,3 +325,14 @@ int64_t offsite_due_ms(const struct offsite_target *target, const struct offsite
     zone_release(&zone);
     return due_ms;
 }
+
+char *offsite_item_loss(const struct offsite_item *item)
+{
+    if (!*str_or_empty(item->lost_node))
+        return NULL;
+    if (item->node_id == 0)
+        return str_printf("its node %s is no longer in the cluster", item->lost_node);
+    return str_printf("it started without its data, which is on %s: restore it, or see "
+                      "'wherry volume recover --help'",
+                      item->lost_node);
+}

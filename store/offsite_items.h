@@ -43,4 +43,7 @@ int64_t offsite_coordinator(struct store *store);
 int64_t offsite_due_ms(const struct offsite_target *target, const struct offsite_item *item,
                        int64_t good_ms);
 
+/* Why @item cannot be saved because of its lost_node, or NULL. The caller frees it. */
+char *offsite_item_loss(const struct offsite_item *item);
+
 #endif

@@ -15,14 +15,9 @@ int item_source_read(struct daemon *d, const struct offsite_item *item,
                      const struct offsite_run *good, struct item_source *ret, struct err *err)
 {
     *ret = (struct item_source){.item = item};
-    if (*str_or_empty(item->lost_node) && item->node_id != 0)
-        return err_set_reason(err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, item->item,
-                              "it started without its data, which is on %s: restore it, or see "
-                              "'wherry volume recover --help'",
-                              item->lost_node);
-    if (*str_or_empty(item->lost_node))
-        return err_set_reason(err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, item->item,
-                              "its data is on %s, which is not in the cluster", item->lost_node);
+    cleanup_free char *loss = offsite_item_loss(item);
+    if (loss)
+        return err_set_reason(err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, item->item, "%s", loss);
     if (!*str_or_empty(item->storage))
         return err_set(err, ERR_NOTFOUND, "it no longer exists");
     if (item->kind == OFFSITE_FILE)

@@ -59,9 +59,8 @@ static void find_node(const struct reporting *r, const struct offsite_item *item
     }
     if (node.id != 0 || *str_or_empty(item->lost_node))
         info->node = str_copy(node.id ? node.name : item->lost_node);
-    if (*str_or_empty(item->lost_node))
-        info->blocked = str_printf("its node %s is no longer in the cluster", item->lost_node);
-    else if (node.id != 0 && node.status != NODE_UP)
+    info->blocked = offsite_item_loss(item);
+    if (!info->blocked && node.id != 0 && node.status != NODE_UP)
         info->blocked = str_printf("its node %s is down", node.name);
 }
 

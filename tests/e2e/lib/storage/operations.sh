@@ -124,7 +124,12 @@ op_docker_api() { each docker_stop_start && each expect_kept && each docker_rm; 
 # What is written after the backup must be gone again. Host paths are not backed up.
 spoil() { [ "${class_of[$1]}" = host ] || w "$(asked)" exec "$1.app.1" sh -c 'echo spoiled >>/data/journal'; }
 restore_stack() { w "$(asked)" backup restore --at latest --timeout 300s "$1"; }
+
+# A slot that has started without its data is not backed up until somebody accepts that.
+dismiss_loss() { on_app "$1" volume recover --dismiss >/dev/null 2>&1 || true; }
+
 op_offsite_restore() {
+    each dismiss_loss
     use_target sftp "$(asked)" && w "$(asked)" backup now -q && each spoil && each on_stack rm && each restore_stack &&
         w "$(asked)" backup target rm --yes default
 }
