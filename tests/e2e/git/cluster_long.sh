@@ -71,7 +71,9 @@ sed -i "s|command: .*|command: sh -c 'until [ -e /go ]; do sleep 0.2; done; exec
 push shop
 becomes shop ".state == \"deploying\" and .stack.deployed == \"$(head_of shop)\""
 host_kill "$l"
-release() { w "$f" exec shop.web touch /go && source_is shop '.state == "deployed"'; }
+# The old task still runs too, perhaps on another node.
+newest_task() { tasks "$f" shop.web | jq -r 'max_by(.id) | "t\(.id)"'; }
+release() { w "$f" exec "$(newest_task)" touch /go && source_is shop '.state == "deployed"'; }
 test_case "the leader dies during the rollout, and the next one sees it through" wait_for 60 "the rollout" release
 test_case "it is not applied again" test "$(deploys)" = $((before + 1))
 host_boot "$l" && caught_up 1 2 3 && wait_for 30 "all nodes" members_up 1 3

@@ -34,7 +34,8 @@ for n in 1 2; do
     test_case "$fs: it is after a stop and a start" eval 'w 1 stop $s && w 1 start $s && wait_for 30 "it" no_finding disk_quota_watched && uses_mib $s 4'
     test_case "$fs: the tenant cannot leave its project" eval 'says "not permitted" chattr_in $s -p 0 /data/old &&
         says "not permitted" chattr_in $s -P /data && inside $s "rm -r /data/tools"'
-    test_case "$fs: the volume and the writable layer share the limit" eval 'write $s /layer 8 && refused $s /data/big 100 && is_full $s 20'
+    test_case "$fs: the volume and the writable layer share the limit" eval 'write $s /layer 8 && refused $s /data/big 100 &&
+        wait_for 30 "the next measurement" is_full $s 20'
     test_case "$fs: status says so, and the task runs on" eval 'wait_for 30 "it" finding disk_quota $s && never_restarted $s'
     test_case "$fs: deleting files makes room" eval 'inside $s "rm /data/big /layer" && write $s /data/new 10 && wait_for 30 "it" no_finding disk_quota'
     test_case "$fs: a lower quota deletes nothing, and a new task starts" eval 'w 1 quota set $s disk=5m && wait_for 30 "it" refused $s /data/x 1 &&
