@@ -6,7 +6,7 @@ set -euo pipefail
 build=$1
 
 find "$build" -name '*.gcda' -delete
-"$build/tests/sim/system_test" --seeds "$2"
+"$build/tests/sim/system_test" --seeds "$2" || [ $? = 1 ] # what they find is not judged here
 rm -rf "$build/lines" && mkdir "$build/lines"
 find "$build" -name '*.gcno' -print0 | xargs -0 gcov --stdout 2>/dev/null | awk -F: -v out="$build/lines" '
     $3 == "Source" {

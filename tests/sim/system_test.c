@@ -1,15 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * Random runs of a whole cluster (system/world.h), each from a seed.
- *
- *     system_test                         the runs of the test suite
- *     system_test --seeds N [--from M]    N runs, and what they find
- *     system_test --seed N [KIND]         one run as commands, shrunk to what KIND needs
- *     system_test --verbose N [KIND]      the same with all output and logs
- *     system_test --replay N              one run as a script for real machines
- *
- * SIM_SYSTEM_SEEDS=N and SIM_SYSTEM_FROM=M choose the runs of the test suite.
- */
+/* Random runs of a whole cluster (system/world.h), each from a seed. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -32,6 +22,14 @@ enum {
     SEEDS = 50,
     KINDS_MAX = 256,
 };
+
+static const char usage[] =
+    "system_test                       the runs of the test suite\n"
+    "system_test --seeds N [--from M]  N runs; exits with 1 if they find something new\n"
+    "system_test --seed N [KIND]       one run as commands, shrunk to what KIND needs\n"
+    "system_test --verbose N [KIND]    the same with all output and logs\n"
+    "system_test --replay N            one run as a script for real machines\n"
+    "SIM_SYSTEM_SEEDS=N and SIM_SYSTEM_FROM=M choose the runs of the test suite.\n";
 
 /* Plays it in a process of its own. */
 static struct outcome run(const struct story *story, FILE *script, bool verbose)
@@ -279,7 +277,14 @@ int main(int argc, char **argv)
     }
     if (argc >= 3 && str_equal(argv[1], "--seeds")) {
         run_seeds(number_from(argc == 5 ? argv[4] : NULL, 1), number_from(argv[2], 0), &tally);
+        for (size_t i = 0; i < tally.n; i++)
+            if (!find_known(&tally.kinds[i].first))
+                return 1;
         return 0;
+    }
+    if (argc > 1) {
+        fputs(usage, stderr);
+        return 2;
     }
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(random_runs_find_only_known_violations),

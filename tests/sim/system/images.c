@@ -115,9 +115,8 @@ int image_name_bound(struct runtime *rt, const char *bound, const char *name, st
 int image_newer_digest(struct runtime *rt, const struct image_ref *ref, const atomic_bool *cancel,
                        char ret[IMAGE_DIGEST_SIZE], struct err *err)
 {
-    (void)rt, (void)ref, (void)cancel;
-    *ret = '\0';
-    return err_set(err, ERR_UNAVAILABLE, "the registry does not answer");
+    (void)cancel;
+    return image_resolve(rt, ref->digest, ret, err);
 }
 
 int image_architectures(struct runtime *rt, const char *ref, const char *digest,

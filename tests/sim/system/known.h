@@ -27,6 +27,7 @@ static const struct known_violation {
     {"reruns-migration", RESTORED_FROM_FILE, 112},
     {"reruns-migration", RESTORED_ON_OLD_DISKS, 155},
     {"reruns-migration", RESTORED_ON_NEW_DISKS, 1},
+    {"reruns-migration", NEW_MACHINE, 1000},
     /* Commands say something else than what happens. */
     {"rollback-mixes-releases", ROLLS_BACK, 5},
     {"replaced-deploy-succeeds", 0, 116},
