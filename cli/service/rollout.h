@@ -86,7 +86,7 @@ struct rollout_request {
 };
 
 /* Wait and show. 0 when all is done; ERR_FAILED, or ERR_TIMEOUT when the time is over, after the
- * reasons were printed; or the error of the call. */
+ * reasons were printed; ERR_CONFLICT if what was to be gone is back; or the error of the call. */
 int rollout_wait(struct cli *cli, const struct rollout_request *request, struct err *err);
 
 #endif

@@ -169,6 +169,7 @@ static size_t add_removed(struct waiting *w, const struct look *look, struct lin
 struct tally {
     size_t going;
     size_t failed;
+    bool is_back; /* what was to be gone has been deployed again */
 };
 
 /* True when no other service came or comes up that @r may be waiting for. */
@@ -201,8 +202,8 @@ static struct tally judge(struct waiting *w, const struct look *look)
     w->away = false;
     if (w->request->removed || w->request->gone)
         tally.going += add_removed(w, look, &lines);
-    if (w->request->gone && look->services.services_n > 0 && tally.going == 0 && !w->away)
-        tally.going = 1; /* somebody deployed it anew meanwhile */
+    tally.is_back =
+        w->request->gone && look->services.services_n > 0 && tally.going == 0 && !w->away;
     progress_show(&w->progress, lines.items, lines.n);
     lines_release(&lines);
     return tally;
@@ -312,6 +313,11 @@ static int wait_turn(struct waiting *w, bool *ret_done, struct err *err)
     if (*ret_done)
         warn_of_problems(w, &look);
     rv = tally.failed > 0 ? say_failed(w, &look, &tally, err) : 0;
+    if (tally.is_back)
+        rv = err_set(
+            err, ERR_CONFLICT,
+            "%.200s was deployed again while it was being removed; see 'wherry events %.200s'",
+            w->request->filter, w->request->filter);
     look_release(&look);
     return rv;
 }

@@ -261,3 +261,16 @@ STAGED_RUN(a_stack_can_be_deployed_while_it_is_being_removed)
     succeeds(N1, DEPLOY);
     expect(all_run(2));
 }
+
+STAGED_RUN(a_removal_that_a_deploy_overtakes_ends_and_says_so)
+{
+    deploy_release_1();
+    write_web((struct web){.release = 2, .does = "deaf", .keys = "stop_grace_period: 10s"});
+    succeeds(N1, DEPLOY);
+    struct user_command *removal = wherry_start(N1, "rm app");
+    pass_time(500);
+    succeeds(N2, DEPLOY);
+    const struct user_command *ended = wherry_await(removal);
+    expect(ended->status == 5 && lines(ended->output, "app was deployed again"));
+    expect(all_run(2));
+}
