@@ -17,7 +17,7 @@ static const struct known_violation {
 } known_violations[] = {
     /* A move overlaps where an update would not, and does not wait for a task's port. */
     {"two-writers-shared", 0, 19},
-    {"stops-last-task-unasked", 0, 29},
+    {"stops-last-task-unasked", 0, 66},
     /* A new task ignores what holds a rollout back, and a reboot ignores dependencies. */
     {"failed-release-starts-again", FAULT, 16},
     {"starts-without-migration", 0, 78},
