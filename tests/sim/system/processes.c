@@ -42,7 +42,6 @@ static _Noreturn void be_process(struct sim_process *p, const char *directory, c
     cleanup_free char *root = machine_path(p->machine, "");
     char *words[ARGUMENTS_MAX + 2] = {"wherry"};
     int n = 1;
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
     dup2(open("/dev/null", O_RDONLY), STDIN_FILENO);
     if (output) {
         dup2(open(output, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND, 0600), STDOUT_FILENO);
@@ -80,10 +79,14 @@ static void spawn(struct sim_process *p, int machine, const char *directory, con
     queue_clear(&p->inbox);
     *p = (struct sim_process){.life = ++lives, .machine = machine, .wake_ms = world->now_ms};
     fflush(NULL);
-    const pid_t pid = fork();
+    const pid_t coordinator = getpid(), pid = fork();
     check(pid >= 0);
-    if (pid == 0)
+    if (pid == 0) {
+        prctl(PR_SET_PDEATHSIG, SIGKILL);
+        if (getppid() != coordinator) /* the run has ended already */
+            _exit(1);
         be_process(p, directory, output, arguments);
+    }
     p->pid = pid;
 }
 
