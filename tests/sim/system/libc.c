@@ -110,6 +110,8 @@ int statvfs(const char *path, struct statvfs *fs)
     *fs = (struct statvfs){.f_bsize = 4096, .f_frsize = 4096};
     fs->f_blocks = DISK_BLOCKS;
     fs->f_bfree = fs->f_bavail = me && world->machines[me->machine].disk_full ? 0 : DISK_BLOCKS;
+    if (me && fs->f_bfree > 0)
+        fs->f_bfree = fs->f_bavail -= world->machines[me->machine].hoarded_bytes / fs->f_bsize;
     fs->f_files = fs->f_ffree = fs->f_favail = DISK_BLOCKS;
     return access(path, F_OK);
 }

@@ -18,6 +18,7 @@ enum {
     WRITE_MS = 2000,
     CRASH_MS = 200,
     HOARD_BYTES = 2 << 20,
+    HOARD_MS = 24000, /* for so long it adds as much at each write */
 };
 
 void (*programs_on_start)(struct box *box);
@@ -47,7 +48,7 @@ static void end(struct box *b, int exit_code)
     world->processes[b->machine].poked = true;
 }
 
-static void hoard(const struct box *b)
+static void hoard(struct box *b)
 {
     static char zeros[HOARD_BYTES];
     cleanup_free char *layer = str_printf(DATA_DIR "/containers/%s/upper", b->id);
@@ -55,6 +56,9 @@ static void hoard(const struct box *b)
     cleanup_free char *path = str_printf("%s/hoard-%lld", directory, (long long)world->now_ms);
     file_mkdirs(directory, 0755, NULL);
     file_write_fast(path, zeros, sizeof(zeros), 0644, NULL);
+    /* A node measures its disks only when free space and CPU time have changed. */
+    world->machines[b->machine].hoarded_bytes += sizeof(zeros);
+    b->cpu_ms++;
 }
 
 static void begin(struct box *b)
@@ -65,8 +69,6 @@ static void begin(struct box *b)
     b->next_ms =
         world->now_ms + (b->does.fails && !b->does.runs_once ? CRASH_MS : b->does.starts_ms);
     guarantees_on_start(b);
-    if (b->does.hoards)
-        hoard(b);
     if (!*b->mount.source)
         return;
     cleanup_free char *path = machine_path(b->machine, b->mount.source);
@@ -120,6 +122,10 @@ static void act(struct box *b)
     b->next_ms = b->serves && *b->mount.source ? world->now_ms + WRITE_MS : NEVER;
     if (b->next_ms != NEVER && !b->asleep && !b->paused)
         write_row(b);
+    if (b->does.hoards && world->now_ms - b->started_ms < HOARD_MS) {
+        hoard(b);
+        b->next_ms = world->now_ms + WRITE_MS;
+    }
 }
 
 /* Returns when it next does something. */

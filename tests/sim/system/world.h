@@ -103,6 +103,7 @@ struct wire {
 struct machine {
     bool powered;
     bool disk_full;
+    uint64_t hoarded_bytes; /* all else on its disk is too small to count */
     bool listens, takes_calls, takes_remote_calls;
     int64_t skew_ms;
     int64_t node_id; /* as its daemon has told the bus */
