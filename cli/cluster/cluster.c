@@ -106,7 +106,9 @@ static bool wait_for_state(struct cli *cli, struct status_reply *ret)
     for (int waited_ms = 0;; waited_ms += STATE_POLL_MS) {
         if (cli_call(cli, "cluster.status", &(struct empty){0}, ret, &ignored) < 0)
             return false;
-        if (*str_or_empty(ret->leader) || waited_ms >= STATE_MS)
+        /* A node hears from the leader before it gets the state. */
+        const bool has_state = *str_or_empty(ret->leader) && ret->nodes > 1 && ret->behind == 0;
+        if (has_state || waited_ms >= STATE_MS)
             return true;
         record_release(&status_reply_type, ret);
         nanosleep(&(struct timespec){.tv_nsec = STATE_POLL_MS * 1000000L}, NULL);
