@@ -308,6 +308,7 @@ struct change_task_create {
      * the slot. */
     int64_t job_id;
     int64_t network_task; /* of the service spec_beside(): in the same slot, on @node_id */
+    int64_t revision FIELD(.since = 11); /* an earlier one, which must be kept; 0: the service's */
 } RECORD(change_task_create);
 
 /* The leader wants a task ended. Fine when it already does; ERR_NOTFOUND when it is gone. */
@@ -338,6 +339,7 @@ struct task_observation {
     char *reason FIELD(.since = 10); /* of @message (base/reason.h) */
     struct task_problem problem FIELD(.since = 10);
     char *last_failure FIELD(.since = 11);
+    struct task_ports ports FIELD(.since = 11);
 } RECORD_AS(task_observation, "observation");
 
 /* A batch of observations by one node. Those of tasks that are gone, are not its own, or do not

@@ -13,6 +13,18 @@ bool task_is_terminal(enum task_state state)
     return state >= TASK_COMPLETE;
 }
 
+int64_t cause_rollback_target(const char *cause)
+{
+    return cause && str_starts(cause, CAUSE_ROLLED_BACK)
+               ? strtoll(cause + strlen(CAUSE_ROLLED_BACK), NULL, 10)
+               : 0;
+}
+
+bool rollout_is_settled(enum rollout_state rollout)
+{
+    return rollout == ROLLOUT_NONE || rollout == ROLLOUT_DONE || rollout == ROLLOUT_ROLLED_BACK;
+}
+
 bool task_is_healthy(const struct task *task)
 {
     return task->state == TASK_RUNNING &&

@@ -151,6 +151,9 @@ struct task_address {
 /* The cause of a revision that a deploy made. Stored and compared too. */
 #define CAUSE_DEPLOYED "deployed"
 
+/* That of a rollback, which is followed by the number of the revision that it copied. */
+#define CAUSE_ROLLED_BACK "rolled back to "
+
 /* A slot whose task was stopped with `docker stop`. */
 struct stopped_slot {
     int64_t slot;
@@ -217,6 +220,8 @@ struct revision {
     int64_t created_index;
     int64_t modified_index;
     struct author author FIELD(.since = 10);
+    bool unfinished
+        FIELD(.since = 11); /* its rollout had failed or not ended when it was replaced */
 } RECORD(revision);
 
 enum job_state {
@@ -294,6 +299,13 @@ struct task_problem {
     bool partial;        /* it still serves: on its other ports, or with its other processes */
 } RECORD(task_problem);
 
+/* How many of its published and ingress ports a task has opened in this run. Both are 0 if it has
+ * a health check, or if its node cannot see its sockets (task_serving.h). */
+struct task_ports {
+    int64_t open;
+    int64_t closed;
+} RECORD(task_ports);
+
 /* One placement of one slot of a service on one node. */
 struct task {
     int64_t id;
@@ -332,6 +344,7 @@ struct task {
     bool renews_volumes FIELD(.since = 10);
     int64_t partner_task FIELD(.since = 10); /* that it runs beside (spec.partner); 0: none */
     char *last_failure FIELD(.since = 11);   /* why a run failed; kept until it has recovered */
+    struct task_ports ports FIELD(.since = 11);
 } RECORD(task);
 
 /* The task that @task runs beside, for its network or other namespaces; 0: none. */
@@ -650,6 +663,12 @@ bool mode_is_global(enum service_mode mode);
 
 /* True for the states after which a task never runs again. */
 bool task_is_terminal(enum task_state state);
+
+/* The revision that a rollback with this @cause has copied, or 0 for any other cause. */
+int64_t cause_rollback_target(const char *cause);
+
+/* True when no rollout is under way or paused in this state. */
+bool rollout_is_settled(enum rollout_state rollout);
 
 /* True when the task serves: running, and healthy if it has a check. */
 bool task_is_healthy(const struct task *task);

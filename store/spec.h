@@ -263,6 +263,7 @@ struct update_policy {
     int64_t monitor_ms;           /* a task that fails so soon after it came up counts; 0: 5 s */
     int64_t max_failure_permille; /* more of the slots failing are a failed rollout */
     enum update_order order;
+    bool order_given FIELD(.since = 11); /* the file says stop-first, which then applies to moves */
 } RECORD_AS(update_policy, "update");
 
 enum concurrency {

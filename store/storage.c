@@ -24,6 +24,18 @@ enum storage_class storage_of_mount(const struct mount_spec *mount, const struct
     return volume ? storage_of_volume(volume) : STORAGE_VOLUME;
 }
 
+bool spec_writes_storage(const struct spec *spec)
+{
+    cleanup_path_uses struct path_uses uses = path_uses_of(spec);
+    for (size_t i = 0; i < uses.n; i++)
+        if (uses.list[i].writable && uses.list[i].kind == PATH_KIND_DATA)
+            return true;
+    for (size_t i = 0; i < spec->mounts_n; i++)
+        if (spec->mounts[i].kind == MOUNT_VOLUME && !spec->mounts[i].read_only)
+            return true;
+    return false;
+}
+
 bool storage_same_mount(const struct volume *a, const struct volume *b)
 {
     static const char *const keys[] = {"type", "device", "o"};

@@ -28,6 +28,9 @@ enum storage_class storage_of_volume(const struct volume *volume);
  * as STORAGE_VOLUME. */
 enum storage_class storage_of_mount(const struct mount_spec *mount, const struct volume *volume);
 
+/* True when a task of @spec can write to a volume or to data at a host path. */
+bool spec_writes_storage(const struct spec *spec);
+
 /* True when two descriptions of a volume mount the same file system in the same way, or none. */
 bool storage_same_mount(const struct volume *a, const struct volume *b);
 

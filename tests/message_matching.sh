@@ -12,6 +12,7 @@ cli/common/image_transfer.c           | upload            | an upload's id, not 
 cli/service/rollout.c                 | t->image          | an image's name, not wording
 cli/service/rollout.c                 | ": "              | the separator of a line that this file made
 cli/service/rollout.c                 | why_of            | whether a line has changed
+store/model.c                         | CAUSE_            | a stored value, which is never reworded
 node/leader/pins.c                    | err->msg          | an image's name, and the separator of err_wrap()
 node/status/diagnose.c                | "cut off"         | a role: a JSON value
 node/ui/app/screens/plan.jsx          | compose\.yaml     | a position, as FILE:LINE

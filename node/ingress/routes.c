@@ -15,6 +15,7 @@
 #include "runtime/net/netname.h"
 #include "store/forward_auth.h"
 #include "store/route.h"
+#include "store/task_serving.h"
 
 /* --- weights --------------------------------------------------------------------------------- */
 
@@ -217,8 +218,12 @@ static struct route_share share_of(struct daemon *d, const struct own_site *site
     store_list(d->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
     struct route_share all = {.service = service, .tasks = mem_alloc(n, sizeof(*all.tasks))};
     for (size_t i = 0; i < n; i++)
-        if (task_is_healthy(&tasks[i]))
+        if (task_is_healthy(&tasks[i]) && !task_is_silent(&tasks[i]))
             add_task(d, &tasks[i], &all);
+    if (all.tasks_n == 0) /* one of them may be listening by now */
+        for (size_t i = 0; i < n; i++)
+            if (task_is_healthy(&tasks[i]))
+                add_task(d, &tasks[i], &all);
     /* The check of an image only says which tasks are preferred, as for published ports. */
     if (all.tasks_n == 0 && service->spec.health.image_check == IMAGE_CHECK_ON)
         for (size_t i = 0; i < n; i++)

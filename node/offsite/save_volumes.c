@@ -70,7 +70,7 @@ static const struct agent *find_dump_task(const struct daemon *d, const struct o
                                           bool any)
 {
     for (const struct agent *a = reconcile_agents(d->task->reconcile); a; a = a->next)
-        if ((a->phase == AGENT_RUN || sleep_is_stopped(a)) && !a->held && a->step == 0 &&
+        if ((a->phase == AGENT_RUN || sleep_is_stopped(a)) && a->step == 0 &&
             a->task.desired == DESIRED_RUN && (any || a->health != HEALTH_STARTING) &&
             is_dump_task(a, item))
             return a;

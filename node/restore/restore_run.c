@@ -317,7 +317,7 @@ static const struct agent *find_loader(struct daemon *d, const struct offsite_re
         cleanup_free char *title = str_printf("%s.%s", t->stack, t->service);
         const bool is_starting = a->phase == AGENT_START && a->run > 0;
         if (str_equal(title, row->service) && !a->row_gone && t->desired == DESIRED_RUN &&
-            a->phase <= AGENT_DONE && a->phase != AGENT_RETRY &&
+            !a->ending && a->phase <= AGENT_DONE && a->phase != AGENT_RETRY &&
             (a->phase >= AGENT_RUN || (is_starting && a->busy)) &&
             offsite_restore_is_mounted(row, t->stack, t->service, t->slot, &a->spec))
             return a;

@@ -3,7 +3,6 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "base/container/vm_options.h"
 #include "base/legacy_errors.h"
 #include "base/log.h"
 #include "base/reason.h"
@@ -14,31 +13,37 @@
 #include "node/task/daemon_parts.h"
 #include "node/task/docker_socket.h"
 #include "node/task/hooks.h"
-#include "node/task/lease.h"
+#include "node/task/listening.h"
 #include "node/task/netsync.h"
 #include "node/task/quota_keeper.h"
 #include "node/task/reconcile.h"
 #include "node/task/report.h"
-#include "node/task/restore_gate.h"
+#include "node/task/run_end.h"
 #include "node/task/sleep.h"
 #include "node/task/task_drain.h"
 #include "node/task/task_files.h"
-#include "node/task/volume_gate.h"
-#include "node/task/volume_hold.h"
 #include "runtime/container/update.h"
+#include "store/docker_run.h"
 #include "store/held_task.h"
+#include "store/level.h"
+#include "store/run_once.h"
+#include "store/task_serving.h"
 
 enum {
     RETRY_FIRST_MS = 1000,
     RETRY_MAX_MS = 30000,
+    DELAY_DEFAULT_MS = 1000,
+    DELAY_MAX_MS = 60000,
+    WINDOW_DEFAULT_MS = 10000,
     STORAGE_AGAIN_MS = 2000,
     GRACE_DEFAULT_MS = 10000,
     DRAIN_ASK_NODES = -1, /* of drain_ms(): task_drain.h decides */
     FILES_AGAIN_MS = 5000,
     UNHEARD_SAID_MS = 2000,   /* a shorter wait needs no word */
-    LEASE_LAST_PART = 3,      /* of a lease, which is for its end */
     ADOPTED_ATTEMPTS_MAX = 5, /* of what restarted before we came */
 };
+
+static void report(struct agent *a);
 
 struct agent *agent_new(struct daemon *d, const struct task *task, const struct spec *spec)
 {
@@ -60,6 +65,7 @@ struct agent *agent_new(struct daemon *d, const struct task *task, const struct 
     a->ready = a->said_ready = (spec_is_solo(spec) || task->desired == DESIRED_RUN) && task->ready;
     a->said_run = task->run;
     a->said_health = task->health;
+    a->ports = a->said_ports = task->ports;
     a->reason = (unsigned short)legacy_task_reason(task->reason, task->message);
     str_fill(a->message, sizeof(a->message), str_or_empty(task->message));
     agent_problem_init(&a->problem, task, clock_boot_ms());
@@ -95,27 +101,53 @@ const struct agent *agent_host(const struct agent *a)
     return find_agent(a, a->task.network_task);
 }
 
-static bool joins_processes(const struct agent *a)
+const struct agent *agent_partner(const struct agent *a)
+{
+    return find_agent(a, task_beside(&a->task));
+}
+
+bool agent_joins_processes(const struct agent *a)
 {
     return *str_or_empty(a->spec.pid_of) || *str_or_empty(a->spec.ipc_of);
 }
 
-void agent_wake_companions(const struct agent *a)
+static void wake_companions(const struct agent *a)
 {
     for (const struct agent *other = reconcile_agents(a->daemon->task->reconcile); other;
          other = other->next)
         if (task_beside(&other->task) == a->task_id &&
-            (other->phase == AGENT_CREATE || joins_processes(other)))
+            (other->phase == AGENT_CREATE || agent_joins_processes(other)))
             reconcile_wake(a->daemon->task->reconcile);
+}
+
+bool agent_is_running(const struct agent *a)
+{
+    return a->phase == AGENT_RUN || a->phase == AGENT_DRAIN || a->phase == AGENT_STOP;
 }
 
 bool agent_may_run(const struct agent *a)
 {
-    return (a->phase >= AGENT_RUN && a->phase <= AGENT_ANEW) || a->phase == AGENT_DRAIN ||
-           a->phase == AGENT_STOP || (a->busy && a->phase != AGENT_FETCH);
+    return agent_is_running(a) || (a->busy && a->phase != AGENT_FETCH);
 }
 
-static bool should_end(const struct agent *a)
+bool agent_runs_once(const struct agent *a)
+{
+    struct store *store = a->daemon->store;
+    cleanup_of(service) struct service service = {0};
+    struct service *siblings;
+    size_t n;
+    if (mode_is_job(a->spec.mode) || a->spec.solo.remove_ms > 0)
+        return true;
+    if (!spec_may_complete(&a->spec) || spec_is_solo(&a->spec) ||
+        store_get(store, TABLE_SERVICE, a->task.service_id, &service) < 0)
+        return false;
+    store_list(store, TABLE_SERVICE, BY_STACK_ID, service.stack_id, &siblings, &n);
+    const bool is_migration = service_is_migration(&service, siblings, n);
+    record_free_list(&service_type, siblings, n);
+    return is_migration;
+}
+
+bool agent_should_end(const struct agent *a)
 {
     return a->row_gone || a->halted || a->task.desired == DESIRED_END;
 }
@@ -184,7 +216,7 @@ void agent_set_task(struct agent *a, const struct task *task)
         record_release(&task_type, &a->task);
         record_copy(&task_type, task, &a->task);
     }
-    if (should_end(a))
+    if (agent_should_end(a))
         agent_cancel_fetch(a);
     if (!task || task_is_terminal(task->state))
         return;
@@ -195,10 +227,10 @@ void agent_set_task(struct agent *a, const struct task *task)
     }
     /* Our word did not arrive, or arrived half-way: say it again. */
     if (task->sequence < a->sequence)
-        agent_report(a);
+        report(a);
 }
 
-void agent_report(struct agent *a)
+static void report(struct agent *a)
 {
     if (a->row_gone || (a->quiet_ms != 0 && a->task.desired != DESIRED_END))
         return;
@@ -216,17 +248,24 @@ void agent_report(struct agent *a)
                                    .attempts = a->attempts + a->failures,
                                    .ready = a->ready,
                                    .problem = a->problem.reported,
-                                   .last_failure = a->problem.last_failure});
+                                   .last_failure = a->problem.last_failure,
+                                   .ports = a->said_ports});
 }
 
-/* Returns true if the task's problem or its last failure has changed. */
+/* Returns true if the task's problem, its last failure or its open ports have changed. */
 static bool update_problem(struct agent *a)
 {
     const int64_t now = clock_boot_ms();
     const bool runs = a->phase == AGENT_RUN;
     const bool serves = runs && a->state == TASK_RUNNING &&
                         (a->health == HEALTH_NONE || a->health == HEALTH_HEALTHY);
-    const bool changed = agent_problem_update(&a->problem, runs, now);
+    const bool by_ports = a->state == TASK_RUNNING && a->health == HEALTH_NONE;
+    const struct task_ports ports = by_ports ? a->ports : (struct task_ports){0};
+    const bool has_other_ports = !record_equal(&task_ports_type, &ports, &a->said_ports) &&
+                                 store_level(a->daemon->store) >= TASK_PORTS_LEVEL;
+    const bool changed = agent_problem_update(&a->problem, runs, now) || has_other_ports;
+    if (has_other_ports)
+        a->said_ports = ports;
     return (serves && agent_problem_on_serving(&a->problem, now)) || changed;
 }
 
@@ -236,7 +275,7 @@ static void report_problem(struct agent *a)
     if (task_is_terminal(a->state) || sleep_is_hidden(a) || !update_problem(a))
         return;
     next_sequence(a);
-    agent_report(a);
+    report(a);
 }
 
 /* A task keeps the reason of its last failure until it runs again. A container of 'docker run' does
@@ -247,7 +286,7 @@ static bool keeps_reason(const struct agent *a, enum task_state state)
     bool waited = a->reason == REASON_READY || a->reason == REASON_WAITING_FOR_LEASE ||
                   a->reason == REASON_WAITING_FOR_NETWORK || a->reason == REASON_WAITING_FOR_DATA ||
                   a->reason == REASON_WAITING_FOR_MEMORY || a->reason == REASON_WAITING_FOR_QUOTA ||
-                  reason_is_hold(a->reason);
+                  a->reason == REASON_WAITING_FOR_DEPENDENCY || reason_is_hold(a->reason);
     if (a->reason == REASON_DISK_QUOTA) /* it is all that keeps the task stopped */
         return starting;
     return starting && !waited && a->attempts + a->failures > 0 && !spec_is_solo(&a->spec);
@@ -274,10 +313,12 @@ void agent_say(struct agent *a, enum task_state state, int reason, const char *t
     next_sequence(a);
     a->state_ms = clock_wall_ms();
     update_problem(a);
-    agent_report(a);
+    report(a);
 }
 
-int64_t agent_backoff_ms(const struct agent *a, int64_t first, int64_t times, int64_t max)
+/* The delay after @times earlier tries: @first, doubled each time up to @max. Later tries get some
+ * jitter, so that tasks that failed together are not retried together. */
+static int64_t backoff_ms(const struct agent *a, int64_t first, int64_t times, int64_t max)
 {
     int64_t delay = first;
     uint64_t h = (uint64_t)a->task.id * 0x9e3779b97f4a7c15U + (uint64_t)times;
@@ -297,14 +338,14 @@ bool agent_waits_for_storage(const struct agent *a)
 }
 
 /* Missing storage does not count as a failure, or the task would be moved away from its data. */
-void agent_retry_later(struct agent *a, const struct err *err)
+static void retry_later(struct agent *a, const struct err *err)
 {
     a->phase = AGENT_RETRY;
     sleep_give_up(a);
     a->due_ms =
         clock_boot_ms() + (err->reason == REASON_STORAGE_MISSING
                                ? STORAGE_AGAIN_MS
-                               : agent_backoff_ms(a, RETRY_FIRST_MS, a->failures++, RETRY_MAX_MS));
+                               : backoff_ms(a, RETRY_FIRST_MS, a->failures++, RETRY_MAX_MS));
     agent_say(a, TASK_WAITING, reason_of_err(err), err->msg);
 }
 
@@ -312,15 +353,15 @@ void agent_on_fetched(struct agent *a, const struct err *err)
 {
     if (err->code == 0)
         a->phase = AGENT_CREATE;
-    else if (!should_end(a))
-        agent_retry_later(a, err);
+    else if (!agent_should_end(a))
+        retry_later(a, err);
     agent_step(a);
 }
 
 void agent_on_created(struct agent *a, const struct err *err)
 {
     if (err->code != 0) {
-        agent_retry_later(a, err);
+        retry_later(a, err);
     } else {
         a->has_netns = true;
         a->phase = a->task.addresses_n > 0 ? AGENT_NETWORK : AGENT_START;
@@ -338,18 +379,252 @@ void agent_on_network(struct agent *a, int64_t generation, bool connected)
     } else {
         struct err err;
         err_set(&err, ERR_UNAVAILABLE, "network: %s", netsync_error(a->daemon->task->netsync));
-        agent_retry_later(a, &err);
+        retry_later(a, &err);
     }
     agent_step(a);
 }
 
-/* --- runs ------------------------------------------------------------------------------------ */
+void agent_on_discarded(struct agent *a)
+{
+    check(a->phase == AGENT_START);
+    a->phase = AGENT_CREATE;
+}
+
+/* True when a gate is closed at @stage, which is then reported. */
+static bool waits_at(struct agent *a, enum gate_stage stage)
+{
+    const struct gate *gate;
+    const struct ruling ruling = gates_find_closed(a, stage, &gate);
+    if (!gate)
+        return false;
+    if (stage == STAGE_WANTED) {
+        a->ready = true;
+        a->wanted_ms = 0;
+    }
+    if (ruling.by_person)
+        a->attempts = a->failures = 0;
+    if (gate->on_wait)
+        gate->on_wait(a);
+    if (*ruling.text)
+        agent_say(a, TASK_WAITING, ruling.reason, ruling.text);
+    return true;
+}
+
+/* An address that its service asks for, and that each of its tasks has in its turn. */
+static bool has_own_address(const struct spec *spec)
+{
+    for (size_t i = 0; i < spec->networks_n; i++)
+        if (*str_or_empty(spec->networks[i].address))
+            return true;
+    return false;
+}
+
+/* Returns true if its networks must be applied again: another task has had its address until now,
+ * or a container of 'docker run' may have joined one. */
+static bool leave_rest(struct agent *a)
+{
+    a->ready = false;
+    a->due_ms = 0;
+    a->last_words[0] = '\0';
+    if (spec_is_solo(&a->spec) ? a->task.addresses_n == 0 : !has_own_address(&a->spec))
+        return false;
+    a->phase = AGENT_NETWORK;
+    a->network_generation = netsync_request(a->daemon->task->netsync);
+    return true;
+}
+
+static void step_start(struct agent *a, int64_t now)
+{
+    if (waits_at(a, STAGE_WANTED) || (a->ready && leave_rest(a)))
+        return;
+    a->wanted_ms = a->wanted_ms ?: now;
+    if (waits_at(a, STAGE_START))
+        return;
+    a->wanted_ms = 0;
+    gates_on_start(a);
+    a->run += !sleep_is_hidden(a) && !a->run_goes_on;
+    a->run_goes_on = false;
+    a->started_ms = 0;
+    agent_say(a, TASK_STARTING, REASON_NONE, "");
+    agent_run_start(a);
+}
+
+/* A start that has failed is tried again even while a person has the task stopped, but whoever
+ * waits for that stop must see it. A container of 'docker run' that never ran is not there yet. */
+static void step_retry(struct agent *a, int64_t now)
+{
+    const struct gate *gate;
+    const bool is_solo = spec_is_solo(&a->spec);
+    if (gates_find_closed(a, STAGE_WANTED, &gate).by_person && (a->run > 0 || !is_solo)) {
+        a->ready = true;
+        agent_say(a, TASK_WAITING, a->reason, a->message);
+    } else if (!is_solo) {
+        a->ready = false;
+    }
+    if (now >= a->due_ms) {
+        a->due_ms = 0;
+        a->phase = AGENT_FETCH;
+    }
+}
+
+/* --- the end of a run ------------------------------------------------------------------------- */
+
+static bool may_restart(const struct agent *a, int64_t exit_code)
+{
+    const struct restart_policy *policy = &a->spec.restart;
+    if (policy->max_attempts > 0 && a->attempts >= policy->max_attempts)
+        return false;
+    switch (policy->condition) {
+    case RESTART_ANY:
+        return !mode_is_job(a->spec.mode) || exit_code != 0;
+    case RESTART_ON_FAILURE:
+        return exit_code != 0;
+    case RESTART_NONE:
+        return false;
+    }
+    return false;
+}
+
+/* Workers and periodic scripts exit with 0 on purpose, to be restarted. */
+static bool is_crash(const struct agent *a, int64_t exit_code, int reason)
+{
+    if (reason == REASON_NODE_RESTARTED || reason == REASON_LEASE_EXPIRED ||
+        reason == REASON_STOPPING)
+        return false;
+    return exit_code != 0 || clock_boot_ms() - a->started_ms < WINDOW_DEFAULT_MS;
+}
+
+/* Keep the container, and start it again when the gates allow. */
+static void suspend(struct agent *a)
+{
+    a->phase = a->has_netns ? AGENT_START : AGENT_FETCH;
+    a->due_ms = 0;
+}
+
+/* Suspend it until a person starts it again. */
+static void rest(struct agent *a, const struct run_end *end)
+{
+    suspend(a);
+    a->attempts = 0;
+    if (!spec_is_solo(&a->spec)) {
+        waits_at(a, STAGE_WANTED);
+        return;
+    }
+    a->last_words_reason = (unsigned short)end->reason;
+    str_fill(a->last_words, sizeof(a->last_words),
+             *end->message ? end->message : "exited with code 0");
+    a->ready = true;
+    agent_say(a, TASK_WAITING, a->last_words_reason, a->last_words);
+}
+
+/* A run that its node took down did nothing wrong: it begins again at once, each time. */
+static void follow_restart_policy(struct agent *a, const struct run_end *end)
+{
+    const int64_t first_ms = a->spec.restart.delay_ms ?: DELAY_DEFAULT_MS;
+    if (!may_restart(a, end->exit_code) && spec_is_solo(&a->spec)) {
+        rest(a, end);
+    } else if (!may_restart(a, end->exit_code)) {
+        a->phase = AGENT_DONE;
+        a->due_ms = 0;
+        agent_say(a, end->exit_code == 0 ? TASK_COMPLETE : TASK_FAILED, end->reason, end->message);
+    } else {
+        if (!end->rebooted && is_crash(a, end->exit_code, end->reason))
+            agent_problem_on_crash(&a->problem, end->reason,
+                                   *end->message ? end->message : "exited with code 0", false,
+                                   clock_boot_ms());
+        a->phase = AGENT_DELAY;
+        a->due_ms = clock_boot_ms();
+        if (!end->rebooted)
+            a->due_ms += backoff_ms(a, first_ms, a->attempts++, DELAY_MAX_MS);
+        agent_say(a, TASK_WAITING, end->reason, end->message);
+    }
+}
+
+/* A run has ended or could not begin, and the task goes on. */
+static void on_run_ended(struct agent *a, struct run_end end)
+{
+    const int64_t window_ms = a->spec.restart.window_ms ?: WINDOW_DEFAULT_MS;
+    const struct ruling stop = a->stop;
+    /* A person's stop counts even if the run has ended by itself first. */
+    const bool by_person = stop.by_person || gates_judge_run(a).by_person;
+    /* What runs once cannot go on where it was stopped, so it has failed. */
+    const bool has_failed = !by_person && stop.verdict != GATE_GO &&
+                            (stop.verdict == GATE_RESTART || agent_runs_once(a));
+    a->stop = RULING_GO;
+    hooks_release(a);
+    if (sleep_on_run_ended(a)) {
+        suspend(a);
+        return;
+    }
+    if (has_failed && (stop.is_urgent || !spec_is_solo(&a->spec))) {
+        end.exit_code = end.exit_code ?: EXIT_UNHEALTHY;
+        end.reason = stop.reason;
+        str_fill(end.message, sizeof(end.message), stop.text);
+    }
+    a->exit_code = end.exit_code;
+    if (end.rebooted || (a->started_ms && clock_boot_ms() - a->started_ms >= window_ms))
+        a->attempts = 0;
+    if (by_person)
+        rest(a, &end);
+    else if (stop.verdict != GATE_GO && !has_failed)
+        suspend(a);
+    else
+        follow_restart_policy(a, &end);
+}
+
+/* --- runs ------------------------------------------------------------------------------------- */
+
+static void on_running(struct agent *a)
+{
+    a->phase = AGENT_RUN;
+    a->killed = false;
+    a->failures = 0;
+    a->started_ms = clock_boot_ms();
+    a->oom_kills = 0;
+    a->note[0] = '\0';
+    agent_problem_on_start(&a->problem, a->started_ms);
+    if (a->step != 0) {
+        agent_steps_on_started(a);
+    } else {
+        listening_begin(a);
+        health_begin(a);
+        hooks_begin(a);
+        agent_say(a, TASK_RUNNING, REASON_NONE, "");
+        wake_companions(a);
+    }
+    agent_look(a); /* it may be over already */
+}
+
+void agent_on_started(struct agent *a, const struct err *err)
+{
+    if (err->code == 0) {
+        on_running(a);
+    } else if (spec_is_solo(&a->spec) && a->run == a->spec.solo.run) {
+        struct run_end end = run_end_of_failed_start(err);
+        cleanup_free char *message = str_printf(SOLO_NOT_STARTED "%s", err->msg);
+        str_fill(end.message, sizeof(end.message), message);
+        a->exit_code = end.exit_code;
+        rest(a, &end);
+    } else if ((err->code == ERR_NOTFOUND && err->reason != REASON_START_FAILED) ||
+               err->code == ERR_CORRUPT) {
+        /* Its image or files went away under it, or a power cut emptied them: from the top, and at
+         * first at once. */
+        retry_later(a, err);
+        if (a->failures == 1)
+            a->due_ms = clock_boot_ms();
+    } else if (err->reason == REASON_MOUNT_NOT_RESPONDING ||
+               err->reason == REASON_STORAGE_MISSING) {
+        retry_later(a, err); /* it did not run, so its restart policy is not used up */
+    } else {
+        agent_problem_on_start(&a->problem, clock_boot_ms());
+        on_run_ended(a, run_end_of_failed_start(err));
+    }
+    agent_step(a);
+}
 
 void agent_look(struct agent *a)
 {
-    bool runs = a->phase == AGENT_RUN || a->phase == AGENT_ANEW || a->phase == AGENT_DRAIN ||
-                a->phase == AGENT_STOP;
-    if (a->busy || !runs) {
+    if (a->busy || !agent_is_running(a)) {
         a->poll_ms = clock_boot_ms(); /* as soon as it may */
         return;
     }
@@ -358,116 +633,74 @@ void agent_look(struct agent *a)
     agent_run_look(a);
 }
 
-/* --- the end --------------------------------------------------------------------------------- */
-
-/* How long the task serves those who are connected after it got out of DNS and ports. Nobody is to
- * take over from a service that stops as a whole. */
-static int64_t drain_ms(const struct agent *a)
+/* The container lives on without some of its processes: whoever looks at the task is to know. */
+static void note_oom_kills(struct agent *a, int64_t kills)
 {
-    struct service service;
-    bool job = mode_is_job(a->spec.mode);
-    bool reached = a->task.addresses_n > 0 || a->task.network_task || a->spec.routes_n > 0;
-    if (a->row_gone || job || a->step != 0 || !reached || a->spec.drain_ms < 0 ||
-        store_get(a->daemon->store, TABLE_SERVICE, a->task.service_id, &service) < 0)
-        return 0;
-    bool stops = service.removed || service.stopped;
-    record_release(&service_type, &service);
-    if (stops)
-        return 0;
-    if (a->task.desired == DESIRED_END)
-        return DRAIN_ASK_NODES;
-    /* A halted task is still in the state, so no node stops sending to it. */
-    return a->spec.drain_ms ? a->spec.drain_ms : DRAIN_BLIND_MS;
+    if (kills <= a->oom_kills || a->phase != AGENT_RUN)
+        return;
+    a->oom_kills = kills;
+    a->note_reason = REASON_OUT_OF_MEMORY;
+    char limit[80];
+    quota_name_memory_limit(a, limit, sizeof(limit));
+    snprintf(a->note, sizeof(a->note), "out of memory: %d of its processes killed (%s)", (int)kills,
+             limit);
+    log_warn("node", "%s: %s", a->id, a->note);
+    agent_problem_on_crash(&a->problem, a->note_reason, a->note, true, clock_boot_ms());
+    agent_say(a, TASK_RUNNING, a->note_reason, a->note);
 }
 
-static void begin_end(struct agent *a)
+static void note_pause(struct agent *a, bool paused)
 {
-    if (a->phase == AGENT_ANEW) { /* it has its signal, and so long until it is killed */
-        a->phase = AGENT_STOP;
+    bool noted = *a->note && a->note_reason == REASON_STOPPED;
+    if (paused == noted || a->phase != AGENT_RUN || a->health == HEALTH_UNHEALTHY ||
+        spec_is_solo(&a->spec))
+        return;
+    a->note_reason = REASON_STOPPED;
+    str_fill(a->note, sizeof(a->note), paused ? "paused" : "");
+    agent_say(a, TASK_RUNNING, a->note_reason, a->note);
+}
+
+static void on_ended(struct agent *a, const struct container_state *state)
+{
+    const struct run_end end = run_end_of(a, state);
+    /* After a reboot its namespace is gone too: the next run begins with CREATE. */
+    if (!state || state->status != CONTAINER_EXITED)
+        a->has_netns = false;
+    a->health = HEALTH_NONE;
+    if (!a->ending) {
+        on_run_ended(a, end);
         return;
     }
-    a->due_ms = 0;
-    if (a->phase != AGENT_RUN) {
-        a->phase = AGENT_REMOVE;
+    a->exit_code = end.exit_code;
+    if (a->killed) {
+        a->last_words_reason = (unsigned short)end.reason;
+        str_fill(a->last_words, sizeof(a->last_words), end.message);
+    }
+    a->phase = AGENT_REMOVE;
+    a->due_ms = 0; /* the rest of its grace is not needed */
+}
+
+void agent_on_looked(struct agent *a, const struct err *err, const struct container_state *state)
+{
+    if (!agent_is_running(a))
+        return;
+    if (err->code != 0 && err->code != ERR_NOTFOUND) {
+        log_warn("node", "inspect %s: %s", a->id, err->msg);
         return;
     }
-    int64_t drain = drain_ms(a);
-    a->phase = AGENT_DRAIN;
-    a->due_ms = clock_boot_ms();
-    if (drain == DRAIN_ASK_NODES)
-        task_drain_begin(a);
-    else
-        a->due_ms += drain;
-}
-
-/* Boot time until which a task of a single service may run here; 0: it may not. */
-int64_t agent_lease_until_ms(const struct agent *a)
-{
-    int64_t from = lease_from_ms(a->daemon->task->lease);
-    return from > 0 ? from + spec_lease_ms(&a->spec) : 0;
-}
-
-void agent_on_lease(struct agent *a)
-{
-    int64_t now = clock_boot_ms();
-    int64_t until = agent_lease_until_ms(a);
-    bool runs = a->phase == AGENT_RUN || a->phase == AGENT_ANEW || a->phase == AGENT_DRAIN ||
-                a->phase == AGENT_STOP;
-    struct err err = {0};
-    if (a->phase == AGENT_START && !a->busy)
-        agent_step(a);
-    else if (a->phase == AGENT_START && options_have_vm(&a->spec.options))
-        runs = true; /* a boot can take longer than a lease */
-    if (!runs || until == 0)
-        return; /* nothing was confirmed since the daemon started: what its shim knows holds */
-    if (until > a->deadline_ms &&
-        container_set_deadline(a->daemon->runtime, a->id, until, &err) < 0)
-        log_warn("node", "extend the deadline of %s: %s", a->id, err.msg);
-    else if (until > a->deadline_ms)
-        a->deadline_ms = until;
-    if (a->phase != AGENT_RUN || until - now > spec_lease_ms(&a->spec) / LEASE_LAST_PART)
-        return;
-    a->ailing = true;
-    a->ailment_reason = REASON_LEASE_EXPIRED;
-    str_fill(a->ailment, sizeof(a->ailment), "its lease expired: no leader renewed it");
+    if (err->code == 0 && state->status == CONTAINER_RUNNING) {
+        note_oom_kills(a, state->oom_kills);
+        note_pause(a, state->paused);
+        sleep_on_looked(a, state->asleep);
+    } else if (err->code == 0 && a->phase == AGENT_RUN && a->step != 0 &&
+               state->steps_done >= a->step) {
+        /* An init container has succeeded. */
+        a->run_goes_on = true;
+        a->phase = a->has_netns ? AGENT_START : AGENT_CREATE;
+    } else {
+        on_ended(a, err->code == 0 ? state : NULL);
+    }
     agent_step(a);
-}
-
-static void begin_stop(struct agent *a, enum agent_phase phase)
-{
-    a->phase = phase;
-    a->killed = false;
-    a->ailing = false;
-    int64_t grace = agent_grace_ms(a);
-    a->due_ms = clock_boot_ms() + grace;
-    agent_run_signal(a);
-}
-
-void agent_on_signalled(struct agent *a, const struct err *err, const struct container_stop *stop)
-{
-    if (err->code != 0 && err->code != ERR_NOTFOUND)
-        log_warn("node", "stop %s: %s", a->id, err->msg);
-    a->stop = *stop;
-    /* Whoever waits for the end is to know what for. */
-    int64_t left = a->due_ms - clock_boot_ms();
-    if (err->code == 0 && stop->unheard && a->phase == AGENT_STOP && left > UNHEARD_SAID_MS) {
-        a->note_reason = REASON_STOP_SIGNAL_IGNORED;
-        snprintf(a->note, sizeof(a->note),
-                 "%s does not reach its process: it will be killed in %llds (try 'init: true')",
-                 stop->signal, (long long)(left + 500) / 1000);
-        agent_say(a, TASK_RUNNING, a->note_reason, a->note);
-    }
-    agent_look(a);
-}
-
-void agent_on_killed(struct agent *a, const struct err *err)
-{
-    if (err->code != 0) {
-        log_warn("node", "kill %s: %s", a->id, err->msg);
-        a->due_ms = clock_boot_ms() + RETRY_FIRST_MS;
-        a->killed = false;
-    }
-    agent_look(a);
 }
 
 void agent_on_filed(struct agent *a, const struct err *err)
@@ -492,12 +725,160 @@ void agent_on_limited(struct agent *a, const struct err *err)
     agent_step(a);
 }
 
+static void step_run(struct agent *a, int64_t now)
+{
+    if (a->limits_due && a->step == 0 && !quota_holds_limits(a)) {
+        agent_run_limits(a);
+        a->limits_due = 0;
+    } else if (a->files_due && a->step == 0 && now >= a->files_ms) {
+        agent_run_files(a);
+        a->files_due = false;
+    } else if (now >= a->poll_ms) {
+        agent_look(a);
+    }
+}
+
+/* --- stops ------------------------------------------------------------------------------------ */
+
+void agent_on_run_failed(struct agent *a, int reason, const char *text)
+{
+    if (a->stop.verdict == GATE_GO)
+        a->stop = ruling_of(GATE_RESTART, reason, "%s", text);
+}
+
+/* True when a suspension that Wherry can put off has to wait. */
+static bool puts_off(struct agent *a, const struct ruling *ruling)
+{
+    if (ruling->verdict != GATE_SUSPEND || ruling->by_person || ruling->is_urgent)
+        return false;
+    if (a->phase != AGENT_RUN || a->stop.verdict != GATE_GO || a->hooks || agent_runs_once(a))
+        return true;
+    if (!reason_is_hold(ruling->reason))
+        return false;
+    /* The row must have the reason first, so that the next daemon knows why the run ended.
+     * Otherwise a restart policy of "no" would keep the service stopped. */
+    agent_say(a, TASK_RUNNING, ruling->reason, ruling->text);
+    return a->task.run != a->run || !reason_is_hold(reason_parse(a->task.reason));
+}
+
+/* Ask the gates whether the run may go on, and begin to stop it if not. */
+static void judge_run(struct agent *a, int64_t now)
+{
+    if (!agent_is_running(a) || !a->has_netns) /* without that it was found ended */
+        return;
+    const struct ruling ruling = gates_judge_run(a);
+    const bool is_new = ruling_overrules(&ruling, &a->stop) && !puts_off(a, &ruling);
+    if (is_new)
+        a->stop = ruling;
+    if (a->phase == AGENT_RUN && a->stop.verdict != GATE_GO) {
+        if (a->stop.verdict != GATE_KILL)
+            agent_say(a, TASK_RUNNING, a->stop.reason, a->stop.text);
+        a->phase = AGENT_DRAIN;
+        a->due_ms = now;
+    } else if (a->phase == AGENT_RUN && ruling.verdict == GATE_GO && reason_is_hold(a->reason) &&
+               (a->state == TASK_RUNNING || a->step != 0)) {
+        agent_say(a, TASK_RUNNING, a->note_reason, a->note); /* the hold was called off */
+    }
+    if (is_new && ruling.verdict == GATE_KILL) {
+        a->phase = AGENT_STOP;
+        a->due_ms = now;
+    }
+}
+
+/* How long the task serves those who are connected after it got out of DNS and ports. Nobody is to
+ * take over from a service that stops as a whole. */
+static int64_t drain_ms(const struct agent *a)
+{
+    struct service service;
+    bool job = mode_is_job(a->spec.mode);
+    bool reached = a->task.addresses_n > 0 || a->task.network_task || a->spec.routes_n > 0;
+    if (a->row_gone || job || a->step != 0 || !reached || a->spec.drain_ms < 0 ||
+        store_get(a->daemon->store, TABLE_SERVICE, a->task.service_id, &service) < 0)
+        return 0;
+    bool stops = service.removed || service.stopped;
+    record_release(&service_type, &service);
+    if (stops)
+        return 0;
+    if (a->task.desired == DESIRED_END)
+        return DRAIN_ASK_NODES;
+    /* A halted task is still in the state, so no node stops sending to it. */
+    return a->spec.drain_ms ? a->spec.drain_ms : DRAIN_BLIND_MS;
+}
+
+static void begin_end(struct agent *a, int64_t now)
+{
+    a->ending = true;
+    if (a->phase == AGENT_DRAIN || a->phase == AGENT_STOP) /* it is being stopped already */
+        return;
+    a->due_ms = 0;
+    if (a->phase != AGENT_RUN) {
+        a->phase = AGENT_REMOVE;
+        return;
+    }
+    const int64_t drain = drain_ms(a);
+    a->phase = AGENT_DRAIN;
+    a->due_ms = now;
+    if (drain == DRAIN_ASK_NODES)
+        task_drain_begin(a);
+    else
+        a->due_ms += drain;
+}
+
+static void step_drain(struct agent *a, int64_t now)
+{
+    if (now >= a->due_ms && task_drain_step(a) &&
+        (a->stop.skips_hooks || hooks_pre_stop(a, agent_grace_ms(a)))) {
+        a->phase = AGENT_STOP;
+        a->killed = false;
+        a->due_ms = clock_boot_ms() + agent_grace_ms(a);
+        agent_run_signal(a);
+    } else if (!a->busy && now >= a->poll_ms) {
+        agent_look(a);
+    }
+}
+
+static void step_stop(struct agent *a, int64_t now)
+{
+    if (now >= a->due_ms && !a->killed) {
+        a->killed = true;
+        agent_run_kill(a);
+    } else if (now >= a->poll_ms) {
+        agent_look(a);
+    }
+}
+
+void agent_on_signalled(struct agent *a, const struct err *err, const struct container_stop *stop)
+{
+    if (err->code != 0 && err->code != ERR_NOTFOUND)
+        log_warn("node", "stop %s: %s", a->id, err->msg);
+    a->signal = *stop;
+    /* Whoever waits for the end is to know what for. */
+    int64_t left = a->due_ms - clock_boot_ms();
+    if (err->code == 0 && stop->unheard && a->ending && left > UNHEARD_SAID_MS) {
+        a->note_reason = REASON_STOP_SIGNAL_IGNORED;
+        snprintf(a->note, sizeof(a->note),
+                 "%s does not reach its process: it will be killed in %llds (try 'init: true')",
+                 stop->signal, (long long)(left + 500) / 1000);
+        agent_say(a, TASK_RUNNING, a->note_reason, a->note);
+    }
+    agent_look(a);
+}
+
+void agent_on_killed(struct agent *a, const struct err *err)
+{
+    if (err->code != 0) {
+        log_warn("node", "kill %s: %s", a->id, err->msg);
+        a->due_ms = clock_boot_ms() + RETRY_FIRST_MS;
+        a->killed = false;
+    }
+    agent_look(a);
+}
+
 void agent_on_removed(struct agent *a, const struct err *err)
 {
     if (err->code != 0) {
         log_warn("node", "remove %s: %s", a->id, err->msg);
-        a->due_ms =
-            clock_boot_ms() + agent_backoff_ms(a, RETRY_FIRST_MS, a->failures++, RETRY_MAX_MS);
+        a->due_ms = clock_boot_ms() + backoff_ms(a, RETRY_FIRST_MS, a->failures++, RETRY_MAX_MS);
         if (!task_is_terminal(a->state))
             agent_say(a, a->state, reason_of_err(err), err->msg);
         return;
@@ -514,14 +895,58 @@ void agent_on_removed(struct agent *a, const struct err *err)
         reconcile_wake(a->daemon->task->reconcile);
 }
 
-/* --- steps ----------------------------------------------------------------------------------- */
+/* --- a container that is here already --------------------------------------------------------- */
+
+/* Continue a stop that an earlier daemon began. agent_step() says whether the task ends too. */
+static void adopt_stop(struct agent *a, const struct container_state *state)
+{
+    const bool is_held = reason_is_hold(a->reason) || a->reason == REASON_DISK_QUOTA;
+    if (is_held && (state->status != CONTAINER_RUNNING || state->stop_due_ms != 0)) {
+        a->stop = ruling_of(GATE_SUSPEND, a->reason, "%s", a->message);
+        a->stop.is_urgent = a->reason == REASON_DISK_QUOTA;
+    } else if (state->stop_due_ms != 0) {
+        a->stop = ruling_of(GATE_RESTART, REASON_STOPPING, "it was being stopped for a restart");
+    } else {
+        return;
+    }
+    a->phase = AGENT_STOP;
+    a->due_ms = state->stop_due_ms ?: clock_boot_ms() + agent_grace_ms(a);
+}
+
+static void adopt_running(struct agent *a)
+{
+    const bool unhealthy = a->task.health == HEALTH_UNHEALTHY && a->task.run == a->run;
+    a->has_netns = true;
+    if (a->step != 0) {
+        agent_steps_on_started(a);
+        return;
+    }
+    if (a->task.state != TASK_RUNNING || a->task.run != a->run)
+        listening_begin(a);
+    health_begin(a);
+    if (a->task.health == HEALTH_HEALTHY && !sleep_is_hidden(a))
+        a->health = HEALTH_HEALTHY; /* until a check says otherwise */
+    if (a->task.state != TASK_RUNNING || a->task.health == HEALTH_STARTING)
+        hooks_begin(a);
+    if (unhealthy)
+        a->health = HEALTH_UNHEALTHY;
+    if (a->stop.verdict != GATE_SUSPEND)
+        agent_say(a, TASK_RUNNING, REASON_UNHEALTHY,
+                  unhealthy ? str_or_empty(a->task.message) : "");
+    wake_companions(a);
+}
 
 void agent_adopt(struct agent *a, const struct container_state *state)
 {
+    a->known = true;
+    if (!state) {
+        if (task_is_terminal(a->state))
+            a->phase = a->task.desired == DESIRED_END ? AGENT_GONE : AGENT_DONE;
+        return;
+    }
     /* They may have changed meanwhile. */
     a->files_due = a->spec.configs_n + a->spec.secrets_n > 0 || task_files_are_live(&a->spec) ||
                    docker_socket_is_wanted(&a->spec);
-    a->known = true;
     a->step = state->step;
     a->ready &= state->run <= a->run && state->status != CONTAINER_RUNNING;
     if (state->run > a->run)
@@ -535,7 +960,7 @@ void agent_adopt(struct agent *a, const struct container_state *state)
     if (task_is_terminal(a->state)) {
         a->phase = AGENT_DONE;
     } else if (sleep_adopt(a, state)) {
-        return;
+        suspend(a);
     } else if (state->status == CONTAINER_CREATED || a->ready) {
         a->phase = AGENT_FETCH;
     } else {
@@ -543,215 +968,43 @@ void agent_adopt(struct agent *a, const struct container_state *state)
         a->phase = AGENT_RUN;
         a->started_ms = clock_boot_ms();
         a->poll_ms = a->started_ms;
-        a->held = (reason_is_hold(a->reason) ||
-                   (a->reason == REASON_DISK_QUOTA && !mode_is_job(a->spec.mode))) &&
-                  (state->status != CONTAINER_RUNNING || state->stop_due_ms != 0);
-        if (state
-                ->stop_due_ms) { /* it has its signal: agent_step() says whether it ends for good */
-            a->phase = AGENT_ANEW;
-            a->due_ms = state->stop_due_ms;
-            a->ailment_reason = REASON_STOPPING;
-            str_fill(a->ailment, sizeof(a->ailment), "it was being stopped for a restart");
-        }
-        if (state->status == CONTAINER_RUNNING && a->step != 0) {
-            a->has_netns = true;
-            agent_steps_on_started(a);
-        } else if (state->status == CONTAINER_RUNNING) {
-            a->has_netns = true;
-            health_begin(a);
-            if (a->task.health == HEALTH_HEALTHY && !sleep_is_hidden(a))
-                a->health = HEALTH_HEALTHY; /* until a check says otherwise */
-            if (a->task.state != TASK_RUNNING || a->task.health == HEALTH_STARTING)
-                hooks_begin(a);
-            bool unhealthy = a->task.health == HEALTH_UNHEALTHY && a->task.run == a->run;
-            if (unhealthy)
-                a->health = HEALTH_UNHEALTHY;
-            if (!a->held)
-                agent_say(a, TASK_RUNNING, REASON_UNHEALTHY,
-                          unhealthy ? str_or_empty(a->task.message) : "");
-            agent_wake_companions(a);
-        }
+        adopt_stop(a, state);
+        if (state->status == CONTAINER_RUNNING)
+            adopt_running(a);
     }
 }
 
-/* What the clock has for this phase. */
-static void step_clock(struct agent *a, int64_t now)
-{
-    switch (a->phase) {
-    case AGENT_DELAY:
-        if (now >= a->due_ms) {
-            a->due_ms = 0;
-            a->phase = a->has_netns ? AGENT_START : AGENT_CREATE;
-        }
-        break;
-    case AGENT_RETRY:
-        if (now >= a->due_ms) {
-            a->due_ms = 0;
-            a->phase = AGENT_FETCH;
-        }
-        break;
-    case AGENT_FETCH:
-    case AGENT_CREATE:
-    case AGENT_NETWORK:
-    case AGENT_START:
-    case AGENT_RUN:
-    case AGENT_ANEW:
-    case AGENT_DONE:
-    case AGENT_DRAIN:
-    case AGENT_STOP:
-    case AGENT_REMOVE:
-    case AGENT_GONE:
-        break;
-    }
-}
-
-/* An address that its service asks for, and that each of its tasks has in its turn. */
-static bool has_own_address(const struct spec *spec)
-{
-    for (size_t i = 0; i < spec->networks_n; i++)
-        if (*str_or_empty(spec->networks[i].address))
-            return true;
-    return false;
-}
-
-/* Long enough to begin. */
-static bool has_lease(const struct agent *a)
-{
-    int64_t left = agent_lease_until_ms(a) - clock_boot_ms();
-    return left > spec_lease_ms(&a->spec) / 2;
-}
-
-/* A companion begins when the other task runs here. That may keep exiting until then, but its PID
- * and IPC namespaces can only be joined while it runs. */
-static bool has_host(const struct agent *a)
-{
-    const struct agent *host = find_agent(a, task_beside(&a->task));
-    if (!host || !host->has_netns)
-        return task_beside(&a->task) == 0;
-    bool started = host->phase == AGENT_RUN || (host->phase == AGENT_DELAY && !joins_processes(a));
-    return (started && host->step == 0) || spec_is_solo(&a->spec);
-}
-
-static bool waits_for_host(struct agent *a)
-{
-    if (has_host(a))
-        return false;
-    agent_say(a, TASK_WAITING, REASON_WAITING_FOR_NETWORK,
-              a->task.network_task ? "waits for the task whose network it shares"
-                                   : "waits for the task whose namespace it shares");
-    return true;
-}
-
-/* Each run of the other task has a new IPC namespace, and this one would stay alone in the old one.
- * A task in its PID namespace was killed with it. One that might not come back is left running. */
-static void follow_ipc_namespace(struct agent *a)
-{
-    const struct spec *spec = &a->spec;
-    if (!*str_or_empty(spec->ipc_of) || *str_or_empty(spec->pid_of) || spec_is_solo(spec) ||
-        spec->restart.condition == RESTART_NONE || spec->restart.max_attempts > 0)
-        return;
-    const struct agent *host = find_agent(a, task_beside(&a->task));
-    if (host && a->host_run == 0)
-        a->host_run = host->run;
-    if (!host || host->run == a->host_run || !has_host(a) || a->ailing)
-        return;
-    a->ailing = true;
-    a->ailment_reason = REASON_STOPPING;
-    str_fill(a->ailment, sizeof(a->ailment), "the task whose IPC namespace it shares restarted");
-}
+/* --- steps ------------------------------------------------------------------------------------ */
 
 /* Begin the job that this phase asks for. */
 static void step_work(struct agent *a, int64_t now)
 {
     switch (a->phase) {
     case AGENT_FETCH:
-        if (restore_gate_holds_files(a))
+        if (waits_at(a, STAGE_FETCH))
             break;
         if (!agent_waits_for_storage(a))
             agent_say(a, TASK_FETCHING, REASON_NONE, "");
         agent_run_fetch(a);
         break;
     case AGENT_CREATE:
-        if (waits_for_host(a) || volume_gate_holds(a))
+        if (waits_at(a, STAGE_CREATE))
             break;
         agent_say(a, TASK_CREATING, REASON_NONE, "");
         slot_gate_reset(a);
         agent_run_create(a);
         break;
     case AGENT_START:
-        if (spec_is_solo(&a->spec) && agent_docker_run_waits(a, now))
-            break;
-        if (a->task.desired != DESIRED_READY && agent_stop_waits(a))
-            break;
-        if (a->ready && a->task.desired != DESIRED_READY && has_own_address(&a->spec)) {
-            /* The task before had it until now. */
-            a->ready = false;
-            a->phase = AGENT_NETWORK;
-            a->network_generation = netsync_request(a->daemon->task->netsync);
-            break;
-        }
-        a->ready = a->task.desired == DESIRED_READY;
-        if (a->ready) {
-            agent_say(a, TASK_WAITING, REASON_READY, "ready; waiting for its turn");
-            break;
-        }
-        if (agent_steps_wait(a) || sleep_holds_start(a))
-            break;
-        if (joins_processes(a) && !spec_is_solo(&a->spec) && waits_for_host(a))
-            break;
-        /* Or it would start with the old content, and get its signal before it can handle one. */
-        if (sleep_is_hidden(a) && a->files_due && now >= a->files_ms) {
-            agent_run_files(a);
-            a->files_due = false;
-            break;
-        }
-        if (a->spec.single && !has_lease(a)) {
-            agent_say(a, TASK_WAITING, REASON_WAITING_FOR_LEASE,
-                      "waits for its lease: a leader must confirm it");
-            break;
-        }
-        if (volume_gate_holds(a) || slot_gate_holds(a) || quota_holds_start(a))
-            break;
-        if (a->daemon->task->disks && a->daemon->task->disk_holds(a->daemon->task->disks, a))
-            break;
-        a->run += !sleep_is_hidden(a) && !a->run_goes_on;
-        a->run_goes_on = false;
-        a->started_ms = 0;
-        a->host_run = 0;
-        follow_ipc_namespace(a);
-        a->deadline_ms = a->spec.single ? agent_lease_until_ms(a) : 0;
-        agent_say(a, TASK_STARTING, REASON_NONE, "");
-        agent_run_start(a);
+        step_start(a, now);
         break;
     case AGENT_RUN:
-        follow_ipc_namespace(a);
-        if (a->ailing) {
-            agent_say(a, TASK_RUNNING, a->ailment_reason, a->ailment);
-            begin_stop(a, AGENT_ANEW);
-        } else if (a->limits_due && a->step == 0 && !quota_holds_limits(a)) {
-            agent_run_limits(a);
-            a->limits_due = 0;
-        } else if (a->files_due && a->step == 0 && now >= a->files_ms) {
-            agent_run_files(a);
-            a->files_due = false;
-        } else if (now >= a->poll_ms) {
-            agent_look(a);
-        }
+        step_run(a, now);
         break;
     case AGENT_DRAIN:
-        if (now >= a->due_ms && task_drain_step(a) && hooks_pre_stop(a, agent_grace_ms(a)))
-            begin_stop(a, AGENT_STOP);
-        else if (!a->busy && now >= a->poll_ms)
-            agent_look(a);
+        step_drain(a, now);
         break;
-    case AGENT_ANEW:
     case AGENT_STOP:
-        if (now >= a->due_ms && !a->killed) {
-            a->killed = true;
-            agent_run_kill(a);
-        } else if (now >= a->poll_ms) {
-            agent_look(a);
-        }
+        step_stop(a, now);
         break;
     case AGENT_REMOVE:
         if (now >= a->due_ms)
@@ -770,27 +1023,25 @@ void agent_step(struct agent *a)
 {
     if (a->busy || !a->known || a->daemon->stopping)
         return;
-    int64_t now = clock_boot_ms();
+    const int64_t now = clock_boot_ms();
     if (a->quiet_ms != 0 && now >= a->quiet_ms) {
         a->quiet_ms = 0;
-        agent_report(a);
+        report(a);
     }
-    agent_docker_run_step(a, now);
-    agent_stop_step(a, now);
-    sleep_step(a, should_end(a));
+    gates_step(a);
     if (a->busy)
         return;
-    if (should_end(a) && a->phase < AGENT_DRAIN && !sleep_delays_end(a))
-        begin_end(a);
-    volume_hold_step(a);
-    if (a->busy)
-        return;
-    step_clock(a, now);
+    if (agent_should_end(a) && !a->ending && a->phase != AGENT_GONE && !sleep_delays_end(a))
+        begin_end(a, now);
+    judge_run(a, now);
+    if (a->phase == AGENT_DELAY && (now >= a->due_ms || gates_judge_run(a).by_person)) {
+        a->due_ms = 0;
+        a->phase = a->has_netns ? AGENT_START : AGENT_CREATE;
+    }
+    if (a->phase == AGENT_RETRY)
+        step_retry(a, now);
     step_work(a, now);
-    if (!a->busy)
-        slot_gate_step(a);
-    if (a->phase == AGENT_RUN && a->step == 0 && !a->held && !sleep_pauses_checks(a) &&
-        hooks_post_start(a))
+    if (a->phase == AGENT_RUN && a->step == 0 && !sleep_pauses_checks(a) && hooks_post_start(a))
         health_step(a);
     report_problem(a);
     reconcile_arm(a->daemon->task->reconcile);
@@ -799,14 +1050,12 @@ void agent_step(struct agent *a)
 int64_t agent_due_ms(const struct agent *a)
 {
     int64_t due = a->due_ms;
-    bool looks = a->phase == AGENT_RUN || a->phase == AGENT_ANEW || a->phase == AGENT_DRAIN ||
-                 a->phase == AGENT_STOP;
     if (a->busy)
         return 0;
-    if (looks && (due == 0 || a->poll_ms < due || a->killed))
+    if (agent_is_running(a) && (due == 0 || a->poll_ms < due || a->killed))
         due = a->poll_ms;
     const int64_t check_ms = health_due_ms(a);
-    if (a->phase == AGENT_RUN && !a->held && check_ms && !a->checking && !sleep_pauses_checks(a) &&
+    if (a->phase == AGENT_RUN && check_ms && !a->checking && !sleep_pauses_checks(a) &&
         check_ms < due)
         due = check_ms;
     return due;

@@ -2,15 +2,17 @@
 /*
  * agent - the state machine of one task on this node: from a row in the store to a container.
  *
- *   FETCH ──► CREATE ──► NETWORK ──► START ──► RUN ──exit──► (policy) ──► DONE
- *     │          │           │         ▲                        │
- *     └──────────┴─failed──► RETRY     └───── DELAY ◄───restart─┘
+ *     FETCH ──► CREATE ──► NETWORK ──► START ──► RUN ──► DRAIN ──► STOP
+ *       ▲          │          │        ▲  ▲       │ exits            │
+ *       └─ RETRY ◄─┴──failed──┘        │  │       ▼                  │
+ *                                      │  └─ DELAY ◄─restart policy◄─┤ GATE_RESTART
+ *                                      │              └──► DONE      │
+ *                                      └─────────────────────────────┤ GATE_SUSPEND
+ *                                                  GONE ◄── REMOVE ◄─┘ the task is to end
  *
- *   from anywhere, when the task is desired to end or its row is gone:
- *   RUN ──► DRAIN (out of DNS and ports) ──► STOP (signal, grace) ──► REMOVE ──► GONE
- *
- * A task that is held (DESIRED_READY) stays in START, says that it is ready, and goes on when it is
- * released.
+ * Features are gates (gate.h), which are asked before FETCH, CREATE and START, and while it runs.
+ * Only agent.c sets the phase. Every stop, whatever its cause, has the service's pre_stop hooks,
+ * signal and grace period. A task that is to end leaves every other phase for REMOVE.
  *
  * agent_step() moves it; it is called whenever something may have changed and does at most what is
  * due. Blocking work runs as a job (agent_jobs.c), one at a time per agent; its result is handled
@@ -22,6 +24,7 @@
 
 #include "base/err.h"
 #include "node/task/agent_problem.h"
+#include "node/task/gate.h"
 #include "node/task/slot_gate.h"
 #include "runtime/container/container.h"
 #include "store/model.h"
@@ -34,12 +37,11 @@ enum agent_phase {
     AGENT_NETWORK,
     AGENT_START,
     AGENT_RUN,
-    AGENT_ANEW,  /* the run is to end, not the task: signalled; killed at due_ms */
+    AGENT_DRAIN, /* finishes its requests if it is to end, and runs its pre_stop hooks */
+    AGENT_STOP,  /* signalled; killed at due_ms */
     AGENT_DELAY, /* until due_ms, then START, or CREATE when its namespace is gone */
     AGENT_RETRY, /* until due_ms, then FETCH: something before the start failed */
     AGENT_DONE,  /* complete or failed: it never runs again */
-    AGENT_DRAIN, /* gets no new connections; signalled at due_ms, if its drain is over */
-    AGENT_STOP,  /* signalled; killed at due_ms */
     AGENT_REMOVE,
     AGENT_GONE, /* nothing of it is left here */
 };
@@ -58,30 +60,33 @@ struct agent {
     bool known;       /* the runtime was asked what there is of it */
 
     enum agent_phase phase;
-    bool busy;                  /* a job is under way */
-    int64_t due_ms;             /* boot time of the next thing to do by the clock; 0: none */
-    int64_t poll_ms;            /* boot time of the next look at a running container */
+    bool ending;        /* the task is being ended, not only its run */
+    struct ruling stop; /* why this run is being stopped; GATE_GO: it is not, or only for @ending */
+    int64_t wanted_ms;  /* boot time since which it waits in STAGE_START; 0: it does not */
+    bool busy;          /* a job is under way */
+    int64_t due_ms;     /* boot time of the next thing to do by the clock; 0: none */
+    int64_t poll_ms;    /* boot time of the next look at a running container */
     int64_t network_generation; /* NETWORK: what must have been applied */
     bool has_netns;             /* its network namespace exists: part of the network state */
 
     int64_t run;
-    int64_t step;               /* the init container that runs, or ran last (agent_steps.h) */
-    bool run_goes_on;           /* the next start belongs to the same run */
-    bool skips_shared;          /* another task runs the steps that are not per replica */
-    int64_t host_run;           /* of the task whose IPC namespace it joined; 0: not known */
-    int64_t first_run;          /* of a single container since its last start; 0: not known */
-    int64_t attempts;           /* restarts since it last ran long enough */
-    struct agent_job *fetching; /* a pull that may be cancelled, agent_jobs.c's */
-    int64_t failures;           /* of what comes before the start */
-    int64_t started_ms;         /* of the run under way, 0: it has not begun */
-    bool killed;                /* STOP: the grace is over */
-    struct container_stop stop; /* STOP: what its signal does */
-    bool files_due;             /* its configs or secrets may have another content than it has */
-    int64_t files_ms;           /* boot time before which that is not tried again */
+    int64_t step;                 /* the init container that runs, or ran last (agent_steps.h) */
+    bool run_goes_on;             /* the next start belongs to the same run */
+    bool skips_shared;            /* another task runs the steps that are not per replica */
+    int64_t host_run;             /* of the task whose IPC namespace it joined; 0: not known */
+    int64_t first_run;            /* of a single container since its last start; 0: not known */
+    int64_t attempts;             /* restarts since it last ran long enough */
+    struct agent_job *fetching;   /* a pull that may be cancelled, agent_jobs.c's */
+    int64_t failures;             /* of what comes before the start */
+    int64_t started_ms;           /* of the run under way, 0: it has not begun */
+    bool killed;                  /* STOP: the grace is over */
+    struct container_stop signal; /* STOP: what its signal does */
+    bool files_due;               /* its configs or secrets may have another content than it has */
+    int64_t files_ms;             /* boot time before which that is not tried again */
     unsigned limits_due;   /* those (container_update_field) of the spec that the container lacks */
     int64_t quota_wait_ms; /* boot time since which quota_keeper.h holds it; 0: it does not */
 
-    struct slot_gate gate;
+    struct slot_gate slot;
     struct hooks *hooks;     /* under way (hooks.h), or NULL */
     struct sleeper *sleeper; /* sleep.h's, or NULL */
     struct drain *drain;     /* DRAIN: waits for requests (task_drain.h); NULL: only for due_ms */
@@ -99,13 +104,10 @@ struct agent {
     bool checking;
     struct health_log *health_log; /* NULL until the first check has ended */
     int64_t deadline_ms;           /* of a single service's run, as its shim has it */
-    bool stopping;                 /* the run is being ended for task.stopped */
-    bool held;                     /* … or for a hold (volume_hold.h) */
-    bool ailing;                   /* the container is to be restarted */
-    char ailment[120];             /* … for that reason */
 
     /* What we say of it. */
     struct agent_problem problem;
+    struct task_ports ports; /* listening.h */
     enum task_state state;
     enum task_health health;
     int64_t exit_code;
@@ -114,13 +116,14 @@ struct agent {
     char note[140];       /* what is said of it while it runs; "" */
     char last_words[200]; /* what is said of its end; "" */
     /* The reasons (base/reason.h) of those texts. One whose text is "" means nothing. */
-    unsigned short reason, ailment_reason, note_reason, last_words_reason;
+    unsigned short reason, note_reason, last_words_reason;
     int64_t sequence;
     int64_t state_ms;
     bool ready;
     int64_t said_run; /* run, health and readiness that were said with it */
     enum task_health said_health;
     bool said_ready;
+    struct task_ports said_ports;
 };
 
 /* A new agent for @task (copied) that runs @spec (copied). */
@@ -136,11 +139,26 @@ void agent_set_task(struct agent *a, const struct task *task);
  * gone. */
 const struct agent *agent_host(const struct agent *a);
 
-/* Start from a container that is here already. */
+/* The agent here of the task that @a runs beside, for any namespace; NULL if there is none. */
+const struct agent *agent_partner(const struct agent *a);
+
+/* True when @a joins the PID or IPC namespace of another task. */
+bool agent_joins_processes(const struct agent *a);
+
+/* Start from what the runtime has: the container in @state, or none if that is NULL. */
 void agent_adopt(struct agent *a, const struct container_state *state);
 
 /* True while it waits for storage that has held data (runtime/volume/identity.h). */
 bool agent_waits_for_storage(const struct agent *a);
+
+/* True in RUN, DRAIN and STOP. */
+bool agent_is_running(const struct agent *a);
+
+/* True when the task is to end, because its row says so or is gone, or its node was told to. */
+bool agent_should_end(const struct agent *a);
+
+/* True when the task must not run twice (store/run_once.h). This may read the store. */
+bool agent_runs_once(const struct agent *a);
 
 /* True when its container may be running, or is being created or started. */
 bool agent_may_run(const struct agent *a);
@@ -157,31 +175,17 @@ void agent_look(struct agent *a);
 /* The networks were applied as of @generation; our container is connected, or could not be. */
 void agent_on_network(struct agent *a, int64_t generation, bool connected);
 
-/* Boot time until which a task of a single service may run here; 0: it may not. */
-int64_t agent_lease_until_ms(const struct agent *a);
+/* The run has failed a check for @reason, as @text says. The next step stops it for a restart. */
+void agent_on_run_failed(struct agent *a, int reason, const char *text);
 
-/* The lease of this machine was renewed, or a second has passed: the end of a run of a single
- * service is put off, or it is ended while there is time for it. */
-void agent_on_lease(struct agent *a);
+/* The container had never run and was removed, so that it is created again. */
+void agent_on_discarded(struct agent *a);
 
 /* Say @state, with @text ("" for none); queued as a report if it is news. */
 void agent_say(struct agent *a, enum task_state state, int reason, const char *text);
 
-/* What agent_say() said last, to be reported (again). */
-void agent_report(struct agent *a);
-
 /* How long the task may take to exit after its stop signal. */
 int64_t agent_grace_ms(const struct agent *a);
-
-/* The delay after @times earlier tries: @first, doubled each time up to @max. Later tries get some
- * jitter, so that tasks that failed together are not retried together. */
-int64_t agent_backoff_ms(const struct agent *a, int64_t first, int64_t times, int64_t max);
-
-/* Something before the start failed with @err: wait, then begin again with the image. */
-void agent_retry_later(struct agent *a, const struct err *err);
-
-/* Let the tasks that run beside @a start. */
-void agent_wake_companions(const struct agent *a);
 
 /* --- agent_jobs.c: the blocking parts ----------------------------------------------------------
  * Each begins a job and sets a->busy; what it found comes on the loop to its handler below, exactly
@@ -221,34 +225,6 @@ void agent_on_killed(struct agent *a, const struct err *err);
 void agent_on_removed(struct agent *a, const struct err *err);
 void agent_on_limited(struct agent *a, const struct err *err);
 void agent_on_filed(struct agent *a, const struct err *err);
-
-/* --- agent_docker_run.c: a single container (store/docker_run.h), which rests in START
- * ----------------------
- */
-
-/* True when its run is to end: it was stopped, or restarted. */
-bool agent_docker_run_is_over(const struct agent *a);
-
-/* Do what a stop or a restart asks for. */
-void agent_docker_run_step(struct agent *a, int64_t now);
-
-/* Its run has ended for @reason, which @message describes, and none follows by itself. */
-void agent_docker_run_rest(struct agent *a, int reason, const char *message);
-
-/* In START: true when its next run does not begin now. */
-bool agent_docker_run_waits(struct agent *a, int64_t now);
-
-/* --- agent_stop.c: a task of a service that was stopped by itself (task.stopped) ---------------
- */
-
-/* End its run. */
-void agent_stop_step(struct agent *a, int64_t now);
-
-/* Its run has ended. True when that was a stop, to which the restart policy does not apply. */
-bool agent_stop_on_run_ended(struct agent *a);
-
-/* In START: true when its next run does not begin now. */
-bool agent_stop_waits(struct agent *a);
 
 /* --- health.c --------------------------------------------------------------------------------- */
 

@@ -780,7 +780,7 @@ static void done_remove(struct agent_job *job)
 void agent_run_remove(struct agent *a)
 {
     struct agent_job *job = new_job(a, done_remove, true);
-    job->may_be_legacy = job->owner.kept && a->run > 0 && (!a->gate.known || a->gate.mounts.legacy);
+    job->may_be_legacy = job->owner.kept && a->run > 0 && (!a->slot.known || a->slot.mounts.legacy);
     job->keeps_log = stopped_log_of(a->daemon, &a->task, &job->log);
     daemon_job(a->daemon, POOL_GENERAL, work_remove, on_done, job);
 }

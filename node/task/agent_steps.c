@@ -36,29 +36,44 @@ static bool goes_first(const struct agent *a, const struct task *task)
            node.status == NODE_UP;
 }
 
-bool agent_steps_wait(struct agent *a)
+/* The slot of the task that @a has to wait for, or 0. *@ret_done is true if one has run them. */
+static int64_t find_first(const struct agent *a, bool *ret_done)
 {
     struct task *tasks;
     size_t n;
     int64_t first_slot = 0;
+    *ret_done = a->skips_shared;
     if (a->skips_shared || !has_shared_step(&a->spec))
-        return false;
+        return 0;
     store_list(a->daemon->store, TABLE_TASK, BY_SERVICE_ID, a->task.service_id, &tasks, &n);
     for (size_t i = 0; i < n; i++) {
         if (!is_peer(a, &tasks[i]))
             continue;
-        a->skips_shared |= pre_start_is_over(&tasks[i]) || tasks[i].state == TASK_COMPLETE;
+        *ret_done |= pre_start_is_over(&tasks[i]) || tasks[i].state == TASK_COMPLETE;
         if (first_slot == 0 && goes_first(a, &tasks[i]))
             first_slot = tasks[i].slot;
     }
     record_free_list(&task_type, tasks, n);
-    if (a->skips_shared || first_slot == 0 || a->run > 0)
-        return false;
-    cleanup_free char *text = str_printf("waits for %s.%" PRId64 " to run pre_start",
-                                         str_or_empty(a->task.service), first_slot);
-    agent_say(a, TASK_WAITING, REASON_WAITING_FOR_DEPENDENCY, text);
-    return true;
+    return *ret_done ? 0 : first_slot;
 }
+
+static struct ruling check_init(const struct agent *a, enum gate_stage stage)
+{
+    bool done;
+    const int64_t slot = stage == STAGE_START && a->run == 0 ? find_first(a, &done) : 0;
+    if (slot == 0)
+        return RULING_GO;
+    return ruling_of(GATE_WAIT, REASON_WAITING_FOR_DEPENDENCY,
+                     "waits for %s.%" PRId64 " to run pre_start", str_or_empty(a->task.service),
+                     slot);
+}
+
+static void note_shared_steps(struct agent *a)
+{
+    find_first(a, &a->skips_shared);
+}
+
+const struct gate init_gate = {.ask = check_init, .on_start = note_shared_steps};
 
 /* --- one step --------------------------------------------------------------------------------- */
 
@@ -78,17 +93,6 @@ void agent_steps_on_started(struct agent *a)
     a->note_reason = REASON_PRE_START_RUNNING;
     str_fill(a->note, sizeof(a->note), "running");
     agent_steps_describe(a, a->note, sizeof(a->note));
-    if (!a->held)
+    if (a->stop.verdict != GATE_SUSPEND)
         agent_say(a, TASK_STARTING, a->note_reason, a->note);
-}
-
-bool agent_steps_on_ended(struct agent *a, const struct container_state *state)
-{
-    if (a->step == 0 || state->steps_done < a->step)
-        return false;
-    /* Whatever was about to stop it also keeps the next one from starting. */
-    a->held = a->ailing = a->stopping = false;
-    a->run_goes_on = true;
-    a->phase = a->has_netns ? AGENT_START : AGENT_CREATE;
-    return true;
 }

@@ -12,21 +12,12 @@
 #ifndef WHERRY_NODE_TASK_AGENT_STEPS_H
 #define WHERRY_NODE_TASK_AGENT_STEPS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct agent;
-struct container_state;
-
-/* In START: true while another task runs the steps that run once for all, which it then reports. */
-bool agent_steps_wait(struct agent *a);
 
 /* Step a->step was started, or found running. */
 void agent_steps_on_started(struct agent *a);
-
-/* A process of @a has ended in AGENT_RUN. True when it was a step that succeeded: the agent then
- * goes on to the next start. */
-bool agent_steps_on_ended(struct agent *a, const struct container_state *state);
 
 /* Put the title of step a->step before @message, which has room for @size bytes. */
 void agent_steps_describe(const struct agent *a, char *message, size_t size);

@@ -27,8 +27,7 @@ struct check_job {
     int64_t run;
     const char *name;
     check_cb done;
-    char **argv; /* NULL-terminated, owned; NULL: @probe asks */
-    bool as_user;
+    char **argv;        /* NULL-terminated, owned; NULL: @probe asks */
     struct probe probe; /* owned */
     int64_t timeout_ms;
     int64_t started_ms; /* wall time */
@@ -52,12 +51,9 @@ static void work(void *arg)
     struct check_job *job = arg;
     struct container_state state;
     struct err ignored;
-    if (job->argv && job->as_user)
+    if (job->argv)
         container_exec_as_user(job->runtime, job->id, (const char *const *)job->argv,
                                job->timeout_ms, &job->output, &job->exit_code, &job->err);
-    else if (job->argv)
-        container_exec(job->runtime, job->id, (const char *const *)job->argv, job->timeout_ms,
-                       &job->output, &job->exit_code, &job->err);
     else
         probe_run(&job->probe, job->timeout_ms, &job->err);
     /* A restart for its health would end a pause that a backup relies on. */
@@ -163,9 +159,6 @@ void check_run(struct agent *a, const struct health_spec *health, const char *na
                               .started_ms = clock_wall_ms()};
     memcpy(job->id, a->id, sizeof(job->id));
     if (health->probe == PROBE_COMMAND) {
-        /* A healthcheck of an earlier release may depend on running as root. */
-        job->as_user =
-            health->readiness || health == &a->spec.liveness || health == &a->spec.startup;
         job->argv = mem_alloc(health->test_n + 1, sizeof(char *));
         for (size_t i = 0; i < health->test_n; i++)
             job->argv[i] = str_copy(health->test[i]);

@@ -2,14 +2,12 @@
 #include "node/task/container_poll.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/task/agent.h"
 #include "node/task/daemon_parts.h"
+#include "node/task/listening.h"
 #include "node/task/port_check.h"
-#include "node/task/sleep.h"
-#include "store/apply/auth_users.h"
 
 struct look {
     struct agent *agent;
@@ -57,33 +55,14 @@ static void work(void *arg)
     }
 }
 
-/* While a health check has not passed, that says more than the ports do. A sleeper's ports cannot
- * change. */
-static struct port_check *due_port_check(struct agent *a)
-{
-    int64_t now = clock_boot_ms();
-    bool serves = a->health == HEALTH_NONE || a->health == HEALTH_HEALTHY;
-    if (a->phase != AGENT_RUN || !serves || sleep_is_resting(a) || now < a->problem.ports_due_ms ||
-        (a->task.addresses_n == 0 && a->task.network_task == 0))
-        return NULL;
-    a->problem.ports_due_ms = now + PORTS_AGAIN_MS;
-    int64_t auth_ports[PORT_CHECK_MAX];
-    size_t n = auth_users_ports(a->daemon->store, a->task.service_id, auth_ports, PORT_CHECK_MAX);
-    struct port_check *ports = port_check_new(&a->spec, auth_ports, n, a->netns);
-    if (!ports) /* the site that asked for a port may be gone */
-        agent_problem_on_ports(&a->problem, &(struct task_problem){0}, false, now);
-    return ports;
-}
-
 static void answer(struct look *look)
 {
     struct agent *a = steal(&look->agent);
     a->busy = false;
     if (a->daemon->stopping)
         return;
-    if (look->ports && look->ports->done)
-        agent_problem_on_ports(&a->problem, &look->ports->problem, look->ports->listens,
-                               clock_boot_ms());
+    if (look->ports && look->err.code == 0 && look->state.status == CONTAINER_RUNNING)
+        listening_on_checked(a, look->ports);
     agent_on_looked(a, &look->err, &look->state);
     agent_step(a);
 }
@@ -124,7 +103,7 @@ void agent_run_look(struct agent *a)
     }
     struct round *round = looks->waiting;
     struct look *look = &ARRAY_ADD(round->list, round->n);
-    *look = (struct look){.agent = a, .ports = due_port_check(a)};
+    *look = (struct look){.agent = a, .ports = listening_check_new(a)};
     memcpy(look->id, a->id, sizeof(look->id));
     if (!looks->gathering)
         container_poll_run(looks);

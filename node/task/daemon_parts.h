@@ -7,9 +7,9 @@
 
 #include "node/task/task_drain.h"
 
-struct agent;
 struct copies;
 struct disk_watch;
+struct gate;
 struct volume;
 
 struct task_parts {
@@ -30,7 +30,7 @@ struct task_parts {
     bool (*copy_is_mounted)(const struct copies *copies, const struct volume *volume);
     /* Of node/usage, which keeps tasks from starting for their disk quota. */
     struct disk_watch *disks;
-    bool (*disk_holds)(struct disk_watch *disks, struct agent *a);
+    const struct gate *disk_gate;
     struct volume_hold *holds;           /* a list */
     struct restore_waits *restore_waits; /* restore_gate.h's */
     bool has_read_restores;

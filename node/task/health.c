@@ -235,7 +235,7 @@ void health_step(struct agent *a)
 {
     note_overdue(a);
     const int64_t due_ms = health_due_ms(a);
-    if (a->checking || a->ailing || due_ms == 0 || clock_boot_ms() < due_ms)
+    if (a->checking || a->stop.verdict != GATE_GO || due_ms == 0 || clock_boot_ms() < due_ms)
         return;
     if (due_ms != a->check_due_ms)
         liveness_check(a);

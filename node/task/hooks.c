@@ -174,9 +174,8 @@ bool hooks_post_start(struct agent *a)
         return false;
     }
     if (a->hooks->err.code != 0) {
-        a->ailing = true;
-        a->ailment_reason = REASON_POST_START_FAILED;
-        snprintf(a->ailment, sizeof(a->ailment), "post_start: %.100s", a->hooks->err.msg);
+        cleanup_free char *text = str_printf("post_start: %.100s", a->hooks->err.msg);
+        agent_on_run_failed(a, REASON_POST_START_FAILED, text);
         return false;
     }
     hooks_release(a);

@@ -19,9 +19,7 @@ void liveness_begin(struct agent *a)
 
 void liveness_restart(struct agent *a, const char *message)
 {
-    a->ailing = true;
-    a->ailment_reason = REASON_UNHEALTHY;
-    snprintf(a->ailment, sizeof(a->ailment), "%.119s", message);
+    agent_on_run_failed(a, REASON_UNHEALTHY, message);
     a->health = HEALTH_UNHEALTHY;
     agent_say(a, TASK_RUNNING, REASON_UNHEALTHY, message);
 }

@@ -15,6 +15,7 @@
 #include "node/task/reconcile.h"
 #include "runtime/net/listeners.h"
 #include "store/network_gateway.h"
+#include "store/task_serving.h"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
@@ -397,6 +398,7 @@ struct serving {
 };
 
 enum rank {
+    RANK_LISTENING,
     RANK_HEALTHY,
     RANK_STARTING,
     RANK_UNHEALTHY,
@@ -404,9 +406,9 @@ enum rank {
 
 static enum rank rank_of(const struct task *task)
 {
-    return task_is_healthy(task)             ? RANK_HEALTHY
-           : task->health == HEALTH_STARTING ? RANK_STARTING
-                                             : RANK_UNHEALTHY;
+    if (task_is_healthy(task))
+        return task_is_silent(task) ? RANK_HEALTHY : RANK_LISTENING;
+    return task->health == HEALTH_STARTING ? RANK_STARTING : RANK_UNHEALTHY;
 }
 
 static int compare_serving(const void *a, const void *b)

@@ -128,10 +128,10 @@ static char *explain(uint16_t port, const struct listener *list, size_t n)
 void port_check_evaluate(struct port_check *ports, const struct listener *listeners, size_t n)
 {
     uint16_t silent = 0;
-    bool serves = false;
+    ports->open_n = 0;
     for (size_t i = 0; i < ports->ports_n; i++) {
         if (find(listeners, n, ports->ports[i], false))
-            serves = true;
+            ports->open_n++;
         else if (silent == 0)
             silent = ports->ports[i];
     }
@@ -142,7 +142,7 @@ void port_check_evaluate(struct port_check *ports, const struct listener *listen
             (struct task_problem){.reason = str_copy(reason_name(REASON_PORT_NOT_LISTENING)),
                                   .message = explain(silent, listeners, n),
                                   .port = silent,
-                                  .partial = serves};
+                                  .partial = ports->open_n > 0};
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */

@@ -23,7 +23,8 @@ struct port_check {
     size_t ports_n;
     /* The result. */
     bool done;
-    bool listens; /* on any port */
+    size_t open_n; /* of @ports */
+    bool listens;  /* on any port */
     struct task_problem problem;
 };
 

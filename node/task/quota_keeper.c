@@ -245,25 +245,44 @@ static bool lacks_memory(const struct quota_pool *pool, int64_t waited_ms)
            (allowed < QUOTA_START_BYTES || (is_short && waited_ms < PATIENCE_MS));
 }
 
-bool quota_holds_start(struct agent *a)
+static int64_t waited_ms_of(const struct agent *a)
 {
-    const int64_t waited_ms = a->quota_wait_ms ? clock_boot_ms() - a->quota_wait_ms : 0;
+    return a->quota_wait_ms ? clock_boot_ms() - a->quota_wait_ms : 0;
+}
+
+static struct ruling check_quota(const struct agent *a, enum gate_stage stage)
+{
+    if (stage != STAGE_START)
+        return RULING_GO;
     const struct quota_task *task = current_entry(a);
     if (has_quota(a) && (!task || task->stray))
-        return hold(a, waited_ms < SILENT_MS ? 5 * GATHER_MS : BUSY_MS);
+        return RULING_WAIT;
     for (size_t i = 0; task && i < task->pools_n; i++) {
         const struct stack_quota *quota = &task->pools[i]->row;
-        if (!lacks_memory(task->pools[i], waited_ms))
+        if (!lacks_memory(task->pools[i], waited_ms_of(a)))
             continue;
-        cleanup_free char *text = str_printf("waits for free memory in the quota of %s %s",
-                                             quota_kind_names[quota->kind], quota->name);
-        if (waited_ms >= SILENT_MS)
-            agent_say(a, TASK_WAITING, REASON_WAITING_FOR_QUOTA, text);
-        return hold(a, BUSY_MS);
+        if (waited_ms_of(a) < SILENT_MS)
+            return RULING_WAIT;
+        return ruling_of(GATE_WAIT, REASON_WAITING_FOR_QUOTA,
+                         "waits for free memory in the quota of %s %s",
+                         quota_kind_names[quota->kind], quota->name);
     }
-    a->quota_wait_ms = 0;
-    return false;
+    return RULING_GO;
 }
+
+static void on_quota_wait(struct agent *a)
+{
+    const struct quota_task *task = current_entry(a);
+    hold(a, (!task || task->stray) && waited_ms_of(a) < SILENT_MS ? 5 * GATHER_MS : BUSY_MS);
+}
+
+static void on_quota_start(struct agent *a)
+{
+    a->quota_wait_ms = 0;
+}
+
+const struct gate quota_gate = {
+    .ask = check_quota, .on_wait = on_quota_wait, .on_start = on_quota_start};
 
 bool quota_holds_limits(struct agent *a)
 {

@@ -20,11 +20,8 @@ struct quota_keeper;
 /* Start the keeper on the loop of @d, which must outlive it. */
 struct quota_keeper *quota_keeper_new(struct daemon *d);
 
-/* True while the task of @a may not start, because its quota's cgroup is not ready or has no
- * memory. The agent is stepped again when that may have changed. */
-bool quota_holds_start(struct agent *a);
-
-/* The same for new limits of its running container, which must fit into that cgroup. */
+/* True while the running container of @a may not get its new limits, which must fit into the cgroup
+ * of its quota. The agent is stepped again when that may have changed. */
 bool quota_holds_limits(struct agent *a);
 
 /* The cgroup that its container starts in, as a new string; "": none. */

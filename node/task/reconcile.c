@@ -11,6 +11,7 @@
 #include "node/task/daemon_parts.h"
 #include "node/task/device_watch.h"
 #include "node/task/file_watch.h"
+#include "node/task/lease_gate.h"
 #include "node/task/netsync.h"
 #include "node/task/path_watch.h"
 #include "node/task/quota_keeper.h"
@@ -45,7 +46,7 @@ struct reconcile {
     bool has_read;
     bool dirty; /* tasks changed */
     bool woken; /* the timer is set for that */
-    int64_t started_ms;
+    int64_t started_ms, acting_ms;
     struct found *found;
     size_t found_n;
     size_t removing; /* jobs that remove strays */
@@ -196,9 +197,7 @@ static void add_agent(struct reconcile *r, const struct task *task)
         free(f->id);
         f->id = NULL;
     } else {
-        a->known = true;
-        if (task_is_terminal(task->state))
-            a->phase = task->desired == DESIRED_END ? AGENT_GONE : AGENT_DONE;
+        agent_adopt(a, NULL);
     }
 }
 
@@ -262,6 +261,7 @@ static bool may_act(struct reconcile *r)
         return true;
     bool alone = clock_boot_ms() - r->started_ms >= ALONE_MS && has_own_row(r->daemon);
     r->acting = daemon_is_synced(r->daemon) || alone;
+    r->acting_ms = clock_boot_ms();
     if (r->acting && !daemon_is_synced(r->daemon))
         log_warn("node", "no leader is reachable: using the local copy of the cluster state");
     return r->acting;
@@ -340,7 +340,7 @@ void reconcile_on_lease(struct reconcile *r)
         return;
     for (struct agent *a = r->agents; a; a = a->next)
         if (a->spec.single)
-            agent_on_lease(a);
+            lease_gate_on_lease(a);
 }
 
 void reconcile_arm(struct reconcile *r)
@@ -464,6 +464,11 @@ void reconcile_on_network(struct reconcile *r, const char *id, int64_t generatio
 bool reconcile_has_read(const struct reconcile *r)
 {
     return r->has_read;
+}
+
+int64_t reconcile_age_ms(const struct reconcile *r)
+{
+    return clock_boot_ms() - r->acting_ms;
 }
 
 const struct agent *reconcile_agents(const struct reconcile *r)

@@ -51,6 +51,9 @@ void reconcile_on_network(struct reconcile *r, const char *id, int64_t generatio
 /* True once the agents stand for what is here: containers were looked for, tasks were read. */
 bool reconcile_has_read(const struct reconcile *r);
 
+/* How long the agents have been acting, since the daemon started. */
+int64_t reconcile_age_ms(const struct reconcile *r);
+
 /* All agents, in no order. Borrowed. */
 const struct agent *reconcile_agents(const struct reconcile *r);
 

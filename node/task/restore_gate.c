@@ -50,20 +50,21 @@ static char *find_purpose(const struct agent *a, enum restore_stage stage)
                       *error ? "; last error: " : "", error);
 }
 
-char *restore_gate_purpose(const struct agent *a)
+static struct ruling check_restore(const struct agent *a, enum gate_stage stage)
 {
-    return find_purpose(a, a->phase == AGENT_RUN ? RESTORE_WHILE_RUNNING : RESTORE_BEFORE_START);
+    if (stage == STAGE_WANTED)
+        return RULING_GO;
+    cleanup_free char *purpose = find_purpose(a, stage == STAGE_FETCH ? RESTORE_BEFORE_FETCH
+                                                 : stage == STAGE_RUN ? RESTORE_WHILE_RUNNING
+                                                                      : RESTORE_BEFORE_START);
+    if (!purpose)
+        return RULING_GO;
+    return stage == STAGE_RUN
+               ? ruling_of(GATE_SUSPEND, REASON_RESTORING, "stopping for %s", purpose)
+               : ruling_of(GATE_WAIT, REASON_RESTORING, "waits for %s", purpose);
 }
 
-bool restore_gate_holds_files(struct agent *a)
-{
-    cleanup_free char *purpose = find_purpose(a, RESTORE_BEFORE_FETCH);
-    if (!purpose)
-        return false;
-    cleanup_free char *text = str_printf("waits for %s", purpose);
-    agent_say(a, TASK_WAITING, REASON_RESTORING, text);
-    return true;
-}
+const struct gate restore_gate = {.ask = check_restore};
 
 static bool runs_elsewhere(struct daemon *d, const struct task *task, int64_t id)
 {

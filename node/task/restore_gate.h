@@ -11,18 +11,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct agent;
 struct daemon;
 
 /* These tables changed. True when the agents should be stepped. */
 bool restore_gate_on_change(struct daemon *d, uint64_t tables);
-
-/* What the task of @a waits for, as a new string: "the restore of shop_db (downloading, 42%)". NULL
- * if there is nothing. */
-char *restore_gate_purpose(const struct agent *a);
-
-/* True when even the files and image of @a must not be prepared yet, which it then reports. */
-bool restore_gate_holds_files(struct agent *a);
 
 /* True when no task that has to wait for restore @id is running, on any node that is up. */
 bool restore_gate_is_quiet(struct daemon *d, int64_t id);

@@ -7,9 +7,7 @@
 #include "base/reason.h"
 #include "node/common/daemon.h"
 #include "node/task/daemon_parts.h"
-#include "node/task/hooks.h"
 #include "node/task/reconcile.h"
-#include "node/task/restore_gate.h"
 #include "runtime/container/sleep.h"
 #include "runtime/net/netns.h"
 
@@ -114,7 +112,7 @@ static bool has_companion(const struct agent *a)
 static bool is_well(const struct agent *a)
 {
     const bool healthy = a->health == HEALTH_NONE || a->health == HEALTH_HEALTHY;
-    return healthy && a->check_failures == 0 && !a->hooks && !a->ailing && !a->held &&
+    return healthy && a->check_failures == 0 && !a->hooks && a->stop.verdict == GATE_GO &&
            !*str_or_empty(a->problem.reported.reason);
 }
 
@@ -138,7 +136,7 @@ static void step_awake(struct sleeper *s, int64_t now)
         sleeper_run_watch(s);
     } else if (now - s->traffic_ms < sleeper_idle_ms(s)) {
         s->cpu_ms = 0;
-    } else if (!is_well(a)) {
+    } else if (!is_well(a) || agent_runs_once(a)) {
         stay_awake(s, AWAKE_NOT_WELL, 0);
     } else if (has_companion(a)) {
         stay_awake(s, AWAKE_SHARED_NETWORK, ATTEMPT_AGAIN_MS);
@@ -199,15 +197,6 @@ void sleeper_on_attempted(struct sleeper *s, const struct sleep_result *result)
     }
 }
 
-static void step_stopping(struct agent *a)
-{
-    if (a->phase != AGENT_RUN || a->ailing)
-        return;
-    a->ailment_reason = REASON_STOPPING;
-    str_fill(a->ailment, sizeof(a->ailment), "it is being stopped to sleep");
-    a->ailing = hooks_pre_stop(a, agent_grace_ms(a));
-}
-
 bool sleep_on_run_ended(struct agent *a)
 {
     struct sleeper *s = a->sleeper;
@@ -220,11 +209,7 @@ bool sleep_on_run_ended(struct agent *a)
         return false;
     }
     enter(s, SLEEPER_STOPPED);
-    hooks_release(a);
-    a->ailing = a->stopping = false;
     a->last_words[0] = '\0';
-    a->phase = a->has_netns ? AGENT_START : AGENT_FETCH;
-    a->due_ms = 0;
     if (s->wanted_ms)
         sleepers_share_memory(s->all);
     return true;
@@ -283,7 +268,7 @@ void sleeper_on_rechecked(struct sleeper *s, const struct sleep_result *result)
 static void step_frozen(struct sleeper *s, bool ending, int64_t now)
 {
     const struct agent *a = s->agent;
-    if (ending || a->phase != AGENT_RUN || a->ailing || a->held)
+    if (ending || a->phase != AGENT_RUN || a->stop.verdict != GATE_GO)
         wake_frozen(s);
     else if (!s->watch && !s->wanted_ms)
         sleeper_run_watch(s);
@@ -373,44 +358,27 @@ static void step_hidden(struct sleeper *s, bool ending, int64_t now)
     struct agent *a = s->agent;
     const bool stopping = s->state == SLEEPER_STOPPING;
     const int64_t waits_ms = s->wanted_ms ? s->wanted_ms : s->hold ? now : s->since_ms;
-    cleanup_free char *restore = stopping ? NULL : restore_gate_purpose(a);
+    const enum gate_stage stage = a->phase == AGENT_RUN ? STAGE_RUN : STAGE_START;
+    const bool restore = !stopping && restore_gate.ask(a, stage).verdict != GATE_GO;
     const bool cannot_wake = restore || a->task.stopped || now - waits_ms > SLEEP_START_MAX_MS;
     if ((ending && !sleep_delays_end(a)) || (!stopping && cannot_wake)) {
         end_hiding(s);
     } else if (!s->hold && a->has_netns && a->phase >= AGENT_START) {
         sleeper_run_hold(s);
-    } else if (stopping) {
-        step_stopping(a);
     } else if (s->state == SLEEPER_STARTING) {
         if (a->phase == AGENT_RUN && now >= s->due_ms)
             sleeper_run_ports(s);
-    } else if (a->spec.sleep.mode != SLEEP_STOP || is_filter_outdated(s) || has_companion(a)) {
+    } else if (!stopping &&
+               (a->spec.sleep.mode != SLEEP_STOP || is_filter_outdated(s) || has_companion(a))) {
         sleeper_want(s);
     }
-}
-
-bool sleep_holds_start(struct agent *a)
-{
-    if (!a->spec.sleep.after_ms && !sleep_is_hidden(a))
-        return false;
-    struct sleeper *s = sleeper_of(a);
-    if (s->state == SLEEPER_AWAKE)
-        sleeper_want(s);
-    if (s->state == SLEEPER_STOPPED && s->admitted) {
-        enter(s, SLEEPER_STARTING);
-        s->listening_ms = 0;
-    }
-    if (s->state == SLEEPER_AWAKE && !s->admitted &&
-        clock_boot_ms() - s->wanted_ms > MEMORY_SAID_MS)
-        agent_say(a, TASK_WAITING, REASON_WAITING_FOR_MEMORY, "waits for free memory on its node");
-    sleeper_arm(s);
-    return !s->admitted;
 }
 
 /* --- steps ------------------------------------------------------------------------------------ */
 
-void sleep_step(struct agent *a, bool ending)
+static void step_sleep(struct agent *a)
 {
+    const bool ending = agent_should_end(a);
     if (!a->sleeper && (!a->spec.sleep.after_ms || a->phase != AGENT_RUN))
         return;
     struct sleeper *s = sleeper_of(a);
@@ -437,6 +405,51 @@ void sleep_step(struct agent *a, bool ending)
         sleeper_arm(s);
     }
 }
+
+/* It would start with the old content, and get its signal before it can handle one. */
+static bool needs_files(const struct agent *a)
+{
+    return sleep_is_hidden(a) && a->files_due && clock_boot_ms() >= a->files_ms;
+}
+
+static struct ruling check_sleep(const struct agent *a, enum gate_stage stage)
+{
+    const struct sleeper *s = a->sleeper;
+    if (stage == STAGE_RUN && s && s->state == SLEEPER_STOPPING)
+        return ruling_of(GATE_SUSPEND, REASON_STOPPING, "it is being stopped to sleep");
+    if (stage != STAGE_START || (!a->spec.sleep.after_ms && !sleep_is_hidden(a)) ||
+        (s && s->admitted && !needs_files(a)))
+        return RULING_GO;
+    if (s && s->state == SLEEPER_AWAKE && s->wanted_ms &&
+        clock_boot_ms() - s->wanted_ms > MEMORY_SAID_MS)
+        return ruling_of(GATE_WAIT, REASON_WAITING_FOR_MEMORY, "waits for free memory on its node");
+    return RULING_WAIT;
+}
+
+static void on_sleep_wait(struct agent *a)
+{
+    struct sleeper *s = sleeper_of(a);
+    if (s->state == SLEEPER_AWAKE) {
+        sleeper_want(s);
+    } else if (s->admitted) {
+        agent_run_files(a);
+        a->files_due = false;
+    }
+    sleeper_arm(s);
+}
+
+static void on_sleep_start(struct agent *a)
+{
+    struct sleeper *s = a->sleeper;
+    if (!s || s->state != SLEEPER_STOPPED)
+        return;
+    enter(s, SLEEPER_STARTING);
+    s->listening_ms = 0;
+    sleeper_arm(s);
+}
+
+const struct gate sleep_gate = {
+    .ask = check_sleep, .step = step_sleep, .on_wait = on_sleep_wait, .on_start = on_sleep_start};
 
 void sleeper_on_tick(struct sleeper *s)
 {
@@ -481,7 +494,6 @@ bool sleep_adopt(struct agent *a, const struct container_state *state)
     if (runs)
         return false;
     a->has_netns = netns_inode(a->netns, &inode, &(struct err){0}) == 0;
-    a->phase = a->has_netns ? AGENT_START : AGENT_FETCH;
     return true;
 }
 

@@ -12,7 +12,8 @@
  * No request is missed, because the watch for traffic begins before the task is judged idle, and
  * lasts until it is awake again.
  *
- * These are the calls that an agent makes. Loop thread.
+ * Its gate (gate.h) suspends the task and holds its start. These are the agent's other calls. Loop
+ * thread.
  */
 #ifndef WHERRY_NODE_TASK_SLEEP_H
 #define WHERRY_NODE_TASK_SLEEP_H
@@ -23,11 +24,7 @@ struct agent;
 struct container_state;
 struct daemon;
 
-/* Do what is due. @ending: the task is to end. May begin a job, and set a->busy. */
-void sleep_step(struct agent *a, bool ending);
-
-/* Go on from a container that an earlier daemon left. True if it is a stopped sleeper, whose
- * agent is set up by this call. */
+/* Go on from a container that an earlier daemon left. True if it is a stopped sleeper. */
 bool sleep_adopt(struct agent *a, const struct container_state *state);
 
 /* Its container was found running, and @asleep or not. */
@@ -42,9 +39,6 @@ bool sleep_on_run_ended(struct agent *a);
 
 /* Something has failed that must be reported: a stopped sleeper becomes an ordinary task. */
 void sleep_give_up(struct agent *a);
-
-/* In AGENT_START: true while it sleeps, or waits for memory. */
-bool sleep_holds_start(struct agent *a);
 
 /* True from the stop of a sleeper until it serves again. What happens to it meanwhile is not
  * reported, and its start continues its run. */

@@ -24,6 +24,7 @@
 #include <stdatomic.h>
 
 enum {
+    OPEN_MS = 30000, /* for the gates that come later */
     CLAIM_RETRY_MS = 1000,
 };
 
@@ -112,8 +113,8 @@ static bool has_borrower(const struct agent *a, const struct node *node)
 static bool is_restored(const struct agent *a, const struct slot_copy *current)
 {
     const struct slot_owner owner = slot_owner_of(&a->task, &a->spec);
-    for (size_t i = 0; i < a->gate.mounts.targets_n; i++) {
-        const char *target = a->gate.mounts.targets[i];
+    for (size_t i = 0; i < a->slot.mounts.targets_n; i++) {
+        const char *target = a->slot.mounts.targets[i];
         cleanup_free char *item =
             slot_volume_name(owner.stack, owner.service, owner.slot, 0, target);
         cleanup_free char *name = offsite_restore_name(OFFSITE_VOLUME, item);
@@ -155,22 +156,22 @@ static void on_claimed(void *arg, const struct change_result *result)
     struct agent *a = reconcile_find(claim->daemon->task->reconcile, claim->task_id);
     if (!a)
         return;
-    a->gate.claiming = false;
+    a->slot.claiming = false;
     if (result->err.code != 0) {
         log_info("node", "cannot record the volumes of %s: %s", a->id, result->err.msg);
-        a->gate.retry_ms = clock_boot_ms() + CLAIM_RETRY_MS;
+        a->slot.retry_ms = clock_boot_ms() + CLAIM_RETRY_MS;
     }
     agent_step(a);
 }
 
 static void claim(struct agent *a, enum slot_outcome outcome, const struct slot_copy *from)
 {
-    const struct slot_mounts *mounts = &a->gate.mounts;
+    const struct slot_mounts *mounts = &a->slot.mounts;
     struct change_slot_claim change = {.task_id = a->task_id,
                                        .outcome = outcome,
                                        .from_node = from->node,
                                        .from_generation = from->generation};
-    if (a->gate.claiming || clock_boot_ms() < a->gate.retry_ms)
+    if (a->slot.claiming || clock_boot_ms() < a->slot.retry_ms)
         return;
     if (outcome == SLOT_KEPT) {
         change.targets = mounts->targets;
@@ -178,14 +179,14 @@ static void claim(struct agent *a, enum slot_outcome outcome, const struct slot_
     }
     struct claim *pending = mem_alloc(1, sizeof(*pending));
     *pending = (struct claim){.daemon = a->daemon, .task_id = a->task_id};
-    a->gate.claiming = true;
+    a->slot.claiming = true;
     propose_change(a->daemon->member->propose, CHANGE_SLOT_CLAIM, &change, NULL, PROPOSE_TIMEOUT_MS,
                    on_claimed, pending);
 }
 
 static bool is_recorded(const struct agent *a, const struct slot_data *data)
 {
-    const struct slot_mounts *mounts = &a->gate.mounts;
+    const struct slot_mounts *mounts = &a->slot.mounts;
     if (mounts->targets_n == 0)
         return data->id == 0 || data->unused;
     bool all = owns(a, data) && !data->unused && is_same_machine(a, &data->current);
@@ -197,7 +198,7 @@ static bool is_recorded(const struct agent *a, const struct slot_data *data)
 /* Of a task whose volumes exist. */
 static void record_volumes(struct agent *a)
 {
-    struct slot_gate *gate = &a->gate;
+    struct slot_gate *gate = &a->slot;
     cleanup_of(slot_data) struct slot_data data = {0};
     if (gate->claimed || gate->claiming || store_level(a->daemon->store) < SLOT_DATA_LEVEL)
         return;
@@ -217,7 +218,7 @@ static void on_done(void *arg)
     struct slot_job *job = arg;
     struct agent *a = job->agent;
     a->busy = false;
-    a->gate.job = NULL;
+    a->slot.job = NULL;
     if (!a->daemon->stopping) {
         job->done(a, job);
         agent_step(a);
@@ -246,7 +247,7 @@ static struct slot_job *new_job(struct agent *a, const struct slot_copy *current
         job->other_machine = !is_same_machine(a, current);
     }
     a->busy = true;
-    a->gate.job = job;
+    a->slot.job = job;
     return job;
 }
 
@@ -270,15 +271,15 @@ static void done_read(struct agent *a, struct slot_job *job)
 {
     bool starts = a->phase == AGENT_START;
     if (job->discarded && starts) {
-        a->phase = AGENT_CREATE;
+        agent_on_discarded(a);
     } else if (starts && (job->err.code == ERR_NOTFOUND || job->err.code == ERR_CORRUPT)) {
         agent_on_started(a, &job->err);
     } else if (starts && job->err.code != 0) {
         agent_on_created(a, &job->err);
     } else {
-        a->gate.mounts = job->mounts;
-        a->gate.known = job->err.code == 0;
-        a->gate.claimed = job->err.code != 0; /* nothing can be said until its next start */
+        a->slot.mounts = job->mounts;
+        a->slot.known = job->err.code == 0;
+        a->slot.claimed = job->err.code != 0; /* nothing can be said until its next start */
         job->mounts = (struct slot_mounts){0};
     }
 }
@@ -318,7 +319,7 @@ static void work_prepare(void *arg)
 static void done_prepare(struct agent *a, struct slot_job *job)
 {
     if (job->err.code == 0)
-        a->gate.open = true;
+        a->slot.open_until_ms = clock_boot_ms() + OPEN_MS;
     else if (job->err.code == ERR_NOTFOUND && job->current.targets_n > 0)
         on_missing(a, job);
     else
@@ -429,22 +430,32 @@ static void take_over(struct agent *a, const struct slot_data *data)
     }
 }
 
-bool slot_gate_holds(struct agent *a)
+static struct ruling check_slot(const struct agent *a, enum gate_stage stage)
 {
-    struct slot_gate *gate = &a->gate;
-    if (spec_is_solo(&a->spec))
-        return false;
+    const struct slot_gate *gate = &a->slot;
+    if (stage != STAGE_START || spec_is_solo(&a->spec))
+        return RULING_GO;
+    const bool has_none = gate->mounts.legacy || (!gate->mounts.targets_n && !gate->mounts.has_own);
+    return gate->known && (has_none || clock_boot_ms() < gate->open_until_ms) ? RULING_GO
+                                                                              : RULING_WAIT;
+}
+
+static void on_slot_start(struct agent *a)
+{
+    a->slot.open_until_ms = 0;
+    if (!spec_is_solo(&a->spec))
+        record_volumes(a);
+}
+
+static void get_data(struct agent *a)
+{
+    const struct slot_gate *gate = &a->slot;
     if (!gate->known) {
         read_mounts(a);
-        return true;
-    }
-    if (gate->open || gate->mounts.legacy || (!gate->mounts.targets_n && !gate->mounts.has_own)) {
-        gate->open = false;
-        record_volumes(a);
-        return false;
+        return;
     }
     if (a->run == 0 && (gate->claiming || clock_boot_ms() < gate->retry_ms))
-        return true;
+        return;
     const struct agent *predecessor = gate->mounts.targets_n ? find_predecessor(a) : NULL;
     if (predecessor) {
         /* Without a row the scheduler waits for this task to start first. */
@@ -452,7 +463,7 @@ bool slot_gate_holds(struct agent *a)
             predecessor->task.desired == DESIRED_RUN && !predecessor->halted)
             reconcile_replace(a->daemon->task->reconcile, predecessor->id);
         wait_for_predecessor(a);
-        return true;
+        return;
     }
     cleanup_of(slot_data) struct slot_data data = {0};
     bool foreign = find_data(a, &data) && !owns(a, &data);
@@ -461,28 +472,32 @@ bool slot_gate_holds(struct agent *a)
     else
         daemon_job(a->daemon, POOL_GENERAL, work_prepare, on_done,
                    new_job(a, foreign ? NULL : &data.current, done_prepare));
-    return true;
 }
 
-void slot_gate_step(struct agent *a)
+/* Tell the cluster of the volumes of a task that has run. */
+static void step_slot(struct agent *a)
 {
     bool has_run = a->phase == AGENT_RUN || a->phase == AGENT_DELAY || a->phase == AGENT_DONE;
-    if (a->gate.claimed || !has_run || spec_is_solo(&a->spec) || mode_is_job(a->spec.mode))
+    if (a->slot.claimed || !has_run || spec_is_solo(&a->spec) || mode_is_job(a->spec.mode))
         return;
-    if (a->gate.known)
+    if (a->slot.known)
         record_volumes(a);
     else
         read_mounts(a);
 }
 
+const struct gate slot_gate = {
+    .ask = check_slot, .step = step_slot, .on_wait = get_data, .on_start = on_slot_start};
+
 void slot_gate_cancel(struct agent *a)
 {
-    if (a->gate.job)
-        atomic_store(&a->gate.job->cancelled, true);
+    if (a->slot.job)
+        atomic_store(&a->slot.job->cancelled, true);
 }
 
 void slot_gate_reset(struct agent *a)
 {
-    slot_mounts_release(&a->gate.mounts);
-    a->gate.known = a->gate.open = a->gate.claimed = false;
+    slot_mounts_release(&a->slot.mounts);
+    a->slot.known = a->slot.claimed = false;
+    a->slot.open_until_ms = 0;
 }

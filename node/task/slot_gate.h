@@ -24,19 +24,12 @@ struct agent;
 struct slot_gate {
     struct slot_mounts mounts;
     bool known;    /* @mounts were read */
-    bool open;     /* the next start may go ahead */
     bool claimed;  /* the row says what it should */
     bool claiming; /* a claim is under way */
     int64_t retry_ms;
-    struct slot_job *job; /* under way */
+    int64_t open_until_ms; /* the volumes were just checked, so a start may go ahead until then */
+    struct slot_job *job;  /* under way */
 };
-
-/* In AGENT_START: true when the task may not start yet. It is stepped again when that may have
- * changed. */
-bool slot_gate_holds(struct agent *a);
-
-/* For an agent that is not busy: tell the cluster of the volumes of a task that has run. */
-void slot_gate_step(struct agent *a);
 
 /* The task is to end: a copy under way stops soon. */
 void slot_gate_cancel(struct agent *a);

@@ -7,7 +7,6 @@
 #include "node/task/agent.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
-#include "node/task/volume_hold.h"
 #include "store/replication.h"
 
 bool volume_gate_is_open(const struct daemon *d, const struct volume *volume)
@@ -19,10 +18,10 @@ bool volume_gate_is_open(const struct daemon *d, const struct volume *volume)
            d->task->copy_is_mounted(d->task->copies, volume);
 }
 
-bool volume_gate_holds(struct agent *a)
+static struct ruling check_volumes(const struct agent *a, enum gate_stage stage)
 {
-    if (volume_hold_waits(a))
-        return true;
+    if (stage != STAGE_CREATE && stage != STAGE_START)
+        return RULING_GO;
     for (size_t i = 0; i < a->spec.mounts_n; i++) {
         const struct mount_spec *mount = &a->spec.mounts[i];
         cleanup_of(volume) struct volume volume = {0};
@@ -33,13 +32,14 @@ bool volume_gate_holds(struct agent *a)
         const char *error = str_or_empty(volume.replication.primary.error);
         if (!*error && volume.replication.phase == REPLICATION_CREATING)
             error = str_or_empty(volume.replication.second.error);
-        cleanup_free char *text = str_printf("waits for volume %s to be mounted%s%s", volume.name,
-                                             *error ? ": " : "", error);
-        agent_say(a, TASK_WAITING, *error ? REASON_COPY_FAILED : REASON_WAITING_FOR_DATA, text);
-        return true;
+        return ruling_of(GATE_WAIT, *error ? REASON_COPY_FAILED : REASON_WAITING_FOR_DATA,
+                         "waits for volume %s to be mounted%s%s", volume.name, *error ? ": " : "",
+                         error);
     }
-    return false;
+    return RULING_GO;
 }
+
+const struct gate volume_gate = {.ask = check_volumes};
 
 bool volume_gate_is_in_use(const struct daemon *d, const char *name)
 {

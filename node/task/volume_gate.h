@@ -10,15 +10,11 @@
 
 #include <stdbool.h>
 
-struct agent;
 struct daemon;
 struct volume;
 
 /* True when containers on this node may mount @volume now. Always true for an ordinary volume. */
 bool volume_gate_is_open(const struct daemon *d, const struct volume *volume);
-
-/* True when the task of @a has to wait, which it then reports. */
-bool volume_gate_holds(struct agent *a);
 
 /* True when a task on this node may be running with volume @name. */
 bool volume_gate_is_in_use(const struct daemon *d, const char *name);

@@ -5,9 +5,7 @@
 #include "node/common/daemon.h"
 #include "node/task/agent.h"
 #include "node/task/daemon_parts.h"
-#include "node/task/hooks.h"
 #include "node/task/reconcile.h"
-#include "node/task/restore_gate.h"
 #include "store/held_task.h"
 #include "store/per_replica.h"
 #include "store/written_file.h"
@@ -64,15 +62,10 @@ static int reason_of(const struct volume_hold *hold)
     return hold->writers_only ? REASON_HELD_FOR_BACKUP : REASON_RESTORING;
 }
 
-static bool is_one_off(const struct agent *a)
-{
-    return mode_is_job(a->spec.mode) || a->spec.solo.remove_ms > 0;
-}
-
 static bool has_running(const struct volume_hold *hold, bool one_offs_only)
 {
     for (const struct agent *a = reconcile_agents(hold->daemon->task->reconcile); a; a = a->next)
-        if (agent_may_run(a) && (!one_offs_only || is_one_off(a)) && covers(hold, a))
+        if (agent_may_run(a) && covers(hold, a) && (!one_offs_only || agent_runs_once(a)))
             return true;
     return false;
 }
@@ -120,60 +113,14 @@ void volume_hold_release(struct volume_hold *hold)
     free(hold);
 }
 
-/* --- the agent's side ------------------------------------------------------------------------- */
-
-/* What @a is held for, as a new string, or NULL. A restore holds it through the state. */
-static char *find_purpose(const struct agent *a, int *ret_reason)
+static struct ruling check_hold(const struct agent *a, enum gate_stage stage)
 {
     const struct volume_hold *hold = find_hold(a);
-    *ret_reason = hold ? reason_of(hold) : REASON_RESTORING;
-    return hold ? str_copy(hold->purpose) : restore_gate_purpose(a);
+    if (hold && (stage == STAGE_CREATE || stage == STAGE_START))
+        return ruling_of(GATE_WAIT, reason_of(hold), "waits for %s", hold->purpose);
+    if (hold && stage == STAGE_RUN && !has_running(hold, true))
+        return ruling_of(GATE_SUSPEND, reason_of(hold), "stopping for %s", hold->purpose);
+    return RULING_GO;
 }
 
-/* The signal waits until the row has the reason, so that the next daemon knows why the run ended.
- * Otherwise a restart policy of "no" would keep the service stopped. */
-static bool announce(struct agent *a)
-{
-    const struct volume_hold *hold = find_hold(a);
-    int reason;
-    cleanup_free char *purpose = find_purpose(a, &reason);
-    if (!purpose && (a->state == TASK_RUNNING || a->step != 0) && reason_is_hold(a->reason))
-        agent_say(a, TASK_RUNNING, a->note_reason, a->note);
-    if (!purpose || a->hooks || is_one_off(a) || (hold && has_running(hold, true)))
-        return false;
-    a->ailment_reason = (unsigned short)reason;
-    snprintf(a->ailment, sizeof(a->ailment), "stopping for %s", purpose);
-    agent_say(a, TASK_RUNNING, a->ailment_reason, a->ailment);
-    return a->task.run == a->run && reason_is_hold(reason_parse(a->task.reason));
-}
-
-void volume_hold_step(struct agent *a)
-{
-    /* Without its namespace it was found ended. */
-    if (a->phase != AGENT_RUN || a->ailing || !a->has_netns)
-        return;
-    a->held = a->held || announce(a);
-    a->ailing = a->held && hooks_pre_stop(a, agent_grace_ms(a));
-}
-
-bool volume_hold_on_run_ended(struct agent *a)
-{
-    if (!a->held)
-        return false;
-    hooks_release(a);
-    a->held = a->ailing = false;
-    a->phase = a->has_netns ? AGENT_START : AGENT_FETCH;
-    a->due_ms = 0;
-    return true;
-}
-
-bool volume_hold_waits(struct agent *a)
-{
-    int reason;
-    cleanup_free char *purpose = find_purpose(a, &reason);
-    if (!purpose)
-        return false;
-    cleanup_free char *text = str_printf("waits for %s", purpose);
-    agent_say(a, TASK_WAITING, reason, text);
-    return true;
-}
+const struct gate hold_gate = {.ask = check_hold};

@@ -4,8 +4,8 @@
  *
  * The tasks stop as they do for `wherry stop`, keep their containers, and start again at the
  * release. That counts as no failure and no restart. A hold is only in memory, so no service stays
- * stopped once the daemon has restarted. Jobs and `docker run --rm` must not run twice, so they are
- * not stopped: nothing stops until they have ended. Stopping needs a leader. Loop thread.
+ * stopped once the daemon has restarted. Work that runs once (store/run_once.h) is
+ * not stopped: nothing stops until it has ended. Stopping needs a leader. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_VOLUME_HOLD_H
 #define WHERRY_NODE_TASK_VOLUME_HOLD_H
@@ -32,16 +32,5 @@ void volume_hold_release(struct volume_hold *hold);
 /* True when the task of @a mounts @name: a volume, a slot volume or a project file
  * (written_file_name()). With @writable, a read-only mount does not count. */
 bool volume_hold_applies(const struct agent *a, const char *name, bool writable);
-
-/* --- for the agent ---------------------------------------------------------------------------- */
-
-/* End the run of @a if it is held. This may start a job. */
-void volume_hold_step(struct agent *a);
-
-/* The run of @a has ended. True when a hold ended it, so that its restart policy does not apply. */
-bool volume_hold_on_run_ended(struct agent *a);
-
-/* True when @a may not start, which it then reports. */
-bool volume_hold_waits(struct agent *a);
 
 #endif

@@ -6,6 +6,7 @@
 #define WHERRY_NODE_USAGE_DISK_STACK_H
 
 #include "node/common/controller.h"
+#include "node/task/gate.h"
 #include "node/usage/disk_growth.h"
 
 #include <uv.h>
@@ -46,11 +47,20 @@ struct disk_stack {
     struct disk_growth growth;
 };
 
+/* A run that has written while its stack was over the quota. */
+struct disk_writer {
+    int64_t task_id;
+    int64_t started_ms; /* of that run */
+    struct ruling ruling;
+};
+
 struct disk_watch {
     struct daemon *daemon;
     struct controller *controller;
     uint64_t changed; /* tables that were not read yet */
     bool project_quotas;
+    struct disk_writer *writers;
+    size_t writers_n;
     struct disk_stack **stacks;
     size_t stacks_n;
     int64_t asked_ms; /* stacks without a quota are followed for a while after that */
@@ -90,8 +100,8 @@ void disk_stack_free(struct disk_stack *s);
 /* Stop the tasks that made the stack grow according to @scan, if it is over its quota. */
 void disk_gate_stop_writers(struct disk_stack *s, struct disk_scan *scan);
 
-/* True when @a may not start yet, which it then reports if the reason is the quota. */
-bool disk_gate_holds(struct disk_watch *w, struct agent *a);
+/* What node/task/disk_gate.c asks. */
+extern const struct gate disk_quota_gate;
 
 /* --- disk_schedule.c: when to scan ------------------------------------------------------------ */
 

@@ -196,6 +196,7 @@ static void release(void *self)
     for (size_t i = 0; i < w->stacks_n; i++)
         disk_stack_free(w->stacks[i]);
     free(w->stacks);
+    free(w->writers);
     record_release(&disk_balance_type, &w->balance);
     record_release(&disk_report_type, &w->reported);
     free(w);
@@ -217,7 +218,7 @@ void disk_watch_start(struct daemon *d)
                              .project_quotas = disk_scan_has_project_quotas(d->data_dir),
                              .must_lift = true};
     w->controller = controller_new(d, &ops, w);
-    d->task->disk_holds = disk_gate_holds;
+    d->task->disk_gate = &disk_quota_gate;
     disk_watch_wake(w);
 }
 

@@ -479,8 +479,7 @@ static void list_containers(struct measuring *m)
     m->containers = mem_alloc(n, sizeof(*m->containers));
     for (const struct agent *a = agents; a; a = a->next) {
         struct measured *c = &m->containers[m->n];
-        if (a->phase != AGENT_RUN && a->phase != AGENT_DRAIN && a->phase != AGENT_ANEW &&
-            !sleep_is_hidden(a))
+        if ((!agent_is_running(a) || (a->ending && a->phase == AGENT_STOP)) && !sleep_is_hidden(a))
             continue;
         c->sleeping = sleep_is_resting(a);
         memcpy(c->id, a->id, sizeof(c->id));

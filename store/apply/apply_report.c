@@ -122,6 +122,7 @@ static void take_observation(struct task *task, const struct task_observation *s
     task->health = seen->health;
     task->attempts = seen->attempts;
     task->ready = seen->ready;
+    task->ports = seen->ports;
     take_problem(&task->problem, &seen->problem);
     free(task->last_failure);
     /* The message of a task that has ended says how. */

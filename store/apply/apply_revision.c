@@ -12,6 +12,10 @@
 #include "store/level.h"
 #include "store/spec_change.h"
 
+enum {
+    UNFINISHED_LEVEL = 11,
+};
+
 /* --- what is kept -------------------------------------------------------------------------- */
 
 static bool is_used(struct apply *apply, int64_t service_id, int64_t revision)
@@ -73,6 +77,8 @@ static void keep_revision(struct apply *apply, const struct service *service)
                                 .cause = service->cause,
                                 .revision_ms = service->revision_ms,
                                 .author = service->author};
+    revision.unfinished =
+        store_level(apply->store) >= UNFINISHED_LEVEL && !rollout_is_settled(service->rollout);
     apply_put(apply, TABLE_REVISION, &revision);
 }
 
@@ -114,14 +120,9 @@ static int64_t take_over(struct apply *apply, const struct service *service)
 
 /* --- a new one ----------------------------------------------------------------------------- */
 
-static bool is_settled(enum rollout_state rollout)
-{
-    return rollout == ROLLOUT_NONE || rollout == ROLLOUT_DONE || rollout == ROLLOUT_ROLLED_BACK;
-}
-
 static void begin_rollout(struct apply *apply, struct service *service, const char *cause)
 {
-    if (is_settled(service->rollout))
+    if (rollout_is_settled(service->rollout))
         service->stable_revision = service->revision - 1;
     free(service->cause);
     service->cause = str_copy(cause);

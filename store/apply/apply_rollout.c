@@ -87,7 +87,7 @@ static int roll_back(struct apply *apply, struct service *service, int64_t revis
                    !*str_or_empty(spec.network_stack);
     route_weights_keep(apply, service, &spec);
     *keeps_secrets = keep_generated_secrets(apply, service, *keeps_secrets, &spec);
-    snprintf(cause, sizeof(cause), "rolled back to %" PRId64, revision);
+    snprintf(cause, sizeof(cause), CAUSE_ROLLED_BACK "%" PRId64, revision);
     int64_t before = service->revision;
     cleanup_free char *web_ports = store_web_port_owner(apply->store);
     service_drop_ports(apply, service->id);

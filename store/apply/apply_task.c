@@ -228,12 +228,29 @@ static int place(struct apply *apply, const struct service *service, const struc
     return rv;
 }
 
+/* Make our copy of @service, which is not stored again, look as it did at @revision. */
+static int take_revision(struct apply *apply, struct service *service, int64_t revision,
+                         struct err *err)
+{
+    struct spec spec;
+    if (revision == 0)
+        return 0;
+    if (revision_spec(apply, service, revision, &spec, err) < 0)
+        return err->code;
+    spec.replicas = service->spec.replicas;
+    record_release(&spec_type, &service->spec);
+    service->spec = spec;
+    service->revision = revision;
+    return 0;
+}
+
 int apply_task_create(struct apply *apply, const struct change_task_create *change, struct err *err)
 {
     cleanup_of(service) struct service service = {0};
     cleanup_of(node) struct node node = {0};
     if (apply_get(apply, TABLE_SERVICE, change->service_id, &service, err) < 0 ||
         check_service(&service, change, err) < 0 ||
+        take_revision(apply, &service, change->revision, err) < 0 ||
         check_run(apply, &service, change->job_id, err) < 0 ||
         check_host(apply, &service, change, err) < 0 ||
         check_slot(apply, &service, change, err) < 0 ||

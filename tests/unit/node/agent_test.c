@@ -9,6 +9,7 @@
 #include "node/task/container_poll.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/lease.h"
+#include "node/task/lease_gate.h"
 #include "node/task/netsync.h"
 #include "node/task/quota_keeper.h"
 #include "node/task/reconcile.h"
@@ -19,8 +20,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/reason.h"
-#include "node/task/restore_gate.h"
-#include "node/task/volume_gate.h"
 #include "node/task/volume_hold.h"
 #include "runtime/container/sleep.h"
 
@@ -167,30 +166,22 @@ void propose_change(struct propose *p, enum change_kind kind, const void *body,
 static bool has_requests; /* while it drains */
 static bool draining;
 
-/* These tasks have no anonymous volumes. */
-bool slot_gate_holds(struct agent *a)
+static struct ruling is_open(const struct agent *a, enum gate_stage stage)
 {
-    (void)a;
-    return false;
+    (void)a, (void)stage;
+    return RULING_GO;
 }
 
-bool volume_gate_holds(struct agent *a)
-{
-    return volume_hold_waits(a);
-}
+/* These tasks have no anonymous or replicated volumes and no quota, and nothing is being restored.
+ */
+const struct gate slot_gate = {.ask = is_open}, volume_gate = {.ask = is_open},
+                  quota_gate = {.ask = is_open}, restore_gate = {.ask = is_open};
 
 /* They do not sleep. */
 bool container_has_stop_note(const struct runtime *rt, const char *id, int64_t run,
                              struct held_ports *ret_ports)
 {
     (void)rt, (void)id, (void)run, (void)ret_ports;
-    return false;
-}
-
-/* They have no quota. */
-bool quota_holds_start(struct agent *a)
-{
-    (void)a;
     return false;
 }
 
@@ -204,24 +195,6 @@ void quota_name_memory_limit(const struct agent *a, char *out, size_t size)
 {
     (void)a;
     snprintf(out, size, "deploy.resources.limits.memory");
-}
-
-/* Nothing is being restored. */
-char *restore_gate_purpose(const struct agent *a)
-{
-    (void)a;
-    return NULL;
-}
-
-bool restore_gate_holds_files(struct agent *a)
-{
-    (void)a;
-    return false;
-}
-
-void slot_gate_step(struct agent *a)
-{
-    (void)a;
 }
 
 void slot_gate_reset(struct agent *a)
@@ -862,10 +835,9 @@ static void an_unhealthy_run_is_begun_anew(void **state)
     (void)state;
     struct play *p = play_new((struct spec){.restart = {.delay_ms = 100}, .stop_grace_ms = 5000});
     run_it(p);
-    p->agent->ailing = true;
-    str_fill(p->agent->ailment, sizeof(p->agent->ailment), "unhealthy, it says no");
+    agent_on_run_failed(p->agent, REASON_UNHEALTHY, "unhealthy, it says no");
     agent_step(p->agent);
-    assert_int_equal(p->agent->phase, AGENT_ANEW);
+    assert_int_equal(p->agent->phase, AGENT_STOP);
     assert_int_equal(said.state, TASK_RUNNING);
     ends(p, SIGNAL, 0);
     looked(p, CONTAINER_RUNNING, 0);
@@ -879,7 +851,7 @@ static void an_unhealthy_run_is_begun_anew(void **state)
     pass_ms(p, 100);
     ends(p, START, 0);
     assert_int_equal(said.run, 2);
-    assert_false(p->agent->ailing);
+    assert_int_equal(p->agent->stop.verdict, GATE_GO);
     play_end(p);
 }
 
@@ -888,7 +860,7 @@ static void unhealthy_for_good(void **state)
     (void)state;
     struct play *p = play_new((struct spec){.restart = {.condition = RESTART_NONE}});
     run_it(p);
-    p->agent->ailing = true;
+    agent_on_run_failed(p->agent, REASON_UNHEALTHY, "unhealthy");
     agent_step(p->agent);
     ends(p, SIGNAL, 0);
     looked(p, CONTAINER_EXITED, 0);
@@ -902,7 +874,7 @@ static void a_task_may_end_while_its_run_does(void **state)
     (void)state;
     struct play *p = play_new((struct spec){.stop_grace_ms = 5000});
     run_it(p);
-    p->agent->ailing = true;
+    agent_on_run_failed(p->agent, REASON_UNHEALTHY, "unhealthy");
     agent_step(p->agent);
     ends(p, SIGNAL, 0);
     looked(p, CONTAINER_RUNNING, 0);
@@ -928,23 +900,23 @@ static void a_single_one_runs_on_a_lease_only(void **state)
     assert_int_equal(job, NO_JOB);
     assert_string_equal(said_message, "waits for its lease: a leader must confirm it");
     lease_from = boot_ms - 5000; /* it would soon be over */
-    agent_on_lease(p->agent);
+    lease_gate_on_lease(p->agent);
     assert_int_equal(job, NO_JOB);
     lease_from = boot_ms - 1000;
-    agent_on_lease(p->agent);
+    lease_gate_on_lease(p->agent);
     assert_int_equal(p->agent->deadline_ms, boot_ms + 8000);
     ends(p, START, 0);
     looked(p, CONTAINER_RUNNING, 0);
     boot_ms += 2000;
     lease_from = boot_ms;
-    agent_on_lease(p->agent); /* put off */
+    lease_gate_on_lease(p->agent); /* put off */
     assert_int_equal(deadline_set, boot_ms + 9000);
     boot_ms += 5000;
-    agent_on_lease(p->agent);
+    lease_gate_on_lease(p->agent);
     assert_int_equal(p->agent->phase, AGENT_RUN);
     boot_ms += 1000; /* a third is left: for its end */
-    agent_on_lease(p->agent);
-    assert_int_equal(p->agent->phase, AGENT_ANEW);
+    lease_gate_on_lease(p->agent);
+    assert_int_equal(p->agent->phase, AGENT_STOP);
     ends(p, SIGNAL, 0);
     looked(p, CONTAINER_EXITED, 0);
     assert_int_equal(p->agent->phase, AGENT_DELAY);
@@ -1095,7 +1067,8 @@ static void a_stop_under_way_goes_on(void **state)
         agent_adopt(p->agent, &found);
         agent_step(p->agent);
         looked(p, CONTAINER_RUNNING, 0);
-        assert_int_equal(p->agent->phase, anew ? AGENT_ANEW : AGENT_STOP);
+        assert_int_equal(p->agent->phase, AGENT_STOP);
+        assert_int_equal(p->agent->ending, !anew);
         pass_ms(p, 2999);
         assert_int_not_equal(job, KILL);
         if (job == LOOK)
@@ -1190,11 +1163,11 @@ static void an_adopted_one_has_the_lease_its_shim_knows(void **state)
     struct play *p = adopted((struct spec){.single = true}, TASK_RUNNING, 1,
                              (struct container_state){.status = CONTAINER_RUNNING, .run = 1});
     looked(p, CONTAINER_RUNNING, 0);
-    agent_on_lease(p->agent); /* nothing was confirmed yet: that is no reason to end it */
+    lease_gate_on_lease(p->agent); /* nothing was confirmed yet: that is no reason to end it */
     assert_int_equal(p->agent->phase, AGENT_RUN);
     assert_int_equal(deadline_set, 0);
     lease_from = boot_ms;
-    agent_on_lease(p->agent);
+    lease_gate_on_lease(p->agent);
     assert_int_equal(deadline_set, boot_ms + LEASE_DEFAULT_MS);
     play_end(p);
 }
@@ -1210,7 +1183,7 @@ static void a_lease_is_renewed_during_a_boot(void **state)
     network(p, true);
     boot_ms += 2000;
     lease_from = boot_ms;
-    agent_on_lease(p->agent);
+    lease_gate_on_lease(p->agent);
     assert_int_equal(deadline_set, boot_ms + LEASE_DEFAULT_MS);
     ends(p, START, 0);
     looked(p, CONTAINER_RUNNING, 0);

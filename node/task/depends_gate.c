@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Every start waits for the services in depends_on that are on their way up, as after a reboot. It
+ * does not wait for one that is failing or stopped: the task may be of use without it. The first
+ * start of a service, and every wait for a migration, is the scheduler's (scheduler/depends.h).
+ */
+#include "base/base.h"
+#include "base/clock.h"
+#include "base/reason.h"
+#include "cluster/bus/bus.h"
+#include "node/common/daemon.h"
+#include "node/task/agent.h"
+#include "node/task/daemon_parts.h"
+#include "node/task/reconcile.h"
+#include "node/task/sleep.h"
+
+#include <sys/param.h>
+
+enum {
+    DEPENDS_WAIT_MAX_MS = 300000, /* our copy of the state may be old */
+    REPORT_MS = 3000, /* that a node needs from its return until it has reported its tasks */
+};
+
+/* A later one counts for the whole service. */
+enum readiness {
+    READINESS_ABSENT,
+    READINESS_COMING,
+    READINESS_THERE,
+};
+
+/* A copy of @row that borrows from it. For a task of this node it has what the agent knows, because
+ * after a reboot the row still says that it runs. */
+static struct task as_it_is(const struct agent *a, const struct task *row)
+{
+    const struct agent *local = reconcile_find(a->daemon->task->reconcile, row->id);
+    struct task task = *row;
+    if (!local || sleep_is_hidden(local))
+        return task;
+    task.state = local->state == TASK_RUNNING && !local->has_netns ? TASK_WAITING : local->state;
+    task.health = local->health;
+    task.attempts = local->attempts + local->failures;
+    return task;
+}
+
+/* After a power cut, the rows of the tasks of @node say that they run until it has reported. */
+static bool may_be_booting(const struct daemon *d, const struct node *node)
+{
+    return node->status != NODE_UP || !bus_is_connected(d->bus, node->id) ||
+           daemon_now_ms(d) - node->status_ms < REPORT_MS ||
+           reconcile_age_ms(d->task->reconcile) < REPORT_MS;
+}
+
+static enum readiness judge_task(const struct agent *a, const struct task *row,
+                                 const struct depends_spec *depends)
+{
+    const struct task task = as_it_is(a, row);
+    cleanup_of(node) struct node node = {0};
+    if (task.desired != DESIRED_RUN || task.stopped || task_is_terminal(task.state) ||
+        store_get(a->daemon->store, TABLE_NODE, task.node_id, &node) < 0)
+        return READINESS_ABSENT;
+    if (node.id != a->daemon->id && a->run > 0 && !depends->optional &&
+        may_be_booting(a->daemon, &node))
+        return READINESS_COMING;
+    if (node.id != a->daemon->id && node.status != NODE_UP)
+        return READINESS_ABSENT;
+    if (depends->condition == DEPENDS_HEALTHY ? task_is_healthy(&task) : task.state == TASK_RUNNING)
+        return READINESS_THERE;
+    return task.health == HEALTH_UNHEALTHY || task.attempts > 1 ? READINESS_ABSENT
+                                                                : READINESS_COMING;
+}
+
+static bool is_coming(const struct agent *a, const struct depends_spec *depends)
+{
+    struct store *store = a->daemon->store;
+    cleanup_of(service) struct service service = {0};
+    enum readiness best = READINESS_ABSENT;
+    struct task *tasks;
+    size_t n;
+    if (depends->condition == DEPENDS_COMPLETED ||
+        store_find_service(store, a->task.stack, depends->service, &service) < 0 ||
+        mode_is_job(service.spec.mode))
+        return false;
+    store_list(store, TABLE_TASK, BY_SERVICE_ID, service.id, &tasks, &n);
+    for (size_t i = 0; i < n && best != READINESS_THERE; i++) {
+        const enum readiness readiness = judge_task(a, &tasks[i], depends);
+        best = MAX(best, readiness);
+    }
+    record_free_list(&task_type, tasks, n);
+    return best == READINESS_COMING;
+}
+
+static struct ruling check_depends(const struct agent *a, enum gate_stage stage)
+{
+    if (stage != STAGE_START || clock_boot_ms() - a->wanted_ms >= DEPENDS_WAIT_MAX_MS)
+        return RULING_GO;
+    for (size_t i = 0; i < a->spec.depends_on_n; i++) {
+        const struct depends_spec *depends = &a->spec.depends_on[i];
+        if (is_coming(a, depends))
+            return ruling_of(GATE_WAIT, REASON_WAITING_FOR_DEPENDENCY, "waits for %s.%s to be %s",
+                             a->task.stack, depends->service,
+                             depends->condition == DEPENDS_HEALTHY ? "healthy" : "started");
+    }
+    return RULING_GO;
+}
+
+const struct gate depends_gate = {.ask = check_depends};

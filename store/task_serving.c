@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/task_serving.h"
+
+bool task_is_known_to_serve(const struct task *task)
+{
+    return task_is_healthy(task) && (task->health == HEALTH_HEALTHY || task->ports.open > 0);
+}
+
+bool task_is_silent(const struct task *task)
+{
+    return task->ports.open == 0 && task->ports.closed > 0;
+}
+
+bool task_listens_like(const struct task *task, const struct task *old)
+{
+    /* Once a port is reported as a problem, it is no longer expected to open. */
+    const bool may_stay_closed = old->ports.closed > 0 || task->problem.port != 0;
+    return task->ports.closed == 0 || (task->ports.open >= old->ports.open && may_stay_closed);
+}

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * task_serving - whether a task can take requests, as far as its node can tell.
+ *
+ * A health check decides that if there is one. Otherwise the task's published and ingress ports do.
+ * Many programs never open some of theirs, so a task is measured against the one it replaces. Pure.
+ */
+#ifndef WHERRY_STORE_TASK_SERVING_H
+#define WHERRY_STORE_TASK_SERVING_H
+
+#include "store/model.h"
+
+enum {
+    TASK_PORTS_LEVEL = 11, /* the feature level from which nodes report task.ports */
+};
+
+/* Return true if @task has passed a health check or listens on a port. */
+bool task_is_known_to_serve(const struct task *task);
+
+/* Return true if @task has ports to listen on, and has opened none of them. */
+bool task_is_silent(const struct task *task);
+
+/* Return true if @task has opened enough of its ports to take over from @old. */
+bool task_listens_like(const struct task *task, const struct task *old);
+
+#endif

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What holds a task's start back, and what becomes of a run that Wherry stops. */
+#include "stage.h"
+
+enum {
+    CALM_MS = 60000,
+};
+
+static int early_starts, starts;
+
+static void count_starts(struct box *box)
+{
+    starts++;
+    early_starts += str_equal(box->does.service, "app") && serving("db") == 0;
+}
+
+static void deploy_pair(const char *db_node)
+{
+    form_cluster_of(3);
+    compose("app",
+            "services:\n"
+            "  db:\n"
+            "    image: db\n"
+            "    environment: {SERVICE: db, STARTS_MS: 20000}\n"
+            "    healthcheck: {test: [CMD, check], interval: 1s, start_period: 1m}\n"
+            "    deploy: {placement: {constraints: [node.hostname == %s]}}\n"
+            "  app:\n"
+            "    image: app\n"
+            "    environment: {SERVICE: app}\n"
+            "    depends_on: {db: {condition: service_healthy}}\n"
+            "    deploy: {placement: {constraints: [node.hostname == n3]}}\n",
+            db_node);
+    succeeds(N1, "deploy -f app/compose.yaml");
+    programs_on_start = count_starts;
+}
+
+STAGED_RUN(after_a_reboot_a_task_waits_for_its_dependency)
+{
+    deploy_pair("n3");
+    machine_cut_power(N3);
+    machine_start(N3);
+    within(15, lines(wherry(N1, "ps app.app")->output, "waits for app.db to be healthy"));
+    within(60, serving("app") == 1);
+    expect(early_starts == 0);
+}
+
+STAGED_RUN(after_a_power_cut_a_task_waits_for_a_dependency_whose_node_boots_later)
+{
+    deploy_pair("n2");
+    machine_cut_power(N2);
+    machine_cut_power(N3);
+    pass_time(10000);
+    machine_start(N3);
+    pass_time(20000);
+    machine_start(N2);
+    within(60, serving("app") == 1);
+    expect(early_starts == 0);
+}
+
+STAGED_RUN(a_task_does_not_wait_for_a_dependency_that_was_stopped)
+{
+    deploy_pair("n3");
+    succeeds(N1, "stop app.db");
+    machine_cut_power(N3);
+    machine_start(N3);
+    within(20, serving("app") == 1);
+}
+
+STAGED_RUN(a_container_with_rm_that_a_disk_quota_stops_does_not_run_again)
+{
+    form_cluster_of(1);
+    succeeds(N1, "quota set docker-run disk=1m");
+    programs_on_start = count_starts;
+    succeeds(N1, "docker POST /images/create?fromImage=tool:1 - POST /containers/create?name=box "
+                 "{\"Image\":\"tool:1\",\"Cmd\":[\"x\"],\"Env\":[\"SERVICE=box\",\"DOES=hoard\"],"
+                 "\"HostConfig\":{\"AutoRemove\":true}} POST /containers/box/start -");
+    within(120, starts == 1 && running("box") == 0);
+    succeeds(N1, "quota set docker-run disk=1g");
+    pass_time(CALM_MS);
+    expect(starts == 1);
+}
