@@ -51,7 +51,7 @@ static void sieve_init(struct sieve *s, struct tenant *tenant, struct verdict *v
     size_t n = lookup->view->nodes_n, place;
     const struct spec *spec = &tenant->service->spec;
     struct demand demand;
-    demand_init(&demand, lookup, tenant->service);
+    demand_init(&demand, lookup, tenant->service, &tenant->service->spec);
     bool spreads = spec->options.network_host || spec->spread_n > 0;
     *s = (struct sieve){.tenant = tenant,
                         .view = lookup->view,

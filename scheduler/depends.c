@@ -140,11 +140,15 @@ static bool are_there(const struct lookup *lookup, const struct service_tasks *s
                       bool for_update, char *ret_waits_for)
 {
     const struct service *row = service->service;
+    const bool is_rolled_back =
+        !mode_is_job(row->spec.mode) && cause_rollback_target(row->cause) != 0;
     for (size_t i = 0; i < row->spec.depends_on_n; i++) {
         const struct depends_spec *depends = &row->spec.depends_on[i];
         const char *name = str_or_empty(depends->service);
         const struct service_tasks *on = lookup_service(lookup, row, name);
         const char *what = NULL;
+        if (depends->condition == DEPENDS_COMPLETED && is_rolled_back)
+            continue; /* a rollback runs no migration, and the last one may have failed */
         if (!for_update || depends->condition == DEPENDS_COMPLETED)
             what = lacks(lookup, on, depends->condition);
         else if (depends->restart && on && !on->service->stopped &&

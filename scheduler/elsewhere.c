@@ -78,7 +78,7 @@ void elsewhere(struct planner *planner)
             continue;
         struct demand demand;
         ledger_focus(&planner->ledger, &planner->lookup, tasks);
-        demand_init(&demand, &planner->lookup, service);
+        demand_init(&demand, &planner->lookup, service, &service->spec);
         const struct node_ledger *to = find(planner, &demand, task->node_id);
         if (to)
             planner_move(planner, service, task, to->node->id,

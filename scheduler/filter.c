@@ -55,9 +55,9 @@ static bool is_room_anywhere(const struct demand *demand, const struct lookup *l
     return false;
 }
 
-void demand_init(struct demand *demand, const struct lookup *lookup, const struct service *service)
+void demand_init(struct demand *demand, const struct lookup *lookup, const struct service *service,
+                 const struct spec *spec)
 {
-    const struct spec *spec = &service->spec;
     *demand = (struct demand){.spec = spec, .home = HOME_ANY};
     if (spec->mounts_n > 0 || spec->options.devices_n > 0 ||
         options_request_devices(&spec->options) || spec->options.network_host ||

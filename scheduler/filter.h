@@ -28,10 +28,11 @@ struct demand {
     struct tenant *tenant; /* for affinity.h; NULL: it has nothing that those rules look at */
 };
 
-/* What a replica of @service asks. Volumes of a global service have content on every node: they
- * have no home, and one task a node is what it is about. Where the volumes of its companions are,
- * it has to be too. */
-void demand_init(struct demand *demand, const struct lookup *lookup, const struct service *service);
+/* What a replica of @service asks with @spec. Volumes of a global service have content on every
+ * node: they have no home, and one task a node is what it is about. Where the volumes of its
+ * companions are, it has to be too. */
+void demand_init(struct demand *demand, const struct lookup *lookup, const struct service *service,
+                 const struct spec *spec);
 
 /* True when a volume of @spec waits for the member that was its home before a restore, or is
  * replicated and cannot be used now: what it waits for, to @out. */

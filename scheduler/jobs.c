@@ -8,6 +8,7 @@
 #include "scheduler/slots.h"
 
 #include "base/base.h"
+#include "store/run_once.h"
 
 enum {
     AT_ONCE_MS = 5000, /* later than this a run was missed, even where nothing is made up for */
@@ -316,8 +317,27 @@ static void begin_due(struct planner *planner, const struct service *service, co
     planner_job_start(planner, service, due->at_ms, "schedule");
 }
 
-static void begin_next(struct planner *planner, const struct service *service, int64_t active)
+/* True when a task of the migration @tasks is running, which must not be cut off. That is noted. */
+static bool is_migrating(struct planner *planner, const struct service_tasks *tasks)
 {
+    const struct view *view = planner->view;
+    for (size_t i = 0; i < tasks->n; i++) {
+        const struct task *task = tasks->tasks[i];
+        if (task->desired != DESIRED_RUN ||
+            (task->state != TASK_STARTING && task->state != TASK_RUNNING))
+            continue;
+        if (!service_is_migration(tasks->service, view->services, view->services_n))
+            return false;
+        struct unplaced *unplaced = planner_unplaced(planner, tasks->service, task->slot);
+        str_fill(unplaced->waits_for, sizeof(unplaced->waits_for), WAITS_FOR_MIGRATION);
+        return true;
+    }
+    return false;
+}
+
+static void begin_next(struct planner *planner, const struct service_tasks *tasks, int64_t active)
+{
+    const struct service *service = tasks->service;
     const struct view *view = planner->view;
     const struct due *due = view->dues_n ? bsearch(&service->id, view->dues, view->dues_n,
                                                    sizeof(*view->dues), compare_dues)
@@ -332,7 +352,7 @@ static void begin_next(struct planner *planner, const struct service *service, i
         return;
     }
     const struct job_run *last = lookup_last_run(&planner->lookup, service);
-    if (last && last->revision == service->revision)
+    if ((last && last->revision == service->revision) || is_migrating(planner, tasks))
         return;
     cancel_all(planner, service, "replaced by a new revision");
     planner_job_start(planner, service, 0, last ? "updated" : "deployed");
@@ -368,6 +388,6 @@ void jobs_plan(struct planner *planner, const struct service_tasks *service)
     drop_strays(planner, service, runs, n);
     for (size_t i = 0; i < n; i++)
         active += plan_run(planner, service, &placement, runs[i]);
-    begin_next(planner, service->service, active);
+    begin_next(planner, service, active);
     placement_release(&placement);
 }

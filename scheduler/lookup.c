@@ -171,18 +171,30 @@ const struct service_tasks *lookup_service(const struct lookup *lookup, const st
     return found ? *found : NULL;
 }
 
-const struct spec *lookup_spec(const struct lookup *lookup, const struct service *service,
-                               const struct task *task)
+static const struct spec *find_revision(const struct lookup *lookup, int64_t service_id,
+                                        int64_t revision)
 {
-    if (service && service->revision == task->revision)
-        return &service->spec;
-    const struct revision wanted = {.service_id = task->service_id, .revision = task->revision};
+    const struct revision wanted = {.service_id = service_id, .revision = revision};
     const struct revision *key = &wanted;
     const struct revision **found = bsearch(&key, lookup->revisions, lookup->view->revisions_n,
                                             sizeof(*lookup->revisions), compare_revisions);
-    if (found)
-        return &(*found)->spec;
-    return service ? &service->spec : NULL;
+    return found ? &(*found)->spec : NULL;
+}
+
+const struct spec *lookup_revision(const struct lookup *lookup, const struct service *service,
+                                   int64_t revision)
+{
+    return revision == service->revision ? &service->spec
+                                         : find_revision(lookup, service->id, revision);
+}
+
+const struct spec *lookup_spec(const struct lookup *lookup, const struct service *service,
+                               const struct task *task)
+{
+    if (!service)
+        return find_revision(lookup, task->service_id, task->revision);
+    const struct spec *spec = lookup_revision(lookup, service, task->revision);
+    return spec ? spec : &service->spec;
 }
 
 /* The place of the first run of service @id, or of a later one. */

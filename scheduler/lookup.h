@@ -55,6 +55,10 @@ bool lookup_node(const struct lookup *lookup, int64_t id, size_t *ret_place);
 const struct service_tasks *lookup_service(const struct lookup *lookup, const struct service *of,
                                            const char *name);
 
+/* The spec of @revision of @service, or NULL if that is no longer kept. */
+const struct spec *lookup_revision(const struct lookup *lookup, const struct service *service,
+                                   int64_t revision);
+
 /* The spec that @task of @service runs; @service's own when no other is known. NULL only when both
  * are gone. */
 const struct spec *lookup_spec(const struct lookup *lookup, const struct service *service,

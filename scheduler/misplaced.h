@@ -2,8 +2,8 @@
 /*
  * misplaced - a task leaves a node that no longer meets its constraints, as after a label changed.
  *
- * One task of a service at a time, and only when another node takes it. It goes by task.move_to, so
- * its successor serves before it stops. A task with data on its node keeps running there, and so do
+ * One task of a service at a time, and only when another node takes it. It goes by task.move_to.
+ * A task with data on its node keeps running there, and so do
  * those of a paused node. Global services need none of this: slots.c ends their tasks.
  */
 #ifndef WHERRY_SCHEDULER_MISPLACED_H

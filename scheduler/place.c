@@ -118,8 +118,21 @@ void placement_init(struct placement *placement, struct planner *planner,
                     const struct service_tasks *service)
 {
     check(service->service);
-    *placement = (struct placement){.planner = planner, .service = service};
-    demand_init(&placement->demand, &planner->lookup, service->service);
+    *placement = (struct placement){
+        .planner = planner, .service = service, .revision = service->service->revision};
+    demand_init(&placement->demand, &planner->lookup, service->service, &service->service->spec);
+}
+
+void placement_set_revision(struct placement *placement, int64_t revision)
+{
+    const struct lookup *lookup = &placement->planner->lookup;
+    const struct service *service = placement->service->service;
+    if (revision == placement->revision)
+        return;
+    placement->revision = revision;
+    demand_init(&placement->demand, lookup, service, lookup_revision(lookup, service, revision));
+    if (placement->filtered)
+        filter_all(placement);
 }
 
 void placement_release(struct placement *placement)

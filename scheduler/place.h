@@ -24,6 +24,7 @@ struct placement {
     struct planner *planner;
     const struct service_tasks *service;
     struct demand demand;
+    int64_t revision;          /* that @demand is of */
     bool filtered;             /* what follows is set: it is made when first asked for */
     struct node_ledger **heap; /* pages of the nodes that fit */
     size_t heap_n;
@@ -37,6 +38,9 @@ struct placement {
  */
 void placement_init(struct placement *placement, struct planner *planner,
                     const struct service_tasks *service);
+
+/* Let the next replicas be of @revision, whose spec must be known. At first it is the service's. */
+void placement_set_revision(struct placement *placement, int64_t revision);
 
 /* Free the memory. */
 void placement_release(struct placement *placement);

@@ -91,12 +91,13 @@ void planner_rollout(struct planner *planner, const struct service *service,
     va_end(args);
 }
 
-void planner_create(struct planner *planner, const struct service *service, int64_t slot,
-                    int64_t node_id, bool beside, bool hold)
+void planner_create(struct planner *planner, const struct service *service, int64_t revision,
+                    int64_t slot, int64_t node_id, bool beside, bool hold)
 {
     struct step *step = add_step(planner, STEP_CREATE, service);
     step->slot = slot;
     step->node_id = node_id;
+    step->revision = revision == service->revision ? 0 : revision;
     step->beside = beside;
     step->hold = hold;
     if (service_is_companion(service))

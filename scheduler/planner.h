@@ -27,10 +27,10 @@ void planner_remove(struct planner *planner, const struct service *service, cons
 /* Forget @service. */
 void planner_remove_service(struct planner *planner, const struct service *service);
 
-/* Place @slot of @service on @node_id. @beside: next to the task that it has. @hold: it gets ready
- * and waits to be released. A slot of a companion has its host. */
-void planner_create(struct planner *planner, const struct service *service, int64_t slot,
-                    int64_t node_id, bool beside, bool hold);
+/* Place a task of @revision for @slot of @service on @node_id. @beside: next to the task that it
+ * has. @hold: it gets ready and waits to be released. A slot of a companion has its host. */
+void planner_create(struct planner *planner, const struct service *service, int64_t revision,
+                    int64_t slot, int64_t node_id, bool beside, bool hold);
 
 /* As planner_create(), of a run of a job. */
 void planner_create_of(struct planner *planner, const struct service *service,

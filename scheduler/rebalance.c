@@ -5,6 +5,7 @@
 #include "scheduler/companion.h"
 #include "scheduler/filter.h"
 #include "scheduler/quota_cap.h"
+#include "scheduler/replace.h"
 #include "scheduler/site_cut.h"
 #include "scheduler/slot_home.h"
 #include "scheduler/spread.h"
@@ -106,14 +107,15 @@ static bool gains(const struct view *view, const struct service *service,
 }
 
 /* The healthy task of @service on @node_id that moves: the one of the highest slot. */
-static const struct task *pick(const struct view *view, const struct service_tasks *service,
+static const struct task *pick(const struct planner *planner, const struct service_tasks *service,
                                int64_t node_id)
 {
     for (size_t i = service->n; i-- > 0;) {
         const struct task *task = service->tasks[i];
-        if (task->node_id == node_id && task->desired == DESIRED_RUN && task_is_healthy(task) &&
+        if (task->node_id == node_id && task->desired == DESIRED_RUN &&
+            replace_is_unnoticed(planner, service, task) &&
             !task_is_outdated(service->service, task) &&
-            !slot_has_data(view, service->service, task->slot))
+            !slot_has_data(planner->view, service->service, task->slot))
             return task;
     }
     return NULL;
@@ -180,7 +182,7 @@ static bool spread_one(struct planner *planner, const struct service_tasks *serv
             continue;
         int order = from ? spread_compare(&spread, i, place_of(planner, from)) : 1;
         const struct task *here = order > 0 || (order == 0 && page->own > from->own)
-                                      ? pick(planner->view, service, page->node->id)
+                                      ? pick(planner, service, page->node->id)
                                       : NULL;
         if (here) {
             from = page;
@@ -203,7 +205,7 @@ static bool move_one(struct planner *planner, const struct service_tasks *servic
     if (!quota_fits_twice(planner->view, service->service->id)) /* it would have to stop first */
         return false;
     ledger_focus(&planner->ledger, &planner->lookup, service);
-    demand_init(&demand, &planner->lookup, service->service);
+    demand_init(&demand, &planner->lookup, service->service, &service->service->spec);
     if (service->service->spec.spread_n > 0)
         return spread_one(planner, service, &demand);
     const struct node_ledger *to = best_target(planner, &demand);
@@ -215,7 +217,7 @@ static bool move_one(struct planner *planner, const struct service_tasks *servic
              (page->own == from->own && page->tasks > from->tasks)))
             from = page;
     }
-    const struct task *task = from ? pick(planner->view, service, from->node->id) : NULL;
+    const struct task *task = from ? pick(planner, service, from->node->id) : NULL;
     if (!task)
         return false;
     planner_move(planner, service->service, task, to->node->id, "%s has more free capacity",

@@ -8,11 +8,11 @@
 
 #include "scheduler/affinity_explain.h"
 #include "scheduler/elsewhere.h"
-#include "scheduler/fill.h"
 #include "scheduler/jobs.h"
 #include "scheduler/misplaced.h"
 #include "scheduler/planner.h"
 #include "scheduler/rebalance.h"
+#include "scheduler/replace.h"
 #include "scheduler/replication.h"
 #include "scheduler/single.h"
 #include "scheduler/slots.h"
@@ -58,9 +58,9 @@ static void plan_service(struct planner *planner, const struct service_tasks *se
     struct slots slots;
     placement_init(&placement, planner, service);
     slots_init(&slots, planner, service, &placement);
-    fill_slots(&slots);
+    replace_missing(&slots);
     update_step(&slots);
-    fill_slots(&slots);
+    replace_missing(&slots);
     slots_release(&slots);
     placement_release(&placement);
 }

@@ -74,6 +74,7 @@ struct view {
     size_t volumes_n;
     bool paths_reported; /* false: some nodes are too old for that, and host paths are ignored */
     bool upgrading;      /* some nodes are too old to say which tasks have data (patience.h) */
+    bool starts_old_revisions; /* all nodes can create a task of an earlier revision */
     const struct host_path *paths;
     size_t paths_n;
     const struct network *networks; /* no plan depends on them: for node/status */
@@ -142,10 +143,10 @@ struct step {
     int64_t slot;
     int64_t node_id;
     int64_t task_id;
-    bool lost;   /* STEP_REMOVE: its node is gone */
-    bool beside; /* STEP_CREATE: the slot's task runs on for now */
-    bool hold;   /* STEP_CREATE: it gets ready, and starts when it is released */
-    int64_t revision;
+    bool lost;        /* STEP_REMOVE: its node is gone */
+    bool beside;      /* STEP_CREATE: the slot's task runs on for now */
+    bool hold;        /* STEP_CREATE: it gets ready, and starts when it is released */
+    int64_t revision; /* STEP_CREATE: an earlier one; 0: the service's */
     enum rollout_state rollout;
     int64_t job_id;       /* STEP_CREATE: the run it is of */
     int64_t network_task; /* STEP_CREATE: the task that it runs beside; 0: none */

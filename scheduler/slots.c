@@ -3,7 +3,7 @@
 
 #include "scheduler/companion.h"
 #include "scheduler/patience.h"
-#include "scheduler/quota_cap.h"
+#include "scheduler/replace.h"
 #include "scheduler/replication.h"
 #include "scheduler/single.h"
 #include "scheduler/slot_home.h"
@@ -13,10 +13,6 @@
 #include "base/base.h"
 #include "scheduler/ordered.h"
 #include "store/task_standing.h"
-
-enum {
-    MOVED_STEADY_MS = 1000, /* what ran elsewhere has less to show */
-};
 
 const struct service *slots_service(const struct slots *slots)
 {
@@ -109,58 +105,53 @@ bool slots_is_leaving(const struct slots *slots, const struct task *task, const 
     return !stays && leaving && node->status == NODE_UP && !task_is_terminal(task->state);
 }
 
-void slots_why_leaving(const struct task *task, const struct node *node, char *out, size_t size)
-{
-    if (node->availability == AVAILABLE_DRAIN)
-        snprintf(out, size, "node %s is draining", str_or_empty(node->name));
-    else
-        snprintf(out, size, "moves: %s", str_or_empty(task->move_reason));
-}
-
-/* True when it is reached by a fixed address alone, with none of the service in front: so it is on
- * a macvlan. Two tasks with one address and MAC leave switches pointing at the one that ends. */
-static bool has_bare_address(const struct service *service)
-{
-    for (size_t i = 0; i < service->reserved_n; i++) {
-        bool bare = *str_or_empty(service->reserved[i].address) != '\0';
-        for (size_t k = 0; k < service->addresses_n; k++)
-            bare &= service->addresses[k].network_id != service->reserved[i].network_id;
-        if (bare)
-            return true;
-    }
-    return false;
-}
-
 bool slots_has_data(const struct slots *slots, const struct slot *slot)
 {
     return slot_has_data(slots->planner->view, slots_service(slots), slot->id);
 }
 
-bool slots_exclude(const struct slots *slots)
+static bool may_stay(const struct task *task, const struct node *node)
 {
-    const struct spec *spec = &slots_service(slots)->spec;
-    return spec->options.network_host || spec->single || spec->stateful.on ||
-           has_bare_address(slots_service(slots)) || service_is_companion(slots_service(slots));
+    return node->status == NODE_UP && node->availability != AVAILABLE_DRAIN && task->move_to == 0;
 }
 
-/* True when @task, on @node, is where it may stay, for the revision that is wanted. */
-static bool is_settled(const struct slots *slots, const struct task *task, const struct node *node)
+/* True when @next, on @next_node, is there to take over from @old. */
+static bool follows(const struct slots *slots, const struct task *next,
+                    const struct node *next_node, const struct task *old,
+                    const struct node *old_node)
 {
-    return node->status == NODE_UP && node->availability != AVAILABLE_DRAIN && task->move_to == 0 &&
-           is_current(slots, task);
+    const bool leaves = slots_is_leaving(slots, old, old_node);
+    if (!may_stay(next, next_node))
+        return false;
+    if (!is_current(slots, next))
+        return leaves && next->id > old->id;
+    return leaves || (!is_current(slots, old) && old_node->status == NODE_UP);
 }
 
-/* True when @task, on @node, is there until something follows it: it leaves its node, or a newer
- * revision is wanted. */
-static bool is_passing(const struct slots *slots, const struct task *task, const struct node *node)
+/* True when @next must make room for a task of another revision in @slot. One of a rollout that is
+ * held back stays until then, because it shows what went wrong. */
+static bool is_in_the_way(const struct slots *slots, const struct slot *slot,
+                          const struct task *next)
 {
-    return slots_is_leaving(slots, task, node) ||
-           (!is_current(slots, task) && node->status == NODE_UP);
+    const bool is_needed = !slot->task || slot->node->status != NODE_UP ||
+                           slots_is_leaving(slots, slot->task, slot->node);
+    return next->revision != replace_revision(slots, slot) &&
+           (is_needed || !is_current(slots, next));
+}
+
+/* True when @old keeps its slot for as long as @next does not serve. */
+static bool is_preferred(const struct slots *slots, const struct task *old, const struct task *next)
+{
+    return task_is_healthy(old) ||
+           (slots->held_back && old->revision < next->revision && !task_is_terminal(old->state));
 }
 
 /* True when @a deserves the slot more than @b. */
 static bool keeps_slot(const struct slots *slots, const struct task *a, const struct task *b)
 {
+    const struct lookup *lookup = &slots->planner->lookup;
+    if (companion_stays(lookup, a) != companion_stays(lookup, b))
+        return companion_stays(lookup, a);
     if (is_current(slots, a) != is_current(slots, b))
         return is_current(slots, a);
     if (task_is_healthy(a) != task_is_healthy(b))
@@ -188,70 +179,49 @@ static void end_surplus(struct slots *slots, const struct task *task, const stru
                     str_or_empty(node->name));
 }
 
-/* True when @successor may take over from @leaving, which serves. Without a health check it has to
- * have run for a moment: what ends at once would leave nobody. */
-static bool has_proved_itself(struct slots *slots, const struct task *successor,
-                              const struct task *leaving)
-{
-    if (!task_is_healthy(successor))
-        return successor->state == TASK_COMPLETE;
-    if (successor->health != HEALTH_NONE)
-        return true;
-    int64_t steady_ms = MOVED_STEADY_MS;
-    if (!is_current(slots, leaving)) {
-        int64_t monitor_ms = rollout_policy(slots_service(slots))->monitor_ms;
-        bool shorter = monitor_ms > 0 && monitor_ms < ROLLOUT_MONITOR_MS;
-        steady_ms = shorter ? monitor_ms : ROLLOUT_MONITOR_MS;
-    }
-    /* Its node says since when it runs, by a clock that may be behind. */
-    int64_t since_ms =
-        successor->state_ms > successor->created_ms ? successor->state_ms : successor->created_ms;
-    if (slots->planner->view->now_ms - since_ms >= steady_ms)
-        return true;
-    planner_wake(slots->planner, since_ms + steady_ms);
-    return false;
-}
-
 /* The slot has a task and here is another, on @node: true when one of them is to take over from the
  * other, and that is seen to. */
 static bool share(struct slots *slots, struct slot *slot, const struct task *task,
                   const struct node *node)
 {
-    bool first = is_passing(slots, slot->task, slot->node) && is_settled(slots, task, node);
-    bool second = is_passing(slots, task, node) && is_settled(slots, slot->task, slot->node);
-    if (!first && !second)
+    const struct service *service = slots_service(slots);
+    bool first = follows(slots, task, node, slot->task, slot->node);
+    if (!first && !follows(slots, slot->task, slot->node, task, node))
         return false;
     const struct task *successor = first ? task : slot->task;
     const struct node *target = first ? node : slot->node;
-    const struct task *leaving = first ? slot->task : task;
-    const struct node *left = first ? slot->node : node;
-    if (!task_is_healthy(leaving) || slots_has_data(slots, slot) ||
-        has_proved_itself(slots, successor, leaving)) {
-        if (is_current(slots, leaving))
-            planner_end(slots->planner, slots_service(slots), leaving, "moved to %s",
+    if (!first) {
+        slot->task = task;
+        slot->node = node;
+    }
+    if (!is_preferred(slots, slot->task, successor) || slots_has_data(slots, slot) ||
+        replace_is_ready(slots, successor, slot->task)) {
+        if (successor->revision == slot->task->revision)
+            planner_end(slots->planner, service, slot->task, "moved to %s",
                         str_or_empty(target->name));
         else
-            planner_end(slots->planner, slots_service(slots), leaving,
-                        "update to revision %" PRId64, slots_service(slots)->revision);
+            planner_end(slots->planner, service, slot->task, "update to revision %" PRId64,
+                        successor->revision);
         slot->task = successor;
         slot->node = target;
         slot->blocked = true;
-        return true;
+    } else if (is_in_the_way(slots, slot, successor)) {
+        planner_end(slots->planner, service, successor, "no longer needed as a replacement");
+        slot->blocked = true;
+    } else {
+        slot->successor = successor;
     }
-    slot->task = leaving;
-    slot->node = left;
-    slot->successor = successor;
     return true;
 }
 
 /* True when @old, of a former revision, is to go on though @new is there: that one has yet to show
- * that it serves, and leaves its own node before it could take over. */
+ * that it serves, and one of them leaves its node or is lost before it could. */
 static bool outlasts(struct slots *slots, const struct task *old, const struct node *old_node,
                      const struct task *new, const struct node *new_node)
 {
-    return !is_current(slots, old) && is_current(slots, new) && old_node->status == NODE_UP &&
-           task_is_healthy(old) &&
-           (new_node->status != NODE_UP || !has_proved_itself(slots, new, old));
+    return !is_current(slots, old) && is_current(slots, new) &&
+           (old_node->status == NODE_UP || slots->held_back) && is_preferred(slots, old, new) &&
+           (new_node->status != NODE_UP || !replace_is_ready(slots, new, old));
 }
 
 /* @task, on @node, gets ready to follow what is in its slot. */
@@ -260,8 +230,8 @@ static void seat_held(struct slots *slots, const struct task *task, const struct
     struct slot *slot = slot_of(slots, task);
     if (!slot)
         end_surplus(slots, task, node);
-    else if (!is_settled(slots, task, node) || !companion_stays(&slots->planner->lookup, task) ||
-             slot->has_behind)
+    else if (!may_stay(task, node) || is_in_the_way(slots, slot, task) ||
+             !companion_stays(&slots->planner->lookup, task) || slot->has_behind)
         planner_end(slots->planner, slots_service(slots), task,
                     "no longer needed as a replacement");
     else if (slot->held)
@@ -316,14 +286,20 @@ static void seat(struct slots *slots, const struct task *task, const struct node
 static void sort_task(struct slots *slots, const struct task *task)
 {
     struct planner *planner = slots->planner;
+    struct slot *slot = slot_of(slots, task);
     size_t place;
     if (!lookup_node(&planner->lookup, task->node_id, &place)) {
-        if (!hold_lease(slots, slot_of(slots, task),
-                        task)) /* else its row stays until that is over */
+        /* Its row is the proof that the work is done. */
+        if (slot && task->state == TASK_COMPLETE && task->desired == DESIRED_RUN &&
+            is_current(slots, task))
+            slot->completed = true;
+        else if (!hold_lease(slots, slot, task)) /* else its row stays until that is over */
             planner_remove(planner, slots_service(slots), task, true);
         return;
     }
     const struct node *node = &planner->view->nodes[place];
+    if (slot && task->desired == DESIRED_END && task->run > 0)
+        slot->former = task;
     if (task->desired == DESIRED_RUN) {
         seat(slots, task, node);
     } else if (task->desired == DESIRED_READY) {
@@ -331,7 +307,6 @@ static void sort_task(struct slots *slots, const struct task *task)
     } else if (task_is_terminal(task->state)) {
         planner_remove(planner, slots_service(slots), task, false);
     } else {
-        struct slot *slot = slot_of(slots, task);
         hold_lease(slots, slot, task);
         if (slot)
             slot->blocked |= node->status == NODE_UP;
@@ -352,6 +327,7 @@ static void vacate(struct slots *slots, struct slot *slot, const char *reason)
         (slot->node->status != NODE_UP && !ordered_may_still_run(slots, task, slot->node) &&
          !single_holds(slots->planner, slots_service(slots), task));
     slot->state = stopped && !slot->blocked ? SLOT_MISSING : SLOT_ENDING;
+    slot->former = task;
     slot->task = NULL;
     slot->node = NULL;
 }
@@ -361,7 +337,7 @@ static void judge(struct slots *slots, struct slot *slot, const struct node *nod
 {
     const struct task *task = slot->task;
     char reason[sizeof(((struct step *)0)->reason)];
-    if (!slot->wanted) {
+    if (!slot->wanted || (slot->completed && !task)) {
         slot->state = SLOT_CLOSED;
     } else if (!task) {
         bool closed = node && (node->status != NODE_UP || node->availability != AVAILABLE_ACTIVE);
@@ -413,6 +389,7 @@ void slots_init(struct slots *slots, struct planner *planner, const struct servi
         list_nodes(slots);
     else
         list_replicas(slots);
+    slots->held_back = rollout_is_held_back(slots);
     for (size_t i = 0; i < service->n; i++)
         sort_task(slots, service->tasks[i]);
     for (size_t i = 0; i < slots->n; i++) {
@@ -432,58 +409,12 @@ void slots_release(struct slots *slots)
     *slots = (struct slots){0};
 }
 
-bool slots_overlap(const struct slots *slots, const struct slot *slot)
+struct unplaced *slots_note_wait(struct slots *slots, const struct slot *slot,
+                                 const char *waits_for)
 {
-    return !slots_are_nodes(slots) && !slots_exclude(slots) && task_is_healthy(slot->task) &&
-           !slots_has_data(slots, slot) &&
-           quota_fits_twice(slots->planner->view, slots_service(slots)->id);
-}
-
-/* Where the task of @slot is told to go. A node that does not fit is said, and it stays. */
-static bool take_told(struct slots *slots, const struct slot *slot, int64_t *ret_node_id)
-{
-    struct planner *planner = slots->planner;
-    const struct task *task = slot->task;
-    size_t place;
-    if (!lookup_node(&planner->lookup, task->move_to, &place)) {
-        planner_move(planner, slots_service(slots), task, 0, "its node was removed");
-        return false;
-    }
-    struct node_ledger *page = &planner->ledger.nodes[place];
-    enum refusal refusal = placement_take_told(slots->placement, page);
-    if (refusal != REFUSED_MAX) {
-        planner_move(planner, slots_service(slots), task, 0, "%s %s",
-                     str_or_empty(page->node->name), refusal_text_of_one(refusal));
-        return false;
-    }
-    *ret_node_id = task->move_to;
-    return true;
-}
-
-bool slots_succeed(struct slots *slots, struct slot *slot, bool hold)
-{
-    int64_t node_id = slot->id;
-    int64_t refused[REFUSED_MAX] = {0};
-    bool found;
-    check(slot->state == SLOT_HELD && !slot->successor && !slot->held);
-    if (slots_lacks_host(slots, slot) || slot->has_behind) /* a slot has two tasks at most */
-        return false;
-    if (slots_node_of(slots, slot, &node_id))
-        found = placement_take_on(slots->placement, node_id, refused);
-    else if (slot->task->move_to > 0 && slot->node->availability != AVAILABLE_DRAIN)
-        found = take_told(slots, slot, &node_id);
-    else if (!slots_is_leaving(slots, slot->task, slot->node) && slots_has_data(slots, slot))
-        found = placement_take_again(slots->placement, slot->node->id, &node_id);
-    else
-        found = placement_take_after(slots->placement, slot->node->id, hold,
-                                     slot->task->move_to == 0, &node_id);
-    if (!found && slot->task->move_to < 0)
-        planner_move(slots->planner, slots_service(slots), slot->task, 0,
-                     "no other node is suitable");
-    if (!found)
-        return false;
-    planner_create(slots->planner, slots_service(slots), slot->id, node_id, true, hold);
-    return true;
+    struct unplaced *unplaced = planner_unplaced(slots->planner, slots_service(slots), slot->id);
+    str_fill(unplaced->waits_for, sizeof(unplaced->waits_for), waits_for);
+    return unplaced;
 }
 
 void slots_end(struct slots *slots, struct slot *slot, const char *reason)

@@ -40,7 +40,9 @@ struct slot {
     const struct node *node;      /* where that is */
     const struct task *successor; /* of a task that is to go: on its way up beside it */
     const struct task *held;      /* what is to follow: gets ready, and waits to be released */
+    const struct task *former;    /* the last one that has run and is to end */
     bool wanted;
+    bool completed;              /* its task has completed on a node that is gone */
     const struct task *lease_of; /* of a single service: it may still run on a node that is lost */
     bool blocked;                /* a former task has yet to stop */
     bool has_behind;             /* another task stays beside the old host (companion_is_behind) */
@@ -52,6 +54,8 @@ struct slots {
     struct placement *placement;
     struct slot *list;
     size_t n;
+    bool held_back;        /* the service's revision may not spread (rollout_is_held_back()) */
+    size_t ordered_cursor; /* see ordered_holds_start() */
 };
 
 /* Sort the tasks of @service, which is not removed, into its slots. Writes the steps that need no
@@ -64,25 +68,15 @@ void slots_init(struct slots *slots, struct planner *planner, const struct servi
 /* Free the memory. */
 void slots_release(struct slots *slots);
 
-/* True when the task of @slot, which is HELD and leaves its node, should serve until a successor
- * does. */
-bool slots_overlap(const struct slots *slots, const struct slot *slot);
-
 /* True when @slot has slot volumes (slot_home.h), so that its tasks never overlap. */
 bool slots_has_data(const struct slots *slots, const struct slot *slot);
-
-/* Create a successor beside the task of @slot, held or not; where task.move_to says if it does.
- * Returns false when no node fits. */
-bool slots_succeed(struct slots *slots, struct slot *slot, bool hold);
 
 /* True when @task, on @node, has to leave it: of a replicated service. */
 bool slots_is_leaving(const struct slots *slots, const struct task *task, const struct node *node);
 
-/* Why it does, to @out. */
-void slots_why_leaving(const struct task *task, const struct node *node, char *out, size_t size);
-
-/* True when two tasks of the service cannot run on one node, or never at once. */
-bool slots_exclude(const struct slots *slots);
+/* Note that @slot waits for @waits_for. The note is valid until the next one. */
+struct unplaced *slots_note_wait(struct slots *slots, const struct slot *slot,
+                                 const char *waits_for);
 
 /* End the task of @slot, which is HELD, for the reason given. */
 void slots_end(struct slots *slots, struct slot *slot, const char *reason);

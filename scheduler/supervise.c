@@ -5,6 +5,8 @@
 
 #include "base/base.h"
 #include "store/held_task.h"
+#include "store/run_once.h"
+#include "store/task_standing.h"
 #include "store/task_summary.h"
 
 #include <sys/param.h>
@@ -82,10 +84,14 @@ static int64_t later(int64_t ms, int64_t by_ms)
 static bool on_failure(struct slots *slots, const char *reason)
 {
     const struct service *service = slots_service(slots);
+    const struct view *view = slots->planner->view;
     enum update_failure failure = rollout_policy(service)->failure;
     bool back = service->rollout == ROLLOUT_ROLLING_BACK;
     if (failure == FAILURE_PAUSE && str_equal(service->cause, CAUSE_AUTO_UPDATE))
         failure = FAILURE_ROLLBACK;
+    if (failure == FAILURE_ROLLBACK &&
+        service_is_migration(service, view->services, view->services_n))
+        failure = FAILURE_PAUSE;
     if (failure == FAILURE_CONTINUE)
         return true;
     if (back)
@@ -101,6 +107,29 @@ static bool too_many_failed(const struct slots *slots, const struct rollout_tall
 {
     int64_t allowed = rollout_policy(slots_service(slots))->max_failure_permille;
     return tally->failed > 0 && tally->slots > 0 && tally->failed * 1000 / tally->slots > allowed;
+}
+
+bool rollout_is_held_back(const struct slots *slots)
+{
+    const struct planner *planner = slots->planner;
+    const struct service *service = slots_service(slots);
+    struct rollout_tally tally = {0};
+    char waits_for[WAITS_FOR_BYTES];
+    if (!is_going(service))
+        return rollout_is_paused(service);
+    for (size_t i = 0; i < slots->n; i++)
+        tally.slots += slots->list[i].wanted;
+    for (size_t i = 0; i < slots->service->n; i++) {
+        const struct task *task = slots->service->tasks[i];
+        size_t place;
+        if (task->desired != DESIRED_END && !task_is_outdated(service, task) &&
+            lookup_node(&planner->lookup, task->node_id, &place) &&
+            planner->view->nodes[place].status == NODE_UP)
+            supervise_count(&tally, task, planner->view->now_ms);
+    }
+    return (rollout_policy(service)->failure != FAILURE_CONTINUE &&
+            too_many_failed(slots, &tally)) ||
+           !depends_let_update(&planner->lookup, slots->service, waits_for);
 }
 
 static bool finish(struct slots *slots, const struct rollout_tally *tally)
@@ -147,6 +176,8 @@ bool supervise(struct slots *slots, const struct rollout_tally *tally)
         since = tally->newest_ms;
     if (!tally->started)
         since = MAX(since, depends_progress_ms(&planner->lookup, slots->service));
+    if (tally->migrating) /* that takes as long as it takes */
+        since = INT64_MAX;
     int64_t at_ms = later(since, deadline ? deadline : ROLLOUT_DEADLINE_MS);
     if (tally->patience_ms > 0)
         planner_wake(planner, tally->patience_ms);

@@ -30,6 +30,7 @@ struct rollout_tally {
     int64_t newest_ms;          /* when the last of the new revision changed its state */
     bool started;               /* there are tasks of the new revision */
     bool outdated;              /* slots with a task of an older one */
+    bool migrating;             /* one of those has to finish first */
     const struct task *culprit; /* one of the failed */
     int64_t patience_ms; /* when a held task that is not ready has failed; 0: there is none */
 };
@@ -42,6 +43,10 @@ const struct update_policy *rollout_policy(const struct service *service);
 
 /* True while the rollout of @service takes no steps: it is paused. */
 bool rollout_is_paused(const struct service *service);
+
+/* True while the revision of the service of @slots must get no more tasks: its rollout is paused,
+ * has just failed, or waits for a dependency. The slots must be listed, but need not be sorted. */
+bool rollout_is_held_back(const struct slots *slots);
 
 /* Write the step to the rollout's next state, if it is due, and when to look again. Returns false
  * when the rollout may not go on for now. */

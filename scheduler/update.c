@@ -2,11 +2,13 @@
 #include "scheduler/update.h"
 
 #include "scheduler/depends.h"
-#include "scheduler/fill.h"
+#include "scheduler/replace.h"
 #include "scheduler/supervise.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "scheduler/ordered.h"
+#include "store/task_serving.h"
 #include "store/task_standing.h"
 
 enum {
@@ -20,6 +22,8 @@ struct progress {
     struct slot **todo; /* slots with a task to replace */
     size_t todo_n;
     int64_t steady_ms; /* when the first new task that serves counts as steady; 0: none serves */
+    const struct task
+        *opening; /* of the tasks that stay and have closed ports, the one with the fewest open */
 };
 
 static bool is_outdated(const struct slots *slots, const struct slot *slot)
@@ -30,6 +34,12 @@ static bool is_outdated(const struct slots *slots, const struct slot *slot)
 static bool is_leaving(const struct slots *slots, const struct slot *slot)
 {
     return slots_is_leaving(slots, slot->task, slot->node);
+}
+
+static bool is_routine_wait(int reason)
+{
+    return reason == REASON_READY || reason == REASON_WAITING_FOR_LEASE ||
+           reason == REASON_WAITING_FOR_DEPENDENCY || reason == REASON_WAITING_FOR_DATA;
 }
 
 /* True when @task was placed and has neither come up nor gone wrong yet. */
@@ -46,6 +56,7 @@ static bool is_starting(const struct task *task)
     case TASK_RUNNING:
         return task->health == HEALTH_STARTING;
     case TASK_WAITING:
+        return task->run == 0 && task->attempts == 0 && is_routine_wait(reason_parse(task->reason));
     case TASK_COMPLETE:
     case TASK_FAILED:
     case TASK_ENDED:
@@ -61,25 +72,37 @@ static void note_serving(struct progress *progress, const struct task *task)
         progress->steady_ms = steady_ms;
 }
 
+static void note_opening(struct progress *progress, const struct task *task)
+{
+    if (task->ports.closed > 0 &&
+        (!progress->opening || task->ports.open <= progress->opening->ports.open))
+        progress->opening = task;
+}
+
 static void survey_held(struct slots *slots, struct progress *progress, struct slot *slot)
 {
     int64_t now_ms = slots->planner->view->now_ms;
     bool outdated = is_outdated(slots, slot);
     bool leaving = is_leaving(slots, slot);
     progress->tally.outdated |= outdated;
+    progress->tally.migrating |= outdated && replace_must_wait(slots, slot);
     if (slot->successor || slot->held) {
+        const struct task *next = slot->successor ? slot->successor : slot->held;
         progress->tally.moving++;
-        supervise_count(&progress->tally, slot->successor ? slot->successor : slot->held, now_ms);
+        if (!task_is_outdated(slots_service(slots), next))
+            supervise_count(&progress->tally, next, now_ms);
         return;
     }
     if (!outdated) {
         supervise_count(&progress->tally, slot->task, now_ms);
         note_serving(progress, slot->task);
     }
-    if (!outdated && !leaving) {
+    if (!leaving && (!outdated || slots->held_back)) {
         progress->starting += is_starting(slot->task);
-        return;
+        note_opening(progress, slot->task);
     }
+    if (!outdated && !leaving)
+        return;
     if (!progress->todo)
         progress->todo = mem_alloc(slots->n, sizeof(struct slot *));
     progress->todo[progress->todo_n++] = slot;
@@ -118,14 +141,6 @@ static int compare_urgency_down(const void *a, const void *b)
     return alike ? compare_urgency(b, a) : compare_urgency(a, b);
 }
 
-static struct unplaced *note_wait(struct slots *slots, const struct slot *slot,
-                                  const char *waits_for)
-{
-    struct unplaced *unplaced = planner_unplaced(slots->planner, slots_service(slots), slot->id);
-    str_fill(unplaced->waits_for, sizeof(unplaced->waits_for), waits_for);
-    return unplaced;
-}
-
 /* --- steps ----------------------------------------------------------------------------------- */
 
 /* A program that exits at once runs for a moment, which is enough for the next step. So the last
@@ -153,9 +168,11 @@ static bool may_roll(struct slots *slots, const struct progress *progress)
         return false;
     char waits_for[WAITS_FOR_BYTES];
     if (!depends_let_update(&planner->lookup, slots->service, waits_for)) {
-        note_wait(slots, progress->todo[0], waits_for);
+        slots_note_wait(slots, progress->todo[0], waits_for);
         return false;
     }
+    if (slots->held_back)
+        return false;
     int64_t at_ms = INT64_MAX;
     if (!tally->started || policy->delay_ms <= 0)
         return !keeps_last_task(slots, progress);
@@ -167,39 +184,22 @@ static bool may_roll(struct slots *slots, const struct progress *progress)
     return false;
 }
 
-/* Have the task in @slot leave its node. Returns false when it has to wait. */
-static bool move(struct slots *slots, struct slot *slot)
+/* True when the task of @slot listens, and one that was replaced before it does not yet. A drain
+ * goes on once that is reported as a problem; a rollout waits until its deadline. */
+static bool waits_for_ports(struct slots *slots, const struct progress *progress,
+                            const struct slot *slot)
 {
-    char reason[sizeof(((struct step *)0)->reason)];
-    bool told = slot->task->move_to != 0 && slot->node->availability != AVAILABLE_DRAIN;
-    bool overlap = slots_overlap(slots, slot);
-    if (overlap && slot->blocked)
+    const struct task *opening = progress->opening;
+    char waits_for[WAITS_FOR_BYTES];
+    if (!opening || !task_is_healthy(slot->task) || task_listens_like(opening, slot->task))
         return false;
-    if (!slot->blocked && slots_succeed(slots, slot, !overlap))
+    if (opening->problem.port == 0)
         return true;
-    if (told)
-        return false; /* it stays until there is room */
-    slots_why_leaving(slot->task, slot->node, reason, sizeof(reason));
-    slots_end(slots, slot, reason);
-    return true;
-}
-
-/* Have a task of the new revision follow the one in @slot. Returns false when it has to wait. */
-static bool roll(struct slots *slots, struct slot *slot)
-{
-    const struct service *service = slots_service(slots);
-    char reason[sizeof(((struct step *)0)->reason)];
-    bool over = task_is_terminal(slot->task->state);
-    bool start_first = rollout_policy(service)->order == ORDER_START_FIRST &&
-                       !slots_exclude(slots) && !slots_has_data(slots, slot);
-    if (!over && slot->blocked)
+    if (is_leaving(slots, slot))
         return false;
-    if (!over && slots_succeed(slots, slot, !start_first))
-        return true;
-    if (!fill_can_follow(slots, slot))
-        return false;
-    snprintf(reason, sizeof(reason), "update to revision %" PRId64, service->revision);
-    slots_end(slots, slot, reason);
+    snprintf(waits_for, sizeof(waits_for), "%.32s.%" PRId64 " to listen on port %" PRId64,
+             str_or_empty(opening->service), opening->slot, opening->problem.port);
+    slots_note_wait(slots, slot, waits_for);
     return true;
 }
 
@@ -212,52 +212,21 @@ static void replace(struct slots *slots, const struct progress *progress, bool g
     int64_t left_leaving = left - progress->starting;
     for (size_t i = 0; i < progress->todo_n && left > 0; i++) {
         struct slot *slot = progress->todo[i];
-        if ((may || is_leaving(slots, slot)) && ordered_holds_stop(slots, slot))
+        if (!may && !is_leaving(slots, slot))
+            continue;
+        if (ordered_holds_stop(slots, slot) || waits_for_ports(slots, progress, slot))
             break;
         if (is_leaving(slots, slot)) {
             /* Others may never become ready, and one that is not ready itself is not missed. */
             bool is_idle =
                 slots_service(slots)->spec.health.readiness && !task_is_healthy(slot->task);
-            if ((left_leaving <= 0 && !is_idle) || !move(slots, slot))
+            if ((left_leaving <= 0 && !is_idle) || !replace_task(slots, slot, REPLACE_MOVE))
                 continue;
-        } else if (!may || !roll(slots, slot)) {
+        } else if (!replace_task(slots, slot, REPLACE_UPDATE)) {
             continue;
         }
         left--;
         left_leaving--;
-    }
-}
-
-/* What got ready takes the place of the task it was made for. */
-static void hand_over(struct slots *slots)
-{
-    const struct service *service = slots_service(slots);
-    char reason[sizeof(((struct step *)0)->reason)];
-    for (size_t i = 0; i < slots->n; i++) {
-        struct slot *slot = &slots->list[i];
-        if (slot->state != SLOT_HELD || !slot->held)
-            continue;
-        bool over = task_is_terminal(slot->task->state);
-        if (!slot->held->ready && !over) {
-            const char *why = slot->held->message;
-            char waits_for[sizeof(((struct unplaced *)0)->waits_for)];
-            /* The command lines of 0.8.0 and 0.9.0 match this text. */
-            snprintf(waits_for, sizeof(waits_for), "its successor to be ready%s%.60s",
-                     *str_or_empty(why) ? ": " : "", str_or_empty(why));
-            note_wait(slots, slot, waits_for)->waits_for_successor = !*str_or_empty(why);
-            continue;
-        }
-        if (ordered_holds_stop(slots, slot)) {
-            /* It would take the turn of the replica that has failed since. */
-            planner_end(slots->planner, service, slot->held, "another replica is not healthy");
-            slot->held = NULL;
-            continue;
-        }
-        if (is_outdated(slots, slot))
-            snprintf(reason, sizeof(reason), "update to revision %" PRId64, service->revision);
-        else
-            slots_why_leaving(slot->task, slot->node, reason, sizeof(reason));
-        slots_end(slots, slot, reason);
     }
 }
 
@@ -273,13 +242,12 @@ void update_step(struct slots *slots)
         free(progress.todo);
         return;
     }
-    if (goes_on)
-        hand_over(slots);
+    replace_hand_over(slots);
     if (progress.todo_n > 0) {
         qsort(progress.todo, progress.todo_n, sizeof(*progress.todo),
               slots_service(slots)->spec.stateful.on ? compare_urgency_down : compare_urgency);
         if (rollout_is_paused(slots_service(slots)) && progress.tally.outdated)
-            note_wait(slots, progress.todo[0], "its paused rollout to resume");
+            slots_note_wait(slots, progress.todo[0], "its paused rollout to resume");
         replace(slots, &progress, goes_on);
     }
     free(progress.todo);

@@ -1,14 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * update - replace tasks that run though they should run otherwise, a few at a time.
- *
- * Reasons: the service has a newer revision, the node is to be emptied, the task is to move. The
- * successor is made first:
- *
- *     create beside, held ─► ready ─► end the old one ─► over ─► release       stop-first
- *     create beside ─► healthy ─► end the old one                              start-first
- *
- * Where no node has room for both, the old task is over before the new one of its slot is created.
+ * update - when the tasks of a rollout, a drain or a move are replaced: a few at a time. How that
+ * is done is in replace.h.
  *
  * A node is emptied as fast as spec.update.parallelism lets it: the next task goes when the former
  * has started elsewhere, well or not, since an operator asked for it. A revision is rolled out with

@@ -100,7 +100,7 @@ enum refusal volume_groups_refusal(const struct volume_groups *groups, size_t gr
         struct demand demand;
         if (groups->of_service[i] != group)
             continue;
-        demand_init(&demand, &lookup, &view.services[i]);
+        demand_init(&demand, &lookup, &view.services[i], &view.services[i].spec);
         refusal = filter_node(&demand, &ledger.nodes[place]);
     }
     ledger_release(&ledger);

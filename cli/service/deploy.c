@@ -356,6 +356,7 @@ static int wait_deployed(struct cli *cli, const struct deploy_options *o,
                                   .removed = request->prune,
                                   .index = index,
                                   .changed = changed,
+                                  .is_deploy = true,
                                   .timeout_ms = o->timeout_ms ? o->timeout_ms : TIMEOUT_DEFAULT_MS,
                                   .what = "The deploy"},
         err);

@@ -9,6 +9,7 @@
 #include "cli/compose/compose_reader.h"
 #include "cli/service/dependents_first.h"
 #include "cli/service/rollout.h"
+#include "cli/service/stack_rollback.h"
 #include "cli/service/stop_on_full_disk.h"
 #include "cli/service/with_sidecars.h"
 
@@ -174,67 +175,73 @@ HAND_COMMAND(restart, "replace all tasks of services, a few at a time",
 
 /* --- rollback --------------------------------------------------------------------------------- */
 
-/* When a deploy last changed service @name. */
-static int read_deploy_time(struct cli *cli, char *name, int64_t *ret_ms, bool *ret_current,
-                            struct err *err)
+/* The services to roll back, each with its revision; 0: the default. */
+struct rollbacks {
+    struct names names;
+    int64_t *revisions;
+    size_t revisions_n;
+};
+
+static void add_rollback(struct rollbacks *all, const char *name, int64_t revision)
 {
-    cleanup_of(history_reply) struct history_reply history = {0};
-    if (cli_call(cli, "service.history", &(struct name_request){.name = name}, &history, err) < 0)
-        return err->code;
-    for (size_t i = 0; i < history.revisions_n; i++)
-        if (str_equal(history.revisions[i].cause, CAUSE_DEPLOYED)) {
-            *ret_ms = history.revisions[i].made_ms;
-            *ret_current = history.revisions[i].current;
-        }
-    return 0;
+    add_name(&all->names, name);
+    LIST_ADD(all->revisions) = revision;
 }
 
 /* A sidecar goes back with its partner. A second rollback would undo the first. */
-static void drop_sidecars(const struct service_list_reply *list, struct names *names)
+static void add_all_but_sidecars(const struct service_info *const *services,
+                                 const int64_t *revisions, size_t n, struct rollbacks *all)
 {
-    struct names kept = {0};
-    for (size_t i = 0; i < list->services_n; i++)
-        for (size_t k = 0; k < names->n; k++)
-            if (str_equal(names->items[k], list->services[i].name) &&
-                !is_sidecar_of_any(&list->services[i], (const char *const *)names->items, names->n))
-                add_name(&kept, names->items[k]);
-    names_release(names);
-    *names = kept;
+    cleanup_free const char **chosen = mem_alloc(n, sizeof(*chosen));
+    size_t chosen_n = 0;
+    for (size_t i = 0; i < n; i++)
+        if (revisions[i] > 0)
+            chosen[chosen_n++] = services[i]->name;
+    for (size_t i = 0; i < n; i++)
+        if (revisions[i] > 0 && !is_sidecar_of_any(services[i], chosen, chosen_n))
+            add_rollback(all, services[i]->name, revisions[i]);
 }
 
-/* The services that the last deploy of @stack has updated and that are still at that revision.
- * Jobs are left out: they would run again. */
-static int add_last_deployed(struct cli *cli, char *stack, struct names *names, struct err *err)
+static int add_stack(struct cli *cli, char *stack, struct rollbacks *all, struct err *err)
 {
     cleanup_of(service_list_reply) struct service_list_reply list = {0};
-    int64_t last_ms = 0;
     if (cli_brief(cli, "service.list", &(struct filter_request){.name = stack}, &list, err) < 0)
         return err->code;
-    for (size_t i = 0; i < list.services_n; i++) {
-        const struct service_info *s = &list.services[i];
-        int64_t at_ms = 0;
-        bool current = false;
-        if (!s->removed && read_deploy_time(cli, s->name, &at_ms, &current, err) < 0)
-            return err->code;
-        if (at_ms > last_ms) {
-            names_release(names);
-            last_ms = at_ms;
-        }
-        if (at_ms == last_ms && current && s->revision > 1 && !str_ends(s->mode, "-job"))
-            add_name(names, s->name);
+    cleanup_free const struct service_info **services =
+        mem_alloc(list.services_n, sizeof(*services));
+    cleanup_free int64_t *revisions = mem_alloc(list.services_n, sizeof(*revisions));
+    struct history_reply *histories = mem_alloc(list.services_n, sizeof(*histories));
+    size_t n = 0;
+    int rv = 0;
+    for (size_t i = 0; i < list.services_n && rv == 0; i++) {
+        if (list.services[i].removed)
+            continue;
+        services[n] = &list.services[i];
+        rv = cli_call(cli, "service.history", &(struct name_request){.name = services[n]->name},
+                      &histories[n], err);
+        n += rv == 0;
     }
-    drop_sidecars(&list, names);
-    if (names->n == 0)
+    if (rv == 0)
+        rv = stack_rollback_choose(histories, n, revisions, err);
+    record_free_list(&history_reply_type, histories, n);
+    if (rv < 0)
+        return rv;
+    add_all_but_sidecars(services, revisions, n, all);
+    if (all->names.n == 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, stack,
                               "nothing to roll back: no service of stack %.63s is at an update "
                               "from its last deploy; name a service instead",
                               stack);
+    for (size_t i = 0; i < n; i++)
+        if (revisions[i] < 0)
+            cli_warn("%s was added later and keeps running; 'wherry rm %s' removes it",
+                     services[i]->name, services[i]->name);
     return 0;
 }
 
 /* A name that is both a service's and a stack's means the service. */
-static int choose_rollback(struct cli *cli, const char *word, int64_t revision, struct names *names,
-                           struct err *err)
+static int choose_rollback(struct cli *cli, const char *word, int64_t revision,
+                           struct rollbacks *all, struct err *err)
 {
     cleanup_free char *name = NULL;
     struct err ignored;
@@ -242,8 +249,8 @@ static int choose_rollback(struct cli *cli, const char *word, int64_t revision, 
         (revision || cli_resolve(cli, word, true, &name, err) < 0))
         return err->code;
     if (!strchr(name, '.'))
-        return add_last_deployed(cli, name, names, err);
-    add_name(names, name);
+        return add_stack(cli, name, all, err);
+    add_rollback(all, name, revision);
     return 0;
 }
 
@@ -272,18 +279,22 @@ static int run_rollback(struct cli *cli, const void *options, int words_n, char 
     if (words_n > 1 && !compose_number(words[1], 1, INT64_MAX, &revision))
         return err_set(err, ERR_INVALID, "invalid revision number '%.40s'; see 'wherry history %s'",
                        words[1], words[0]);
-    struct names names = {0};
-    int rv = choose_rollback(cli, words[0], revision, &names, err);
-    for (size_t i = 0; i < names.n && rv == 0; i++) {
-        struct service_act_request request = {
-            .name = names.items[i], .action = (char *)(uintptr_t) "back", .revision = revision};
+    struct rollbacks all = {0};
+    int rv = choose_rollback(cli, words[0], revision, &all, err);
+    for (size_t i = 0; i < all.names.n && rv == 0; i++) {
+        struct service_act_request request = {.name = all.names.items[i],
+                                              .action = (char *)(uintptr_t) "back",
+                                              .revision = all.revisions[i]};
         rv = cli_call(cli, "service.act", &request, &reply, err);
         if (rv == 0)
-            print_target(cli, names.items[i]);
+            print_target(cli, all.names.items[i]);
+        else if (all.names.n > 1 && err->reason == REASON_REVISION_IS_CURRENT)
+            rv = 0; /* a later deploy has undone its change */
     }
     if (rv == 0)
-        rv = wait_for_all(cli, options, &names, "The rollback", err);
-    names_release(&names);
+        rv = wait_for_all(cli, options, &all.names, "The rollback", err);
+    names_release(&all.names);
+    free(all.revisions);
     return rv;
 }
 
@@ -295,7 +306,8 @@ const struct command command_rollback = {
                "limits) as a new revision. Only the replica count is kept. REVISION defaults\n"
                "to the latest earlier revision that was fully rolled out. Tasks are replaced\n"
                "according to rollback_config; tasks that need no change keep running.\n\n"
-               "A stack name selects the services that its last deploy updated, except jobs.",
+               "A stack returns to the last earlier deploy that worked for all its services.\n"
+               "Jobs and migrations stay as they are, and do not run again.",
     .examples = "  wherry rollback app.web\n"
                 "  wherry rollback app.web 3\n"
                 "  wherry rollback app\n",
@@ -323,8 +335,8 @@ static const struct command rollout_pause = {
     .name = "pause",
     .usage = "SERVICE...",
     .summary = "pause a rollout",
-    .details = "No more tasks are replaced until you run 'wherry rollout resume'. Tasks on lost\n"
-               "nodes are still replaced.",
+    .details = "No more tasks are replaced until you run 'wherry rollout resume'. A task on a\n"
+               "lost node is still replaced, by one of the revision that it ran.",
     .examples = "  wherry rollout pause app.web\n",
     .words_min = 1,
     .words_max = -1,

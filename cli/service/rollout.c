@@ -81,7 +81,8 @@ static void weigh(const struct rollout *r, const struct task_info *t, bool curre
     bool ready = legacy_task_reason(t->reason, t->message) == REASON_READY;
     const int waits_for = reason_parse(t->reason);
     if ((waits_for == REASON_WAITING_FOR_DATA || waits_for == REASON_RESTORING ||
-         waits_for == REASON_HELD_FOR_BACKUP) &&
+         waits_for == REASON_HELD_FOR_BACKUP ||
+         (waits_for == REASON_WAITING_FOR_DEPENDENCY && t->id != 0)) &&
         !is_state(t, "running") && has_message(t) && !t->away && !str_equal(t->desired, "end")) {
         e->old += t->id != 0 && !current;
         note(&e->waiting, t); /* copying or mounting takes its time, and is no failure */
@@ -396,6 +397,7 @@ void rollout_judge(struct rollout *r, const struct service_info *s, const struct
                    size_t tasks_n, int64_t now_ms)
 {
     struct evidence e = {0};
+    const bool was_done = r->verdict == VERDICT_DONE;
     r->verdict = VERDICT_GOING;
     r->reason[0] = '\0';
     if (r->since_ms == 0) {
@@ -406,6 +408,13 @@ void rollout_judge(struct rollout *r, const struct service_info *s, const struct
         r->verdict = VERDICT_FAILED;
         snprintf(r->reason, sizeof(r->reason), "%s was removed in the meantime", r->name);
         snprintf(r->line, sizeof(r->line), "gone");
+        return;
+    }
+    if (r->is_deploy && s->revision > r->revision && str_equal(s->cause, CAUSE_DEPLOYED)) {
+        r->replaced = !was_done;
+        r->verdict = was_done ? VERDICT_DONE : VERDICT_FAILED;
+        if (r->replaced)
+            snprintf(r->line, sizeof(r->line), "replaced by a later deploy");
         return;
     }
     for (size_t i = 0; i < tasks_n; i++)

@@ -49,6 +49,7 @@ struct rollout {
     int64_t good_since_ms;      /* all has run since then; 0: it does not */
     bool changed;               /* set by the caller: its tasks may have just started */
     int64_t unhealthy_since_ms; /* a new task is unhealthy since then; 0: none is */
+    bool is_deploy;             /* set by the caller: only the revision of the first look counts */
     bool moved;                 /* not all ran at the first look */
     bool updating;              /* there were tasks of an older revision */
     bool ends;                  /* a task has ended since then that was to run on */
@@ -61,6 +62,7 @@ struct rollout {
     int64_t stuck_task;         /* the task that cannot be prepared, 0: no node fits */
     enum rollout_verdict verdict;
     bool back;        /* VERDICT_FAILED: the revision before has come back */
+    bool replaced;    /* VERDICT_FAILED: a later deploy came before this one was done */
     int64_t culprit;  /* VERDICT_FAILED: the task whose log may say why; 0: none */
     char reason[400]; /* why it is not done; "" for no special reason */
     char cause[400];  /* the reason of the line, which stays when a task starts anew */
@@ -76,17 +78,19 @@ struct rollout_request {
     const char *filter;       /* what to ask for: "app", "app.web" or "" */
     const char *const *names; /* full names to wait for */
     size_t names_n;
-    bool removed;  /* also until services that are being removed are gone */
-    bool gone;     /* instead: until filter names nothing any more */
-    int64_t index; /* of the change waited for, or 0 */
-    bool changed;  /* that change may have started tasks */
+    bool removed;   /* also until services that are being removed are gone */
+    bool gone;      /* instead: until filter names nothing any more */
+    int64_t index;  /* of the change waited for, or 0 */
+    bool changed;   /* that change may have started tasks */
+    bool is_deploy; /* that change is a deploy, which a later one may replace */
     int64_t timeout_ms;
     const char *what; /* for messages: "the deploy" */
     bool *ret_away;   /* of what was removed, tasks are left on members that are down; or NULL */
 };
 
 /* Wait and show. 0 when all is done; ERR_FAILED, or ERR_TIMEOUT when the time is over, after the
- * reasons were printed; ERR_CONFLICT if what was to be gone is back; or the error of the call. */
+ * reasons were printed; ERR_CONFLICT if a later deploy has replaced the change; or the error of the
+ * call. */
 int rollout_wait(struct cli *cli, const struct rollout_request *request, struct err *err);
 
 #endif

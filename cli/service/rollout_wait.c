@@ -233,6 +233,12 @@ static int say_failed(struct waiting *w, const struct look *look, const struct t
                       struct err *err)
 {
     size_t back = 0;
+    for (size_t i = 0; i < w->request->names_n; i++)
+        if (w->rollouts[i].replaced)
+            return err_set(err, ERR_CONFLICT,
+                           "a later deploy replaced this one before %.80s was ready; see 'wherry "
+                           "history %.80s'",
+                           w->rollouts[i].name, w->rollouts[i].name);
     for (size_t i = 0; i < w->request->names_n; i++) {
         const struct rollout *r = &w->rollouts[i];
         if (r->verdict == VERDICT_FAILED)
@@ -333,7 +339,8 @@ int rollout_wait(struct cli *cli, const struct rollout_request *request, struct 
     int rv = 0;
     for (size_t i = 0; i < request->names_n; i++)
         w.rollouts[i] = (struct rollout){.name = (char *)(uintptr_t)request->names[i],
-                                         .changed = request->changed};
+                                         .changed = request->changed,
+                                         .is_deploy = request->is_deploy};
     progress_init(&w.progress, stdout);
     while (rv == 0 && !done) {
         rv = wait_turn(&w, &done, err);

@@ -208,6 +208,10 @@ static void advise(struct cli *cli, const struct deploy_request *request, const 
     if (text.len > 0 && spec->update.order == ORDER_START_FIRST)
         cli_warn("%s is updated stop-first, because two tasks must not write to %s at once", title,
                  text.data);
+    else if (spec->update.order == ORDER_START_FIRST && spec_writes_storage(spec))
+        cli_warn("%s has 'order: start-first' and writable storage, so its old and new task both "
+                 "write to it during an update; remove 'order' unless the program allows that",
+                 title);
 }
 
 void slot_advice_print(struct cli *cli, const struct deploy_request *request, bool ask_images)

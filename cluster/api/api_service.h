@@ -56,6 +56,7 @@ struct revision_info {
     char *by;      /* these two as in struct event_info */
     char *commit;
     struct spec spec;
+    bool unfinished; /* its rollout has not ended, or had not when it was replaced */
 } RECORD(revision_info);
 
 /* The newest last. */

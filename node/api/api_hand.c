@@ -168,13 +168,18 @@ void api_service_history(struct api_call *c, const void *request)
     store_list(c->daemon->store, TABLE_REVISION, BY_SERVICE_ID, s.id, &rows, &n);
     struct history_reply reply = {.name = str_printf("%s.%s", s.stack, s.name),
                                   .revisions = mem_alloc(n + 1, sizeof(*reply.revisions))};
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < n; i++) {
         add_revision(&reply, rows[i].revision, rows[i].revision_ms, rows[i].cause, &rows[i].author,
                      &rows[i].spec);
+        /* Earlier releases have recorded only the stable revision. */
+        reply.revisions[i].unfinished =
+            rows[i].unfinished || (s.stable_revision > 0 && rows[i].revision > s.stable_revision);
+    }
     add_revision(&reply, s.revision, s.revision_ms ? s.revision_ms : s.updated_ms, s.cause,
                  &s.author, &s.spec);
     struct revision_info *newest = &reply.revisions[reply.revisions_n - 1];
     newest->current = true;
+    newest->unfinished = !rollout_is_settled(s.rollout);
     free(newest->state);
     newest->state = str_copy(rollout_state_names[s.rollout]);
     api_reply(c, &reply);

@@ -48,6 +48,7 @@ enum {
     RETRY_MS = 500,
     RETRY_DOUBLINGS_MAX = 5, /* 16 s */
     WAKE_MIN_MS = 20,
+    OLD_REVISION_LEVEL = 11,
 };
 
 static void read_quota_caps(struct store *store, struct view *view)
@@ -108,6 +109,7 @@ void view_read(struct store *store, int64_t now_ms, struct view *ret_view)
     view.paths = paths;
     view.paths_reported = store_level(store) >= HOST_PATH_LEVEL;
     view.upgrading = store_level(store) < SLOT_DATA_LEVEL;
+    view.starts_old_revisions = store_level(store) >= OLD_REVISION_LEVEL;
     read_quota_caps(store, &view);
     view.quota_rooms = quota_rooms_read(store, &view.quota_rooms_n);
     *ret_view = view;

@@ -17,6 +17,7 @@ void step_to_change(const struct step *step, struct step_change *ret)
                                                        .beside = step->beside,
                                                        .hold = step->hold,
                                                        .job_id = step->job_id,
+                                                       .revision = step->revision,
                                                        .network_task = step->network_task};
         break;
     case STEP_RELEASE:

@@ -42,7 +42,9 @@ static const struct compose_key rollback_keys[] = {
 void compose_read_update(struct reader *r, const struct yaml *value, void *object)
 {
     struct compose_draft *draft = object;
-    compose_section(r, value, update_keys, ARRAY_SIZE(update_keys), &draft->service->spec.update);
+    struct update_policy *policy = &draft->service->spec.update;
+    compose_section(r, value, update_keys, ARRAY_SIZE(update_keys), policy);
+    policy->order_given = policy->order == ORDER_STOP_FIRST && yaml_get(value, "order");
 }
 
 void compose_read_rollback(struct reader *r, const struct yaml *value, void *object)

@@ -49,7 +49,7 @@ STAGED_RUN(two_drains_at_once_keep_a_service_up)
 STAGED_RUN(two_drains_at_once_keep_a_service_up_whose_tasks_stop_first)
 {
     drain_both("network_mode: host");
-    known_violation_of(!was_down);
+    expect(!was_down);
 }
 
 /* Returns the machine of its task. */

@@ -9,9 +9,11 @@ enum {
 
 static void deploy(void)
 {
-    compose("app",
-            "services: {web: {image: web, environment: {SERVICE: web}, deploy: {replicas: %d}}}",
-            REPLICAS);
+    compose(
+        "app",
+        "services: {web: {image: web, environment: {SERVICE: web, PORT: 80}, ports: ['8080:80'],"
+        " deploy: {replicas: %d}}}",
+        REPLICAS);
     succeeds(N1, "deploy -f app/compose.yaml");
 }
 

@@ -324,7 +324,7 @@ static bool judge_service(char *line, const struct user_command *status, bool la
 static void judge_releases(int index)
 {
     struct stack_state *stack = &stacks[index];
-    int64_t common = 0;
+    int64_t oldest = INT64_MAX;
     for (int role = 0; role < JOB; role++) {
         cleanup_free char *name = str_printf("%s.%s", stack_names[index], service_names[role]);
         const struct box *serving = find_serving(name, NULL);
@@ -332,11 +332,15 @@ static void judge_releases(int index)
         if (!serving)
             continue;
         stack->services[role].stopped = false;
-        if (common && common != serving->does.release && stack->rolled_back && !stack->busy)
+        oldest = MIN(oldest, serving->does.release);
+    }
+    /* A rollback does not remove a service that was added after its release. */
+    for (int role = 0; role < JOB && stack->rolled_back && !stack->busy; role++) {
+        const struct service_state *s = &stack->services[role];
+        if (s->serving_release > oldest && s->started[oldest])
             violation("rollback-mixes-releases",
                       "a rollback succeeded, and %s runs releases %lld and %lld",
-                      stack_names[index], (long long)common, (long long)serving->does.release);
-        common = serving->does.release;
+                      stack_names[index], (long long)oldest, (long long)s->serving_release);
     }
 }
 

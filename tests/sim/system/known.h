@@ -15,22 +15,7 @@ static const struct known_violation {
     unsigned circumstances;
     uint64_t seed;
 } known_violations[] = {
-    /* A move overlaps where an update would not, and does not wait for a task's port. */
-    {"two-writers-shared", 0, 19},
-    {"stops-last-task-unasked", 0, 66},
-    /* A new task ignores what holds a rollout back, and a reboot ignores dependencies. */
-    {"failed-release-starts-again", FAULT, 16},
-    {"starts-without-migration", 0, 78},
-    {"starts-before-dependency", FAULT, 25},
-    /* A service that runs once is treated as one that keeps running. */
-    {"reruns-migration", ROLLS_BACK, 13},
-    {"reruns-migration", RESTORED_FROM_FILE, 112},
-    {"reruns-migration", RESTORED_ON_OLD_DISKS, 155},
-    {"reruns-migration", RESTORED_ON_NEW_DISKS, 1},
-    {"reruns-migration", NEW_MACHINE, 1000},
-    /* Commands say something else than what happens. */
-    {"rollback-mixes-releases", ROLLS_BACK, 5},
-    {"replaced-deploy-succeeds", 0, 116},
+    /* A plan runs other checks than a deploy. */
     {"plan-misses-refusal", 0, 45},
     /* What Wherry has stopped counts as stopped by a person. */
     {"stopped-unasked", MOVES, 119},

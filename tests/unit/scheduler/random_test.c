@@ -295,6 +295,8 @@ static void check_service(struct world *w, const struct service *service, const 
             continue;
         const struct unplaced *unplaced = find_unplaced(plan, service, slot);
         check(unplaced);
+        if (!rollout_is_settled(service->rollout)) /* it is an earlier revision that has to fit */
+            continue;
         for (size_t i = 0; i < w->nodes_n && !unplaced->waits_for[0]; i++)
             if (is_for(w, service, slot, &w->nodes[i]))
                 assert_false(would_fit(w, service, &w->nodes[i]) &&

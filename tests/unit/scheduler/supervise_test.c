@@ -334,9 +334,8 @@ static void a_paused_rollout_takes_no_step_but_lost_tasks_are_replaced(void **st
     assert_int_equal(healthy(w, 1), 3);
     w->nodes[0].status = NODE_DOWN;
     settle(w);
-    assert_int_equal(healthy(w, 1), 2);
-    assert_int_equal(healthy(w, 2), 1);
-    assert_waits(w, web, 2, "waits for its paused rollout to resume");
+    assert_int_equal(healthy(w, 1), 3);
+    assert_waits(w, web, 1, "waits for its paused rollout to resume");
     web->rollout = ROLLOUT_UPDATING;
     web->rollout_ms = w->now_ms;
     settle(w);

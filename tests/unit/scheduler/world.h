@@ -130,6 +130,7 @@ static inline void world_plan(const struct world *w, struct plan *plan)
                         .tasks_n = w->tasks_n,
                         .revisions = w->revisions,
                         .revisions_n = w->revisions_n,
+                        .starts_old_revisions = true,
                         .volumes = w->volumes,
                         .volumes_n = w->volumes_n,
                         .slot_data = w->slot_data,
@@ -294,7 +295,7 @@ static inline void apply_create(struct world *w, const struct step *step)
                           .service_id = service->id,
                           .slot = step->slot,
                           .node_id = node->id,
-                          .revision = service->revision,
+                          .revision = step->revision ?: service->revision,
                           .desired = step->hold ? DESIRED_READY : DESIRED_RUN,
                           .job_id = step->job_id,
                           .network_task = service->spec.partner ? 0 : step->network_task,
@@ -308,7 +309,7 @@ static inline void apply_create(struct world *w, const struct step *step)
     check_slot(w, task, step->beside);
     check_node(w, node);
     check_host(w, service, task);
-    const struct spec *spec = &service->spec;
+    const struct spec *spec = spec_of(w, task);
     for (size_t i = 0; !mode_is_global(spec->mode) && i < spec->mounts_n; i++)
         for (size_t k = 0; k < w->volumes_n; k++)
             if (str_equal(w->volumes[k].name, spec->mounts[i].source)) {
@@ -490,6 +491,7 @@ static inline bool advance_task(struct world *w, struct task *task)
     } else if (task->state != TASK_RUNNING) {
         task->state = TASK_RUNNING;
         task->health = spec && spec->health.test_n ? HEALTH_STARTING : HEALTH_NONE;
+        task->ports.open = task->health == HEALTH_NONE; /* or it would not be rebalanced */
     } else if (task->health == HEALTH_STARTING) {
         task->health = HEALTH_HEALTHY;
     } else if (spec && mode_is_job(spec->mode)) {

@@ -161,7 +161,7 @@ is_spread() { [ "$(w "$(asked)" ps filler --format '{desired} {state} {node}' | 
 op_rebalance() {
     local file
     file=$(compose filler <<<'services: {app: {image: "demo/busybox:1", command: [sleep, "100000"], network_mode: none,
-        stop_grace_period: 0s, deploy: {replicas: 3, update_config: {monitor: 1ms}}}}')
+        healthcheck: {test: [CMD, "true"]}, stop_grace_period: 0s, deploy: {replicas: 3, update_config: {monitor: 1ms}}}}')
     only_on "$1" w 1 deploy -f "$file" && w 1 cluster set rebalance=on && wait_for 60 "balance" is_spread &&
         sleep 10 && w 1 cluster set rebalance=off && w 1 rm filler
 }

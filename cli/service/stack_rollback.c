@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/service/stack_rollback.h"
+
+#include "base/base.h"
+#include "base/reason.h"
+#include "store/run_once.h"
+
+#include <sys/param.h>
+
+static const struct revision_info *newest_of(const struct history_reply *history)
+{
+    return &history->revisions[history->revisions_n - 1];
+}
+
+/* The revision that the service had just before @at_ms, or NULL. */
+static const struct revision_info *find_before(const struct history_reply *history, int64_t at_ms)
+{
+    const struct revision_info *found = NULL;
+    for (size_t i = 0; i < history->revisions_n; i++)
+        if (history->revisions[i].made_ms < at_ms)
+            found = &history->revisions[i];
+    return found;
+}
+
+/* The number of the revision that @revision is a copy of, directly or not, or else its own. */
+static int64_t origin_of(const struct history_reply *history, const struct revision_info *revision)
+{
+    int64_t number = revision->revision;
+    for (const struct revision_info *r = revision + 1; r-- > history->revisions;)
+        if (r->revision == number && cause_rollback_target(r->cause) != 0)
+            number = cause_rollback_target(r->cause);
+    return number;
+}
+
+/* When the last deploy before @at_ms changed the service; 0: never. */
+static int64_t last_deploy_ms(const struct history_reply *history, int64_t at_ms)
+{
+    int64_t last_ms = 0;
+    for (size_t i = 0; i < history->revisions_n; i++)
+        if (history->revisions[i].made_ms < at_ms &&
+            str_equal(history->revisions[i].cause, CAUSE_DEPLOYED))
+            last_ms = history->revisions[i].made_ms;
+    return last_ms;
+}
+
+/* When the service last got a revision that did not work, if it was still affected by that just
+ * before @at_ms. Otherwise @at_ms. An automatic rollback does not make its deploy one that worked.
+ */
+static int64_t failure_before(const struct history_reply *history, int64_t at_ms, int64_t deploy_ms)
+{
+    const struct revision_info *r = find_before(history, at_ms);
+    if (r && r->unfinished && r->made_ms > 0)
+        return r->made_ms;
+    const struct revision_info *deployed = find_before(history, deploy_ms + 1);
+    const bool was_undone = deployed && deployed->made_ms == deploy_ms && deployed->unfinished;
+    return was_undone && deploy_ms > 0 ? deploy_ms : at_ms;
+}
+
+/* The moment just before which the stack last worked as a whole. */
+static int64_t find_moment(const struct history_reply *histories, size_t n)
+{
+    int64_t at_ms = 0, before_ms;
+    for (size_t i = 0; i < n; i++)
+        at_ms = MAX(at_ms, last_deploy_ms(&histories[i], INT64_MAX));
+    do {
+        int64_t deploy_ms = 0;
+        before_ms = at_ms;
+        for (size_t i = 0; i < n; i++)
+            deploy_ms = MAX(deploy_ms, last_deploy_ms(&histories[i], before_ms));
+        for (size_t i = 0; i < n; i++)
+            at_ms = MIN(at_ms, failure_before(&histories[i], before_ms, deploy_ms));
+    } while (at_ms < before_ms);
+    return at_ms;
+}
+
+static bool runs_once(const struct history_reply *history, const struct history_reply *all,
+                      size_t n)
+{
+    const struct spec *spec = &newest_of(history)->spec;
+    const char *dot = strchr(history->name, '.');
+    for (size_t i = 0; i < n && dot && spec_may_complete(spec); i++)
+        if (spec_awaits_completion(&newest_of(&all[i])->spec, dot + 1))
+            return true;
+    return mode_is_job(spec->mode);
+}
+
+int stack_rollback_choose(const struct history_reply *histories, size_t n, int64_t *ret_revisions,
+                          struct err *err)
+{
+    for (size_t i = 0; i < n; i++)
+        if (histories[i].revisions_n == 0 || !histories[i].name)
+            return err_set(err, ERR_CORRUPT, "the node sent an empty history");
+    const int64_t at_ms = find_moment(histories, n);
+    for (size_t i = 0; i < n; i++) {
+        const struct history_reply *history = &histories[i];
+        const struct revision_info *then = find_before(history, at_ms);
+        ret_revisions[i] = 0;
+        if (runs_once(history, histories, n) || last_deploy_ms(history, INT64_MAX) < at_ms)
+            continue;
+        if (!then && history->revisions[0].revision > 1)
+            return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, history->name,
+                                  "the last deploy that worked is no longer in the history of "
+                                  "%.100s; deploy the file that you want instead",
+                                  history->name);
+        if (!then)
+            ret_revisions[i] = -1;
+        else if (origin_of(history, then) != origin_of(history, newest_of(history)))
+            ret_revisions[i] = then->revision;
+    }
+    return 0;
+}

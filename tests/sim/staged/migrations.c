@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A migration runs once and to its end, whatever is deployed, rolled back or lost meanwhile. */
+#include "stage.h"
+
+enum {
+    CALM_MS = 30000,
+    MIGRATION_MS = 15000,
+    RELEASES = 5,
+};
+
+#define AS_SERVICE "restart: 'no'"
+#define AS_JOB     "deploy: {mode: replicated-job, restart_policy: {condition: none}}"
+
+static int migrations[RELEASES];
+static int64_t migrated_ms[RELEASES];
+
+static void count_migrations(struct box *box)
+{
+    if (!str_equal(box->does.service, "migrate"))
+        return;
+    migrations[box->does.release]++;
+    migrated_ms[box->does.release] = world->now_ms;
+}
+
+static void write_stack(int release, const char *kind, const char *migrate_does,
+                        const char *web_does)
+{
+    programs_on_start = count_migrations;
+    compose("app",
+            "services:\n"
+            "  migrate:\n"
+            "    {image: migrate, %s,"
+            " environment: {SERVICE: migrate, RELEASE: %d, STARTS_MS: %d, DOES: once %s}}\n"
+            "  web:\n"
+            "    {image: web, environment: {SERVICE: web, RELEASE: %d, DOES: it %s},"
+            " depends_on: {migrate: {condition: service_completed_successfully}}}\n",
+            kind, release, MIGRATION_MS, migrate_does, release, web_does);
+}
+
+static void deploy_first_release(const char *kind)
+{
+    form_cluster_of(3);
+    write_stack(1, kind, "", "");
+    succeeds(N1, "deploy -f app/compose.yaml");
+}
+
+static bool serves_release(int release)
+{
+    return serving("web") == 1 && next_running("web", NULL)->does.release == release;
+}
+
+static void deploy_twice_in_a_row(const char *kind)
+{
+    deploy_first_release(kind);
+    write_stack(2, kind, "", "");
+    succeeds(N1, "deploy -d -f app/compose.yaml");
+    within(30, migrations[2] == 1);
+    write_stack(3, kind, "", "");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    expect(serves_release(3) && migrations[2] == 1 && migrations[3] == 1);
+    expect(migrated_ms[3] >= migrated_ms[2] + MIGRATION_MS);
+}
+
+STAGED_RUN(a_newer_deploy_waits_for_a_running_migration)
+{
+    deploy_twice_in_a_row(AS_SERVICE);
+}
+
+STAGED_RUN(a_newer_deploy_waits_for_a_running_migration_that_is_a_job)
+{
+    deploy_twice_in_a_row(AS_JOB);
+}
+
+STAGED_RUN(a_rollback_does_not_run_the_old_migration)
+{
+    deploy_first_release(AS_SERVICE);
+    write_stack(2, AS_SERVICE, "", "fail");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    succeeds(N1, "rollback app");
+    expect(serves_release(1) && migrations[1] == 1);
+}
+
+STAGED_RUN(a_task_that_is_lost_after_a_failed_migration_keeps_its_release)
+{
+    deploy_first_release(AS_SERVICE);
+    write_stack(2, AS_SERVICE, "fail", "");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    machine_cut_power(next_running("web", NULL)->machine);
+    within(30, serves_release(1));
+    pass_time(CALM_MS);
+    expect(serves_release(1));
+}
+
+STAGED_RUN(a_rollback_does_not_wait_for_a_failed_migration)
+{
+    deploy_first_release(AS_SERVICE);
+    write_stack(2, AS_SERVICE, "", "fail");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    write_stack(3, AS_SERVICE, "fail", "");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    succeeds(N1, "rollback --timeout 30s app");
+    expect(serves_release(1));
+}
+
+STAGED_RUN(a_completed_migration_does_not_run_again_when_its_node_is_removed)
+{
+    deploy_first_release(AS_SERVICE);
+    const int machine = succeeds(N1, "ps -a --format {node} app.migrate")[1] - '1';
+    const int other = machine == N1 ? N2 : N1;
+    machine_cut_power(machine);
+    pass_time(CALM_MS);
+    succeeds(other, "node rm --force n%d", machine + 1);
+    pass_time(CALM_MS);
+    expect(serves_release(1) && migrations[1] == 1);
+    succeeds(other, "status");
+}

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A deploy reports on its own release, and a stack's rollback returns to one release. */
+#include "stage.h"
+
+static void write_stack(int release, const char *web_does, const char *failure_action)
+{
+    compose("app",
+            "services:\n"
+            "  api: {image: api, environment: {SERVICE: api, RELEASE: %d}}\n"
+            "  web:\n"
+            "    image: web\n"
+            "    environment: {SERVICE: web, RELEASE: %d, DOES: it %s}\n"
+            "    healthcheck: {test: [CMD, check], interval: 1s, start_period: 1m}\n"
+            "    deploy: {update_config: {failure_action: %s}}\n",
+            release, release, web_does, failure_action);
+}
+
+/* It waits until the rollouts that work have ended. */
+static void deploy(int status, int release, const char *web_does, const char *failure_action)
+{
+    write_stack(release, web_does, failure_action);
+    exits(status, N1, "deploy -f app/compose.yaml");
+    pass_time(10000);
+}
+
+static bool serves_release(int release)
+{
+    return serving("api") == 1 && next_running("api", NULL)->does.release == release &&
+           serving("web") == 1 && next_running("web", NULL)->does.release == release;
+}
+
+static void roll_back_two_failed_deploys(const char *failure_action)
+{
+    form_cluster_of(1);
+    deploy(0, 1, "", failure_action);
+    deploy(0, 2, "", failure_action);
+    deploy(1, 3, "fail", failure_action);
+    deploy(1, 4, "fail", failure_action);
+    succeeds(N1, "rollback app");
+    expect(serves_release(2));
+    expect(lines(exits(3, N1, "rollback app"), "nothing to roll back"));
+}
+
+STAGED_RUN(a_stack_goes_back_to_the_last_deploy_that_worked_as_a_whole)
+{
+    roll_back_two_failed_deploys("pause");
+}
+
+STAGED_RUN(a_stack_goes_back_past_deploys_that_were_rolled_back_in_part)
+{
+    roll_back_two_failed_deploys("rollback");
+}
+
+STAGED_RUN(a_rollback_of_a_deploy_that_worked_skips_the_failed_one_before)
+{
+    form_cluster_of(1);
+    deploy(0, 1, "", "pause");
+    deploy(1, 2, "fail", "pause");
+    deploy(0, 3, "", "pause");
+    succeeds(N1, "rollback app");
+    expect(serves_release(1));
+}
+
+STAGED_RUN(a_deploy_that_a_later_one_replaces_says_so)
+{
+    form_cluster_of(1);
+    deploy(0, 1, "", "pause");
+    write_stack(2, "hang", "pause");
+    struct user_command *first = wherry_start(N1, "deploy -f app/compose.yaml");
+    pass_time(5000);
+    deploy(0, 3, "", "pause");
+    const struct user_command *ended = wherry_await(first);
+    expect(ended->status == 5 && lines(ended->output, "a later deploy replaced"));
+}
