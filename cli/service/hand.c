@@ -306,7 +306,7 @@ const struct command command_rollback = {
                "limits) as a new revision. Only the replica count is kept. REVISION defaults\n"
                "to the latest earlier revision that was fully rolled out. Tasks are replaced\n"
                "according to rollback_config; tasks that need no change keep running.\n\n"
-               "A stack returns to the last earlier deploy that worked for all its services.\n"
+               "For a stack, undo its last deploy, and those just before it that had failed.\n"
                "Jobs and migrations stay as they are, and do not run again.",
     .examples = "  wherry rollback app.web\n"
                 "  wherry rollback app.web 3\n"

@@ -56,7 +56,9 @@ static int64_t failure_before(const struct history_reply *history, int64_t at_ms
     return was_undone && deploy_ms > 0 ? deploy_ms : at_ms;
 }
 
-/* The moment just before which the stack last worked as a whole. */
+/* The moment just before which the services that go back last worked together. One that has been
+ * broken for weeks, and that none of these deploys has changed, must not undo all that came since.
+ */
 static int64_t find_moment(const struct history_reply *histories, size_t n)
 {
     int64_t at_ms = 0, before_ms;
@@ -68,7 +70,8 @@ static int64_t find_moment(const struct history_reply *histories, size_t n)
         for (size_t i = 0; i < n; i++)
             deploy_ms = MAX(deploy_ms, last_deploy_ms(&histories[i], before_ms));
         for (size_t i = 0; i < n; i++)
-            at_ms = MIN(at_ms, failure_before(&histories[i], before_ms, deploy_ms));
+            if (last_deploy_ms(&histories[i], INT64_MAX) >= before_ms)
+                at_ms = MIN(at_ms, failure_before(&histories[i], before_ms, deploy_ms));
     } while (at_ms < before_ms);
     return at_ms;
 }

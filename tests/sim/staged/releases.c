@@ -61,6 +61,21 @@ STAGED_RUN(a_rollback_of_a_deploy_that_worked_skips_the_failed_one_before)
     expect(serves_release(1));
 }
 
+STAGED_RUN(a_service_that_has_long_been_broken_does_not_take_the_stack_further_back)
+{
+    form_cluster_of(1);
+    deploy(0, 1, "", "pause");
+    deploy(1, 2, "fail", "pause");
+    for (int release = 3; release <= 4; release++) {
+        compose("app", "services: {api: {image: api, environment: {SERVICE: api, RELEASE: %d}}}",
+                release);
+        succeeds(N1, "deploy -f app/compose.yaml");
+        pass_time(10000);
+    }
+    succeeds(N1, "rollback app");
+    expect(serving("api") == 1 && next_running("api", NULL)->does.release == 3);
+}
+
 STAGED_RUN(a_deploy_that_a_later_one_replaces_says_so)
 {
     form_cluster_of(1);
