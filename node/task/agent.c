@@ -581,7 +581,7 @@ static void on_running(struct agent *a)
     a->failures = 0;
     a->started_ms = clock_boot_ms();
     a->oom_kills = 0;
-    a->note[0] = '\0';
+    a->note[0] = a->last_words[0] = '\0';
     agent_problem_on_start(&a->problem, a->started_ms);
     if (a->step != 0) {
         agent_steps_on_started(a);

@@ -180,6 +180,7 @@ bool hooks_post_start(struct agent *a)
     }
     hooks_release(a);
     health_begin(a);
+    a->poll_ms = clock_boot_ms(); /* for its ports */
     agent_say(a, TASK_RUNNING, a->note_reason, a->note);
     return true;
 }

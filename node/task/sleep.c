@@ -112,8 +112,9 @@ static bool has_companion(const struct agent *a)
 static bool is_well(const struct agent *a)
 {
     const bool healthy = a->health == HEALTH_NONE || a->health == HEALTH_HEALTHY;
-    return healthy && a->check_failures == 0 && !a->hooks && a->stop.verdict == GATE_GO &&
-           !*str_or_empty(a->problem.reported.reason);
+    /* Its predecessor stays until its ports are reported as open. */
+    return healthy && a->said_ports.closed == 0 && a->check_failures == 0 && !a->hooks &&
+           a->stop.verdict == GATE_GO && !*str_or_empty(a->problem.reported.reason);
 }
 
 static void step_awake(struct sleeper *s, int64_t now)

@@ -138,6 +138,19 @@ STAGED_RUN(a_port_that_was_never_open_holds_no_update_up)
     succeeds(N1, "deploy --timeout 30s -f app/compose.yaml");
 }
 
+STAGED_RUN(a_successor_does_not_fall_asleep_before_it_is_known_to_listen)
+{
+    form_cluster_of(3);
+    write_web("", "",
+              PUBLISHED
+              ", post_start: [{command: [hook]}], x-wherry: {sleep: {after: 1s, mode: stop}}");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    for (int i = 0; i < 2; i++) {
+        const int node = succeeds(N1, "ps --format {node} app")[1] - '0';
+        succeeds(N1, "node drain --timeout 60s n%d", node);
+    }
+}
+
 STAGED_RUN(a_pod_moves_when_all_its_containers_are_ready)
 {
     form_cluster_of(3);
