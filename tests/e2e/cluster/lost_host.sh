@@ -48,7 +48,7 @@ really_in_all() { [ $(($(really 1) + $(really 2) + $(really 3))) = "$1" ]; }
 # The global service answers each time, by its port and by its name; of the dead host it has a task still.
 every_answers() { # every_answers MEMBER
     local i task
-    task=$(tasks "$1" app.web | jq -r --arg n "n$1" '[.[] | select(.node == $n and .state == "running")][0].name')
+    task=$(tasks "$1" app.every | jq -r --arg n "n$1" '[.[] | select(.node == $n and .state == "running")][0].name')
     for i in $(seq 12); do in_host "$1" curl -s -m 2 -o /dev/null "http://$PREFIX.$1:8080/" || return 1; done
     w "$1" exec "$task" sh -c 'for i in $(seq 12); do timeout 2 wget -O- http://every/ 2>&1 | grep -q 404 || exit 1; done'
 }
