@@ -213,16 +213,34 @@ STAGED_RUN(tasks_that_are_added_in_a_paused_rollout_work_and_are_updated_later)
         expect(b->does.release == 3);
 }
 
+/* The node is lost in one of the moments in which the broken task runs. */
+static void lose_the_only_task_of_a_broken_release(const char *keys)
+{
+    form_cluster_of(3);
+    deploy_web("RELEASE: 1", "", keys);
+    write_web("RELEASE: 2, DOES: fail", "", keys);
+    exits(1, N1, "deploy -f app/compose.yaml");
+    within(30, running("web") == 0);
+    for (int ms = 0; running("web") == 0; ms += 5) {
+        expect(ms < CALM_MS);
+        pass_time(5);
+    }
+    const int machine = next_running("web", NULL)->machine;
+    pass_time(100);
+    programs_on_start = count_broken_starts;
+    machine_cut_power(machine);
+    pass_time(30000);
+}
+
+STAGED_RUN(a_failover_does_not_start_a_revision_that_keeps_crashing)
+{
+    lose_the_only_task_of_a_broken_release("");
+    expect(serving("web") == 1 && broken_starts == 0);
+}
+
 /* The new release may have changed the data, so that the old one would damage it. */
 STAGED_RUN(a_failover_does_not_take_data_back_to_an_older_revision)
 {
-    form_cluster_of(3);
-    deploy_web("RELEASE: 1", "", "volumes: ['data:/data']");
-    write_web("RELEASE: 2, DOES: fail", "", "volumes: ['data:/data']");
-    exits(1, N1, "deploy -f app/compose.yaml");
-    within(30, running("web") == 1);
-    programs_on_start = count_broken_starts;
-    machine_cut_power(next_running("web", NULL)->machine);
-    within(30, broken_starts > 0);
-    expect(serving("web") == 0);
+    lose_the_only_task_of_a_broken_release("volumes: ['data:/data']");
+    expect(serving("web") == 0 && broken_starts > 0);
 }
