@@ -109,7 +109,7 @@ static bool starts_first(const struct planner *planner, const struct service *se
         return false;
     if (policy->order == ORDER_START_FIRST)
         return true;
-    return revision == old->revision && !policy->order_given &&
+    return revision == old->revision && !service->spec.stops_first &&
            !spec_writes_storage(lookup_spec(&planner->lookup, service, old));
 }
 

@@ -263,7 +263,6 @@ struct update_policy {
     int64_t monitor_ms;           /* a task that fails so soon after it came up counts; 0: 5 s */
     int64_t max_failure_permille; /* more of the slots failing are a failed rollout */
     enum update_order order;
-    bool order_given FIELD(.since = 11); /* the file says stop-first, which then applies to moves */
 } RECORD_AS(update_policy, "update");
 
 enum concurrency {
@@ -455,6 +454,7 @@ struct spec {
     bool expand FIELD(.since = 10);
     struct sleep_spec sleep FIELD(.since = 10);
     bool prefer_site FIELD(.since = 10); /* connections go to tasks at the client's site if any */
+    bool stops_first FIELD(.since = 11); /* its file says stop-first, which then applies to moves */
 } RECORD(spec);
 
 #define SPEC_ANY_STACK    "*"       /* network_of is a container's name, still to be looked up */

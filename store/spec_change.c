@@ -43,6 +43,7 @@ static const struct {
     {"sleep", SPEC_LIVE},
     {"exposed", SPEC_SCALED},
     {"prefer_site", SPEC_KEEPS},
+    {"stops_first", SPEC_SCALED},
 };
 
 static enum spec_change change_of(const struct field *f)

@@ -113,7 +113,7 @@ void stable_order(struct store *store, struct deploy_request *deploy)
     enum {
         CONTAINER_NAME_LEVEL = 10,
         EXPOSED_LEVEL = 10,
-        ORDER_GIVEN_LEVEL = 11,
+        STOPS_FIRST_LEVEL = 11,
     };
     const int level = store_level(store);
     for (size_t i = 0; i < deploy->services_n; i++) {
@@ -127,7 +127,7 @@ void stable_order(struct store *store, struct deploy_request *deploy)
             free(steal(&spec->container_name));
         while (level < EXPOSED_LEVEL && spec->exposed_n > 0)
             free(spec->exposed[--spec->exposed_n]);
-        spec->update.order_given &= level >= ORDER_GIVEN_LEVEL;
+        spec->stops_first &= level >= STOPS_FIRST_LEVEL;
         if (!known)
             continue;
         stable_order_spec(&deploy->services[i].spec, &service.spec);

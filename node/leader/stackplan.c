@@ -97,13 +97,14 @@ static bool is_named(const struct change_stack_deploy *deploy, const char *servi
     return false;
 }
 
-/* Releases before 0.10 stored neither container_name nor expose, and an unchanged file is no
- * update. */
+/* Earlier releases did not store container_name, expose or a written-out stop-first, and an
+ * unchanged file is no update. */
 static bool only_gains_description(const struct spec *old, const struct spec *new)
 {
     struct spec named = *old; /* shallow */
     if (!*str_or_empty(old->container_name))
         named.container_name = new->container_name;
+    named.stops_first |= new->stops_first;
     if (old->exposed_n == 0) {
         named.exposed = new->exposed;
         named.exposed_n = new->exposed_n;

@@ -44,7 +44,8 @@ void compose_read_update(struct reader *r, const struct yaml *value, void *objec
     struct compose_draft *draft = object;
     struct update_policy *policy = &draft->service->spec.update;
     compose_section(r, value, update_keys, ARRAY_SIZE(update_keys), policy);
-    policy->order_given = policy->order == ORDER_STOP_FIRST && yaml_get(value, "order");
+    draft->service->spec.stops_first =
+        policy->order == ORDER_STOP_FIRST && yaml_get(value, "order");
 }
 
 void compose_read_rollback(struct reader *r, const struct yaml *value, void *object)

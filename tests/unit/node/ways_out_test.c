@@ -148,7 +148,7 @@ static const struct {
      "platform options rollback auto_update job post_start pre_stop resources spread egress "
      "endpoint_mode single lease_ms failover_ms drain_ms rollout_deadline_ms no_rebalance "
      "sleep restarts configs secrets on_change solo container_name no_affinity prefer_site "
-     "exposed backup"},
+     "exposed backup stops_first"},
     {"stateful", "on start first volumes"},
     {"sleep_spec", "after_ms mode ignored"},
     {"sleep_port", "port"},

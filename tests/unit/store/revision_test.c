@@ -75,7 +75,8 @@ static void every_other_field_asks_for_new_tasks(void **state)
         "spread",      "ports",          "failover_ms",   "rollout_deadline_ms",
         "drain_ms",    "no_rebalance",   "restart",       "limits",
         "depends_on",  "reservations",   "stop_grace_ms", "no_affinity",
-        "prefer_site", "container_name", "exposed",       "sidecar"};
+        "prefer_site", "container_name", "exposed",       "sidecar",
+        "stops_first"};
     for (size_t i = 0; i < spec_type.fields_n; i++) {
         const struct field *f = &spec_type.fields[i];
         bool is_harmless = false;
