@@ -14,5 +14,5 @@ SEPARATE += $(addprefix base/,clock.c digest.c log.c process_wait.c) \
   $(addprefix node/dns/,dns.c dns_egress.c dns_forward.c resolvers.c) \
   $(addprefix node/member/,heartbeat.c leader_seat.c members.c propose.c space.c) \
   $(addprefix node/peers/,addresses.c exchange.c forward.c portcheck.c read.c) \
-  $(addprefix node/task/,agent_jobs.c container_poll.c health.c lease.c netpaths.c netstate.c netsync.c port_check.c \
-  quota_keeper.c reconcile.c report.c restore_gate.c slot_gate.c task_drain.c volume_gate.c)
+  $(addprefix node/task/,agent_jobs.c container_poll.c gates.c health.c lease.c netpaths.c netstate.c netsync.c port_check.c \
+  quota_keeper.c reconcile.c report.c slot_gate.c task_drain.c)

@@ -69,6 +69,9 @@ struct ruling ruling_of(enum verdict verdict, int reason, const char *fmt, ...)
 
 /* --- for the agent ---------------------------------------------------------------------------- */
 
+/* Return all gates in their order, followed by NULL. */
+const struct gate *const *gates_list(void);
+
 /* Call step() of each gate, until @a is busy. */
 void gates_step(struct agent *a);
 

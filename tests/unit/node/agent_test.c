@@ -166,16 +166,15 @@ void propose_change(struct propose *p, enum change_kind kind, const void *body,
 static bool has_requests; /* while it drains */
 static bool draining;
 
-static struct ruling is_open(const struct agent *a, enum gate_stage stage)
-{
-    (void)a, (void)stage;
-    return RULING_GO;
-}
-
 /* These tasks have no anonymous or replicated volumes and no quota, and nothing is being restored.
  */
-const struct gate slot_gate = {.ask = is_open}, volume_gate = {.ask = is_open},
-                  quota_gate = {.ask = is_open}, restore_gate = {.ask = is_open};
+const struct gate *const *gates_list(void)
+{
+    static const struct gate *const gates[] = {
+        &docker_run_gate, &stopped_gate, &turn_gate,  &init_gate, &sleep_gate,
+        &partner_gate,    &depends_gate, &lease_gate, &hold_gate, NULL};
+    return gates;
+}
 
 /* They do not sleep. */
 bool container_has_stop_note(const struct runtime *rt, const char *id, int64_t run,

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/task/gate.h"
+
+#include "base/base.h"
+#include "base/shorten.h"
+#include "node/task/agent.h"
+
+#include <stdarg.h>
+
+struct ruling ruling_of(enum verdict verdict, int reason, const char *fmt, ...)
+{
+    struct ruling ruling = {.verdict = verdict, .reason = (unsigned short)reason};
+    char text[2 * sizeof(ruling.text)];
+    va_list args;
+    va_start(args, fmt);
+    vsnprintf(text, sizeof(text), fmt, args);
+    va_end(args);
+    str_shorten(ruling.text, sizeof(ruling.text), text);
+    return ruling;
+}
+
+static int weight_of(const struct ruling *ruling)
+{
+    return 4 * (int)ruling->verdict + 2 * ruling->by_person + ruling->is_urgent;
+}
+
+bool ruling_overrules(const struct ruling *a, const struct ruling *b)
+{
+    return weight_of(a) > weight_of(b);
+}
+
+void gates_step(struct agent *a)
+{
+    for (const struct gate *const *g = gates_list(); *g && !a->busy; g++)
+        if ((*g)->step)
+            (*g)->step(a);
+}
+
+struct ruling gates_find_closed(const struct agent *a, enum gate_stage stage,
+                                const struct gate **ret_gate)
+{
+    for (const struct gate *const *g = gates_list(); *g; g++) {
+        const struct ruling ruling = (*g)->ask(a, stage);
+        check(ruling.verdict <= GATE_WAIT);
+        if (ruling.verdict == GATE_WAIT) {
+            *ret_gate = *g;
+            return ruling;
+        }
+    }
+    *ret_gate = NULL;
+    return RULING_GO;
+}
+
+struct ruling gates_judge_run(const struct agent *a)
+{
+    struct ruling strongest = RULING_GO;
+    for (const struct gate *const *g = gates_list(); *g; g++) {
+        const struct ruling ruling = (*g)->ask(a, STAGE_RUN);
+        check(ruling.verdict != GATE_WAIT);
+        if (ruling_overrules(&ruling, &strongest))
+            strongest = ruling;
+    }
+    return strongest;
+}
+
+void gates_on_start(struct agent *a)
+{
+    for (const struct gate *const *g = gates_list(); *g; g++)
+        if ((*g)->on_start)
+            (*g)->on_start(a);
+}
