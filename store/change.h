@@ -179,6 +179,7 @@ struct change_node_status {
     int64_t node_id;
     enum node_status status;
     bool planned_stop FIELD(.since = 10);
+    bool unreachable FIELD(.since = 11);
 } RECORD(change_node_status);
 
 /* A member is taken out; its tasks are removed with it. Refused while it is up, unless forced. */
@@ -494,6 +495,7 @@ struct change_task_move {
     int64_t task_id;
     int64_t node_id;
     char *reason;
+    bool is_optional FIELD(.since = 11);
 } RECORD(change_task_move);
 
 /* Stop a task and keep its slot stopped, or start it again. ERR_CONFLICT: the task has ended, or is

@@ -25,6 +25,7 @@
 struct err;
 
 enum {
+    GIT_SAFE_DEFAULTS_LEVEL = 11,
     GIT_SOURCES_MAX = 200,
     GIT_STACKS_MAX = 2000, /* rows, with those of expired previews */
     GIT_INTERVAL_MS = 60000,
@@ -88,6 +89,7 @@ struct git_source {
     int64_t created_ms;
     int64_t created_index;
     int64_t modified_index;
+    bool safe_defaults FIELD(.since = 11); /* its updates start first and roll back by default */
 } RECORD(git_source);
 
 enum git_state {

@@ -345,6 +345,7 @@ struct task {
     int64_t partner_task FIELD(.since = 10); /* that it runs beside (spec.partner); 0: none */
     char *last_failure FIELD(.since = 11);   /* why a run failed; kept until it has recovered */
     struct task_ports ports FIELD(.since = 11);
+    bool move_is_optional FIELD(.since = 11); /* nobody waits for @move_to, as in rebalancing */
 } RECORD(task);
 
 /* The task that @task runs beside, for its network or other namespaces; 0: none. */
@@ -405,6 +406,7 @@ struct node {
     struct node_swap swap FIELD(.since = 10);
     char *address6 FIELD(.since = 10); /* "[fd00::1]:7400", if @address is IPv4 and it has both */
     struct node_os_image os_image FIELD(.since = 10);
+    bool unreachable FIELD(.since = 11); /* container traffic of no other node gets to it */
 } RECORD(node);
 
 /* A network that is a link of the machines, where tasks are as machines of their own (macvlan). */

@@ -69,6 +69,7 @@ struct git_source_info {
     size_t previews_n;
     int64_t waiting; /* branches that have no preview because of the limit */
     int64_t created_ms;
+    bool safe_defaults; /* its updates start first and roll back, unless the file says otherwise */
 } RECORD(git_source_info);
 
 /* git.list: all sources, or the one of that name. */

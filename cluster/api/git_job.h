@@ -34,6 +34,7 @@ struct git_order {
     char *token FIELD(.secret = true);
     char **volumes; /* to remove */
     size_t volumes_n;
+    bool safe_defaults; /* of the source */
 } RECORD(git_order);
 
 struct git_answer {
