@@ -148,6 +148,7 @@ struct change_cluster_set {
     int64_t copies FIELD(.since = 10);             /* likewise */
     enum encryption encryption FIELD(.since = 10); /* likewise */
     int64_t sleep_reservation FIELD(.since = 10);  /* likewise */
+    int64_t log_history_bytes FIELD(.since = 11);  /* likewise */
 } RECORD(change_cluster_set);
 
 /* A machine joins. Refused (ERR_EXISTS) when a member has its name or key, (ERR_DENIED) when no

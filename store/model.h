@@ -93,6 +93,8 @@ struct cluster {
     size_t saved_labels_n;
     /* The percentage of its reservations that a task which may sleep counts at; 0: the default. */
     int64_t sleep_reservation FIELD(.since = 10);
+    /* What each node may keep of the logs of earlier tasks; 0: the default; -1: nothing. */
+    int64_t log_history_bytes FIELD(.since = 11);
     /* How often it was recovered from a lost quorum. */
     int64_t epoch;
     int64_t created_ms;
@@ -101,6 +103,7 @@ struct cluster {
 } RECORD(cluster);
 
 enum {
+    LOG_HISTORY_DEFAULT_BYTES = 512 << 20,
     STACK_SOURCE_MAX = 64 << 10,
     STORED_PROJECT_MAX = 128 << 10,
 };

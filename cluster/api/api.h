@@ -125,6 +125,7 @@ struct cluster_info {
     int64_t copies; /* of new volumes */
     enum encryption encryption;
     int64_t sleep_reservation; /* percent of its reservations that a task with sleep counts at */
+    int64_t log_history_bytes; /* for the logs of earlier tasks on each node; -1: none are kept */
 } RECORD(cluster_info);
 
 struct leave_request {
@@ -144,6 +145,7 @@ struct cluster_set_request {
     int64_t copies;             /* likewise */
     enum encryption encryption; /* likewise */
     int64_t sleep_reservation;  /* likewise */
+    int64_t log_history_bytes;  /* likewise */
 } RECORD(cluster_set_request);
 
 struct wait_request {
@@ -496,6 +498,8 @@ struct task_info {
     char *last_failure;  /* why a run failed, until the task has recovered; "": none has */
     char *summary;       /* @message and @last_failure in one line, for people */
     char *standing;      /* as task_standing_names; "": the node's release is older than 0.11.0 */
+    int64_t job_run;     /* the number of its job's run; 0: it belongs to none */
+    bool earlier;        /* it is from its node's history (logs.kept), and ended at @state_ms */
 } RECORD(task_info);
 
 struct task_list_reply {
@@ -518,10 +522,11 @@ struct logs_request {
     char *kept_on;   /* the member whose logs.kept named the task; "" for those of task.list */
 } RECORD(logs_request);
 
-/* List the tasks of stopped services whose logs member @node still has. */
+/* List the earlier tasks whose logs @node still has. */
 struct kept_logs_request {
     char *node;
     char *name; /* "stack", "stack.service" or "stack.service.slot" */
+    bool all;   /* not only the last tasks of stopped services; then @name may be "" */
 } RECORD(kept_logs_request);
 
 struct logs_reply {

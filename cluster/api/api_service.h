@@ -83,6 +83,19 @@ struct why_reply {
     bool cut; /* there is more */
 } RECORD(why_reply);
 
+/* One task of a job's run. A slot has several if one was lost or had to leave its node. */
+struct attempt_info {
+    int64_t task_id;
+    int64_t slot;
+    char *node;
+    char *state; /* as task_state_names, or "lost" while its node is down */
+    int64_t restarts;
+    int64_t exit_code;
+    char *message;
+    int64_t created_ms;
+    int64_t ended_ms; /* 0: it has not ended, as far as is known */
+} RECORD(attempt_info);
+
 /* One run of a job. */
 struct run_info {
     int64_t number;
@@ -95,6 +108,8 @@ struct run_info {
     int64_t ended_ms; /* 0: it runs */
     int64_t tasks;    /* of it that are there */
     int64_t complete;
+    struct attempt_info *attempts; /* job.list leaves out those that only logs.kept has */
+    size_t attempts_n;
 } RECORD(run_info);
 
 struct job_info {
