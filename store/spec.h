@@ -12,6 +12,7 @@
 #include "base/record/record.h"
 #include "store/auto_update.h"
 #include "store/autoscale.h"
+#include "store/lifecycle_spec.h"
 #include "store/pod_spec.h"
 #include "store/route_spec.h"
 #include "store/sleep_spec.h"
@@ -134,9 +135,11 @@ enum restart_condition {
 
 struct restart_policy {
     enum restart_condition condition;
-    int64_t delay_ms;     /* before the first restart; it doubles up to 60 s. 0: 1 s */
+    int64_t delay_ms;     /* before the first restart; it doubles each time. 0: 1 s */
     int64_t max_attempts; /* 0: no limit */
     int64_t window_ms;    /* a run this long resets attempts and delay. 0: 10 s */
+    int64_t max_delay_ms FIELD(.since = 11); /* 0: 60 s */
+    bool implicit FIELD(.since = 11);        /* its file has no restart setting (run_once.h) */
 } RECORD_AS(restart_policy, "restart");
 
 enum depends_condition {
@@ -457,6 +460,7 @@ struct spec {
     struct sleep_spec sleep FIELD(.since = 10);
     bool prefer_site FIELD(.since = 10); /* connections go to tasks at the client's site if any */
     bool stops_first FIELD(.since = 11); /* its file says stop-first, which then applies to moves */
+    struct lifecycle lifecycle FIELD(.since = 11);
 } RECORD(spec);
 
 #define SPEC_ANY_STACK    "*"       /* network_of is a container's name, still to be looked up */

@@ -44,6 +44,7 @@ static const struct {
     {"exposed", SPEC_SCALED},
     {"prefer_site", SPEC_KEEPS},
     {"stops_first", SPEC_SCALED},
+    {"lifecycle", SPEC_SCALED},
 };
 
 static enum spec_change change_of(const struct field *f)

@@ -51,6 +51,7 @@ struct compose_service {
     size_t command_rest_n;
     char **entrypoint_rest;
     size_t entrypoint_rest_n;
+    bool lacks_restart FIELD(none); /* it has neither restart nor deploy.restart_policy */
 } RECORD_AS(compose_service, "service");
 
 struct compose_project {

@@ -149,6 +149,10 @@ static const struct {
      "endpoint_mode single lease_ms failover_ms drain_ms rollout_deadline_ms no_rebalance "
      "sleep restarts configs secrets on_change solo container_name no_affinity prefer_site "
      "exposed backup stops_first"},
+    {"spec", "lifecycle"},
+    {"lifecycle", "patient fresh_volumes unique_names early_sidecars hook awaited_hooks"},
+    {"early_sidecar", "service after_steps"},
+    {"deploy_hook", "*"},
     {"stateful", "on start first volumes"},
     {"sleep_spec", "after_ms mode ignored"},
     {"sleep_port", "port"},
