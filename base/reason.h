@@ -121,6 +121,7 @@ struct err;
     X(CREATED, "created")                                                                          \
     X(READY, "ready")                                                                              \
     X(STOPPING, "stopping")                                                                        \
+    X(LEFT_STOPPED, "left_stopped")                                                                \
     X(STOPPED, "stopped")                                                                          \
     X(STORAGE_MISSING, "storage_missing")                                                          \
     X(DEVICE_UNAVAILABLE, "device_unavailable")                                                    \

@@ -456,6 +456,7 @@ struct change_service_stop {
     char *stack;
     char *service;
     bool start;
+    enum stop_cause cause FIELD(.since = 11);
 } RECORD(change_service_stop);
 
 /* The spec of an earlier revision becomes a new revision of the service. Refused (ERR_NOTFOUND)

@@ -168,6 +168,14 @@ struct files_time {
     int64_t modified_ms; /* a whole second */
 } RECORD(files_time);
 
+/* Who has stopped a service, and why. All but the first are stops that Wherry has made. */
+enum stop_cause {
+    STOP_MANUAL,       /* a person asked for it, or the release that stopped it did not say */
+    STOP_VOLUME_MOVE,  /* `wherry volume move` starts it again, unless that is interrupted */
+    STOP_NO_BACKUP,    /* a cluster restore found no backup of its anonymous volumes */
+    STOP_NO_NODE_DATA, /* it is global, and a cluster restore has no volumes for one of the nodes */
+} WORDS(stop_cause);
+
 struct service {
     int64_t id;
     int64_t stack_id;
@@ -175,7 +183,7 @@ struct service {
     char *name;       /* short name, "web"; users say "stack.web" */
     int64_t revision; /* of its spec, from 1; a deploy that changes nothing keeps it */
     bool removed;     /* going away: its tasks are being ended */
-    bool stopped;     /* by hand: it is to have no tasks until it is started */
+    bool stopped;     /* it is to have no tasks until it is started; see @stop_cause */
     struct spec spec;
     char *cause;         /* of the revision: "deployed", "rolled back to 3", "restarted" */
     int64_t revision_ms; /* when it was made */
@@ -206,6 +214,7 @@ struct service {
     size_t files_times_n;
     struct autoscale_state autoscale FIELD(.since = 10);
     struct author author FIELD(.since = 10); /* of the revision */
+    enum stop_cause stop_cause FIELD(.since = 11);
 } RECORD(service);
 
 enum {

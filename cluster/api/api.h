@@ -388,6 +388,12 @@ struct deploy_request {
     bool kept_by_user;
 } RECORD(deploy_request);
 
+/* The revision that a deploy has left a service at. It may have a newer one already. */
+struct deployed_service {
+    char *name; /* "app.web" */
+    int64_t revision;
+} RECORD(deployed_service);
+
 struct deploy_reply {
     int64_t revision;
     int64_t index;
@@ -397,6 +403,8 @@ struct deploy_reply {
     size_t warnings_n;
     char **notes; /* worth knowing, but no cause for concern */
     size_t notes_n;
+    struct deployed_service *services; /* of the request; none from a release before 0.11.0 */
+    size_t services_n;
 } RECORD(deploy_reply);
 
 /* One line of a plan: action "create", "update", "scale", "keep", "remove", "leave" for a service;

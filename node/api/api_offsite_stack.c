@@ -113,6 +113,17 @@ static void add_change(struct restoring *w, enum change_kind kind, const void *b
     record_copy(type, body, change->body);
 }
 
+/* The service @name was stopped when it was backed up, and stays so for the same cause. */
+static void add_stop(struct restoring *w, char *name)
+{
+    cleanup_of(service) struct service saved = {0};
+    cleanup_free char *title = str_printf("%s.%s", w->request.stack, name);
+    struct change_service_stop stop = {.stack = w->request.as, .service = name};
+    if (store_find(w->state.store, TABLE_SERVICE, title, &saved) == 0)
+        stop.cause = saved.stop_cause;
+    add_change(w, CHANGE_SERVICE_STOP, &stop);
+}
+
 static void add_deploy(struct restoring *w)
 {
     const struct deploy_request *r = &w->copy.deploy;
@@ -193,8 +204,7 @@ static int plan(struct restoring *w)
     add_change(w, CHANGE_OFFSITE_RESTORE, &w->restores);
     add_deploy(w);
     for (size_t i = 0; i < w->copy.stopped_n; i++)
-        add_change(w, CHANGE_SERVICE_STOP,
-                   &(struct change_service_stop){w->request.as, w->copy.stopped[i], false});
+        add_stop(w, w->copy.stopped[i]);
     return 0;
 }
 

@@ -413,7 +413,8 @@ void propose_request(struct propose *p, const struct caller *caller, enum change
         record_lower(&node_type, &((struct change_node_update *)q->change.body)->node, level);
     else if (kind == CHANGE_NODE_ADD)
         record_lower(&node_type, &((struct change_node_add *)q->change.body)->node, level);
-    else if (kind == CHANGE_TASK_REPORT || kind == CHANGE_NOTIFIER_MARK)
+    else if (kind == CHANGE_TASK_REPORT || kind == CHANGE_NOTIFIER_MARK ||
+             kind == CHANGE_SERVICE_STOP)
         record_lower(type, q->change.body, level);
     start_attempt(q);
 }

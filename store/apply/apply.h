@@ -98,6 +98,9 @@ int auto_update_validate(const struct spec *spec, const char *object, struct err
 
 /* --- apply_revision.c ---------------------------------------------------------------------- */
 
+/* Mark @service as stopped for @cause, and write it. */
+void service_mark_stopped(struct apply *apply, struct service *service, enum stop_cause cause);
+
 /* True when the tasks in @slot of @service are to stay stopped. */
 bool slot_is_stopped(const struct service *service, int64_t slot);
 

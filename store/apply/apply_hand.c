@@ -4,7 +4,12 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/level.h"
 #include "store/sidecars.h"
+
+enum {
+    STOP_CAUSE_LEVEL = 11,
+};
 
 /* The service of that name, which is not being removed. */
 static int find_service(struct apply *apply, const char *stack, const char *name,
@@ -20,17 +25,32 @@ static int find_service(struct apply *apply, const char *stack, const char *name
     return 0;
 }
 
-static void set_stopped(struct apply *apply, struct service *service, bool stopped)
+void service_mark_stopped(struct apply *apply, struct service *service, enum stop_cause cause)
 {
-    if (!stopped)
+    service->stopped = true;
+    service->stop_cause = store_level(apply->store) >= STOP_CAUSE_LEVEL ? cause : STOP_MANUAL;
+    apply_put(apply, TABLE_SERVICE, service);
+}
+
+/* A person's stop takes over one of Wherry's, but not the other way round. */
+static void set_stopped(struct apply *apply, struct service *service,
+                        const struct change_service_stop *change)
+{
+    const bool takes_over = change->cause == STOP_MANUAL && service->stop_cause != STOP_MANUAL;
+    if (change->start)
         stopped_slots_start(apply, service);
-    if (service->stopped == stopped)
+    if (service->stopped != change->start && !takes_over)
         return;
     cleanup_free char *title = service_title(service);
-    service->stopped = stopped;
     service->updated_ms = apply->now_ms;
-    apply_put(apply, TABLE_SERVICE, service);
-    apply_event(apply, "service", title, stopped ? "stopped" : "started");
+    if (change->start) {
+        service->stopped = false;
+        service->stop_cause = STOP_MANUAL;
+        apply_put(apply, TABLE_SERVICE, service);
+    } else {
+        service_mark_stopped(apply, service, change->cause);
+    }
+    apply_event(apply, "service", title, change->start ? "started" : "stopped");
 }
 
 int apply_service_stop(struct apply *apply, const struct change_service_stop *change,
@@ -41,9 +61,9 @@ int apply_service_stop(struct apply *apply, const struct change_service_stop *ch
         docker_run_refuse(&service, err) < 0)
         return err->code;
     struct sidecars sidecars = sidecars_of(apply->store, &service);
-    set_stopped(apply, &service, !change->start);
+    set_stopped(apply, &service, change);
     for (size_t i = 0; i < sidecars.n; i++)
-        set_stopped(apply, &sidecars.items[i], !change->start);
+        set_stopped(apply, &sidecars.items[i], change);
     sidecars_release(&sidecars);
     return 0;
 }

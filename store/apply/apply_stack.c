@@ -310,6 +310,7 @@ static void service_create(struct deploy *deploy, const struct deploy_service *g
     if (partner) {
         service->spec.replicas = partner->spec.replicas;
         service->stopped = partner->stopped;
+        service->stop_cause = partner->stop_cause;
     }
     if (!deploy->write_late)
         apply_put(apply, TABLE_SERVICE, service);

@@ -172,8 +172,7 @@ static void plan_missing_slot(struct plan *p, const struct offsite_item *item)
     } else if (!service->stopped && !spec_is_solo(&service->spec)) {
         cleanup_free char *title = service_title(service);
         name_list_add(&p->stopped, title);
-        service->stopped = true;
-        apply_put(p->r->apply, TABLE_SERVICE, service);
+        service_mark_stopped(p->r->apply, service, STOP_NO_BACKUP);
     }
 }
 

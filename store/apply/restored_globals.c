@@ -41,8 +41,7 @@ static void stop_users(struct apply *apply, const struct offsite_restore *row, c
         if (s->removed || s->stopped || !mode_is_global(s->spec.mode) ||
             !offsite_restore_is_mounted(row, s->stack, s->name, 0, &s->spec))
             continue;
-        s->stopped = true;
-        apply_put(apply, TABLE_SERVICE, s);
+        service_mark_stopped(apply, s, STOP_NO_NODE_DATA);
         cleanup_free char *title = service_title(s);
         cleanup_free char *notes = steal(&state->note);
         state->note = str_printf(

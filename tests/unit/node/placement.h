@@ -236,7 +236,8 @@ static inline void restart(char *service)
 
 static inline void set_stopped(char *service, bool stopped)
 {
-    change(CHANGE_SERVICE_STOP, &(struct change_service_stop){"app", service, !stopped});
+    change(CHANGE_SERVICE_STOP,
+           &(struct change_service_stop){"app", service, !stopped, STOP_MANUAL});
     settle();
 }
 

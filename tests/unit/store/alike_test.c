@@ -183,7 +183,7 @@ static void change_service(struct world *w)
 {
     char *stack = stack_name(), *name = service_name();
     struct change_service_scale scale = {stack, name, any(5)};
-    struct change_service_stop stop = {stack, name, chance(75)};
+    struct change_service_stop stop = {stack, name, chance(75), STOP_MANUAL};
     struct change_service_restart restart = {stack, name};
     struct change_service_retire retire = {stack, name};
     struct change_service_rollback back = {.stack = stack, .service = name, .revision = any(4)};
@@ -257,7 +257,7 @@ static void change_task(struct world *w)
     struct change_task_report report = {task.node_id, &seen, 1};
     struct change_task_end end = {task.id, "by chance"};
     struct change_task_remove removal = {task.id, chance(20)};
-    struct change_task_move move = {task.id, any(5) - 1, "by chance"};
+    struct change_task_move move = {task.id, any(5) - 1, "by chance", false};
     struct change_task_release release = {task.id};
     record_release(&task_type, &task);
     if (seen.state < TASK_RUNNING || chance(60))

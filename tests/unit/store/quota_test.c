@@ -88,9 +88,9 @@ static void a_lowered_quota_lets_a_stack_shrink_but_not_return(void **state)
     refused(w, CHANGE_SERVICE_ROLLBACK,
             &(struct change_service_rollback){"app", "web", service.revision, 1}, ERR_DENIED,
             "memory 400 MiB");
-    must(w, CHANGE_SERVICE_STOP, &(struct change_service_stop){"app", "web", false});
-    refused(w, CHANGE_SERVICE_STOP, &(struct change_service_stop){"app", "web", true}, ERR_DENIED,
-            "memory 200 MiB");
+    must(w, CHANGE_SERVICE_STOP, &(struct change_service_stop){"app", "web", false, STOP_MANUAL});
+    refused(w, CHANGE_SERVICE_STOP, &(struct change_service_stop){"app", "web", true, STOP_MANUAL},
+            ERR_DENIED, "memory 200 MiB");
 }
 
 static void a_global_service_counts_its_nodes(void **state)
