@@ -29,6 +29,8 @@
 #include "store/run_once.h"
 #include "store/task_serving.h"
 
+#include <sys/param.h>
+
 enum {
     RETRY_FIRST_MS = 1000,
     RETRY_MAX_MS = 30000,
@@ -49,6 +51,7 @@ struct agent *agent_new(struct daemon *d, const struct task *task, const struct 
 {
     struct agent *a = mem_alloc(1, sizeof(*a));
     a->daemon = d;
+    a->owner = &cluster_owner;
     a->task_id = task->id;
     snprintf(a->id, sizeof(a->id), "t%lld", (long long)task->id);
     a->netns = str_printf("%s/netns/t%lld", d->run_dir,
@@ -109,15 +112,6 @@ const struct agent *agent_partner(const struct agent *a)
 bool agent_joins_processes(const struct agent *a)
 {
     return *str_or_empty(a->spec.pid_of) || *str_or_empty(a->spec.ipc_of);
-}
-
-static void wake_companions(const struct agent *a)
-{
-    for (const struct agent *other = reconcile_agents(a->daemon->task->reconcile); other;
-         other = other->next)
-        if (task_beside(&other->task) == a->task_id &&
-            (other->phase == AGENT_CREATE || agent_joins_processes(other)))
-            reconcile_wake(a->daemon->task->reconcile);
 }
 
 bool agent_is_running(const struct agent *a)
@@ -232,24 +226,23 @@ void agent_set_task(struct agent *a, const struct task *task)
 
 static void report(struct agent *a)
 {
-    if (a->row_gone || (a->quiet_ms != 0 && a->task.desired != DESIRED_END))
+    if (!a->owner->report || a->row_gone || (a->quiet_ms != 0 && a->task.desired != DESIRED_END))
         return;
-    report_task(
-        a->daemon->task->report,
-        &(struct task_observation){.task_id = a->task_id,
-                                   .state = a->state,
-                                   .health = sleep_is_hidden(a) ? a->said_health : a->health,
-                                   .run = a->run,
-                                   .sequence = a->sequence,
-                                   .exit_code = a->exit_code,
-                                   .message = a->message,
-                                   .reason = (char *)(uintptr_t)reason_name(a->reason),
-                                   .state_ms = a->state_ms,
-                                   .attempts = a->attempts + a->failures,
-                                   .ready = a->ready,
-                                   .problem = a->problem.reported,
-                                   .last_failure = a->problem.last_failure,
-                                   .ports = a->said_ports});
+    a->owner->report(
+        a, &(struct task_observation){.task_id = a->task_id,
+                                      .state = a->state,
+                                      .health = sleep_is_hidden(a) ? a->said_health : a->health,
+                                      .run = a->run,
+                                      .sequence = a->sequence,
+                                      .exit_code = a->exit_code,
+                                      .message = a->message,
+                                      .reason = (char *)(uintptr_t)reason_name(a->reason),
+                                      .state_ms = a->state_ms,
+                                      .attempts = a->attempts + a->failures,
+                                      .ready = a->ready,
+                                      .problem = a->problem.reported,
+                                      .last_failure = a->problem.last_failure,
+                                      .ports = a->said_ports});
 }
 
 /* Returns true if the task's problem, its last failure or its open ports have changed. */
@@ -446,7 +439,7 @@ static void step_start(struct agent *a, int64_t now)
     a->run_goes_on = false;
     a->started_ms = 0;
     agent_say(a, TASK_STARTING, REASON_NONE, "");
-    agent_run_start(a);
+    a->owner->start(a);
 }
 
 /* A start that has failed is tried again even while a person has the task stopped, but whoever
@@ -590,7 +583,7 @@ static void on_running(struct agent *a)
         health_begin(a);
         hooks_begin(a);
         agent_say(a, TASK_RUNNING, REASON_NONE, "");
-        wake_companions(a);
+        gates_on_running(a);
     }
     agent_look(a); /* it may be over already */
 }
@@ -630,7 +623,7 @@ void agent_look(struct agent *a)
     }
     /* Set now: its end may be seen before the answer. */
     a->poll_ms = looks_next_ms(clock_boot_ms() + (sleep_is_resting(a) ? LOOK_ASLEEP_MS : 0));
-    agent_run_look(a);
+    a->owner->look(a);
 }
 
 /* The container lives on without some of its processes: whoever looks at the task is to know. */
@@ -779,6 +772,8 @@ static void judge_run(struct agent *a, int64_t now)
                (a->state == TASK_RUNNING || a->step != 0)) {
         agent_say(a, TASK_RUNNING, a->note_reason, a->note); /* the hold was called off */
     }
+    if (ruling.by_person && a->phase == AGENT_STOP) /* a second stop may have a shorter timeout */
+        a->due_ms = MIN(a->due_ms, now + agent_grace_ms(a));
     if (is_new && ruling.verdict == GATE_KILL) {
         a->phase = AGENT_STOP;
         a->due_ms = now;
@@ -886,13 +881,10 @@ void agent_on_removed(struct agent *a, const struct err *err)
     a->phase = AGENT_GONE;
     a->due_ms = 0;
     a->health = HEALTH_NONE;
-    if (a->has_netns)
-        netsync_request(a->daemon->task->netsync);
+    a->owner->on_removed(a);
     a->has_netns = false;
     if (!task_is_terminal(a->state))
         agent_say(a, TASK_ENDED, a->last_words_reason, a->last_words);
-    if (a->row_gone)
-        reconcile_wake(a->daemon->task->reconcile);
 }
 
 /* --- a container that is here already --------------------------------------------------------- */
@@ -933,7 +925,7 @@ static void adopt_running(struct agent *a)
     if (a->stop.verdict != GATE_SUSPEND)
         agent_say(a, TASK_RUNNING, REASON_UNHEALTHY,
                   unhealthy ? str_or_empty(a->task.message) : "");
-    wake_companions(a);
+    gates_on_running(a);
 }
 
 void agent_adopt(struct agent *a, const struct container_state *state)
@@ -1008,7 +1000,7 @@ static void step_work(struct agent *a, int64_t now)
         break;
     case AGENT_REMOVE:
         if (now >= a->due_ms)
-            agent_run_remove(a);
+            a->owner->remove(a);
         break;
     case AGENT_NETWORK:
     case AGENT_DELAY:
@@ -1040,11 +1032,15 @@ void agent_step(struct agent *a)
     }
     if (a->phase == AGENT_RETRY)
         step_retry(a, now);
+    if (a->owner->creates_container && a->phase < AGENT_START) {
+        a->phase = AGENT_START;
+        a->has_netns = true;
+    }
     step_work(a, now);
     if (a->phase == AGENT_RUN && a->step == 0 && !sleep_pauses_checks(a) && hooks_post_start(a))
         health_step(a);
     report_problem(a);
-    reconcile_arm(a->daemon->task->reconcile);
+    a->owner->on_stepped(a);
 }
 
 int64_t agent_due_ms(const struct agent *a)

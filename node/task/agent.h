@@ -23,6 +23,7 @@
 #define WHERRY_NODE_TASK_AGENT_H
 
 #include "base/err.h"
+#include "node/task/agent_owner.h"
 #include "node/task/agent_problem.h"
 #include "node/task/gate.h"
 #include "node/task/slot_gate.h"
@@ -49,8 +50,9 @@ enum agent_phase {
 struct agent {
     struct agent *next;
     struct daemon *daemon;
-    int64_t task_id;
-    char id[24];      /* the container's: "t42" */
+    const struct agent_owner *owner;
+    int64_t task_id;  /* 0 for a standalone container */
+    char id[33];      /* the container's: "t42", or "c-NAME" */
     char *netns;      /* path of its network namespace, or of that of task.network_task */
     struct task task; /* the row as last seen */
     struct spec spec; /* what the task runs */
@@ -126,7 +128,7 @@ struct agent {
     struct task_ports said_ports;
 };
 
-/* A new agent for @task (copied) that runs @spec (copied). */
+/* A new agent for @task (copied) that runs @spec (copied). Its owner is the cluster. */
 struct agent *agent_new(struct daemon *d, const struct task *task, const struct spec *spec);
 
 /* Free one that has no job under way. */

@@ -50,7 +50,7 @@
 struct agent_job {
     struct agent *agent;
     struct runtime *runtime;
-    char id[24];
+    char id[sizeof(((struct agent *)0)->id)];
     char *netns;
     bool shares; /* … which is another task's */
     int64_t partner_task;
@@ -187,13 +187,13 @@ static struct agent_job *new_job(struct agent *a, void (*done)(struct agent_job 
     job->shares = a->task.network_task != 0;
     job->partner_task = a->task.partner_task;
     job->run_dir = str_copy(a->daemon->run_dir);
-    job->quota_group = quota_group_of(a);
     job->run = a->run;
     job->done = done;
     job->giving_up = &a->daemon->giving_up;
     job->deadline_ms = a->deadline_ms;
     job->due_ms = a->due_ms;
     if (spec) {
+        job->quota_group = quota_group_of(a);
         record_copy(&spec_type, &a->spec, &job->spec);
         read_volumes(job, a->daemon->store);
         task_storage_read(a->daemon, &a->spec, a->task.run > 0, agent_waits_for_storage(a),

@@ -3,9 +3,6 @@
  * has not had yet, and rests otherwise. */
 #include "base/clock.h"
 #include "base/reason.h"
-#include "node/common/daemon.h"
-#include "node/member/daemon_parts.h"
-#include "node/member/propose.h"
 #include "node/task/agent.h"
 
 enum {
@@ -35,18 +32,10 @@ static struct ruling check_docker_run(const struct agent *a, enum gate_stage sta
     return ruling;
 }
 
-/* If it failed, it is proposed again. */
-static void on_proposed(void *arg, const struct change_result *result)
-{
-    (void)arg;
-    (void)result;
-}
-
 /* With --rm, its client has some time to read the exit code and to remove it. */
 static void remove_when_due(struct agent *a)
 {
     const struct solo_spec *solo = &a->spec.solo;
-    const struct change_solo_act change = {.action = SOLO_REMOVE, .service_id = a->task.service_id};
     const int64_t now = clock_boot_ms();
     if (solo->remove_ms <= 0 || a->run == 0 || solo->run != 0)
         return;
@@ -55,8 +44,7 @@ static void remove_when_due(struct agent *a)
     if (now < a->due_ms)
         return;
     a->due_ms = now + REMOVE_AGAIN_MS;
-    propose_change(a->daemon->member->propose, CHANGE_SOLO_ACT, &change, NULL, REMOVE_AGAIN_MS,
-                   on_proposed, NULL);
+    a->owner->request_end(a);
 }
 
 static void take_run_number(struct agent *a)
@@ -64,8 +52,11 @@ static void take_run_number(struct agent *a)
     if (!spec_is_solo(&a->spec))
         return;
     a->first_run = a->spec.solo.run;
-    if (a->run < a->first_run)
-        a->run = a->first_run - 1;
+    if (a->run >= a->first_run)
+        return;
+    a->run = a->first_run - 1;
+    a->attempts = 0; /* a person has asked for this run */
+    agent_problem_on_new_spec(&a->problem, clock_boot_ms());
 }
 
 const struct gate docker_run_gate = {

@@ -29,9 +29,14 @@ bool ruling_overrules(const struct ruling *a, const struct ruling *b)
     return weight_of(a) > weight_of(b);
 }
 
+static struct ruling ask_gate(const struct gate *gate, const struct agent *a, enum gate_stage stage)
+{
+    return gate->ask ? gate->ask(a, stage) : RULING_GO;
+}
+
 void gates_step(struct agent *a)
 {
-    for (const struct gate *const *g = gates_list(); *g && !a->busy; g++)
+    for (const struct gate *const *g = a->owner->gates(); *g && !a->busy; g++)
         if ((*g)->step)
             (*g)->step(a);
 }
@@ -39,8 +44,8 @@ void gates_step(struct agent *a)
 struct ruling gates_find_closed(const struct agent *a, enum gate_stage stage,
                                 const struct gate **ret_gate)
 {
-    for (const struct gate *const *g = gates_list(); *g; g++) {
-        const struct ruling ruling = (*g)->ask(a, stage);
+    for (const struct gate *const *g = a->owner->gates(); *g; g++) {
+        const struct ruling ruling = ask_gate(*g, a, stage);
         check(ruling.verdict <= GATE_WAIT);
         if (ruling.verdict == GATE_WAIT) {
             *ret_gate = *g;
@@ -54,8 +59,8 @@ struct ruling gates_find_closed(const struct agent *a, enum gate_stage stage,
 struct ruling gates_judge_run(const struct agent *a)
 {
     struct ruling strongest = RULING_GO;
-    for (const struct gate *const *g = gates_list(); *g; g++) {
-        const struct ruling ruling = (*g)->ask(a, STAGE_RUN);
+    for (const struct gate *const *g = a->owner->gates(); *g; g++) {
+        const struct ruling ruling = ask_gate(*g, a, STAGE_RUN);
         check(ruling.verdict != GATE_WAIT);
         if (ruling_overrules(&ruling, &strongest))
             strongest = ruling;
@@ -65,7 +70,14 @@ struct ruling gates_judge_run(const struct agent *a)
 
 void gates_on_start(struct agent *a)
 {
-    for (const struct gate *const *g = gates_list(); *g; g++)
+    for (const struct gate *const *g = a->owner->gates(); *g; g++)
         if ((*g)->on_start)
             (*g)->on_start(a);
+}
+
+void gates_on_running(struct agent *a)
+{
+    for (const struct gate *const *g = a->owner->gates(); *g; g++)
+        if ((*g)->on_running)
+            (*g)->on_running(a);
 }

@@ -41,7 +41,8 @@ struct ruling {
     char text[240];        /* for the task's message; "": a wait that is not reported */
 };
 
-/* Only ask() is required. The others are for a gate's own state, and must not set the phase. */
+/* Each function is optional. Those after ask() are for a gate's own state, and never set the phase.
+ */
 struct gate {
     struct ruling (*ask)(const struct agent *a, enum gate_stage stage);
     /* Called at each step before any gate is asked. It may start a job, which makes the agent busy.
@@ -51,6 +52,8 @@ struct gate {
     void (*on_wait)(struct agent *a);
     /* All gates are open, and a run is about to be counted and started. */
     void (*on_start)(struct agent *a);
+    /* Its program has been started, or was found running. */
+    void (*on_running)(struct agent *a);
 };
 
 extern const struct gate depends_gate, disk_gate, docker_run_gate, hold_gate, init_gate, lease_gate,
@@ -69,7 +72,7 @@ struct ruling ruling_of(enum verdict verdict, int reason, const char *fmt, ...)
 
 /* --- for the agent ---------------------------------------------------------------------------- */
 
-/* Return all gates in their order, followed by NULL. */
+/* Return the gates of the cluster's tasks in their order, followed by NULL. */
 const struct gate *const *gates_list(void);
 
 /* Call step() of each gate, until @a is busy. */
@@ -85,6 +88,9 @@ struct ruling gates_judge_run(const struct agent *a);
 
 /* Call on_start() of each gate. */
 void gates_on_start(struct agent *a);
+
+/* Call on_running() of each gate. */
+void gates_on_running(struct agent *a);
 
 /* Return true if @a must be followed rather than @b. */
 bool ruling_overrules(const struct ruling *a, const struct ruling *b);

@@ -2,7 +2,10 @@
 /* A task that joins another's network, PID or IPC namespace begins when that one runs here. */
 #include "base/base.h"
 #include "base/reason.h"
+#include "node/common/daemon.h"
 #include "node/task/agent.h"
+#include "node/task/daemon_parts.h"
+#include "node/task/reconcile.h"
 
 /* The partner may keep exiting, but its PID and IPC namespaces can only be joined while it runs. */
 static bool has_partner(const struct agent *a)
@@ -51,5 +54,16 @@ static void step_partner(struct agent *a)
         note_partner_run(a);
 }
 
-const struct gate partner_gate = {
-    .ask = check_partner, .step = step_partner, .on_start = note_partner_run};
+static void wake_companions(struct agent *a)
+{
+    for (const struct agent *other = reconcile_agents(a->daemon->task->reconcile); other;
+         other = other->next)
+        if (task_beside(&other->task) == a->task_id &&
+            (other->phase == AGENT_CREATE || agent_joins_processes(other)))
+            reconcile_wake(a->daemon->task->reconcile);
+}
+
+const struct gate partner_gate = {.ask = check_partner,
+                                  .step = step_partner,
+                                  .on_start = note_partner_run,
+                                  .on_running = wake_companions};

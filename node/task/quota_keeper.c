@@ -300,6 +300,10 @@ char *quota_group_of(const struct agent *a)
 
 void quota_name_memory_limit(const struct agent *a, char *out, size_t size)
 {
+    if (a->task_id == 0) {
+        str_fill(out, size, "--memory");
+        return;
+    }
     cleanup_of(quota_cover) struct quota_cover cover;
     cleanup_buf struct buf text = BUF_INIT;
     quota_cover_get(a->daemon->store, a->task.stack, &cover);

@@ -24,8 +24,9 @@ static void say_killed(const struct agent *a, char *out, size_t size)
              (long long)(grace % 1000 ? grace : grace / 1000), grace % 1000 ? "ms" : "s",
              *a->signal.signal ? a->signal.signal : "its stop signal",
              a->signal.unheard ? ", which does not reach its process (try 'init: true')" : "");
-    log_info("node", "%s.%s.%lld (%s): %s", str_or_empty(a->task.stack),
-             str_or_empty(a->task.service), (long long)a->task.slot, a->id, out);
+    if (a->task_id != 0)
+        log_info("node", "%s.%s.%lld (%s): %s", str_or_empty(a->task.stack),
+                 str_or_empty(a->task.service), (long long)a->task.slot, a->id, out);
 }
 
 /* What an exit code usually means, as shells have it; "" when it may be anything. */

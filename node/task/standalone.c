@@ -2,21 +2,13 @@
 #include "node/task/standalone.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/log.h"
-#include "base/reason.h"
 #include "node/call/call.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/docker_socket.h"
 #include "node/task/standalone_item.h"
-
-enum {
-    IDLE_MS = 60000,
-    AGAIN_MS = 2000,
-    CLEAN_RUN_MS = 10000, /* an exit with code 0 after so long is no crash */
-};
 
 bool standalone_is_id(const char *id)
 {
@@ -26,7 +18,7 @@ bool standalone_is_id(const char *id)
 bool standalone_is_creating(const struct standalone *all)
 {
     for (const struct standalone_item *it = all->items; it; it = it->next)
-        if (it->creating)
+        if (!it->agent)
             return true;
     return false;
 }
@@ -42,12 +34,13 @@ struct standalone_item *standalone_find(const struct standalone *all, const char
 void standalone_drop(struct standalone_item *it)
 {
     struct standalone_item **link = &it->all->items;
-    check(!it->waiting && !it->busy);
+    check(!it->waiting);
     while (*link != it)
         link = &(*link)->next;
     *link = it->next;
     record_release(&standalone_record_type, &it->record);
-    agent_problem_release(&it->problem);
+    if (it->agent)
+        agent_free(it->agent);
     free(it);
 }
 
@@ -56,32 +49,9 @@ struct standalone_item *standalone_add(struct standalone *all, struct standalone
     struct standalone_item *it = mem_alloc(1, sizeof(*it));
     it->all = all;
     it->record = record;
-    it->machine = (struct standalone_machine){.policy = record.policy,
-                                              .retries_max = record.retries_max,
-                                              .auto_remove = record.auto_remove,
-                                              .held = record.held,
-                                              .stop_grace_ms = record.stop_grace_ms,
-                                              .wanted = record.wanted};
-    agent_problem_init(&it->problem, &(struct task){0}, clock_boot_ms());
     it->next = all->items;
     all->items = it;
     return it;
-}
-
-/* --- crash loops ------------------------------------------------------------------------------ */
-
-/* The run that began at it->machine.started_ms has ended as @state says. */
-static void note_exit(struct standalone_item *it, const struct container_state *state, int64_t now)
-{
-    bool exited = state->status == CONTAINER_EXITED;
-    if (exited && state->exit_code == 0 && now - it->machine.started_ms >= CLEAN_RUN_MS)
-        return;
-    bool oom = state->oom_killed && state->exit_code != 0;
-    cleanup_free char *message = oom      ? str_copy("killed: out of memory")
-                                 : exited ? str_printf("exited with code %d", state->exit_code)
-                                          : str_copy("its shim was killed");
-    agent_problem_on_crash(&it->problem, oom ? REASON_OUT_OF_MEMORY : REASON_EXITED, message, false,
-                           now);
 }
 
 struct standalone_crash_loop *standalone_crash_loops(struct standalone *all, size_t *ret_n)
@@ -89,9 +59,8 @@ struct standalone_crash_loop *standalone_crash_loops(struct standalone *all, siz
     struct standalone_crash_loop *loops = NULL;
     size_t n = 0;
     for (struct standalone_item *it = all ? all->items : NULL; it; it = it->next) {
-        const struct task_problem *problem = &it->problem.reported;
-        agent_problem_update(&it->problem, it->machine.phase == STANDALONE_RUN, clock_boot_ms());
-        if (it->machine.wanted && problem->crashes > 0)
+        const struct task_problem *problem = it->agent ? &it->agent->problem.reported : NULL;
+        if (problem && problem->crashes > 0 && !problem->partial && standalone_is_wanted(it))
             ARRAY_ADD(loops, n) =
                 (struct standalone_crash_loop){.name = it->record.id + strlen("c-"),
                                                .message = problem->message,
@@ -121,13 +90,11 @@ void standalone_answer(struct standalone_item *it, int kind, const struct err *e
     }
 }
 
-static void answer_all(struct standalone_item *it, int code, const char *text)
+void standalone_fail(struct standalone_item *it, int kind, int code, const char *text)
 {
     struct err err;
     err_set(&err, code, "container %s %s", it->record.id, text);
-    standalone_answer(it, WAITS_START, &err);
-    standalone_answer(it, WAITS_STOP, &err);
-    standalone_answer(it, WAITS_REMOVE, &err);
+    standalone_answer(it, kind, &err);
 }
 
 void standalone_wait(struct standalone_item *it, struct api_call *c, int kind)
@@ -139,152 +106,7 @@ void standalone_wait(struct standalone_item *it, struct api_call *c, int kind)
     it->waiting = w;
 }
 
-/* Where it has come to is what they waited for. */
-void standalone_answer_phase(struct standalone_item *it)
-{
-    switch (it->machine.phase) {
-    case STANDALONE_IDLE:
-    case STANDALONE_DELAY:
-        standalone_answer(it, WAITS_STOP, NULL);
-        break;
-    case STANDALONE_REMOVE:
-    case STANDALONE_GONE: {
-        struct err err;
-        err_set(&err, ERR_NOTFOUND, "container %s is being removed", it->record.id);
-        standalone_answer(it, WAITS_START, &err);
-        standalone_answer(it, WAITS_STOP, NULL);
-        if (it->machine.phase == STANDALONE_GONE)
-            standalone_answer(it, WAITS_REMOVE, NULL);
-        break;
-    }
-    case STANDALONE_START:
-    case STANDALONE_RUN:
-    case STANDALONE_STOP:
-        break;
-    }
-}
-
-/* --- jobs ------------------------------------------------------------------------------------- */
-
-struct task_job {
-    struct standalone_item *item;
-    enum standalone_work work;
-    struct standalone_job *job;
-};
-
-static void on_work(void *arg)
-{
-    static void (*const works[])(struct standalone_job *) = {
-        [STANDALONE_WORK_NONE] = standalone_work_create,
-        [STANDALONE_WORK_SAVE] = standalone_work_save,
-        [STANDALONE_WORK_START] = standalone_work_start,
-        [STANDALONE_WORK_LOOK] = standalone_work_look,
-        [STANDALONE_WORK_SIGNAL] = standalone_work_signal,
-        [STANDALONE_WORK_KILL] = standalone_work_kill,
-        [STANDALONE_WORK_REMOVE] = standalone_work_remove,
-    };
-    struct task_job *t = arg;
-    works[t->work](t->job);
-}
-
-static void on_saved(struct standalone_item *it, const struct err *err, int64_t now)
-{
-    standalone_saved(&it->machine, err->code == 0, now);
-    if (err->code == 0)
-        return;
-    log_warn("node", "save the desired state of container %s: %s", it->record.id, err->msg);
-    if (it->machine.phase == STANDALONE_IDLE)
-        standalone_answer(it, WAITS_START, err);
-}
-
-static void on_started(struct standalone_item *it, const struct err *err, int64_t now)
-{
-    if (it->machine.by_hand)
-        agent_problem_on_new_spec(&it->problem, now);
-    standalone_started(&it->machine, err->code == 0, now);
-    agent_problem_on_start(&it->problem, now);
-    if (it->machine.phase == STANDALONE_DELAY)
-        agent_problem_on_crash(&it->problem, reason_of_failed_start(err), err->msg, false, now);
-    if (err->code != 0)
-        log_warn("node", "start container %s: %s", it->record.id, err->msg);
-    standalone_answer(it, WAITS_START, err->code == 0 ? NULL : err);
-}
-
-static void on_looked(struct standalone_item *it, const struct standalone_job *job, int64_t now)
-{
-    struct container_state state = job->state;
-    if (job->err.code == ERR_NOTFOUND)
-        state.status = CONTAINER_SHIM_LOST;
-    else if (job->err.code != 0) {
-        log_warn("node", "inspect container %s: %s", it->record.id, job->err.msg);
-        it->machine.poll_ms = now + AGAIN_MS;
-        return;
-    }
-    if (it->machine.phase == STANDALONE_RUN && state.status != CONTAINER_RUNNING)
-        note_exit(it, &state, now);
-    standalone_looked(&it->machine, &state, now);
-}
-
-static void on_result(struct standalone_item *it, enum standalone_work work,
-                      const struct standalone_job *job)
-{
-    int64_t now = clock_boot_ms();
-    const struct err *err = &job->err;
-    if (err->code != 0 && work >= STANDALONE_WORK_SIGNAL)
-        log_warn("node", "stop container %s: %s", it->record.id, err->msg);
-    switch (work) {
-    case STANDALONE_WORK_NONE: /* of a create: on_created() */
-        break;
-    case STANDALONE_WORK_SAVE:
-        on_saved(it, err, now);
-        break;
-    case STANDALONE_WORK_START:
-        on_started(it, err, now);
-        break;
-    case STANDALONE_WORK_LOOK:
-        on_looked(it, job, now);
-        break;
-    case STANDALONE_WORK_SIGNAL:
-        standalone_signalled(&it->machine, now);
-        break;
-    case STANDALONE_WORK_KILL:
-        standalone_killed(&it->machine, err->code == 0, now);
-        break;
-    case STANDALONE_WORK_REMOVE:
-        standalone_removed(&it->machine, err->code == 0, now);
-        if (err->code != 0)
-            standalone_answer(it, WAITS_REMOVE, err);
-        break;
-    }
-}
-
-/* A job that ended after it was asked to remove the container tells nothing any more. */
-static bool is_of_phase(const struct standalone_item *it, enum standalone_work work)
-{
-    bool start = it->machine.phase == STANDALONE_START;
-    bool removing = it->machine.phase == STANDALONE_REMOVE;
-    return (work != STANDALONE_WORK_START || start) &&
-           (!removing || work == STANDALONE_WORK_REMOVE);
-}
-
-static void on_done(void *arg)
-{
-    struct task_job *t = arg;
-    struct standalone_item *it = t->item;
-    it->busy = false;
-    if (is_of_phase(it, t->work))
-        on_result(it, t->work, t->job);
-    if (it->touched && t->work != STANDALONE_WORK_LOOK)
-        it->machine.poll_ms = 0;
-    it->touched = false;
-    standalone_job_free(t->job);
-    free(t);
-    standalone_answer_phase(it);
-    if (it->machine.phase == STANDALONE_GONE)
-        standalone_drop(it);
-    else
-        standalone_step(it);
-}
+/* --- the loop --------------------------------------------------------------------------------- */
 
 struct standalone_job *standalone_new_job(const struct standalone_item *it)
 {
@@ -297,53 +119,18 @@ struct standalone_job *standalone_new_job(const struct standalone_item *it)
     return job;
 }
 
-static void run(struct standalone_item *it, enum standalone_work work)
-{
-    struct task_job *t = mem_alloc(1, sizeof(*t));
-    it->record.wanted = it->machine.wanted;
-    t->item = it;
-    t->work = work;
-    t->job = standalone_new_job(it);
-    t->job->due_ms = it->machine.due_ms;
-    it->busy = true;
-    controller_job(it->all->controller, POOL_GENERAL, on_work, on_done, t);
-}
-
-/* --- the loop --------------------------------------------------------------------------------- */
-
-static void arm(struct standalone *all);
-
-void standalone_step(struct standalone_item *it)
-{
-    if (it->busy || it->creating || controller_is_stopped(it->all->controller))
-        return;
-    enum standalone_work work = standalone_next(&it->machine, clock_boot_ms());
-    if (work != STANDALONE_WORK_NONE)
-        run(it, work);
-    arm(it->all);
-}
-
 static void step(void *self)
 {
     struct standalone *all = self;
     for (struct standalone_item *it = all->items, *next; it; it = next) {
         next = it->next;
-        standalone_step(it);
+        if (it->agent)
+            agent_step(it->agent);
+        if (it->agent && it->agent->phase == AGENT_GONE && !all->daemon->stopping) {
+            standalone_answer(it, WAITS_REMOVE, NULL);
+            standalone_drop(it);
+        }
     }
-    arm(all);
-}
-
-static void arm(struct standalone *all)
-{
-    int64_t now = clock_boot_ms();
-    int64_t at = now + IDLE_MS;
-    for (const struct standalone_item *it = all->items; it; it = it->next) {
-        int64_t due = it->busy || it->creating ? 0 : standalone_due_ms(&it->machine);
-        if (due && due < at)
-            at = due;
-    }
-    controller_rest(all->controller);
-    controller_wake_in(all->controller, at > now ? at - now : 1);
 }
 
 static void on_exit_seen(uv_fs_event_t *event, const char *filename, int events, int status)
@@ -353,11 +140,8 @@ static void on_exit_seen(uv_fs_event_t *event, const char *filename, int events,
     struct standalone_item *it = status < 0 || !filename || controller_is_stopped(all->controller)
                                      ? NULL
                                      : standalone_find(all, filename);
-    if (!it)
-        return;
-    it->machine.poll_ms = 0;
-    it->touched = it->busy;
-    standalone_step(it);
+    if (it && it->agent)
+        agent_look(it->agent);
 }
 
 /* --- what is here at the start ---------------------------------------------------------------- */
@@ -398,16 +182,16 @@ static void done_load(void *arg)
         log_warn("node", "list standalone containers: %s", job->err.msg);
     for (size_t i = 0; i < job->n; i++) {
         struct standalone_item *it = standalone_add(all, job->found[i].record);
-        standalone_adopt(&it->machine, &job->found[i].state, clock_boot_ms());
+        standalone_adopt(it, &job->found[i].state);
         /* Not part of the load, which may run before this daemon has created its sockets. */
-        if (it->machine.phase == STANDALONE_RUN && !controller_is_stopped(all->controller))
+        if (job->found[i].state.status == CONTAINER_RUNNING &&
+            !controller_is_stopped(all->controller))
             controller_job(all->controller, POOL_GENERAL, work_remount, done_remount,
                            standalone_new_job(it));
     }
     all->loaded = job->err.code == 0;
     free(job->found);
     free(job);
-    arm(all);
 }
 
 static void stop(void *self)
@@ -415,7 +199,9 @@ static void stop(void *self)
     struct standalone *all = self;
     uv_close((uv_handle_t *)&all->exits, NULL);
     for (struct standalone_item *it = all->items; it; it = it->next)
-        answer_all(it, ERR_UNAVAILABLE, "was left unchanged: this node is shutting down");
+        for (int kind = WAITS_START; kind <= WAITS_REMOVE; kind++)
+            standalone_fail(it, kind, ERR_UNAVAILABLE,
+                            "was left unchanged: this node is shutting down");
 }
 
 static void release(void *self)

@@ -5,8 +5,8 @@
  * They are the machine's, not the cluster's: they are there before it is a member and after it
  * left, and no scheduler moves them. Each has an id "c-NAME", which no task's container has, and a
  * record in DATA_DIR/standalone/c-NAME beside what the runtime keeps of it: its restart policy,
- * whether it is meant to run, which anonymous volumes go with it. The machine of
- * standalone_rules.h says what becomes of it; what it says is done by jobs, one at a time each.
+ * whether it is meant to run, which anonymous volumes go with it. It is run by an agent
+ * (agent.h), exactly as a container of `docker run` is.
  *
  * After a start of the daemon the runtime is asked what there is. A container without a record was
  * being made and goes; one whose record is damaged is left alone, and said. Loop thread.

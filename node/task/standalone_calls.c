@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/task/standalone.h"
 
-#include "base/clock.h"
 #include "base/list.h"
 #include "base/mem.h"
 #include "node/call/call.h"
@@ -23,7 +22,7 @@ static struct standalone_item *find_for(struct standalone *all, struct api_call 
         api_fail_with(c, ERR_BUSY, "this node is still loading its containers: try again");
     else if (!it)
         api_fail_with(c, ERR_NOTFOUND, "container %s is corrupt: see this node's log", id);
-    else if (it->creating)
+    else if (!it->agent)
         api_fail_with(c, ERR_BUSY, "container %s is being created: try again", id);
     else
         return it;
@@ -33,7 +32,20 @@ static struct standalone_item *find_for(struct standalone *all, struct api_call 
 static void fail_busy(struct api_call *c, const struct standalone_item *it)
 {
     api_fail_with(c, ERR_BUSY, "container %s is being %s: try again", it->record.id,
-                  it->machine.phase == STANDALONE_STOP ? "stopped" : "removed");
+                  agent_should_end(it->agent) ? "removed" : "stopped");
+}
+
+static bool is_idle(const struct standalone_item *it)
+{
+    return !standalone_is_wanted(it) && it->agent->ready;
+}
+
+/* Ask for run @run, or with 0 for none, and answer @c when the container has come to @kind. */
+static void ask_for_run(struct standalone_item *it, int64_t run, struct api_call *c, int kind)
+{
+    it->agent->spec.solo.run = run;
+    standalone_wait(it, c, kind);
+    agent_step(it->agent);
 }
 
 void standalone_begin(struct standalone *all, struct api_call *c, const char *id)
@@ -41,14 +53,16 @@ void standalone_begin(struct standalone *all, struct api_call *c, const char *id
     struct standalone_item *it = find_for(all, c, id);
     if (!it)
         return;
-    if (!standalone_start_it(&it->machine)) {
+    const struct agent *a = it->agent;
+    const bool is_started = standalone_is_wanted(it) && a->run >= a->spec.solo.run;
+    if (agent_should_end(a) || (agent_is_running(a) && !is_started))
         fail_busy(c, it);
-        return;
-    }
-    standalone_wait(it, c, WAITS_START);
-    if (it->machine.phase == STANDALONE_RUN)
-        standalone_answer(it, WAITS_START, NULL);
-    standalone_step(it);
+    else if (agent_is_running(a))
+        api_reply(c, &(struct empty){0});
+    else if (is_started && a->phase == AGENT_START && !a->ready)
+        standalone_wait(it, c, WAITS_START);
+    else
+        ask_for_run(it, a->run + 1, c, WAITS_START);
 }
 
 void standalone_end(struct standalone *all, struct api_call *c, const char *id,
@@ -61,14 +75,12 @@ void standalone_end(struct standalone *all, struct api_call *c, const char *id,
         api_fail_with(c, ERR_INVALID, "the stop timeout must be between 0 and 24h");
         return;
     }
-    int64_t grace_ms = r->has_grace ? r->grace_ms : -1;
-    if (!standalone_stop_it(&it->machine, grace_ms, r->restart, clock_boot_ms())) {
+    if (agent_should_end(it->agent)) {
         fail_busy(c, it);
         return;
     }
-    standalone_wait(it, c, r->restart ? WAITS_START : WAITS_STOP);
-    standalone_answer_phase(it);
-    standalone_step(it);
+    it->agent->spec.solo.grace_ms = r->has_grace ? r->grace_ms ?: -1 : 0;
+    ask_for_run(it, r->restart ? it->agent->run + 1 : 0, c, r->restart ? WAITS_START : WAITS_STOP);
 }
 
 void standalone_remove(struct standalone *all, struct api_call *c, const char *id, bool force)
@@ -76,16 +88,17 @@ void standalone_remove(struct standalone *all, struct api_call *c, const char *i
     struct standalone_item *it = find_for(all, c, id);
     if (!it)
         return;
-    if (!standalone_remove_it(&it->machine, force)) {
+    if (!force && !is_idle(it) && !agent_should_end(it->agent)) {
         api_fail_with(
             c, ERR_CONFLICT,
             "container %s is running: run 'wherry container stop %s' first, or use rm --force", id,
             id + strlen("c-"));
         return;
     }
-    standalone_wait(it, c, WAITS_REMOVE);
-    standalone_answer_phase(it);
-    standalone_step(it);
+    standalone_fail(it, WAITS_START, ERR_NOTFOUND, "is being removed");
+    it->agent->spec.solo.grace_ms = -1;
+    agent_set_task(it->agent, NULL);
+    ask_for_run(it, 0, c, WAITS_REMOVE);
 }
 
 bool standalone_task_rests(const struct task *task)
@@ -114,7 +127,7 @@ void standalone_idle(struct standalone *all, struct api_call *c, bool anywhere)
         return;
     }
     for (const struct standalone_item *it = all->items; it; it = it->next) {
-        if (it->machine.phase != STANDALONE_IDLE || it->creating)
+        if (!it->agent || !is_idle(it) || agent_should_end(it->agent))
             continue;
         LIST_ADD(reply.ids) = str_copy(it->record.id);
     }

@@ -33,7 +33,6 @@ static void done_create(void *arg)
 {
     struct create_job *t = arg;
     struct standalone_item *it = t->item;
-    it->creating = false;
     if (t->job->err.code != 0) {
         api_fail(t->call, &t->job->err);
         standalone_drop(it);
@@ -43,6 +42,7 @@ static void done_create(void *arg)
         record_copy(&standalone_record_type, &t->job->record, &it->record);
         reply.id = it->record.id;
         reply.name = it->record.id + strlen("c-");
+        standalone_adopt(it, &(struct container_state){.status = CONTAINER_CREATED});
         api_reply(t->call, &reply);
     }
     standalone_job_free(t->job);
@@ -182,7 +182,6 @@ void standalone_create(struct standalone *all, struct api_call *c,
                                                              ? r->spec.stop_grace_ms
                                                              : STANDALONE_GRACE_DEFAULT_MS,
                                         .created_ms = clock_wall_ms()});
-    t->item->creating = true;
     t->job = standalone_new_job(t->item);
     record_copy(&spec_type, &r->spec, &t->job->spec);
     daemon_job(all->daemon, POOL_GENERAL, work_create, done_create, t);

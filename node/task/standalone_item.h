@@ -3,14 +3,15 @@
  * standalone_item - what the files of standalone.h share: the containers that are known. Loop
  * thread.
  *
- *     standalone.c         the list, the jobs, the clock
+ *     standalone.c         the list, and who waits
+ *     standalone_owner.c   the agent of each
  *     standalone_create.c  making one
  *     standalone_calls.c   starting, stopping and removing by hand
  */
 #ifndef WHERRY_NODE_TASK_STANDALONE_ITEM_H
 #define WHERRY_NODE_TASK_STANDALONE_ITEM_H
 
-#include "node/task/agent_problem.h"
+#include "node/task/agent.h"
 #include "node/task/standalone_jobs.h"
 
 #include <uv.h>
@@ -34,12 +35,9 @@ struct standalone_item {
     struct standalone_item *next;
     struct standalone *all;
     struct standalone_record record;
-    struct standalone_machine machine;
-    struct agent_problem problem; /* only its crashes */
+    struct agent *agent; /* NULL while it is being created. Its spec.solo has what was asked for */
     struct waiting *waiting;
-    bool creating;
-    bool busy;    /* a job is under way */
-    bool touched; /* its end was signalled meanwhile */
+    int64_t save_ms; /* boot time at which a failed save of the record is repeated; 0: none */
 };
 
 struct standalone {
@@ -62,8 +60,11 @@ void standalone_drop(struct standalone_item *it);
 /* A job about @it, not begun; standalone_job_free(). */
 struct standalone_job *standalone_new_job(const struct standalone_item *it);
 
-/* Do what its machine says is due. */
-void standalone_step(struct standalone_item *it);
+/* Give @it an agent, which goes on from its record and from the container's @state. */
+void standalone_adopt(struct standalone_item *it, const struct container_state *state);
+
+/* Return true if @it was started, and neither a person nor its restart policy has ended that. */
+bool standalone_is_wanted(const struct standalone_item *it);
 
 /* Have @c answered when it has come to @kind of struct waiting. */
 void standalone_wait(struct standalone_item *it, struct api_call *c, int kind);
@@ -71,7 +72,7 @@ void standalone_wait(struct standalone_item *it, struct api_call *c, int kind);
 /* Answer those who wait for @kind; @err NULL: well. */
 void standalone_answer(struct standalone_item *it, int kind, const struct err *err);
 
-/* Answer those who wait for what it has come to. */
-void standalone_answer_phase(struct standalone_item *it);
+/* Answer those who wait for @kind with the error "container ID @text". */
+void standalone_fail(struct standalone_item *it, int kind, int code, const char *text);
 
 #endif

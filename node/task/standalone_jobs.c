@@ -244,18 +244,6 @@ void standalone_work_look(struct standalone_job *job)
     survey_storage(job);
 }
 
-void standalone_work_signal(struct standalone_job *job)
-{
-    struct container_stop stop;
-    if (container_stop(job->runtime, job->record.id, job->due_ms, &stop, &job->err) == ERR_NOTFOUND)
-        job->err = (struct err){0};
-}
-
-void standalone_work_kill(struct standalone_job *job)
-{
-    container_kill(job->runtime, job->record.id, &job->err);
-}
-
 void standalone_work_remove(struct standalone_job *job)
 {
     cleanup_free char *netns = netns_path(job);

@@ -8,9 +8,17 @@
 
 #include "base/err.h"
 #include "cluster/api/api.h"
-#include "node/task/standalone_rules.h"
+#include "runtime/container/container.h"
 
 struct runtime;
+
+/* When a container is started again that ended by itself. */
+enum standalone_policy {
+    STANDALONE_NO,
+    STANDALONE_ON_FAILURE, /* its exit code is not 0, or not known */
+    STANDALONE_ALWAYS,
+    STANDALONE_UNLESS_STOPPED, /* the same: one that was stopped by hand stays so in both */
+} WORDS(standalone_policy);
 
 /* DATA_DIR/standalone/ID, in msgpack (base/record/record.h). */
 struct standalone_record {
@@ -38,7 +46,6 @@ struct standalone_job {
     char *run_dir;
     struct standalone_record record; /* a copy */
     struct spec spec;                /* of a create */
-    int64_t due_ms;                  /* of a signal: when it is killed */
     struct container_state state;    /* what was found */
     struct err err;
 };
@@ -54,8 +61,6 @@ void standalone_work_save(struct standalone_job *job);
 void standalone_work_start(struct standalone_job *job);
 /* Fill job->state; what a killed shim left behind is ended. */
 void standalone_work_look(struct standalone_job *job);
-void standalone_work_signal(struct standalone_job *job);
-void standalone_work_kill(struct standalone_job *job);
 /* The container, whatever it does, its anonymous volumes, then its record. */
 void standalone_work_remove(struct standalone_job *job);
 
