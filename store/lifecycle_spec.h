@@ -43,6 +43,8 @@ struct lifecycle {
     bool unique_names;  /* a task's name ends in its ID */
     struct early_sidecar *early_sidecars; /* in the order in which they start */
     size_t early_sidecars_n;
+    char **ready_with; /* a run is starting until these sidecars beside it are healthy too */
+    size_t ready_with_n;
     struct deploy_hook hook;
     char **awaited_hooks; /* set by a deploy: it depends on the completion of these too */
     size_t awaited_hooks_n;

@@ -150,7 +150,8 @@ static const struct {
      "sleep restarts configs secrets on_change solo container_name no_affinity prefer_site "
      "exposed backup stops_first"},
     {"spec", "lifecycle"},
-    {"lifecycle", "patient fresh_volumes unique_names early_sidecars hook awaited_hooks"},
+    {"lifecycle",
+     "patient fresh_volumes unique_names early_sidecars ready_with hook awaited_hooks"},
     {"early_sidecar", "service after_steps"},
     {"deploy_hook", "*"},
     {"stateful", "on start first volumes"},
