@@ -338,8 +338,9 @@ static int stop_services(struct cli *cli, const struct copy_options *o,
     for (size_t i = 0; i < volume->services_n; i++)
         if (note_running(cli, volume->services[i], stopped, err) < 0)
             return err->code;
-    return stopped->n ? hand_services(cli, "stop", stopped->list, stopped->n, o->timeout_ms, err)
-                      : 0;
+    return stopped->n
+               ? hand_services(cli, "stop-for-move", stopped->list, stopped->n, o->timeout_ms, err)
+               : 0;
 }
 
 /* A service runs only where all its volumes are. */

@@ -90,23 +90,37 @@ static int wait_for_all(struct cli *cli, const struct hand_options *o, const str
         err);
 }
 
+static bool is_stop(const char *action)
+{
+    return str_equal(action, "stop") || str_equal(action, "stop-for-move");
+}
+
+static int act_on(struct cli *cli, char *name, const char *action, struct err *err)
+{
+    struct service_act_request request = {.name = name, .action = (char *)(uintptr_t)action};
+    struct empty reply;
+    const int rv = cli_call(cli, "service.act", &request, &reply, err);
+    if (rv != ERR_INVALID || !str_equal(action, "stop-for-move"))
+        return rv;
+    /* A node of release 0.10.0 or older records no cause. */
+    request.action = (char *)(uintptr_t) "stop";
+    return cli_call(cli, "service.act", &request, &reply, err);
+}
+
 static int act_on_all(struct cli *cli, const struct hand_options *o, const char *action,
                       int words_n, char **words, const char *what, struct err *err)
 {
     struct names names = {0};
-    struct empty reply;
     int rv = 0;
-    if (strcmp(action, "stop") == 0)
+    if (is_stop(action))
         stop_on_full_disks(cli, words_n, words, false,
                            o->timeout_ms ? o->timeout_ms : TIMEOUT_DEFAULT_MS);
     for (int i = 0; i < words_n && rv == 0; i++)
         rv = add_word(cli, words[i], &names, err);
-    if (rv == 0 && strcmp(action, "stop") == 0)
+    if (rv == 0 && is_stop(action))
         dependents_first(cli, names.items, names.n);
     for (size_t i = 0; i < names.n && rv == 0; i++) {
-        struct service_act_request request = {.name = names.items[i],
-                                              .action = (char *)(uintptr_t)action};
-        rv = cli_call(cli, "service.act", &request, &reply, err);
+        rv = act_on(cli, names.items[i], action, err);
         if (rv < 0 && names.n > 1 && !*err->object)
             err_wrap(err, "%s %s", action, names.items[i]);
     }
@@ -120,8 +134,8 @@ int hand_services(struct cli *cli, const char *action, char **services, size_t n
                   int64_t timeout_ms, struct err *err)
 {
     const struct hand_options o = {.timeout_ms = timeout_ms};
-    return act_on_all(cli, &o, action, (int)n, services,
-                      strcmp(action, "stop") == 0 ? "The stop" : "The start", err);
+    return act_on_all(cli, &o, action, (int)n, services, is_stop(action) ? "The stop" : "The start",
+                      err);
 }
 
 /* --- stop, start, restart --------------------------------------------------------------------- */
@@ -190,16 +204,39 @@ static void add_rollback(struct rollbacks *all, const char *name, int64_t revisi
 
 /* A sidecar goes back with its partner. A second rollback would undo the first. */
 static void add_all_but_sidecars(const struct service_info *const *services,
-                                 const int64_t *revisions, size_t n, struct rollbacks *all)
+                                 const struct rollback_choice *choices, size_t n,
+                                 struct rollbacks *all)
 {
     cleanup_free const char **chosen = mem_alloc(n, sizeof(*chosen));
     size_t chosen_n = 0;
     for (size_t i = 0; i < n; i++)
-        if (revisions[i] > 0)
+        if (choices[i].revision > 0)
             chosen[chosen_n++] = services[i]->name;
     for (size_t i = 0; i < n; i++)
-        if (revisions[i] > 0 && !is_sidecar_of_any(services[i], chosen, chosen_n))
-            add_rollback(all, services[i]->name, revisions[i]);
+        if (choices[i].revision > 0 && !is_sidecar_of_any(services[i], chosen, chosen_n))
+            add_rollback(all, services[i]->name, choices[i].revision);
+}
+
+static void warn_of_mix(const char *name, enum rollback_fit fit)
+{
+    switch (fit) {
+    case ROLLBACK_FITS:
+        break;
+    case ROLLBACK_ADDED_LATER:
+        cli_warn(
+            "the result is mixed: %s was added later and keeps running; 'wherry rm %s' removes it",
+            name, name);
+        break;
+    case ROLLBACK_OTHER_DEPLOY:
+        cli_warn("the result is mixed: %s was rolled back separately, so it is at an earlier "
+                 "deploy than the rest; see 'wherry history %s'",
+                 name, name);
+        break;
+    case ROLLBACK_STAYS_PAUSED:
+        cli_warn("the result is mixed: %s stays in its paused rollout; see 'wherry why %s'", name,
+                 name);
+        break;
+    }
 }
 
 static int add_stack(struct cli *cli, char *stack, struct rollbacks *all, struct err *err)
@@ -209,7 +246,7 @@ static int add_stack(struct cli *cli, char *stack, struct rollbacks *all, struct
         return err->code;
     cleanup_free const struct service_info **services =
         mem_alloc(list.services_n, sizeof(*services));
-    cleanup_free int64_t *revisions = mem_alloc(list.services_n, sizeof(*revisions));
+    cleanup_free struct rollback_choice *choices = mem_alloc(list.services_n, sizeof(*choices));
     struct history_reply *histories = mem_alloc(list.services_n, sizeof(*histories));
     size_t n = 0;
     int rv = 0;
@@ -222,20 +259,18 @@ static int add_stack(struct cli *cli, char *stack, struct rollbacks *all, struct
         n += rv == 0;
     }
     if (rv == 0)
-        rv = stack_rollback_choose(histories, n, revisions, err);
+        rv = stack_rollback_choose(histories, n, choices, err);
     record_free_list(&history_reply_type, histories, n);
     if (rv < 0)
         return rv;
-    add_all_but_sidecars(services, revisions, n, all);
+    add_all_but_sidecars(services, choices, n, all);
     if (all->names.n == 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, stack,
                               "nothing to roll back: no service of stack %.63s is at an update "
                               "from its last deploy; name a service instead",
                               stack);
     for (size_t i = 0; i < n; i++)
-        if (revisions[i] < 0)
-            cli_warn("%s was added later and keeps running; 'wherry rm %s' removes it",
-                     services[i]->name, services[i]->name);
+        warn_of_mix(services[i]->name, choices[i].fit);
     return 0;
 }
 

@@ -11,8 +11,8 @@
 struct cli;
 struct err;
 
-/* "stop" or "start" services ("stack.service") and wait until it is so; @timeout_ms 0: 5 minutes.
- */
+/* Send the @action "stop-for-move" or "start" for @services ("stack.service"), and wait until it is
+ * done. A @timeout_ms of 0 means 5 minutes. */
 int hand_services(struct cli *cli, const char *action, char **services, size_t n,
                   int64_t timeout_ms, struct err *err);
 

@@ -76,39 +76,91 @@ static int64_t find_moment(const struct history_reply *histories, size_t n)
     return at_ms;
 }
 
-static bool runs_once(const struct history_reply *history, const struct history_reply *all,
-                      size_t n)
+/* The revision of the deploy that @revision goes back to, through rollbacks, restarts and the like.
+ * NULL if that is no longer kept. */
+static const struct revision_info *deploy_of(const struct history_reply *history,
+                                             const struct revision_info *revision)
 {
-    const struct spec *spec = &newest_of(history)->spec;
-    const char *dot = strchr(history->name, '.');
-    for (size_t i = 0; i < n && dot && spec_may_complete(spec); i++)
-        if (spec_awaits_completion(&newest_of(&all[i])->spec, dot + 1))
-            return true;
-    return mode_is_job(spec->mode);
+    int64_t number = revision->revision;
+    for (size_t i = history->revisions_n; i-- > 0;) {
+        const struct revision_info *r = &history->revisions[i];
+        if (r->revision != number || number < 1)
+            continue;
+        if (str_equal(r->cause, CAUSE_DEPLOYED))
+            return r;
+        number = cause_rollback_target(r->cause) ?: number - 1;
+    }
+    return NULL;
 }
 
-int stack_rollback_choose(const struct history_reply *histories, size_t n, int64_t *ret_revisions,
-                          struct err *err)
+/* Compare each of the @results, of which NULL ones do not count, with what the newest deploy among
+ * them has left that service at. */
+static void find_misfits(const struct history_reply *histories, size_t n,
+                         const struct revision_info *const *results,
+                         struct rollback_choice *choices)
+{
+    int64_t deploy_ms = 0;
+    for (size_t i = 0; i < n; i++) {
+        const struct revision_info *deployed =
+            results[i] ? deploy_of(&histories[i], results[i]) : NULL;
+        if (deployed && deployed->made_ms < INT64_MAX)
+            deploy_ms = MAX(deploy_ms, deployed->made_ms);
+    }
+    for (size_t i = 0; i < n; i++) {
+        const struct history_reply *history = &histories[i];
+        const struct revision_info *then = find_before(history, deploy_ms + 1);
+        if (!results[i])
+            continue;
+        if (str_ends(str_or_empty(results[i]->state), "paused"))
+            choices[i].fit = ROLLBACK_STAYS_PAUSED;
+        else if (then && deploy_of(history, then) != deploy_of(history, results[i]))
+            choices[i].fit = ROLLBACK_OTHER_DEPLOY;
+    }
+}
+
+/* As much of their rows as store/run_once.h reads. The new array borrows from @histories. */
+static struct service *services_of(const struct history_reply *histories, size_t n)
+{
+    struct service *services = mem_alloc(n, sizeof(*services));
+    for (size_t i = 0; i < n; i++) {
+        char *dot = strchr(histories[i].name, '.');
+        services[i].name = dot ? dot + 1 : histories[i].name;
+        services[i].spec = newest_of(&histories[i])->spec;
+    }
+    return services;
+}
+
+int stack_rollback_choose(const struct history_reply *histories, size_t n,
+                          struct rollback_choice *ret_choices, struct err *err)
 {
     for (size_t i = 0; i < n; i++)
         if (histories[i].revisions_n == 0 || !histories[i].name)
             return err_set(err, ERR_CORRUPT, "the node sent an empty history");
     const int64_t at_ms = find_moment(histories, n);
+    cleanup_free struct service *services = services_of(histories, n);
+    cleanup_free const struct revision_info **results =
+        mem_alloc(n, sizeof(struct revision_info *));
     for (size_t i = 0; i < n; i++) {
         const struct history_reply *history = &histories[i];
         const struct revision_info *then = find_before(history, at_ms);
-        ret_revisions[i] = 0;
-        if (runs_once(history, histories, n) || last_deploy_ms(history, INT64_MAX) < at_ms)
+        ret_choices[i] = (struct rollback_choice){0};
+        if (mode_is_job(services[i].spec.mode) || service_is_migration(&services[i], services, n))
             continue;
-        if (!then && history->revisions[0].revision > 1)
+        if (last_deploy_ms(history, INT64_MAX) < at_ms ||
+            (then && origin_of(history, then) == origin_of(history, newest_of(history)))) {
+            results[i] = newest_of(history);
+        } else if (then) {
+            results[i] = then;
+            ret_choices[i].revision = then->revision;
+        } else if (history->revisions[0].revision <= 1) {
+            ret_choices[i].fit = ROLLBACK_ADDED_LATER;
+        } else {
             return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, history->name,
                                   "the last deploy that worked is no longer in the history of "
                                   "%.100s; deploy the file that you want instead",
                                   history->name);
-        if (!then)
-            ret_revisions[i] = -1;
-        else if (origin_of(history, then) != origin_of(history, newest_of(history)))
-            ret_revisions[i] = then->revision;
+        }
     }
+    find_misfits(histories, n, results, ret_choices);
     return 0;
 }

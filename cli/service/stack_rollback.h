@@ -13,11 +13,23 @@
 
 struct err;
 
-/* Fill @ret_revisions with a revision for each of the @n @histories, which are those of all
- * services of one stack. It is 0 for a service that stays as it is, and -1 for one that stays
- * because it was added later. Fails with ERR_NOTFOUND if a revision that is needed is no longer
- * kept. */
-int stack_rollback_choose(const struct history_reply *histories, size_t n, int64_t *ret_revisions,
-                          struct err *err);
+/* Whether a service ends up at the same deploy as the rest of its stack, or why not. */
+enum rollback_fit {
+    ROLLBACK_FITS,
+    ROLLBACK_ADDED_LATER,  /* it did not exist then, or it was removed and created again since */
+    ROLLBACK_OTHER_DEPLOY, /* it was rolled back without the others */
+    ROLLBACK_STAYS_PAUSED, /* its rollout is paused, and the deploys that are undone did not change
+                              it */
+};
+
+struct rollback_choice {
+    int64_t revision; /* to go back to; 0: the service stays as it is */
+    enum rollback_fit fit;
+};
+
+/* Fill @ret_choices with a choice for each of the @n @histories, which are those of all services of
+ * one stack. Fails with ERR_NOTFOUND if a revision that is needed is no longer kept. */
+int stack_rollback_choose(const struct history_reply *histories, size_t n,
+                          struct rollback_choice *ret_choices, struct err *err);
 
 #endif

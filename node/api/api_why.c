@@ -114,9 +114,9 @@ static void look_at_service(struct asking *a, const struct service *s)
     if (s->removed)
         add(a, title_of(s, 0), "", "removing", REASON_REMOVING,
             str_copy("its tasks are being stopped"), "");
-    else if (s->stopped)
+    else if (s->stopped && s->stop_cause == STOP_MANUAL)
         add(a, title_of(s, 0), "", "stopped", REASON_STOPPED, str_copy("by hand"), start);
-    else
+    else if (!s->stopped)
         look_at_canceled_run(a, s);
     diagnose_service(&a->view, &a->plan, s, &findings);
     /* The advice for that is to run `wherry why`. */

@@ -358,6 +358,39 @@ static bool was_watched(const struct view *view, const struct service *s)
     return last && last->seen;
 }
 
+static void say_left_stopped(const struct looked *l, const char *why, const char *before_start,
+                             struct health_reply *to)
+{
+    cleanup_free char *advice = str_printf("%s, run 'wherry start %s'", before_start, l->name);
+    to->services_wanted++;
+    diagnose_add(to, REASON_LEFT_STOPPED, FINDING_BROKEN, "service", l->name, advice,
+                 "Wherry stopped it %s", why);
+    set_condition(l, "stopped", to);
+}
+
+static void say_stopped(const struct looked *l, struct health_reply *to)
+{
+    cleanup_free char *start = str_printf("run 'wherry start %s'", l->name);
+    switch (l->service->stop_cause) {
+    case STOP_MANUAL:
+        diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", l->name, start,
+                     "stopped manually");
+        break;
+    case STOP_VOLUME_MOVE:
+        say_left_stopped(l, "to move a volume, and has not started it again",
+                         "if the move is no longer running", to);
+        break;
+    case STOP_NO_BACKUP:
+        say_left_stopped(l, "in a cluster restore, because its anonymous volumes have no backup",
+                         "to start it without that data", to);
+        break;
+    case STOP_NO_NODE_DATA:
+        say_left_stopped(l, "in a cluster restore, because a node would start it without its data",
+                         "once each node has its volumes (see 'wherry volume restore --help')", to);
+        break;
+    }
+}
+
 static void say_stopped_tasks(const struct looked *l, struct health_reply *to)
 {
     if (l->paused > 0)
@@ -389,7 +422,6 @@ void diagnose_service(const struct view *view, const struct plan *plan, const st
                       struct health_reply *to)
 {
     cleanup_free char *name = str_printf("%s.%s", s->stack, s->name);
-    cleanup_free char *start = str_printf("run 'wherry start %s'", name);
     struct looked l = {.view = view, .service = s, .name = name};
     if (s->removed || (s->stopped && spec_is_solo(&s->spec)) || was_watched(view, s))
         return;
@@ -397,7 +429,7 @@ void diagnose_service(const struct view *view, const struct plan *plan, const st
     diagnose_files(view, s, to);
     diagnose_os_image_paths(view, s, to);
     if (s->stopped) {
-        diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", name, start, "stopped manually");
+        say_stopped(&l, to);
         return;
     }
     to->services_wanted++;

@@ -36,7 +36,7 @@ static void roll_back_two_failed_deploys(const char *failure_action)
     deploy(0, 2, "", failure_action);
     deploy(1, 3, "fail", failure_action);
     deploy(1, 4, "fail", failure_action);
-    succeeds(N1, "rollback app");
+    expect(!lines(succeeds(N1, "rollback app"), "mixed"));
     expect(serves_release(2));
     expect(lines(exits(3, N1, "rollback app"), "nothing to roll back"));
 }
@@ -72,7 +72,7 @@ STAGED_RUN(a_service_that_has_long_been_broken_does_not_take_the_stack_further_b
         succeeds(N1, "deploy -f app/compose.yaml");
         pass_time(10000);
     }
-    succeeds(N1, "rollback app");
+    expect(lines(succeeds(N1, "rollback app"), "the result is mixed: app.web "));
     expect(serving("api") == 1 && next_running("api", NULL)->does.release == 3);
 }
 
@@ -86,4 +86,26 @@ STAGED_RUN(a_deploy_that_a_later_one_replaces_says_so)
     deploy(0, 3, "", "pause");
     const struct user_command *ended = wherry_await(first);
     expect(ended->status == 5 && lines(ended->output, "a later deploy replaced"));
+}
+
+STAGED_RUN(a_rollback_to_before_a_service_was_created_says_that_the_result_is_mixed)
+{
+    form_cluster_of(1);
+    deploy(0, 1, "", "pause");
+    succeeds(N1, "rm app.api");
+    deploy(1, 2, "fail", "pause");
+    expect(lines(succeeds(N1, "rollback app"), "the result is mixed: app.api was added later"));
+}
+
+STAGED_RUN(a_rollback_to_when_one_service_was_rolled_back_says_that_the_result_is_mixed)
+{
+    form_cluster_of(1);
+    deploy(0, 1, "", "pause");
+    deploy(0, 2, "", "pause");
+    succeeds(N1, "rollback app.api");
+    succeeds(N1, "restart app.web");
+    pass_time(10000);
+    deploy(1, 3, "fail", "pause");
+    const char *output = succeeds(N1, "rollback app");
+    expect(lines(output, "mixed") == 1 && lines(output, "the result is mixed: app.api "));
 }

@@ -66,16 +66,16 @@ static void refound(struct store *from, const struct refound_offsite *source)
     cleanup_buf struct buf image = BUF_INIT;
     struct refound_result result;
     struct err err;
-    const struct refound given = {.cluster = {.uuid = "ffffffffffffffffffffffffffffffff",
-                                              .ca = "NEW PEM",
-                                              .vxlan_id = 99,
-                                              .level = OFFSITE_LEVEL},
-                                  .founder = {PAIRS(labels, {NODE_LABEL_DRBD, "8.4"}),
-                                              .name = offsite.nodes_n ? offsite.nodes[0] : "a",
-                                              .address = "10.9.9.9:7400", .level = OFFSITE_LEVEL,
-                                              .public_key = BYTES("a new key")},
-                                  .now_ms = 1800000000000,
-                                  .offsite = source};
+    const struct refound given = {
+        .cluster = {.uuid = "ffffffffffffffffffffffffffffffff",
+                    .ca = "NEW PEM",
+                    .vxlan_id = 99,
+                    .level = store_level(from)},
+        .founder = {PAIRS(labels, {NODE_LABEL_DRBD, "8.4"}),
+                    .name = offsite.nodes_n ? offsite.nodes[0] : "a", .address = "10.9.9.9:7400",
+                    .level = store_level(from), .public_key = BYTES("a new key")},
+        .now_ms = 1800000000000,
+        .offsite = source};
     store_snapshot(from, &image);
     store_free(restored);
     restored = store_new();
@@ -345,7 +345,20 @@ static bool is_stopped_at_release(struct world *w)
     store_free(restored);
     restored = store_copy(w->store);
     assert_int_equal(store_find(w->store, TABLE_SERVICE, "app.db", &service), 0);
+    assert_int_equal(service.stop_cause, STOP_MANUAL); /* level 10 has no other */
     return service.stopped;
+}
+
+static void raise_to_level_11(struct world *w)
+{
+    for (int64_t id = 1; id <= 3; id++) {
+        cleanup_of(change_node_update) struct change_node_update update = {.node_id = id,
+                                                                           .set_self = true};
+        assert_int_equal(store_get(w->store, TABLE_NODE, id, &update.node), 0);
+        update.node.level = 11;
+        must(w, CHANGE_NODE_UPDATE, &update);
+    }
+    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){.level = 11});
 }
 
 static void
@@ -394,9 +407,11 @@ static void an_anonymous_volume_is_restored_or_its_service_stays_stopped(void **
     cleanup_free char *scaled_away = slot_volume_name("app", "db", 2, 0, "/data");
     int64_t task = run_with(w, (struct mount_spec){.source = "", .target = "/data"}, NULL);
     must(w, CHANGE_SLOT_CLAIM, &(struct change_slot_claim){task, TEXTS(targets, "/data")});
+    raise_to_level_11(w);
     RESTORE_ON(w, "a");
     assert_int_equal(store_find(restored, TABLE_SERVICE, "app.db", &service), 0);
     assert_true(service.stopped);
+    assert_int_equal(service.stop_cause, STOP_NO_BACKUP);
     assert_note("anonymous volumes have no backup: app.db.");
     add_backup(OFFSITE_VOLUME, name, 1);
     add_backup(OFFSITE_VOLUME, scaled_away, 1);
@@ -551,14 +566,7 @@ static void the_ledger_is_dropped_because_the_old_cluster_may_have_pruned_since(
     struct world *w = *state;
     struct offsite_job_key key = {.kind = OFFSITE_STATE};
     cleanup_of(offsite_target) struct offsite_target target = {0};
-    for (int64_t id = 1; id <= 3; id++) {
-        cleanup_of(change_node_update) struct change_node_update update = {.node_id = id,
-                                                                           .set_self = true};
-        assert_int_equal(store_get(w->store, TABLE_NODE, id, &update.node), 0);
-        update.node.level = OFFSITE_DAMAGE_LEVEL;
-        must(w, CHANGE_NODE_UPDATE, &update);
-    }
-    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){.level = OFFSITE_DAMAGE_LEVEL});
+    raise_to_level_11(w);
     must(
         w, CHANGE_OFFSITE_BEGIN,
         &(struct change_offsite_begin){.target = "vault", .jobs = &key, .jobs_n = 1, .node_id = 1});
