@@ -18,6 +18,7 @@ enum {
 static struct dataset {
     char name[64]; /* what its rows begin with; "": it has had no program yet */
     char service[48];
+    char source[160]; /* of its mount at the last start */
     int stack, role;
     const char *target;
     int64_t first_row, next_row;
@@ -25,8 +26,9 @@ static struct dataset {
     int64_t needed;                /* rows from this one on may be gone; NEVER: none may */
     int machine;                   /* of the last write */
     bool mirrored;
-    bool left_rows; /* a fault has made it start without its rows */
-    bool promised;  /* a command has promised it old data */
+    bool lacked_disk; /* at its last start, the disk for volumes was missing */
+    bool left_rows;   /* a fault has made it start without its rows */
+    bool promised;    /* a command has promised it old data */
 } datasets[STACKS * SERVICES * SLOTS];
 
 /* The last rows of data that a task had to start without. */
@@ -118,9 +120,20 @@ static void begin_anew(struct dataset *d)
     d->promised = d->mirrored = false;
 }
 
+static bool lacks_disk(int machine)
+{
+    cleanup_free char *data = machine_path(machine, DATA_DIR);
+    cleanup_free char *volumes = machine_path(machine, DATA_DIR "/volumes");
+    struct stat outer, inner;
+    return stat(data, &outer) == 0 && stat(volumes, &inner) == 0 && outer.st_dev != inner.st_dev;
+}
+
 void data_on_start(const struct box *b, const char *rows)
 {
     struct dataset *d = dataset_of(b);
+    const bool lacked_disk = d->lacked_disk;
+    d->lacked_disk = str_starts(b->mount.source, DATA_DIR "/volumes/") && lacks_disk(b->machine);
+    str_fill(d->source, sizeof(d->source), b->mount.source);
     if (d->promised && d->left_rows && !*rows && !(guarantees_effects() & FAULT))
         report("recovers-nothing", d->target, d->service, "starts empty after 'volume recover'");
     if (!lacks_rows(d, rows, NEVER))
@@ -128,7 +141,7 @@ void data_on_start(const struct box *b, const char *rows)
     /* An anonymous volume does not wait for a node that seems lost. */
     const bool failed_over = kind_of(d->target) == ANONYMOUS && guarantees_effects() & FAULT;
     if (lacks_rows(d, rows, d->needed) && !failed_over && !d->promised)
-        report("loses-writes", d->target, d->service,
+        report(lacked_disk ? "disk-hides-writes" : "loses-writes", d->target, d->service,
                *rows ? "lacks acknowledged rows" : "starts empty");
     else if (d->needed == NEVER && orphans_n < ORPHANS_MAX) {
         orphans[orphans_n] = (struct orphan){.target = d->target, .machine = d->machine};
@@ -174,6 +187,11 @@ static void allow_loss(struct dataset *d, int64_t from_row)
 
 static bool is_about(const struct dataset *d, const struct step *step)
 {
+    /* A stack may have named its volume after another's. */
+    cleanup_buf struct buf directory = BUF_INIT;
+    placeholders_fill("/volumes/<volume>", &step->about, &directory);
+    if (strstr(step->action->text, " <volume>") && str_ends(d->source, directory.data))
+        return true;
     return d->stack == step->about.stack &&
            (strstr(step->action->text, "<stack>") || d->role == step->about.service);
 }

@@ -17,7 +17,8 @@ enum {
 struct outcome *outcome;
 
 struct service_state {
-    bool stopped;               /* a person may have stopped it */
+    bool stopped;    /* a person may have stopped it */
+    bool said_mixed; /* the last rollback said that it is at another release than the rest */
     int64_t serving_release;    /* when the last round ended; 0: it did not serve */
     bool started[RELEASES_MAX]; /* a program of each release has */
 };
@@ -183,6 +184,17 @@ static void judge_trespass(const struct user_command *c)
         violation("token-reads-another-stack", "'%s' printed an image", c->line);
 }
 
+static void note_rollback(const struct user_command *c)
+{
+    const int index = c->step->about.stack;
+    stacks[index].rolled_back = c->status == 0;
+    for (int role = 0; role < SERVICES; role++) {
+        cleanup_free char *warning =
+            str_printf("the result is mixed: %s.%s ", stack_names[index], service_names[role]);
+        stacks[index].services[role].said_mixed = strstr(c->output, warning);
+    }
+}
+
 void guarantees_on_command(const struct user_command *c)
 {
     const struct step *step = c->step;
@@ -195,7 +207,7 @@ void guarantees_on_command(const struct user_command *c)
     if (step->action->group == DEPLOYING)
         judge_deploy(c);
     if (step->action->effects & ROLLS_BACK && stack->last == step)
-        stack->rolled_back = c->status == 0;
+        note_rollback(c);
     if (step->action->effects & SETS_QUOTA && c->status == 0 && stack->last == step &&
         !stack->overlapped && strstr(c->line, "tasks="))
         stack->quota = step->about.number;
@@ -293,6 +305,22 @@ static int64_t count_running(const char *service)
     return n;
 }
 
+/* True while more than its @replicas serve, as when a task is moving or has its grace period. */
+static bool has_surplus(const char *service, int64_t replicas)
+{
+    for (const struct box *b = NULL; (b = next_running(service, b));)
+        replicas -= b->serves;
+    return replicas < 0;
+}
+
+/* Whether @status has the stop of @service as a problem, and not among its notes. */
+static bool is_left_stopped(const char *status, const char *service)
+{
+    cleanup_free char *advice = str_printf("'wherry start %s'", service);
+    const char *notes = strstr(status, "Notes:"), *found = strstr(status, advice);
+    return found && (!notes || found < notes);
+}
+
 /* @line is "NAME:STATE:REPLICAS". Returns false if it neither serves nor is explained by @status.
  */
 static bool judge_service(char *line, const struct user_command *status, bool last)
@@ -307,12 +335,15 @@ static bool judge_service(char *line, const struct user_command *status, bool la
     if (role == JOB)
         return true;
     stacks[stack].tasks += stopped ? 0 : MAX(strtoll(line, NULL, 10), count_running(name));
+    if (has_surplus(name, stopped ? 0 : strtoll(line, NULL, 10)) && !last)
+        return false;
     if ((is_starting(name) || changes) && !last && status->status == 0)
         return false;
     if (role == MIGRATE || find_serving(name, NULL) || str_equal(line, "0") ||
         (stopped && stacks[stack].services[role == SIDECAR ? APP : role].stopped))
         return !is_starting(name) || last;
-    if (status->status == 1 && !stopped && strstr(status->output, name))
+    if (status->status == 1 &&
+        (stopped ? is_left_stopped(status->output, name) : strstr(status->output, name) != NULL))
         return true;
     if (last || stopped)
         violation(stopped ? "stopped-unasked" : "down-unexplained",
@@ -332,12 +363,12 @@ static void judge_releases(int index)
         if (!serving)
             continue;
         stack->services[role].stopped = false;
-        oldest = MIN(oldest, serving->does.release);
+        if (!stack->services[role].said_mixed)
+            oldest = MIN(oldest, serving->does.release);
     }
-    /* A rollback does not remove a service that was added after its release. */
     for (int role = 0; role < JOB && stack->rolled_back && !stack->busy; role++) {
         const struct service_state *s = &stack->services[role];
-        if (s->serving_release > oldest && s->started[oldest])
+        if (s->serving_release > oldest && !s->said_mixed)
             violation("rollback-mixes-releases",
                       "a rollback succeeded, and %s runs releases %lld and %lld",
                       stack_names[index], (long long)oldest, (long long)s->serving_release);

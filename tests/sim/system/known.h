@@ -17,8 +17,6 @@ static const struct known_violation {
 } known_violations[] = {
     /* A plan runs other checks than a deploy. */
     {"plan-misses-refusal", 0, 45},
-    /* What Wherry has stopped counts as stopped by a person. */
-    {"stopped-unasked", MOVES, 119},
     /* A restore replaces newer data, or leaves anonymous volumes out. */
     {"loses-writes-*", RESTORED_ON_OLD_DISKS, 12},
     {"loses-writes-*", RESTORED_FROM_FILE, 112},
@@ -29,6 +27,8 @@ static const struct known_violation {
     {"recovers-nothing-*", RECOVERS | NEW_MACHINE, 3217},
     /* A primary copy counts as current after its disk has gone back to a snapshot. */
     {"loses-writes-named", OLD_DISK, 24},
+    /* A new volume is created while the disk for volumes is not mounted. */
+    {"disk-hides-writes-*", 0, 10070},
     /* A volume has no recorded owner. */
     {"stack-reads-another", 0, 37},
 };
