@@ -106,6 +106,7 @@ struct err;
     X(KILLED, "killed")                                                                            \
     X(STOP_TIMEOUT, "stop_timeout")                                                                \
     X(STOP_SIGNAL_IGNORED, "stop_signal_ignored")                                                  \
+    X(NODE_SHUTTING_DOWN, "node_shutting_down")                                                    \
     X(NODE_RESTARTED, "node_restarted")                                                            \
     X(UNHEALTHY, "unhealthy")                                                                      \
     X(HEALTH_CHECK_PENDING, "health_check_pending")                                                \

@@ -56,6 +56,7 @@
 #include "node/peers/forward.h"
 #include "node/swap/swap.h"
 #include "node/task/reconcile.h"
+#include "node/task/shutdown.h"
 #include "node/task/sleep_status.h"
 #include "node/task/task_drain.h"
 #include "node/tidy.h"
@@ -354,13 +355,16 @@ static void stop_daemon(struct daemon *d, int code, const struct err *err)
 {
     if (d->stopping)
         return;
-    d->stopping = true;
     farewell_end(d);
+    if (code == 0 && signalled && shutdown_begin(d))
+        return;
+    d->stopping = true;
     announcer_refresh(d);
     d->exit_code = code;
     if (err)
         d->fatal = *err;
-    log_info("node", "shutting down; containers keep running");
+    log_info("node", "shutting down%s",
+             shutdown_is_under_way(d) ? "" : "; containers keep running");
     if (code == 0)
         heartbeat_announce_stop(d->member->heartbeat);
     if (code == 0)
@@ -538,7 +542,7 @@ int node_run(const struct node_options *options, struct err *err)
     stalls_started(d->stalls);
     while (uv_run(&d->loop, UV_RUN_DEFAULT) != 0 && !d->stopping) {
     }
-    if (d->runtime)
+    if (shutdown_is_under_way(d))
         replica_release_at_shutdown(d->runtime);
     const bool again = (d->join->again || d->join->left) && !signalled;
     if (jobs_abandoned && !again)

@@ -3,10 +3,12 @@
 
 #include "scheduler/companion.h"
 #include "scheduler/filter.h"
+#include "scheduler/patience.h"
 #include "scheduler/slot_home.h"
 
 #include "base/mem.h"
 #include "base/plural.h"
+#include "base/reason.h"
 #include "store/task_standing.h"
 
 #include <inttypes.h>
@@ -36,6 +38,22 @@ static bool keeps_failing(const struct planner *planner, const struct service *s
            planner->view->nodes[place].status == NODE_UP;
 }
 
+static bool waits_for_shutdown(const struct task *task)
+{
+    return task->state == TASK_WAITING && reason_parse(task->reason) == REASON_NODE_SHUTTING_DOWN;
+}
+
+/* It would be placed elsewhere once its node is off, but other tasks may take minutes to stop. */
+static bool is_left_behind(const struct planner *planner, const struct service *service,
+                           const struct task *task)
+{
+    size_t place;
+    return task->desired == DESIRED_RUN && waits_for_shutdown(task) && task->run > 0 &&
+           lookup_node(&planner->lookup, task->node_id, &place) &&
+           planner->view->nodes[place].status == NODE_UP &&
+           patience_of(planner->view, service, task, &planner->view->nodes[place]) == 0;
+}
+
 /* The task of @service that is to go; NULL: none, or one is on its way. */
 static const struct task *pick(const struct planner *planner, const struct service_tasks *service)
 {
@@ -45,7 +63,9 @@ static const struct task *pick(const struct planner *planner, const struct servi
         bool over = task_is_terminal(task->state);
         if (!over && (task->desired != DESIRED_RUN || task->move_to != 0))
             return NULL;
-        if (!found && keeps_failing(planner, service->service, task) &&
+        if (!found &&
+            (keeps_failing(planner, service->service, task) ||
+             is_left_behind(planner, service->service, task)) &&
             !slot_has_data(planner->view, service->service, task->slot))
             found = task;
     }
@@ -80,7 +100,9 @@ void elsewhere(struct planner *planner)
         ledger_focus(&planner->ledger, &planner->lookup, tasks);
         demand_init(&demand, &planner->lookup, service, &service->spec);
         const struct node_ledger *to = find(planner, &demand, task->node_id);
-        if (to)
+        if (to && waits_for_shutdown(task))
+            planner_move(planner, service, task, to->node->id, "its node is shutting down");
+        else if (to)
             planner_move(planner, service, task, to->node->id,
                          "failed %" PRId64 " time%s on this node", task->attempts,
                          plural(task->attempts));

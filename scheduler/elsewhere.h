@@ -7,6 +7,8 @@
  * service at a time, and none while a rollout is under way, which judges for itself. It goes by
  * task.move_to, so its successor is ready before it stops. A task that is tied to its node by a
  * volume stays; so does one that gave up: that is what its restart policy asked for.
+ *
+ * A task that was stopped for its node's shutdown leaves in the same way.
  */
 #ifndef WHERRY_SCHEDULER_ELSEWHERE_H
 #define WHERRY_SCHEDULER_ELSEWHERE_H

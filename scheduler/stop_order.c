@@ -2,14 +2,7 @@
 #include "scheduler/stop_order.h"
 
 #include "base/base.h"
-
-static bool depends_on(const struct service *dependent, const struct service *service)
-{
-    for (size_t i = 0; i < dependent->spec.depends_on_n; i++)
-        if (str_equal(dependent->spec.depends_on[i].service, service->name))
-            return true;
-    return false;
-}
+#include "store/depends_on.h"
 
 /* A node that is down would never report the end of its task. */
 static bool is_running(const struct lookup *lookup, const struct service_tasks *service)
@@ -33,7 +26,7 @@ bool stop_order_holds(struct planner *planner, const struct service *service,
         const struct service_tasks *other = &planner->lookup.services[i];
         const struct service *row = other->service;
         if (row->stack_id == service->stack_id && (row->removed || row->stopped) &&
-            depends_on(row, service) && is_running(&planner->lookup, other)) {
+            spec_depends_on(&row->spec, service->name) && is_running(&planner->lookup, other)) {
             planner_wake(planner, service->updated_ms + STOP_ORDER_WAIT_MS);
             return true;
         }

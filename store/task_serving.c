@@ -1,6 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/task_serving.h"
 
+#include "store/held_task.h"
+
+bool reason_withdraws(int reason)
+{
+    return reason_is_hold(reason) || reason == REASON_NODE_SHUTTING_DOWN;
+}
+
+bool task_takes_requests(const struct task *task)
+{
+    return task->desired == DESIRED_RUN && task->state == TASK_RUNNING &&
+           !(task->reason && *task->reason && reason_withdraws(reason_parse(task->reason)));
+}
+
 bool task_is_known_to_serve(const struct task *task)
 {
     return task_is_healthy(task) && (task->health == HEALTH_HEALTHY || task->ports.open > 0);

@@ -14,6 +14,13 @@ enum {
     TASK_PORTS_LEVEL = 11, /* the feature level from which nodes report task.ports */
 };
 
+/* Return true if a running task that reports @reason (base/reason.h) is about to be stopped by its
+ * node, and finishes its requests first. */
+bool reason_withdraws(int reason);
+
+/* Return true if new requests may be sent to @task: it runs, and is not about to stop. */
+bool task_takes_requests(const struct task *task);
+
 /* Return true if @task has passed a health check or listens on a port. */
 bool task_is_known_to_serve(const struct task *task);
 

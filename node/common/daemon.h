@@ -76,6 +76,7 @@ struct daemon {
     struct server *server;
     struct stalls *stalls;
     struct swap *swap;
+    struct shutdown *shutdown; /* NULL until it is signalled to exit */
 
     /* What each folder runs, for itself and those above it: its daemon_parts.h. Never NULL. */
     struct reach_parts *reach;

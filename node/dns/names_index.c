@@ -5,6 +5,7 @@
 #include "base/hostport.h"
 #include "store/cluster_network.h"
 #include "store/service_names.h"
+#include "store/task_serving.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
@@ -298,7 +299,7 @@ static void read_tasks(struct names *names)
                                  .placed = is_placed(names, &rows[i]),
                                  .healthy = task_is_healthy(&rows[i]),
                                  .starting = rows[i].health == HEALTH_STARTING};
-        t->runs = t->placed && rows[i].state == TASK_RUNNING;
+        t->runs = t->placed && task_takes_requests(&rows[i]);
         t->addresses = take_addresses(rows[i].addresses, rows[i].addresses_n, &t->addresses_n);
     }
     names->tasks_n = n;

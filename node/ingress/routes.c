@@ -193,8 +193,7 @@ static void add_task(struct daemon *d, const struct task *task, struct route_sha
     cleanup_of(task) struct task holder = {0};
     struct route_task *to = &share->tasks[share->tasks_n];
     struct in6_addr parsed;
-    if (task->desired != DESIRED_RUN || task->state != TASK_RUNNING ||
-        store_get(d->store, TABLE_NODE, task->node_id, &node) < 0 ||
+    if (!task_takes_requests(task) || store_get(d->store, TABLE_NODE, task->node_id, &node) < 0 ||
         reachability(d, &node) == PEER_LOST ||
         (task->network_task && store_get(d->store, TABLE_TASK, task->network_task, &holder) < 0))
         return;

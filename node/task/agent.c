@@ -39,7 +39,9 @@ enum {
     WINDOW_DEFAULT_MS = 10000,
     STORAGE_AGAIN_MS = 2000,
     GRACE_DEFAULT_MS = 10000,
-    DRAIN_ASK_NODES = -1, /* of drain_ms(): task_drain.h decides */
+    DRAIN_ASK_NODES = -1,    /* of drain_ms(): task_drain.h decides */
+    WITHDRAW_WAIT_MS = 2000, /* there may be no leader to record it */
+    STOP_POLL_MS = 100,
     FILES_AGAIN_MS = 5000,
     UNHEARD_SAID_MS = 2000,   /* a shorter wait needs no word */
     ADOPTED_ATTEMPTS_MAX = 5, /* of what restarted before we came */
@@ -279,7 +281,7 @@ static bool keeps_reason(const struct agent *a, enum task_state state)
     bool waited = a->reason == REASON_READY || a->reason == REASON_WAITING_FOR_LEASE ||
                   a->reason == REASON_WAITING_FOR_NETWORK || a->reason == REASON_WAITING_FOR_DATA ||
                   a->reason == REASON_WAITING_FOR_MEMORY || a->reason == REASON_WAITING_FOR_QUOTA ||
-                  a->reason == REASON_WAITING_FOR_DEPENDENCY || reason_is_hold(a->reason);
+                  a->reason == REASON_WAITING_FOR_DEPENDENCY || reason_withdraws(a->reason);
     if (a->reason == REASON_DISK_QUOTA) /* it is all that keeps the task stopped */
         return starting;
     return starting && !waited && a->attempts + a->failures > 0 && !spec_is_solo(&a->spec);
@@ -292,6 +294,10 @@ void agent_say(struct agent *a, enum task_state state, int reason, const char *t
         return;
     if (state == TASK_RUNNING && a->step != 0) /* nothing may be sent to it yet */
         state = TASK_STARTING;
+    if (state == TASK_RUNNING && reason_withdraws(a->stop.reason)) { /* until the run has ended */
+        reason = a->stop.reason;
+        text = *text ? text : a->stop.text;
+    }
     str_shorten(message, sizeof(message), text);
     if (*text || !keeps_reason(a, state))
         a->reason = (unsigned short)(*text ? reason : REASON_NONE);
@@ -537,13 +543,18 @@ static void follow_restart_policy(struct agent *a, const struct run_end *end)
 static void on_run_ended(struct agent *a, struct run_end end)
 {
     const int64_t window_ms = a->spec.restart.window_ms ?: WINDOW_DEFAULT_MS;
-    const struct ruling stop = a->stop;
+    /* What runs once may have finished before it got its signal. */
+    const bool has_finished = a->phase == AGENT_DRAIN && a->stop.verdict == GATE_SUSPEND &&
+                              !a->hooks && agent_runs_once(a);
+    const struct ruling stop = has_finished ? RULING_GO : a->stop;
     /* A person's stop counts even if the run has ended by itself first. */
     const bool by_person = stop.by_person || gates_judge_run(a).by_person;
     /* What runs once cannot go on where it was stopped, so it has failed. */
     const bool has_failed = !by_person && stop.verdict != GATE_GO &&
                             (stop.verdict == GATE_RESTART || agent_runs_once(a));
     a->stop = RULING_GO;
+    a->withdraw_ms = 0;
+    task_drain_release(a);
     hooks_release(a);
     if (sleep_on_run_ended(a)) {
         suspend(a);
@@ -739,10 +750,20 @@ void agent_on_run_failed(struct agent *a, int reason, const char *text)
         a->stop = ruling_of(GATE_RESTART, reason, "%s", text);
 }
 
+static bool must_stop_later(const struct agent *a)
+{
+    const struct gate *gate;
+    return gates_find_closed(a, STAGE_STOP, &gate).verdict == GATE_WAIT;
+}
+
 /* True when a suspension that Wherry can put off has to wait. */
 static bool puts_off(struct agent *a, const struct ruling *ruling)
 {
-    if (ruling->verdict != GATE_SUSPEND || ruling->by_person || ruling->is_urgent)
+    if (ruling->verdict != GATE_SUSPEND || ruling->by_person || ruling->skips_hooks)
+        return false;
+    if (reason_withdraws(ruling->reason) && must_stop_later(a))
+        return true; /* those that stop first must still reach it */
+    if (ruling->is_urgent)
         return false;
     if (a->phase != AGENT_RUN || a->stop.verdict != GATE_GO || a->hooks || agent_runs_once(a))
         return true;
@@ -754,6 +775,14 @@ static bool puts_off(struct agent *a, const struct ruling *ruling)
     return a->task.run != a->run || !reason_is_hold(reason_parse(a->task.reason));
 }
 
+/* True if the task may have requests that it is to finish before a stop. */
+static bool may_have_requests(const struct agent *a)
+{
+    const bool reached = a->task.addresses_n > 0 || a->task.network_task || a->spec.routes_n > 0;
+    return reached && !a->row_gone && !mode_is_job(a->spec.mode) && a->step == 0 &&
+           a->spec.drain_ms >= 0;
+}
+
 /* Ask the gates whether the run may go on, and begin to stop it if not. */
 static void judge_run(struct agent *a, int64_t now)
 {
@@ -763,9 +792,12 @@ static void judge_run(struct agent *a, int64_t now)
     const bool is_new = ruling_overrules(&ruling, &a->stop) && !puts_off(a, &ruling);
     if (is_new)
         a->stop = ruling;
+    a->stop.skips_hooks |= ruling.skips_hooks;
     if (a->phase == AGENT_RUN && a->stop.verdict != GATE_GO) {
         if (a->stop.verdict != GATE_KILL)
             agent_say(a, TASK_RUNNING, a->stop.reason, a->stop.text);
+        if (reason_withdraws(a->stop.reason) && may_have_requests(a))
+            a->withdraw_ms = now + WITHDRAW_WAIT_MS;
         a->phase = AGENT_DRAIN;
         a->due_ms = now;
     } else if (a->phase == AGENT_RUN && ruling.verdict == GATE_GO && reason_is_hold(a->reason) &&
@@ -780,19 +812,14 @@ static void judge_run(struct agent *a, int64_t now)
     }
 }
 
-/* How long the task serves those who are connected after it got out of DNS and ports. Nobody is to
- * take over from a service that stops as a whole. */
+/* How long the task serves those who are connected after it got out of DNS and ports. A fixed time
+ * is for a change of tasks, so it does not apply to a service that stops as a whole. */
 static int64_t drain_ms(const struct agent *a)
 {
-    struct service service;
-    bool job = mode_is_job(a->spec.mode);
-    bool reached = a->task.addresses_n > 0 || a->task.network_task || a->spec.routes_n > 0;
-    if (a->row_gone || job || a->step != 0 || !reached || a->spec.drain_ms < 0 ||
-        store_get(a->daemon->store, TABLE_SERVICE, a->task.service_id, &service) < 0)
-        return 0;
-    bool stops = service.removed || service.stopped;
-    record_release(&service_type, &service);
-    if (stops)
+    cleanup_of(service) struct service service = {0};
+    if (!may_have_requests(a) ||
+        store_get(a->daemon->store, TABLE_SERVICE, a->task.service_id, &service) < 0 ||
+        service.removed || (service.stopped && a->spec.drain_ms > 0))
         return 0;
     if (a->task.desired == DESIRED_END)
         return DRAIN_ASK_NODES;
@@ -819,10 +846,27 @@ static void begin_end(struct agent *a, int64_t now)
         a->due_ms += drain;
 }
 
+/* Go on with what comes before the stop signal. Returns true when all of that is done. */
+static bool prepare_stop(struct agent *a, int64_t now)
+{
+    /* Other nodes stop sending to it when they see its row. */
+    if (a->withdraw_ms != 0 && (!task_takes_requests(&a->task) || now >= a->withdraw_ms)) {
+        a->withdraw_ms = 0;
+        a->due_ms = now;
+        task_drain_begin(a);
+    }
+    if (now < a->due_ms || !task_drain_step(a))
+        return false;
+    if (a->withdraw_ms != 0 || must_stop_later(a)) {
+        a->due_ms = now + STOP_POLL_MS;
+        return false;
+    }
+    return hooks_pre_stop(a, agent_grace_ms(a));
+}
+
 static void step_drain(struct agent *a, int64_t now)
 {
-    if (now >= a->due_ms && task_drain_step(a) &&
-        (a->stop.skips_hooks || hooks_pre_stop(a, agent_grace_ms(a)))) {
+    if (a->stop.skips_hooks || prepare_stop(a, now)) {
         a->phase = AGENT_STOP;
         a->killed = false;
         a->due_ms = clock_boot_ms() + agent_grace_ms(a);

@@ -10,7 +10,7 @@
  *                                      └─────────────────────────────┤ GATE_SUSPEND
  *                                                  GONE ◄── REMOVE ◄─┘ the task is to end
  *
- * Features are gates (gate.h), which are asked before FETCH, CREATE and START, and while it runs.
+ * Features are gates (gate.h), which are asked before FETCH, CREATE, START and DRAIN, and in RUN.
  * Only agent.c sets the phase. Every stop, whatever its cause, has the service's pre_stop hooks,
  * signal and grace period. A task that is to end leaves every other phase for REMOVE.
  *
@@ -38,7 +38,7 @@ enum agent_phase {
     AGENT_NETWORK,
     AGENT_START,
     AGENT_RUN,
-    AGENT_DRAIN, /* finishes its requests if it is to end, and runs its pre_stop hooks */
+    AGENT_DRAIN, /* finishes its requests, and runs its pre_stop hooks */
     AGENT_STOP,  /* signalled; killed at due_ms */
     AGENT_DELAY, /* until due_ms, then START, or CREATE when its namespace is gone */
     AGENT_RETRY, /* until due_ms, then FETCH: something before the start failed */
@@ -64,10 +64,11 @@ struct agent {
     enum agent_phase phase;
     bool ending;        /* the task is being ended, not only its run */
     struct ruling stop; /* why this run is being stopped; GATE_GO: it is not, or only for @ending */
-    int64_t wanted_ms;  /* boot time since which it waits in STAGE_START; 0: it does not */
-    bool busy;          /* a job is under way */
-    int64_t due_ms;     /* boot time of the next thing to do by the clock; 0: none */
-    int64_t poll_ms;    /* boot time of the next look at a running container */
+    int64_t withdraw_ms; /* DRAIN: boot time until which it waits for its row to say so; or 0 */
+    int64_t wanted_ms;   /* boot time since which it waits in STAGE_START; 0: it does not */
+    bool busy;           /* a job is under way */
+    int64_t due_ms;      /* boot time of the next thing to do by the clock; 0: none */
+    int64_t poll_ms;     /* boot time of the next look at a running container */
     int64_t network_generation; /* NETWORK: what must have been applied */
     bool has_netns;             /* its network namespace exists: part of the network state */
 
@@ -88,6 +89,7 @@ struct agent {
     unsigned limits_due;   /* those (container_update_field) of the spec that the container lacks */
     int64_t quota_wait_ms; /* boot time since which quota_keeper.h holds it; 0: it does not */
 
+    bool shutdown_noted; /* shutdown.h's */
     struct slot_gate slot;
     struct hooks *hooks;     /* under way (hooks.h), or NULL */
     struct sleeper *sleeper; /* sleep.h's, or NULL */

@@ -26,6 +26,7 @@
 #include "node/trust/contents.h"
 #include "runtime/container/inspect.h"
 #include "runtime/container/log.h"
+#include "runtime/container/machine_stop.h"
 #include "runtime/container/memfile.h"
 #include "runtime/container/mount_probe.h"
 #include "runtime/container/quota_group.h"
@@ -67,6 +68,7 @@ struct agent_job {
     bool starts; /* a start, not what comes before one */
     int64_t deadline_ms;
     int64_t due_ms; /* of the end of its grace */
+    int64_t grace_ms;
     struct container_stop stop;
     unsigned limits;            /* to change, of enum container_update_field */
     struct content_files files; /* configs and secrets */
@@ -192,6 +194,7 @@ static struct agent_job *new_job(struct agent *a, void (*done)(struct agent_job 
     job->giving_up = &a->daemon->giving_up;
     job->deadline_ms = a->deadline_ms;
     job->due_ms = a->due_ms;
+    job->grace_ms = agent_grace_ms(a);
     if (spec) {
         job->quota_group = quota_group_of(a);
         record_copy(&spec_type, &a->spec, &job->spec);
@@ -637,8 +640,8 @@ static void start_prepared(struct agent_job *job, char *const *paths)
         return;
     if (job->step != 0)
         start_step(job, paths);
-    else
-        container_start(job->runtime, job->id, job->run, &job->err);
+    else if (container_start(job->runtime, job->id, job->run, &job->err) == 0)
+        container_prepare_halt(job->runtime, job->id, job->grace_ms);
 }
 
 static void work_start(void *arg)

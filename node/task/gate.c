@@ -62,8 +62,10 @@ struct ruling gates_judge_run(const struct agent *a)
     for (const struct gate *const *g = a->owner->gates(); *g; g++) {
         const struct ruling ruling = ask_gate(*g, a, STAGE_RUN);
         check(ruling.verdict != GATE_WAIT);
+        const bool skips_hooks = strongest.skips_hooks || ruling.skips_hooks;
         if (ruling_overrules(&ruling, &strongest))
             strongest = ruling;
+        strongest.skips_hooks = skips_hooks;
     }
     return strongest;
 }

@@ -20,12 +20,13 @@ enum gate_stage {
     STAGE_WANTED, /* leave its rest: a task that waits here is reported as ready */
     STAGE_START,  /* start a run */
     STAGE_RUN,    /* let a run go on; it may be stopping, or have just ended */
+    STAGE_STOP,   /* begin to stop a run */
 };
 
 /* A later one overrules an earlier one. */
 enum verdict {
     GATE_GO,
-    GATE_WAIT,    /* before STAGE_RUN only; the others are for STAGE_RUN only */
+    GATE_WAIT,    /* for all but STAGE_RUN; the others are for STAGE_RUN only */
     GATE_RESTART, /* stop the run, which has failed: the restart policy applies */
     GATE_SUSPEND, /* stop the run, and start again when the gates allow; that is no failure */
     GATE_KILL,    /* suspend it without hooks, signal and grace period */
@@ -36,7 +37,7 @@ struct ruling {
     enum verdict verdict;
     bool by_person;   /* a person has asked for it, not Wherry */
     bool is_urgent;   /* a suspension that cannot wait for work that runs once, which then fails */
-    bool skips_hooks; /* there is no time for pre_stop */
+    bool skips_hooks; /* there is no time for other tasks, requests or pre_stop */
     unsigned short reason; /* base/reason.h */
     char text[240];        /* for the task's message; "": a wait that is not reported */
 };
@@ -57,8 +58,8 @@ struct gate {
 };
 
 extern const struct gate depends_gate, disk_gate, docker_run_gate, hold_gate, init_gate, lease_gate,
-    partner_gate, quota_gate, restore_gate, sleep_gate, slot_gate, stopped_gate, turn_gate,
-    volume_gate;
+    partner_gate, quota_gate, restore_gate, shutdown_gate, sleep_gate, slot_gate, stop_order_gate,
+    stopped_gate, turn_gate, volume_gate;
 
 /* The verdict GATE_GO. */
 #define RULING_GO ((struct ruling){0})
@@ -78,12 +79,12 @@ const struct gate *const *gates_list(void);
 /* Call step() of each gate, until @a is busy. */
 void gates_step(struct agent *a);
 
-/* Return the ruling of the first gate that is closed at @stage, which is before STAGE_RUN, and put
+/* Return the ruling of the first gate that is closed at @stage, which is not STAGE_RUN, and put
  * that gate into *@ret_gate. Both are empty if all gates are open. */
 struct ruling gates_find_closed(const struct agent *a, enum gate_stage stage,
                                 const struct gate **ret_gate);
 
-/* Return the ruling at STAGE_RUN that overrules the others. */
+/* Return the ruling at STAGE_RUN that overrules the others. It skips hooks if any of them does. */
 struct ruling gates_judge_run(const struct agent *a);
 
 /* Call on_start() of each gate. */

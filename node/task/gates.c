@@ -19,6 +19,8 @@ static const struct gate *const gates[] = {
     &slot_gate,       /* anonymous and per-replica volumes are here */
     &quota_gate,      /* the cgroup of its quota has memory for it */
     &disk_gate,       /* its stack is within its disk quota */
+    &shutdown_gate,   /* its machine is shutting down */
+    &stop_order_gate, /* tasks that need it stop first */
     NULL,
 };
 

@@ -426,8 +426,8 @@ static struct serving find_serving(const struct netstate *net, const struct netp
 {
     struct serving serving = {.tasks = mem_alloc(n, sizeof(*serving.tasks)), .paths = paths};
     for (size_t i = 0; i < n; i++)
-        if (tasks[i].desired == DESIRED_RUN && tasks[i].state == TASK_RUNNING &&
-            tasks[i].addresses_n > 0 && is_reached(net, tasks[i].node_id))
+        if (task_takes_requests(&tasks[i]) && tasks[i].addresses_n > 0 &&
+            is_reached(net, tasks[i].node_id))
             serving.tasks[serving.n++] = &tasks[i];
     qsort(serving.tasks, serving.n, sizeof(*serving.tasks), compare_serving);
     return serving;

@@ -56,7 +56,8 @@ struct run_end run_end_of(const struct agent *a, const struct container_state *s
     struct run_end end = {.exit_code = exited ? state->exit_code : EXIT_UNKNOWN,
                           .rebooted = state && state->rebooted,
                           .reason = REASON_EXITED};
-    if (end.rebooted) {
+    if (end.rebooted && a->stop.reason != REASON_NODE_SHUTTING_DOWN) {
+        end.exit_code = EXIT_UNKNOWN; /* its exit code only tells how it took the signal */
         end.reason = REASON_NODE_RESTARTED;
         str_fill(end.message, sizeof(end.message), "its node was rebooted");
     } else if (a->phase == AGENT_STOP && a->killed && a->stop.verdict != GATE_KILL &&

@@ -9,6 +9,7 @@
 #include "node/task/task_container.h"
 #include "node/task/task_storage.h"
 #include "runtime/bundle/container_record.h"
+#include "runtime/container/machine_stop.h"
 #include "runtime/container/mount_probe.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
@@ -232,7 +233,7 @@ void standalone_work_start(struct standalone_job *job)
     if (!job->record.network_host && network_netns_create(netns, &job->err) < 0)
         return; /* it is gone after a reboot */
     if (container_start(job->runtime, id, job->state.run + 1, &job->err) == 0)
-        container_state(job->runtime, id, &job->state, &job->err);
+        container_prepare_halt(job->runtime, id, job->record.stop_grace_ms);
 }
 
 void standalone_work_look(struct standalone_job *job)

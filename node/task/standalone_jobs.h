@@ -57,7 +57,7 @@ void standalone_job_free(struct standalone_job *job);
 void standalone_work_create(struct standalone_job *job);
 /* Write the record, durably. */
 void standalone_work_save(struct standalone_job *job);
-/* Begin the next run; job->state is as of then. */
+/* Begin the next run. */
 void standalone_work_start(struct standalone_job *job);
 /* Fill job->state; what a killed shim left behind is ended. */
 void standalone_work_look(struct standalone_job *job);

@@ -127,7 +127,8 @@ static void save_record(struct agent *a)
 static const struct gate *const *item_gates(void)
 {
     static const struct gate record_gate = {.step = save_record};
-    static const struct gate *const gates[] = {&record_gate, &docker_run_gate, NULL};
+    static const struct gate *const gates[] = {&record_gate, &docker_run_gate, &shutdown_gate,
+                                               NULL};
     return gates;
 }
 

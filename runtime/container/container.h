@@ -32,7 +32,7 @@ enum container_status {
 
 struct container_state {
     enum container_status status;
-    bool rebooted;       /* SHIM_LOST: with its machine's boot */
+    bool rebooted;       /* SHIM_LOST: with its machine's boot. EXITED: at its shutdown */
     int64_t run;         /* of the latest start, 0: none */
     int64_t stop_due_ms; /* running: it had its stop signal, and is killed then (boot time) */
     pid_t pid;           /* of its first process, when running */

@@ -24,6 +24,7 @@
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
 #include "runtime/container/freeze.h"
+#include "runtime/container/machine_stop.h"
 #include "runtime/container/sleep.h"
 #include "runtime/container/step.h"
 #include "runtime/container/vm_guest.h"
@@ -258,6 +259,8 @@ int container_state(struct runtime *rt, const char *id, struct container_state *
     if (rv < 0)
         return rv;
     struct container_state state = read_state(rt, id);
+    state.rebooted |=
+        state.status == CONTAINER_EXITED && container_was_shut_down(rt, id, state.run);
     if (state.status == CONTAINER_SHIM_LOST) {
         /* Without its shim a run has no log and no exit status: it must not go on. */
         cleanup_free char *group = container_group(rt, id);

@@ -245,24 +245,6 @@ bool replica_fs_is_frozen(const char *path)
            st.stx_dev_major == DRBD_MAJOR && drbd_status_get((int)st.stx_dev_minor).frozen;
 }
 
-size_t replica_fs_stop_users(struct runtime *rt, const struct replica *replica, bool signal)
-{
-    struct volume_state *volumes;
-    struct container_state state;
-    struct err err;
-    size_t n, running = 0;
-    if (volume_list(rt, replica->volume, true, &volumes, &n, &err) < 0)
-        return 0;
-    for (size_t i = 0; n > 0 && i < volumes[0].users_n; i++) {
-        const char *id = volumes[0].users[i];
-        if (signal)
-            container_signal(rt, id, 0, &err);
-        running += container_state(rt, id, &state, &err) == 0 && state.status == CONTAINER_RUNNING;
-    }
-    volume_list_free(volumes, n);
-    return running;
-}
-
 int replica_fs_kill_users(struct runtime *rt, const struct replica *replica, struct err *err)
 {
     struct volume_state *volumes;

@@ -48,9 +48,6 @@ int replica_fs_install(struct runtime *rt, const struct replica *replica, struct
 /* True when @path is on a DRBD device whose I/O is frozen, so that reading it would hang. */
 bool replica_fs_is_frozen(const char *path);
 
-/* Count the running containers that mount it. With @signal, also send each its stop signal. */
-size_t replica_fs_stop_users(struct runtime *rt, const struct replica *replica, bool signal);
-
 /* Send SIGKILL to all processes of the containers that mount it, without waiting for them. */
 int replica_fs_kill_users(struct runtime *rt, const struct replica *replica, struct err *err);
 

@@ -4,17 +4,15 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "base/process.h"
 #include "runtime/replica/drbd.h"
 #include "runtime/replica/drbd_status.h"
 #include "runtime/replica/replica_fs.h"
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <time.h>
 
 enum {
-    QUERY_MS = 5000,
-    GRACE_MS = 25000,  /* for the containers; the unit allows 60 s in all */
     UNMOUNT_MS = 5000, /* for killed containers to let go */
     POLL_NS = 100000000,
 };
@@ -27,15 +25,6 @@ struct release {
     bool started, abandoned;
 };
 
-static bool is_shutting_down(void)
-{
-    cleanup_buf struct buf out = BUF_INIT;
-    int status;
-    return process_run((const char *const[]){"systemctl", "is-system-running", NULL}, NULL,
-                       QUERY_MS, 64, &out, &status, &(struct err){0}) == 0 &&
-           str_starts(str_or_empty(out.data), "stopping");
-}
-
 static void pause_briefly(void)
 {
     nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
@@ -46,13 +35,8 @@ static void *unmount(void *arg)
 {
     struct release *r = arg;
     struct err err;
-    int64_t deadline = clock_boot_ms() + GRACE_MS;
-    for (bool first = true;
-         replica_fs_stop_users(r->runtime, &r->replica, first) > 0 && clock_boot_ms() < deadline;
-         first = false)
-        pause_briefly();
     replica_fs_kill_users(r->runtime, &r->replica, &err);
-    deadline = clock_boot_ms() + UNMOUNT_MS;
+    const int64_t deadline = clock_boot_ms() + UNMOUNT_MS;
     while (replica_fs_unmount(r->runtime, &r->replica, &err) < 0 && clock_boot_ms() < deadline)
         pause_briefly();
     atomic_store(&r->unmounted, true);
@@ -93,8 +77,6 @@ void replica_release_at_shutdown(struct runtime *rt)
     for (size_t i = 0; i < found; i++)
         if (drbd_status_get(replicas[i].minor).primary)
             releases[n++] = (struct release){.runtime = rt, .replica = replicas[i]};
-    if (n == 0 || !is_shutting_down())
-        return;
     for (size_t i = 0; i < n; i++) {
         log_info("volume", "%s: unmounting, since the machine is shutting down",
                  releases[i].replica.volume);

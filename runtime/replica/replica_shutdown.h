@@ -10,8 +10,8 @@
 
 struct runtime;
 
-/* If systemd is shutting the machine down, stop the containers that use this node's primaries, and
- * remove those devices. Otherwise do nothing. Blocks for about 40 s at most, and logs failures. */
+/* Remove the devices of this node's primaries, and kill the containers that still use them. Blocks
+ * for about 15 s at most, and logs failures. */
 void replica_release_at_shutdown(struct runtime *rt);
 
 #endif

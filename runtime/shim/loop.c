@@ -50,14 +50,18 @@ static void reap(struct shim *shim)
     }
 }
 
-/* The machine goes down: so does the container, whose processes were told as we were; a second
- * signal means "at once" to some. An exec's command goes with it. */
+/* The machine goes down: so does the container, whose processes got SIGTERM as we did; a second
+ * one means "at once" to some. An exec's command goes with it. */
 static void halt(struct shim *shim)
 {
-    int64_t last = shim_boot_ms() + SHIM_HALT_MS;
     shim->halting = true;
     if (shim->exec)
         return;
+    const long long grace_ms = shim_read_number(shim->state_fd, SHIM_FILE_HALT_MS);
+    const long long number = shim_read_number(shim->state_fd, SHIM_FILE_HALT_SIGNAL);
+    const int64_t last = shim_boot_ms() + (grace_ms > 0 ? grace_ms : SHIM_HALT_MS);
+    if (number > 0 && shim->pid > 0)
+        kill(shim->pid, (int)number);
     shim_wake(shim);
     if (shim->deadline_ms == 0 || shim->deadline_ms > last)
         shim->deadline_ms = last;

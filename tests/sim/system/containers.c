@@ -11,6 +11,7 @@
 #include "runtime/common/cgroup.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
+#include "runtime/container/machine_stop.h"
 #include "runtime/container/mount_replaced.h"
 #include "runtime/container/quota_group.h"
 #include "runtime/container/stats.h"
@@ -238,18 +239,21 @@ int container_state(struct runtime *rt, const char *id, struct container_state *
 {
     const struct box *b = box_here(id);
     if (b && b->run > 0) {
-        *ret_state = (struct container_state){.status = (enum container_status)b->status,
-                                              .rebooted = b->rebooted,
-                                              .run = b->run,
-                                              .stop_due_ms = b->stop_due_ms,
-                                              .exit_code = b->exit_code,
-                                              .started_ms = wall_ms(b->started_ms),
-                                              .finished_ms = wall_ms(b->finished_ms),
-                                              .paused = b->paused,
-                                              .asleep = b->asleep,
-                                              .step = b->step,
-                                              .steps_done = b->steps_done,
-                                              .past_steps = b->past_steps};
+        const bool was_shut_down =
+            b->status == CONTAINER_EXITED && container_was_shut_down(rt, id, b->run);
+        *ret_state = (struct container_state){
+            .status = (enum container_status)b->status,
+            .rebooted = b->rebooted || was_shut_down,
+            .run = b->run,
+            .stop_due_ms = b->status == CONTAINER_RUNNING ? b->stop_due_ms : 0,
+            .exit_code = b->exit_code,
+            .started_ms = wall_ms(b->started_ms),
+            .finished_ms = wall_ms(b->finished_ms),
+            .paused = b->paused,
+            .asleep = b->asleep,
+            .step = b->step,
+            .steps_done = b->steps_done,
+            .past_steps = b->past_steps};
         return 0;
     }
     cleanup_free char *dir = container_data_dir(rt, id);

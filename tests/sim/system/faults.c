@@ -3,13 +3,13 @@
 #include "coordinator.h"
 
 #include "base/file.h"
+#include "shutdown.h"
 
 #include <signal.h>
 #include <sys/mount.h>
 
 enum {
     FAILING_PERMILLE = 200,
-    SHUTDOWN_MS = 20000,
 };
 
 static struct machine *victim(const struct step *s)
@@ -41,11 +41,8 @@ static void cut_power(const struct step *s)
 
 static void shut_down(const struct step *s)
 {
-    const int64_t until_ms = world->now_ms + SHUTDOWN_MS;
-    stop_daemon(s);
-    while (world->processes[s->about.node].pid && world->now_ms < until_ms)
-        world_run(world->now_ms + 100, NULL);
-    cut_power(s);
+    machine_begin_shutdown(s->about.node);
+    machine_finish_shutdown(s->about.node);
 }
 
 static void set_clock_forward(const struct step *s)
