@@ -38,6 +38,7 @@
 #include "node/task/netsync.h"
 #include "node/task/reconcile.h"
 #include "node/task/standalone.h"
+#include "node/task/task_history.h"
 #include "node/trust/certs.h"
 #include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
@@ -201,6 +202,7 @@ static const struct part {
     {STAGE_NODE, NO_WITNESS, .start = start_dns, .on_change = tell_dns, .stop = stop_dns},
     {STAGE_NODE, NO_WITNESS, .start = ingress_start},
     {STAGE_NODE, NO_WITNESS, .start = floating_ip_start},
+    {STAGE_NODE, NO_WITNESS, .start = task_history_start},
     {STAGE_NODE, NO_WITNESS, .start = reconcile_start},
     {STAGE_NODE, NO_WITNESS, .start = lease_start},
     {STAGE_NODE, NO_WITNESS, .start = copies_start},

@@ -3,7 +3,9 @@
 #include "base/base.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
+#include "cli/common/log_history_option.h"
 #include "cli/common/swap_options.h"
+#include "cli/text/units.h"
 #include "store/docker_access.h"
 
 static int run_inspect(struct cli *cli, const void *options, int words_n, char **words,
@@ -60,13 +62,15 @@ static int parse(const char *word, struct cluster_set_request *request, struct e
     }
     if (is_setting(word, len, "sleep_reservation"))
         return sleep_reservation_parse(equals + 1, &request->sleep_reservation, err);
+    if (is_setting(word, len, "log_history"))
+        return log_history_parse(equals + 1, &request->log_history_bytes, err);
     if (is_setting(word, len, "encryption") || is_setting(word, len, "encrypt"))
         return err_set(err, ERR_INVALID,
                        "to set the encryption, run 'wherry network encrypt %.10s'", equals + 1);
     if (!is_setting(word, len, "rebalance"))
         return err_set(err, ERR_INVALID,
-                       "unknown setting '%.*s': expected spread, rebalance, copies, docker or "
-                       "sleep_reservation",
+                       "unknown setting '%.*s': expected spread, rebalance, copies, docker, "
+                       "log_history or sleep_reservation",
                        (int)len, word);
     request->set_rebalance = true;
     request->rebalance = strcmp(equals + 1, "on") == 0;
@@ -110,6 +114,7 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
                                           .isolate = (char **)(uintptr_t)rules->items,
                                           .isolate_n = none ? 0 : rules->n};
     struct empty reply;
+    char size[UNITS_TEXT];
     if (words_n == 0 && !request.set_isolate)
         return err_set(err, ERR_INVALID,
                        "specify SETTING=VALUE, such as spread=zone, or --isolate");
@@ -135,6 +140,11 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
         printf("Services with sleep count at %" PRId64
                "%% of their reservations, unless they can only be frozen.\n",
                request.sleep_reservation);
+    if (request.log_history_bytes > 0)
+        printf("Each node keeps up to %s of the logs of earlier tasks.\n",
+               units_memory(request.log_history_bytes, size));
+    else if (request.log_history_bytes < 0)
+        printf("The logs of earlier tasks are deleted, except those of stopped services.\n");
     if (request.docker != DOCKER_ROLE_DEFAULT)
         printf("Services that mount docker.sock get %s access by default. Those that exist keep "
                "their access until their next deploy.\n",
@@ -160,6 +170,8 @@ static const struct command cluster_set = {
                "  copies=1|2        how many copies a stack's new named volumes get (default 1)\n"
                "  docker=ROLE       what a mounted docker.sock allows unless its service says\n"
                "                    otherwise: admin (the default) or viewer\n"
+               "  log_history=SIZE  how much each node keeps of the logs of earlier tasks, or\n"
+               "                    off (default 512m)\n"
                "  sleep_reservation=PERCENT\n"
                "                    how much of their CPU and memory reservations services with\n"
                "                    sleep count at when they are placed (default 20%)\n\n"

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "cli/common/cli.h"
 #include "cli/container/logsource.h"
+#include "cli/service/earlier_tasks.h"
 #include "cli/text/logprint.h"
 #include "cluster/rpc/client.h"
 
@@ -34,6 +35,10 @@ struct follow {
     int64_t *known; /* tasks that have or had a follower */
     size_t known_n;
     int64_t index;
+    bool with_history;
+    int64_t newest_id;     /* of the tasks at the start */
+    int64_t history_index; /* at which the nodes were last asked for earlier tasks */
+    int64_t history_ms;    /* the boot time of that */
 };
 
 struct follower {
@@ -111,6 +116,11 @@ static void free_follower(struct follower *f)
 static int start(struct follow *follow, struct log_source *source, struct err *err)
 {
     pthread_attr_t attr;
+    LIST_ADD(follow->known) = source->task_id;
+    if (source->ended) {
+        log_source_release(source);
+        return 0;
+    }
     struct follower *f = mem_alloc(1, sizeof(*f));
     *f = (struct follower){.follow = follow, .source = *source};
     check(pthread_attr_init(&attr) == 0);
@@ -122,7 +132,6 @@ static int start(struct follow *follow, struct log_source *source, struct err *e
         free_follower(f);
         return err->code;
     }
-    LIST_ADD(follow->known) = f->source.task_id;
     f->next = follow->followers;
     follow->followers = f;
     follow->followers_n++;
@@ -162,6 +171,8 @@ static int start_new(struct follow *follow, const struct task_list_reply *tasks,
         struct log_source source;
         if (is_known(follow, tasks->tasks[i].id) || follow->followers_n >= TASKS_MAX)
             continue;
+        if (tasks->tasks[i].earlier && tasks->tasks[i].id < follow->newest_id)
+            continue; /* its node was away at the start */
         log_source_init(&source, &tasks->tasks[i], false, 0);
         log_printer_expect(follow->printer, source.task);
         if (start(follow, &source, err) < 0)
@@ -180,6 +191,13 @@ static int look(struct cli *cli, char *const *names, size_t names_n, struct foll
     if (cli_call(cli, "cluster.wait", &request, &reply, err) < 0 ||
         log_tasks_list(cli, names, names_n, false, &tasks, err) < 0)
         return err->code;
+    /* A task may have come and gone between two lists. Asking every node is expensive. */
+    if (follow->with_history && reply.index != follow->history_index &&
+        clock_boot_ms() >= follow->history_ms + WAIT_MS) {
+        earlier_tasks_add(cli, names, names_n, true, &tasks);
+        follow->history_index = reply.index;
+        follow->history_ms = clock_boot_ms();
+    }
     follow->index = reply.index;
     int rv = start_new(follow, &tasks, err);
     record_release(&task_list_reply_type, &tasks);
@@ -207,12 +225,17 @@ static int look_on(struct cli *cli, char *const *names, size_t names_n, struct f
 }
 
 int log_follow(struct cli *cli, char *const *names, size_t names_n, struct log_source *sources,
-               size_t sources_n, struct log_printer *printer, struct err *err)
+               size_t sources_n, bool with_history, struct log_printer *printer, struct err *err)
 {
-    struct follow follow = {.cli = cli, .printer = printer};
+    struct follow follow = {.cli = cli,
+                            .printer = printer,
+                            .with_history = with_history,
+                            .history_ms = clock_boot_ms()};
     int rv = 0;
     fflush(stdout);
     for (size_t i = 0; i < sources_n; i++) {
+        if (sources[i].task_id > follow.newest_id)
+            follow.newest_id = sources[i].task_id;
         if (rv == 0)
             rv = start(&follow, &sources[i], err);
         else

@@ -11,11 +11,17 @@
 #include "cli/common/moment.h"
 #include "cli/container/logfollow.h"
 #include "cli/container/logsource.h"
+#include "cli/service/earlier_tasks.h"
 #include "cli/text/logprint.h"
 #include "cluster/rpc/client.h"
 
+enum {
+    LAST_LINE_MS = 60000, /* a line may get its time a little after its task has ended */
+};
+
 struct logs_options {
     bool follow;
+    bool no_history;
     struct arg_number tail;
     bool times;
     const char *since, *until;
@@ -68,41 +74,42 @@ int log_tasks_list(struct cli *cli, char *const *names, size_t names_n, bool all
     return 0;
 }
 
-static bool has_stopped(struct cli *cli, char *name)
+/* How many lines the log of @task has, up to @max. A failure is reported when it is printed. */
+static int64_t count_lines(struct client *client, const struct task_info *task, int64_t max)
 {
-    struct service_list_reply list;
+    struct log_source source;
     struct err err;
-    bool any = false;
-    if (cli_brief(cli, "service.list", &(struct filter_request){.name = name}, &list, &err) < 0)
-        return false;
-    for (size_t i = 0; i < list.services_n; i++)
-        any = any || list.services[i].stopped;
-    record_release(&service_list_reply_type, &list);
-    return any;
+    int64_t n = 0;
+    log_source_init(&source, task, true, max);
+    while (n < max && !task->away && source.more && log_source_fill(&source, client, 0, &err) == 0)
+        while (n < max && log_source_next(&source))
+            n++;
+    log_source_release(&source);
+    return n;
 }
 
-/* Stopped services have no tasks, so every member is asked for the logs that it has kept. */
-static void add_kept(struct cli *cli, char *name, struct task_list_reply *tasks)
+/* Open a source for each of @tasks, in which the newest of a slot comes first. With --tail, an
+ * earlier task only adds the lines that its successors lack. */
+static void open_sources(struct client *client, const struct logs_options *o, int64_t since_ms,
+                         const struct task_list_reply *tasks, struct log_source *sources)
 {
-    struct node_list_reply nodes;
-    struct err err;
-    if (!has_stopped(cli, name) || cli_call(cli, "node.list", &(struct empty){0}, &nodes, &err) < 0)
-        return;
-    for (size_t i = 0; i < nodes.nodes_n; i++) {
-        struct kept_logs_request request = {.node = nodes.nodes[i].name, .name = name};
-        struct task_list_reply some;
-        if (str_equal(nodes.nodes[i].role, "witness"))
-            continue;
-        if (!str_equal(nodes.nodes[i].status, "up")) {
-            cli_warn("%s is down; logs of its stopped tasks may be missing", request.node);
-        } else if (cli_call(cli, "logs.kept", &request, &some, &err) == 0) {
-            merge_tasks(tasks, &some);
-            record_release(&task_list_reply_type, &some);
-        } else if (err.code != ERR_UNSUPPORTED) { /* release 0.8.0 keeps none */
-            cli_warn("logs of stopped tasks on %s: %s", request.node, err.msg);
+    int64_t lacking = 0;
+    for (size_t i = 0, counted = 0; i < tasks->tasks_n; i++) {
+        const struct task_info *t = &tasks->tasks[i];
+        if (i == 0 || !str_equal(t->name, t[-1].name)) {
+            lacking = o->tail.value;
+            counted = i;
         }
+        bool skipped = t->earlier && t->state_ms > 0 && t->state_ms < since_ms - LAST_LINE_MS;
+        if (t->earlier && o->tail.given && !skipped) {
+            for (; counted < i; counted++)
+                lacking -= count_lines(client, &tasks->tasks[counted], lacking);
+            skipped = lacking <= 0;
+        }
+        log_source_init(&sources[i], t, o->tail.given, t->earlier ? lacking : o->tail.value);
+        sources[i].more = !skipped;
+        sources[i].ended = skipped;
     }
-    record_release(&node_list_reply_type, &nodes);
 }
 
 /* --- what is there -----------------------------------------------------------------------------
@@ -114,6 +121,7 @@ struct head {
     bool ready; /* source->join holds a line */
     bool over;  /* for now */
     bool failed;
+    bool heading_due; /* other tasks have its name, so a person is told where it begins */
 };
 
 static void say_failed(struct cli *cli, const struct log_source *source, const struct err *err)
@@ -142,6 +150,13 @@ static void advance(struct cli *cli, struct client *client, struct head *h)
     }
 }
 
+static void print_heading(struct log_printer *printer, const struct log_source *source)
+{
+    cleanup_free char *text =
+        str_printf("--- revision %" PRId64 " on %s ---", source->revision, source->node);
+    log_printer_line(printer, source->task, source->join.time, text, strlen(text));
+}
+
 static void print_merged(struct cli *cli, struct client *client, struct log_printer *printer,
                          struct head *heads, size_t n)
 {
@@ -155,6 +170,10 @@ static void print_merged(struct cli *cli, struct client *client, struct log_prin
                 first = &heads[i];
         if (!first)
             return;
+        if (first->heading_due && log_printer_shows(printer, first->source->join.time)) {
+            first->heading_due = false;
+            print_heading(printer, first->source);
+        }
         log_printer_line(printer, first->source->task, first->source->join.time,
                          first->source->join.text.data, first->source->join.text.len);
         advance(cli, client, first);
@@ -185,42 +204,43 @@ static int say_none(const char *name, struct err *err)
 }
 
 static int print_all(struct cli *cli, const struct logs_options *o, char *const *names,
-                     size_t names_n, struct log_printer *printer, struct err *err)
+                     size_t names_n, int64_t since_ms, struct log_printer *printer, struct err *err)
 {
-    struct task_list_reply tasks = {0}, present;
+    cleanup_of(task_list_reply) struct task_list_reply tasks = {0};
     struct client *client;
-    if (log_tasks_list(cli, names, names_n, true, &present, err) < 0)
+    if (log_tasks_list(cli, names, names_n, true, &tasks, err) < 0)
         return err->code;
-    /* A task that is in both lists is about to leave the state: it is read as a kept one. */
-    for (size_t i = 0; i < names_n; i++)
-        add_kept(cli, names[i], &tasks);
-    merge_tasks(&tasks, &present);
-    record_release(&task_list_reply_type, &present);
+    if (!o->no_history)
+        earlier_tasks_add(cli, names, names_n, false, &tasks);
     size_t n = tasks.tasks_n;
     if (n == 0 && !o->follow)
         return say_none(names[0], err);
+    if (cli_connect(cli, &client, err) < 0)
+        return err->code;
     struct log_source *sources = mem_alloc(n, sizeof(*sources));
     cleanup_free struct head *heads = mem_alloc(n, sizeof(*heads));
+    open_sources(client, o, since_ms, &tasks, sources);
     for (size_t i = 0; i < n; i++) {
-        log_source_init(&sources[i], &tasks.tasks[i], o->tail.given, o->tail.value);
-        log_printer_expect(printer, tasks.tasks[i].name);
+        const struct task_info *t = &tasks.tasks[i];
         heads[i].source = &sources[i];
+        if (sources[i].ended)
+            continue;
+        log_printer_expect(printer, t->name);
+        if (printer->terminal && i > 0 && t->earlier && str_equal(t->name, t[-1].name)) {
+            heads[i].heading_due = t->revision > 0;
+            heads[i - 1].heading_due = t[-1].revision > 0;
+        }
     }
-    record_release(&task_list_reply_type, &tasks);
-    int rv = cli_connect(cli, &client, err);
-    if (rv == 0) {
-        print_merged(cli, client, printer, heads, n);
-        client_close(client);
-    }
-    if (rv == 0 && o->follow)
-        return log_follow(cli, names, names_n, sources, n, printer, err);
+    print_merged(cli, client, printer, heads, n);
+    client_close(client);
+    if (o->follow)
+        return log_follow(cli, names, names_n, sources, n, !o->no_history, printer, err);
     for (size_t i = 0; i < n; i++) {
-        if (rv == 0)
-            print_rest(printer, &sources[i]);
+        print_rest(printer, &sources[i]);
         log_source_release(&sources[i]);
     }
     free(sources);
-    return rv;
+    return 0;
 }
 
 /* --- the command -------------------------------------------------------------------------------
@@ -264,7 +284,7 @@ static int run_logs(struct cli *cli, const void *options, int words_n, char **wo
     if (rv == 0) {
         log_printer_init(&printer, o->times, n > 1 || !is_task(names[0]), several);
         log_printer_limit(&printer, since_ms, until_ms);
-        rv = print_all(cli, o, names, n, &printer, err);
+        rv = print_all(cli, o, names, n, since_ms, &printer, err);
         if (rv == 0 && !printer.used && n == 1 && cli->exit_status == 0)
             say_nothing(o, names[0]);
         log_printer_release(&printer);
@@ -276,11 +296,13 @@ static int run_logs(struct cli *cli, const void *options, int words_n, char **wo
 
 const struct command command_logs = {
     .name = "logs",
-    .usage = "[-f] [--tail N] [--since TIME] [--until TIME] [-t] SERVICE | TASK | STACK...",
+    .usage = "[OPTIONS] SERVICE | TASK | STACK...",
     .summary = "show the logs of services",
-    .details = "Show the logs of services' tasks from all nodes, in chronological order. If a\n"
-               "node is not responding, it is reported on stderr and the exit status is 1. TIME\n"
-               "is 10m (ago), 2026-11-27T10:00 or a Unix timestamp.",
+    .details = "Show the logs of services' tasks from all nodes, in chronological order. That\n"
+               "includes the earlier tasks that 'wherry ps -a' lists, such as those of a failed\n"
+               "update. A node that is not responding is reported on stderr, and the exit status\n"
+               "is 1 if it has a current task. TIME is 10m (ago), 2026-11-27T10:00 or a Unix\n"
+               "timestamp.",
     .examples = "  wherry logs shop.web\n"
                 "  wherry logs -f --tail 10 shop.web shop.worker\n"
                 "  wherry logs --since 10m shop.web.2\n",
@@ -289,7 +311,9 @@ const struct command command_logs = {
             ARG_OPTION(struct logs_options, ARG_FLAG, follow, 'f', "follow", NULL,
                        "follow log output, including that of new tasks"),
             ARG_OPTION(struct logs_options, ARG_NUMBER, tail, 'n', "tail", "N",
-                       "only show the last N lines of each task"),
+                       "only show the last N lines of each replica"),
+            ARG_OPTION(struct logs_options, ARG_FLAG, no_history, 0, "no-history", NULL,
+                       "leave out earlier tasks"),
             ARG_OPTION(struct logs_options, ARG_TEXT, since, 0, "since", "TIME",
                        "only show logs since this time"),
             ARG_OPTION(struct logs_options, ARG_TEXT, until, 0, "until", "TIME",

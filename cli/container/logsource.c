@@ -2,6 +2,7 @@
 #include "cli/container/logsource.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 
 enum {
@@ -15,10 +16,11 @@ void log_source_init(struct log_source *source, const struct task_info *task, bo
         .task_id = task->id,
         .task = str_copy(task->name),
         .node = str_copy(str_or_empty(task->node)),
+        .revision = task->revision,
         .cursor = {.task_id = task->id, .has_tail = has_tail, .tail = tail},
         .more = true,
     };
-    if (str_equal(task->state, "stopped")) /* logs.kept named it */
+    if (task->earlier)
         source->cursor.kept_on = source->node;
 }
 
@@ -37,6 +39,14 @@ int log_source_fill(struct log_source *source, struct client *client, int64_t wa
     source->cursor.wait_ms = wait_ms;
     int rv =
         cli_call_client(client, "logs.read", &source->cursor, &reply, wait_ms + ANSWER_MS, err);
+    if (rv == ERR_NOTFOUND && !source->cursor.kept_on && *source->node) {
+        /* The task was removed meanwhile, so its last lines are in its node's history. */
+        source->cursor.kept_on = source->node;
+        rv =
+            cli_call_client(client, "logs.read", &source->cursor, &reply, wait_ms + ANSWER_MS, err);
+        if (rv < 0 && err->reason == REASON_UNKNOWN_FIELD) /* release 0.8.0 has none */
+            rv = ERR_NOTFOUND;
+    }
     if (rv == ERR_NOTFOUND) {
         source->more = false;
         source->ended = true;

@@ -22,6 +22,7 @@ struct log_source {
     int64_t task_id;
     char *task; /* "app.web.2" */
     char *node;
+    int64_t revision;
     struct logs_request cursor;
     struct logjoin join;
     bool more;  /* the member has more now */

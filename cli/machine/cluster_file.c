@@ -5,6 +5,7 @@
 #include "base/cron.h"
 #include "base/file.h"
 #include "base/hostport.h"
+#include "cli/common/log_history_option.h"
 #include "cli/common/swap_options.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/compose/yaml/yaml.h"
@@ -74,6 +75,8 @@ static int check_text(const char *key, const char *text, struct err *err)
         return swap_size_parse(text, &number, err);
     if (str_equal(key, "sleep_reservation"))
         return sleep_reservation_parse(text, &number, err);
+    if (str_equal(key, "log_history"))
+        return log_history_parse(text, &number, err);
     if (str_equal(key, "schedule") && !str_equal(text, "off"))
         return cron_parse(text, &cron, err);
     if (find_word(key, LIST("name", "runtime")) && !node_name_is_valid(text))

@@ -64,6 +64,7 @@ struct settings_spec {
     char *copies;            /* "1", "2" */
     char *encryption;        /* "auto", "on", "wan", "off" */
     char *sleep_reservation; /* "20%" */
+    char *log_history;       /* "2g", "off" */
     struct backup_policy backup;
 } RECORD(settings_spec);
 

@@ -5,6 +5,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "cli/cluster/notify.h"
+#include "cli/common/log_history_option.h"
 #include "cli/common/swap_options.h"
 #include "cli/compose/compose_reader.h"
 #include "store/encryption.h"
@@ -75,6 +76,20 @@ static int set_sleep_reservation(struct applying *p, int64_t now, struct cluster
     return 0;
 }
 
+static int set_log_history(struct applying *p, int64_t now, struct cluster_set_request *r,
+                           struct err *err)
+{
+    const char *given = p->definition->settings.log_history;
+    int64_t bytes = 0;
+    if (given && log_history_parse(given, &bytes, err) < 0)
+        return err->code;
+    cleanup_free char *was = log_history_text(now);
+    cleanup_free char *wanted = given ? log_history_text(bytes) : NULL;
+    if (setting(p, "log_history", was, wanted))
+        r->log_history_bytes = bytes;
+    return 0;
+}
+
 static int set_cluster(struct applying *p, struct err *err)
 {
     const struct settings_spec *s = &p->definition->settings;
@@ -99,10 +114,12 @@ static int set_cluster(struct applying *p, struct err *err)
                 s->encryption) &&
         encryption_parse(s->encryption, &r.encryption, err) < 0)
         return err->code;
-    if (set_sleep_reservation(p, now.sleep_reservation, &r, err) < 0)
+    if (set_sleep_reservation(p, now.sleep_reservation, &r, err) < 0 ||
+        set_log_history(p, now.log_history_bytes, &r, err) < 0)
         return err->code;
     bool due = r.encryption != ENCRYPTION_UNSET || r.sleep_reservation != 0 || r.copies != 0 ||
-               r.set_spread || r.set_rebalance || r.docker != DOCKER_ROLE_DEFAULT;
+               r.log_history_bytes != 0 || r.set_spread || r.set_rebalance ||
+               r.docker != DOCKER_ROLE_DEFAULT;
     due |= setting(p, "backup.schedule", now.backup.schedule, s->backup.schedule);
     due |= setting(p, "backup.zone", now.backup.zone, s->backup.zone);
     due |= setting(p, "backup.keep", kept, keep);

@@ -3,6 +3,7 @@
 #include "cli/machine/cluster_file_apply.h"
 
 #include "base/base.h"
+#include "cli/common/log_history_option.h"
 #include "cli/machine/node_flags.h"
 #include "cli/machine/ssh.h"
 
@@ -69,6 +70,8 @@ static int export_settings(struct cli *cli, struct settings_spec *s, struct err 
         s->copies = str_copy("2");
     if (info.sleep_reservation && info.sleep_reservation != SLEEP_RESERVATION_DEFAULT)
         s->sleep_reservation = str_printf("%" PRId64 "%%", info.sleep_reservation);
+    if (info.log_history_bytes && info.log_history_bytes != LOG_HISTORY_DEFAULT_BYTES)
+        s->log_history = log_history_text(info.log_history_bytes);
     record_copy(&backup_policy_type, &info.backup, &s->backup);
     return 0;
 }

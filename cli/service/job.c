@@ -5,6 +5,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/compose/compose_reader.h"
+#include "cli/service/earlier_tasks.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 
@@ -111,6 +112,85 @@ static void add_run(struct table *table, const struct run_info *run)
     table_add(table, run->message);
 }
 
+static int compare_attempts(const void *left, const void *right)
+{
+    const struct attempt_info *a = left, *b = right;
+    if (a->slot != b->slot)
+        return a->slot < b->slot ? -1 : 1;
+    return (a->task_id > b->task_id) - (a->task_id < b->task_id);
+}
+
+static bool has_attempt(const struct run_info *run, int64_t task_id)
+{
+    for (size_t i = 0; i < run->attempts_n; i++)
+        if (run->attempts[i].task_id == task_id)
+            return true;
+    return false;
+}
+
+/* Add those of @earlier that belong to @run to its attempts, and sort them. */
+static void complete_attempts(struct run_info *run, const struct task_list_reply *earlier)
+{
+    for (size_t i = 0; i < earlier->tasks_n; i++) {
+        const struct task_info *t = &earlier->tasks[i];
+        if (t->job_run == run->number && !has_attempt(run, t->id))
+            LIST_ADD(run->attempts) = (struct attempt_info){.task_id = t->id,
+                                                            .slot = t->slot,
+                                                            .node = str_copy(t->node),
+                                                            .state = str_copy(t->state),
+                                                            .restarts = t->restarts,
+                                                            .exit_code = t->exit_code,
+                                                            .message = str_copy(t->message),
+                                                            .created_ms = t->created_ms,
+                                                            .ended_ms = t->state_ms};
+    }
+    if (run->attempts_n > 1)
+        qsort(run->attempts, run->attempts_n, sizeof(*run->attempts), compare_attempts);
+}
+
+/* Add a row for each task of a slot that was started more than once. Return true if there is one.
+ */
+static bool add_attempts(struct table *table, const char *job, const struct run_info *run)
+{
+    bool any = false;
+    int64_t last = 0;
+    for (size_t i = 0; i < run->attempts_n; i++) {
+        const struct attempt_info *a = &run->attempts[i];
+        const int64_t first = i > 0 && a[-1].slot == a->slot ? last + 1 : 1;
+        char text[UNITS_TEXT];
+        last = first + a->restarts;
+        if (last == 1 && (i + 1 == run->attempts_n || a[1].slot != a->slot))
+            continue;
+        any = true;
+        table_addf(table, "%" PRId64, run->number);
+        table_addf(table, "%s.%" PRId64, job, a->slot);
+        table_addf(table, first == last ? "%" PRId64 : "%" PRId64 "-%" PRId64, first, last);
+        table_add(table, a->node);
+        table_add(table, a->state);
+        add_time(table, a->created_ms);
+        table_add(table, a->ended_ms >= a->created_ms
+                             ? units_duration(a->ended_ms - a->created_ms, text)
+                             : "-");
+        table_add(table, a->message);
+    }
+    return any;
+}
+
+static void print_attempts(const struct job_info *job, struct buf *out)
+{
+    struct table table;
+    bool any = false;
+    table_init(&table, (const char *[]){"RUN", "TASK", "ATTEMPT", "NODE", "STATE", "BEGAN", "TOOK",
+                                        "", NULL});
+    for (size_t i = 0; i < job->runs_n; i++)
+        any |= add_attempts(&table, job->name, &job->runs[i]);
+    if (any) {
+        buf_puts(out, "\nStarted more than once:\n");
+        table_print(&table, out);
+    }
+    table_release(&table);
+}
+
 /* The job called @word. */
 static int get_job(struct cli *cli, const char *word, char **ret_name, struct job_list_reply *ret,
                    struct err *err)
@@ -131,6 +211,11 @@ static int run_runs(struct cli *cli, const void *options, int n, char **words, s
     if (get_job(cli, words[0], &name, &reply, err) < 0)
         return err->code;
     const struct job_info *job = &reply.jobs[0];
+    cleanup_of(task_list_reply) struct task_list_reply earlier = {0};
+    if (cli->format ? strstr(cli->format, "attempts") != NULL : !cli->quiet)
+        earlier_tasks_add(cli, &name, 1, false, &earlier);
+    for (size_t i = 0; i < job->runs_n; i++)
+        complete_attempts(&job->runs[i], &earlier);
     if (cli->json) {
         cli_print_json(cli, &run_info_type, job->runs, job->runs_n);
     } else if (cli->quiet) {
@@ -143,6 +228,7 @@ static int run_runs(struct cli *cli, const void *options, int n, char **words, s
             add_run(&table, &job->runs[i]);
         table_print(&table, &out);
         table_release(&table);
+        print_attempts(job, &out);
         fputs(out.data, stdout);
     }
     record_release(&job_list_reply_type, &reply);
@@ -154,7 +240,9 @@ static const struct command job_runs = {
     .usage = "[--json] [-q] [--stale] JOB",
     .summary = "show the runs of a job",
     .details = "List runs in progress and the last five finished runs (set x-wherry: history to\n"
-               "change the number). Their logs are kept just as long; see 'wherry logs JOB'.",
+               "change the number). Their logs are kept just as long; see 'wherry logs JOB'.\n"
+               "If a task was started more than once, such as after its node went down, a second\n"
+               "table lists its attempts.",
     .examples = "  wherry job runs app.backup\n",
     .words_min = 1,
     .words_max = 1,

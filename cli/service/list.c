@@ -6,6 +6,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/common/filter.h"
+#include "cli/service/earlier_tasks.h"
 #include "cli/service/service_state.h"
 #include "cli/text/port_ranges.h"
 #include "cli/text/table.h"
@@ -113,7 +114,7 @@ static bool is_past(const struct task_info *t)
     return terminal && str_equal(t->desired, "end");
 }
 
-static void add_task(struct table *table, const struct task_info *t)
+static void add_task(struct table *table, const struct task_info *t, bool revisions)
 {
     char age[UNITS_TEXT];
     bool stopping = str_equal(t->desired, "end") && !is_past(t);
@@ -138,10 +139,14 @@ static void add_task(struct table *table, const struct task_info *t)
         table_addf(table, "shared with %s", t->network_of);
     else
         table_add(table, t->addresses_n ? t->addresses[0] : "");
+    if (revisions && t->revision > 0)
+        table_addf(table, "%" PRId64, t->revision);
+    else if (revisions)
+        table_add(table, "-");
     table_add(table, *str_or_empty(t->summary) ? t->summary : t->message);
 }
 
-static void print_tasks(const struct cli *cli, const struct task_list_reply *reply)
+static void print_tasks(const struct cli *cli, const struct task_list_reply *reply, bool revisions)
 {
     cleanup_buf struct buf out = BUF_INIT;
     struct table table;
@@ -149,10 +154,11 @@ static void print_tasks(const struct cli *cli, const struct task_list_reply *rep
         puts(reply->tasks[i].name);
     if (cli->quiet)
         return;
-    table_init(&table, (const char *[]){"TASK", "NODE", "STATE", "SINCE", "RESTARTS", "IMAGE",
-                                        "ADDRESS", "", NULL});
+    table_init(&table,
+               (const char *[]){"TASK", "NODE", "STATE", "SINCE", "RESTARTS", "IMAGE", "ADDRESS",
+                                revisions ? "REVISION" : "", revisions ? "" : NULL, NULL});
     for (size_t i = 0; i < reply->tasks_n; i++)
-        add_task(&table, &reply->tasks[i]);
+        add_task(&table, &reply->tasks[i], revisions);
     table_print(&table, &out);
     table_release(&table);
     fputs(out.data, stdout);
@@ -179,8 +185,8 @@ static bool is_listed(const struct task_list_reply *list, const struct task_info
 }
 
 /* The tasks of what @word names, NULL for all, after those of @all. */
-static int add_tasks(struct cli *cli, const char *word, struct task_list_reply *all,
-                     struct err *err)
+static int add_tasks(struct cli *cli, const char *word, bool with_history,
+                     struct task_list_reply *all, struct err *err)
 {
     cleanup_free char *name = NULL;
     struct task_list_reply reply;
@@ -188,6 +194,8 @@ static int add_tasks(struct cli *cli, const char *word, struct task_list_reply *
         return err->code;
     if (cli_call(cli, "task.list", &(struct filter_request){.name = name}, &reply, err) < 0)
         return err->code;
+    if (with_history)
+        earlier_tasks_add(cli, &name, 1, false, &reply);
     if (reply.tasks_n == 0 && name && strchr(name, '.') != strrchr(name, '.'))
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TASK, name,
                               "no such task: %.130s (see 'wherry ps')", name);
@@ -235,9 +243,9 @@ static int run_ps(struct cli *cli, const void *options, int words_n, char **word
     struct task_list_reply reply = {0};
     struct arg_texts labels;
     filter_take_labels(&cli->filters, &labels);
-    int rv = words_n ? 0 : add_tasks(cli, NULL, &reply, err);
+    int rv = words_n ? 0 : add_tasks(cli, NULL, o->all, &reply, err);
     for (int i = 0; i < words_n && rv == 0; i++)
-        if (add_tasks(cli, words[i], &reply, err) < 0)
+        if (add_tasks(cli, words[i], o->all, &reply, err) < 0)
             rv = cli_next(cli, words_n, err);
     if (rv == 0)
         rv = keep_labelled(cli, &labels, &reply, err);
@@ -253,7 +261,7 @@ static int run_ps(struct cli *cli, const void *options, int words_n, char **word
     if (cli->json)
         cli_print_json(cli, &task_info_type, reply.tasks, reply.tasks_n);
     else
-        print_tasks(cli, &reply);
+        print_tasks(cli, &reply, o->all);
     record_release(&task_list_reply_type, &reply);
     return 0;
 }
@@ -269,7 +277,7 @@ const struct command command_ps = {
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct ps_options, ARG_FLAG, all, 'a', "all", NULL,
-                       "also show tasks that were replaced and have exited"),
+                       "also show earlier tasks, and the revision of each"),
             ARG_END,
         },
     .options_size = sizeof(struct ps_options),

@@ -126,12 +126,10 @@ void log_printer_limit(struct log_printer *printer, int64_t since_ms, int64_t un
     limit(until_ms, printer->until, sizeof(printer->until));
 }
 
-static bool is_left_out(const struct log_printer *printer, const char *time)
+bool log_printer_shows(const struct log_printer *printer, const char *time)
 {
-    if (*time == '\0')
-        return false;
-    return (printer->since[0] && strncmp(time, printer->since, strlen(printer->since)) < 0) ||
-           (printer->until[0] && strncmp(time, printer->until, strlen(printer->until)) > 0);
+    return *time == '\0' || (strncmp(time, printer->since, strlen(printer->since)) >= 0 &&
+                             strncmp(time, printer->until, strlen(printer->until)) <= 0);
 }
 
 void log_printer_line(struct log_printer *printer, const char *task, const char *time,
@@ -139,7 +137,7 @@ void log_printer_line(struct log_printer *printer, const char *task, const char 
 {
     cleanup_buf struct buf line = BUF_INIT;
     const char *name = shown_name(printer, task);
-    if (is_left_out(printer, time))
+    if (!log_printer_shows(printer, time))
         return;
     pthread_mutex_lock(&printer->lock);
     if (printer->colours)

@@ -36,6 +36,9 @@ void log_printer_release(struct log_printer *printer);
 /* Let prefixes be wide enough for @task. */
 void log_printer_expect(struct log_printer *printer, const char *task);
 
+/* Return true if a line of this @time is within the limits. */
+bool log_printer_shows(const struct log_printer *printer, const char *time);
+
 /* Print one line. */
 void log_printer_line(struct log_printer *printer, const char *task, const char *time,
                       const char *text, size_t len);

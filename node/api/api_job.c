@@ -6,8 +6,27 @@
 #include "node/common/daemon.h"
 #include "node/leader/dues.h"
 
-static void describe_run(const struct job_run *run, const struct task *tasks, size_t tasks_n,
-                         struct run_info *info)
+static struct attempt_info describe_attempt(struct store *store, const struct task *task)
+{
+    cleanup_of(node) struct node node = {0};
+    const bool over = task_is_terminal(task->state);
+    const bool up =
+        store_get(store, TABLE_NODE, task->node_id, &node) == 0 && node.status == NODE_UP;
+    return (struct attempt_info){
+        .task_id = task->id,
+        .slot = task->slot,
+        .node = str_copy(node.name),
+        .state = str_copy(up || over ? task_state_names[task->state] : "lost"),
+        .restarts = task->run > 1 ? task->run - 1 : 0,
+        .exit_code = task->exit_code,
+        .message = str_copy(up || over ? task->message : "its node is down"),
+        .created_ms = task->created_ms,
+        .ended_ms = over ? task->state_ms : 0,
+    };
+}
+
+static void describe_run(struct store *store, const struct job_run *run, const struct task *tasks,
+                         size_t tasks_n, struct run_info *info)
 {
     *info = (struct run_info){
         .number = run->number,
@@ -20,8 +39,11 @@ static void describe_run(const struct job_run *run, const struct task *tasks, si
         .ended_ms = run->ended_ms,
     };
     for (size_t i = 0; i < tasks_n; i++) {
-        info->tasks += tasks[i].job_id == run->id;
-        info->complete += tasks[i].job_id == run->id && tasks[i].state == TASK_COMPLETE;
+        if (tasks[i].job_id != run->id)
+            continue;
+        info->tasks++;
+        info->complete += tasks[i].state == TASK_COMPLETE;
+        LIST_ADD(info->attempts) = describe_attempt(store, &tasks[i]);
     }
 }
 
@@ -47,7 +69,7 @@ static void describe(struct store *store, struct dues *dues, int64_t now_ms,
     store_list(store, TABLE_JOB_RUN, BY_SERVICE_ID, s->id, &runs, &n);
     info->runs = mem_alloc(n, sizeof(*info->runs));
     for (size_t i = 0; i < n; i++)
-        describe_run(&runs[i], tasks, tasks_n, &info->runs[info->runs_n++]);
+        describe_run(store, &runs[i], tasks, tasks_n, &info->runs[info->runs_n++]);
     record_free_list(&job_run_type, runs, n);
     record_free_list(&task_type, tasks, tasks_n);
 }

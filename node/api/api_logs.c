@@ -10,10 +10,9 @@
 #include "node/common/waiters.h"
 #include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
-#include "node/task/daemon_parts.h"
-#include "node/task/reconcile.h"
-#include "node/task/stopped_logs.h"
+#include "node/task/task_history.h"
 #include "runtime/container/log.h"
+#include "store/task_standing.h"
 
 enum {
     LOG_CHUNK_MAX = 256 << 10,
@@ -28,12 +27,13 @@ struct log_wait {
     struct daemon *daemon;
     struct runtime *runtime;
     struct logs_request request;
-    char id[40];
-    bool reading;    /* a job is under way */
-    bool fresh;      /* a job has read since we last looked */
-    bool ended;      /* the task had ended before that read began */
-    bool over;       /* the caller was answered */
-    int64_t next_ms; /* boot time of the next read */
+    char id[24];
+    char kept[EARLIER_TASK_NAME_SIZE]; /* where the log is once the container is removed */
+    bool reading;                      /* a job is under way */
+    bool fresh;                        /* a job has read since we last looked */
+    bool ended;                        /* the task had ended before that read began */
+    bool over;                         /* the caller was answered */
+    int64_t next_ms;                   /* boot time of the next read */
     struct log_cursor cursor;
     struct buf lines;
     bool more;
@@ -50,15 +50,22 @@ static bool task_is_over(struct daemon *d, int64_t task_id)
     return over;
 }
 
+static int read_log(struct log_wait *w, const char *id)
+{
+    w->err = (struct err){0};
+    if (w->request.has_tail && w->request.run == 0) {
+        if (log_seek_tail(w->runtime, id, w->request.tail, &w->cursor, &w->err) < 0)
+            return w->err.code;
+        w->request.has_tail = false;
+    }
+    return log_read_cri(w->runtime, id, &w->cursor, LOG_CHUNK_MAX, &w->lines, &w->more, &w->err);
+}
+
 static void work_read(void *arg)
 {
     struct log_wait *w = arg;
-    if (w->request.has_tail && w->request.run == 0) {
-        if (log_seek_tail(w->runtime, w->id, w->request.tail, &w->cursor, &w->err) < 0)
-            return;
-        w->request.has_tail = false;
-    }
-    log_read_cri(w->runtime, w->id, &w->cursor, LOG_CHUNK_MAX, &w->lines, &w->more, &w->err);
+    if (!*w->id || read_log(w, w->id) == ERR_NOTFOUND)
+        read_log(w, w->kept);
 }
 
 static void free_wait(struct log_wait *w)
@@ -78,20 +85,11 @@ static void done_read(void *arg)
         waiters_wake(w->daemon->waiters);
 }
 
-static const struct stopped_log *find_kept(struct daemon *d, int64_t task_id)
-{
-    return d->witness ? NULL : stopped_logs_find(reconcile_kept_logs(d->task->reconcile), task_id);
-}
-
 static void start_read(struct log_wait *w)
 {
-    const struct stopped_log *kept = find_kept(w->daemon, w->request.task_id);
-    if (kept)
-        str_fill(w->id, sizeof(w->id), kept->name);
     w->reading = true;
-    w->ended = task_is_over(w->daemon, w->request.task_id);
+    w->ended = !*w->id || task_is_over(w->daemon, w->request.task_id);
     w->next_ms = clock_boot_ms() + LOG_READ_MS;
-    w->err = (struct err){0};
     daemon_job(w->daemon, POOL_CALLS, work_read, done_read, w);
 }
 
@@ -136,7 +134,9 @@ static bool poll_logs(void *arg, bool last)
     return false;
 }
 
-static void read_here(struct api_call *c, const struct logs_request *r)
+/* A @task without bytes may still have its container. */
+static void read_here(struct api_call *c, const struct logs_request *r,
+                      const struct earlier_task *task)
 {
     struct log_wait *w = mem_alloc(1, sizeof(*w));
     w->call = c;
@@ -147,56 +147,80 @@ static void read_here(struct api_call *c, const struct logs_request *r)
     w->request.tail = r->tail > 0 ? r->tail : 0;
     w->cursor = (struct log_cursor){
         .run = r->run > 0 ? r->run : 0, .file = r->file, .offset = r->offset > 0 ? r->offset : 0};
-    snprintf(w->id, sizeof(w->id), "t%lld", (long long)r->task_id);
+    earlier_task_name(task, w->kept);
+    if (task->bytes == 0)
+        snprintf(w->id, sizeof(w->id), "t%lld", (long long)r->task_id);
     /* At least one read, also without a wait. */
     waiters_add(c->daemon->waiters, r->wait_ms > 1 ? r->wait_ms : 1, poll_logs, w);
 }
 
-/* --- of stopped services ---------------------------------------------------------------------- */
+/* --- of earlier tasks ------------------------------------------------------------------------- */
 
-/* The service of @log, if it is stopped and the caller may see it. The caller releases it. */
-static bool service_of(struct api_call *c, const struct stopped_log *log, struct service *ret)
+/* @service is as for task_history_service_of(). */
+static bool may_see(struct api_call *c, const struct earlier_task *task, struct service *service)
 {
-    if (store_get(c->daemon->store, TABLE_SERVICE, log->service_id, ret) < 0)
-        return false;
-    if (ret->stopped && caller_sees(&c->caller, ret->stack))
-        return true;
-    record_release(&service_type, ret);
-    return false;
+    return task_history_service_of(c->daemon, task, service) &&
+           caller_sees(&c->caller, service->stack);
 }
 
 static void read_kept(struct api_call *c, const struct logs_request *r)
 {
-    const struct stopped_log *log = find_kept(c->daemon, r->task_id);
-    struct service service;
-    if (!log || !service_of(c, log, &service)) {
-        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_TASK, NULL, "task %lld no longer exists",
-                        (long long)r->task_id);
-        return;
+    cleanup_of(service) struct service service = {0};
+    size_t n;
+    const struct earlier_task *tasks = task_history_list(c->daemon, &n);
+    for (size_t i = 0; i < n; i++) {
+        if (tasks[i].task_id == r->task_id && may_see(c, &tasks[i], &service)) {
+            read_here(c, r, &tasks[i]);
+            return;
+        }
     }
-    record_release(&service_type, &service);
-    read_here(c, r);
+    api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_TASK, NULL, "task %lld no longer exists",
+                    (long long)r->task_id);
 }
 
-static void list_kept(struct api_call *c, const struct object_name *name,
+static struct task_info describe_earlier(const struct earlier_task *t, const struct service *s,
+                                         const char *node, const char *state)
+{
+    return (struct task_info){.id = t->task_id,
+                              .name = str_printf("%s.%s.%" PRId64, s->stack, s->name, t->slot),
+                              .service = str_printf("%s.%s", s->stack, s->name),
+                              .slot = t->slot,
+                              .node = str_copy(node),
+                              .image = str_copy(t->image),
+                              .desired = str_copy(task_desired_names[DESIRED_END]),
+                              .state = str_copy(state),
+                              .health = str_copy(task_health_names[HEALTH_NONE]),
+                              .run = t->runs,
+                              .restarts = t->runs > 1 ? t->runs - 1 : 0,
+                              .exit_code = t->exit_code,
+                              .message = str_copy(t->message),
+                              .summary = str_copy(t->message),
+                              .reason = str_copy(t->reason),
+                              .revision = t->revision,
+                              .created_ms = t->created_ms,
+                              .state_ms = t->ended_ms,
+                              .standing = str_copy(task_standing_names[STANDING_HISTORY]),
+                              .job_run = t->job_run,
+                              .earlier = true};
+}
+
+static void list_kept(struct api_call *c, const struct object_name *name, bool all,
                       struct task_list_reply *reply)
 {
-    const struct stopped_logs *logs = reconcile_kept_logs(c->daemon->task->reconcile);
-    reply->tasks = mem_alloc(logs->n, sizeof(*reply->tasks));
-    for (size_t i = 0; i < logs->n; i++) {
-        const struct stopped_log *log = &logs->all[i];
-        struct service s;
-        if ((name->slot && name->slot != log->slot) || !service_of(c, log, &s))
+    cleanup_of(service) struct service s = {0};
+    size_t n;
+    const struct earlier_task *tasks = task_history_list(c->daemon, &n);
+    reply->tasks = mem_alloc(n, sizeof(*reply->tasks));
+    for (size_t i = 0; i < n; i++) {
+        const struct earlier_task *t = &tasks[i];
+        if ((name->slot && name->slot != t->slot) || !may_see(c, t, &s) ||
+            (name->stack && !str_equal(s.stack, name->stack)) ||
+            (name->service && !str_equal(s.name, name->service)))
             continue;
-        if (str_equal(s.stack, name->stack) && (!name->service || str_equal(s.name, name->service)))
-            reply->tasks[reply->tasks_n++] =
-                (struct task_info){.id = log->task_id,
-                                   .name = str_printf("%s.%s.%" PRId64, s.stack, s.name, log->slot),
-                                   .service = str_printf("%s.%s", s.stack, s.name),
-                                   .slot = log->slot,
-                                   .node = str_copy(c->daemon->name),
-                                   .state = str_copy("stopped")};
-        record_release(&service_type, &s);
+        /* Clients before 0.11.0 know a kept log by the state "stopped". */
+        if (all || (t->stopped && s.stopped))
+            reply->tasks[reply->tasks_n++] = describe_earlier(
+                t, &s, c->daemon->name, all ? task_state_names[t->state] : "stopped");
     }
 }
 
@@ -204,16 +228,15 @@ void api_logs_kept(struct api_call *c, const void *request)
 {
     const struct kept_logs_request *r = request;
     struct task_list_reply reply = {0};
-    struct object_name name;
+    struct object_name name = {0};
     struct err err;
     if (call_elsewhere(c, r->node, request, 0))
         return;
-    if (object_name_parse(str_or_empty(r->name), &name, &err) < 0) {
+    if ((!r->all || *str_or_empty(r->name)) && object_name_parse(r->name, &name, &err) < 0) {
         api_fail(c, &err);
         return;
     }
-    if (!c->daemon->witness)
-        list_kept(c, &name, &reply);
+    list_kept(c, &name, r->all, &reply);
     api_reply(c, &reply);
     record_release(&task_list_reply_type, &reply);
     object_name_release(&name);
@@ -259,11 +282,13 @@ void api_logs(struct api_call *c, const void *request)
         return;
     }
     int64_t node = task.node_id;
+    const struct earlier_task ids = {
+        .task_id = task.id, .service_id = task.service_id, .slot = task.slot};
     record_release(&task_type, &task);
     if (node == d->id || c->from != 0) {
         /* A member that forwards to the wrong one must not end it. */
         if (d->runtime)
-            read_here(c, r);
+            read_here(c, r, &ids);
         else
             api_fail_with(c, ERR_UNSUPPORTED, "%s is a witness and runs no containers", d->name);
         return;

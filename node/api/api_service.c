@@ -401,6 +401,14 @@ static void describe_failure(const struct picture *p, const struct task *t, stru
     info->summary = str_copy(info->message);
 }
 
+static int64_t run_number_of(const struct picture *p, const struct task *t)
+{
+    for (size_t i = 0; t->job_id != 0 && i < p->view.runs_n; i++)
+        if (p->view.runs[i].id == t->job_id)
+            return p->view.runs[i].number;
+    return 0;
+}
+
 static void describe_task(const struct picture *p, const struct task *t, const struct service *s,
                           struct task_info *info)
 {
@@ -429,6 +437,7 @@ static void describe_task(const struct picture *p, const struct task *t, const s
         .away = is_down(p, t->node_id),
         .sleeping = sleep_status_is_asleep(p->daemon, t),
         .standing = str_copy(task_standing_names[task_standing(s, last_run, t)]),
+        .job_run = run_number_of(p, t),
     };
     info->last_failure = str_copy(str_or_empty(t->last_failure));
     info->summary = task_summary(t, info->message);

@@ -18,20 +18,21 @@ void api_cluster_inspect(struct api_call *c, const void *request)
         api_fail_with(c, ERR_UNAVAILABLE, "this node has no cluster state yet: try again");
         return;
     }
-    struct cluster_info info = {.cluster = cluster.uuid,
-                                .pool = cluster.pool,
-                                .spread = cluster.spread,
-                                .rebalance = !cluster.no_rebalance,
-                                .backup = backup_policy_of(&cluster),
-                                .isolate = cluster.isolate,
-                                .isolate_n = cluster.isolate_n,
-                                .docker =
-                                    (char *)(uintptr_t)(cluster.docker_viewer ? "viewer" : "admin"),
-                                .copies = cluster.copies > 0 ? cluster.copies : 1,
-                                .encryption = cluster.encryption,
-                                .sleep_reservation = sleep_percent(cluster.sleep_reservation),
-                                .vxlan_id = cluster.vxlan_id,
-                                .created_ms = cluster.created_ms};
+    struct cluster_info info = {
+        .cluster = cluster.uuid,
+        .pool = cluster.pool,
+        .spread = cluster.spread,
+        .rebalance = !cluster.no_rebalance,
+        .backup = backup_policy_of(&cluster),
+        .isolate = cluster.isolate,
+        .isolate_n = cluster.isolate_n,
+        .docker = (char *)(uintptr_t)(cluster.docker_viewer ? "viewer" : "admin"),
+        .copies = cluster.copies > 0 ? cluster.copies : 1,
+        .encryption = cluster.encryption,
+        .sleep_reservation = sleep_percent(cluster.sleep_reservation),
+        .log_history_bytes = cluster.log_history_bytes ?: LOG_HISTORY_DEFAULT_BYTES,
+        .vxlan_id = cluster.vxlan_id,
+        .created_ms = cluster.created_ms};
     api_reply(c, &info);
     record_release(&cluster_type, &cluster);
 }
@@ -50,6 +51,7 @@ void api_cluster_set(struct api_call *c, const void *request)
                                         .copies = r->copies,
                                         .encryption = r->encryption,
                                         .sleep_reservation = r->sleep_reservation,
+                                        .log_history_bytes = r->log_history_bytes,
                                         .backup = r->backup};
     struct err err;
     if (r->docker != DOCKER_ROLE_DEFAULT && docker_access_check_level(c->daemon->store, &err) < 0)

@@ -17,15 +17,14 @@
 #include "node/task/quota_keeper.h"
 #include "node/task/reconcile.h"
 #include "node/task/replica_volumes.h"
-#include "node/task/stopped_logs.h"
 #include "node/task/task_container.h"
 #include "node/task/task_facts.h"
 #include "node/task/task_files.h"
+#include "node/task/task_history.h"
 #include "node/task/task_pod.h"
 #include "node/task/task_storage.h"
 #include "node/trust/contents.h"
 #include "runtime/container/inspect.h"
-#include "runtime/container/log.h"
 #include "runtime/container/machine_stop.h"
 #include "runtime/container/memfile.h"
 #include "runtime/container/mount_probe.h"
@@ -78,9 +77,8 @@ struct agent_job {
     struct slot_owner replica; /* whose per-replica volumes it mounts: of a companion its host */
     struct stateful replica_volumes;
     struct task_facts facts;
-    bool may_be_legacy; /* see slot_mounts.h */
-    bool keeps_log;     /* when the container is removed */
-    struct stopped_log log;
+    bool may_be_legacy;          /* see slot_mounts.h */
+    struct earlier_task earlier; /* what the history is to say of it */
     char *stack;
     struct service service; /* zeroed unless it mounts copies of files */
     bool *written;          /* task_files.written */
@@ -102,6 +100,7 @@ static void free_job(struct agent_job *job)
     record_release(&stateful_type, &job->replica_volumes);
     record_release(&task_facts_type, &job->facts);
     record_release(&service_type, &job->service);
+    earlier_task_cleanup(&job->earlier);
     free(job->stack);
     free(job->written);
     task_storage_release(&job->storage);
@@ -551,6 +550,8 @@ static void work_create(void *arg)
     if (prepare_netns(job) == 0 && prepare_mounts(job, paths) == 0 &&
         place_files(job, &changed) == 0)
         create_container(job, paths);
+    if (job->err.code == 0)
+        earlier_task_note(job->runtime, job->id, &job->earlier);
     /* It is there before the first start, so that a disk quota covers it from then on. */
     if (job->err.code == 0 && job->spec.pre_start_n > 0)
         scratch_make_parent(job->runtime, job->id, &job->err);
@@ -575,6 +576,7 @@ static void work_failed(void *arg)
 void agent_run_create(struct agent *a)
 {
     struct agent_job *job = new_job(a, done_create, true);
+    task_history_describe(a, &job->earlier);
     bool opened = contents_of(a->daemon, &a->spec, &job->files, &job->err) == 0;
     daemon_job(a->daemon, POOL_GENERAL, opened ? work_create : work_failed, on_done, job);
 }
@@ -748,14 +750,9 @@ void agent_run_kill(struct agent *a)
 static void work_remove(void *arg)
 {
     struct agent_job *job = arg;
-    struct err err;
     if (job->may_be_legacy && slot_mounts_rescue(job->runtime, &job->owner, job->id, &job->err) < 0)
         return;
-    if (job->keeps_log && log_keep(job->runtime, job->id, job->log.name, &err) < 0) {
-        job->keeps_log = false;
-        if (err.code != ERR_NOTFOUND)
-            log_warn("node", "cannot save the log of %s: %s", job->id, err.msg);
-    }
+    earlier_task_keep(job->runtime, job->id, &job->earlier);
     if (container_remove(job->runtime, job->id, &job->err) < 0 ||
         (!job->shares && network_netns_remove(job->netns, &job->err) < 0) ||
         memfiles_remove(job->runtime, job->id, &job->err) < 0 ||
@@ -774,8 +771,7 @@ static void work_remove(void *arg)
 
 static void done_remove(struct agent_job *job)
 {
-    if (job->keeps_log)
-        stopped_logs_add(reconcile_kept_logs(job->agent->daemon->task->reconcile), &job->log);
+    task_history_finish(job->agent->daemon, &job->earlier);
     file_watch_on_removed(job->agent->daemon->task->files, job->agent);
     agent_on_removed(job->agent, &job->err);
 }
@@ -784,6 +780,6 @@ void agent_run_remove(struct agent *a)
 {
     struct agent_job *job = new_job(a, done_remove, true);
     job->may_be_legacy = job->owner.kept && a->run > 0 && (!a->slot.known || a->slot.mounts.legacy);
-    job->keeps_log = stopped_log_of(a->daemon, &a->task, &job->log);
+    task_history_begin(a, &job->earlier);
     daemon_job(a->daemon, POOL_GENERAL, work_remove, on_done, job);
 }

@@ -19,6 +19,7 @@ struct task_parts {
     struct netsync *netsync;
     drain_ingress_cb ask_ingress;
     struct report *report;
+    struct task_history *history;
     struct standalone *standalone;   /* containers of no stack */
     struct file_watch *files;        /* reconcile makes and ends it */
     struct device_watch *devices;    /* likewise */

@@ -18,9 +18,9 @@
 #include "node/task/restore_gate.h"
 #include "node/task/sleep.h"
 #include "node/task/standalone.h"
-#include "node/task/stopped_logs.h"
 #include "node/task/storage_survey.h"
 #include "node/task/storage_watch.h"
+#include "node/task/task_history.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
 #include "runtime/volume/files_copy.h"
@@ -49,8 +49,7 @@ struct reconcile {
     int64_t started_ms, acting_ms;
     struct found *found;
     size_t found_n;
-    size_t removing; /* jobs that remove strays */
-    struct stopped_logs kept;
+    size_t removing;             /* jobs that remove strays */
     struct storage_watch *watch; /* NULL once it stops */
 };
 
@@ -60,7 +59,6 @@ struct discovery {
     struct reconcile *reconcile;
     struct found *found;
     size_t found_n;
-    struct stopped_logs kept;
     struct err err;
 };
 
@@ -69,7 +67,6 @@ static void work_discover(void *arg)
     struct discovery *job = arg;
     struct runtime *rt = job->reconcile->daemon->runtime;
     char **ids = NULL;
-    stopped_logs_load(&job->kept, rt);
     if (container_list(rt, &ids, &job->err) < 0)
         return;
     size_t n = 0;
@@ -99,7 +96,6 @@ static void done_discover(void *arg)
     }
     r->found = job->found;
     r->found_n = job->found_n;
-    r->kept = job->kept;
     r->discovered = true;
     free(job);
     reconcile_wake(r);
@@ -119,6 +115,7 @@ struct stray {
     struct reconcile *reconcile;
     char *id;
     char *netns;
+    struct earlier_task earlier;
     struct err err;
 };
 
@@ -126,8 +123,10 @@ static void work_stray(void *arg)
 {
     struct stray *s = arg;
     struct runtime *rt = s->reconcile->daemon->runtime;
-    if (slot_mounts_rescue(rt, NULL, s->id, &s->err) < 0 ||
-        container_remove(rt, s->id, &s->err) < 0)
+    if (slot_mounts_rescue(rt, NULL, s->id, &s->err) < 0)
+        return;
+    earlier_task_keep_stray(rt, s->id, &s->earlier);
+    if (container_remove(rt, s->id, &s->err) < 0)
         return;
     network_netns_remove(s->netns, &s->err);
     files_copy_release(rt, s->id);
@@ -139,6 +138,8 @@ static void done_stray(void *arg)
     s->reconcile->removing--;
     if (s->err.code != 0)
         log_warn("node", "remove orphaned container %s: %s", s->id, s->err.msg);
+    task_history_finish(s->reconcile->daemon, &s->earlier);
+    earlier_task_cleanup(&s->earlier);
     free(s->id);
     free(s->netns);
     free(s);
@@ -289,7 +290,6 @@ static void step(void *self)
     drop_gone(r);
     if (r->found_n > 0 && (daemon_is_synced(r->daemon) || r->daemon->removed))
         remove_strays(r);
-    stopped_logs_sweep(&r->kept, r->daemon);
     reconcile_arm(r);
 }
 
@@ -349,7 +349,7 @@ void reconcile_arm(struct reconcile *r)
     int64_t due = looks_next_ms(now);
     if (r->woken)
         return;
-    if (!r->agents && r->found_n == 0 && r->kept.n == 0)
+    if (!r->agents && r->found_n == 0)
         return; /* only a change can bring work */
     for (const struct agent *a = r->agents; a; a = a->next) {
         int64_t at = agent_due_ms(a);
@@ -382,8 +382,6 @@ void reconcile_wake(struct reconcile *r)
 
 void reconcile_on_change(struct reconcile *r, uint64_t tables)
 {
-    if (tables & TABLE_BIT(TABLE_SERVICE))
-        r->kept.check_due = true;
     if ((restore_gate_on_change(r->daemon, tables) || tables & TABLE_BIT(TABLE_VOLUME)) &&
         r->agents)
         reconcile_wake(r); /* for restore_gate.h and volume_gate.h */
@@ -417,7 +415,6 @@ static void release(void *self)
     for (size_t i = 0; i < r->found_n; i++)
         free(r->found[i].id);
     free(r->found);
-    free(r->kept.all);
     restore_gate_release(r->daemon);
     free(r);
 }
@@ -474,11 +471,6 @@ int64_t reconcile_age_ms(const struct reconcile *r)
 const struct agent *reconcile_agents(const struct reconcile *r)
 {
     return r->agents;
-}
-
-struct stopped_logs *reconcile_kept_logs(struct reconcile *r)
-{
-    return &r->kept;
 }
 
 struct storage_watch *reconcile_storage_watch(const struct reconcile *r)

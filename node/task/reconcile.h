@@ -57,9 +57,6 @@ int64_t reconcile_age_ms(const struct reconcile *r);
 /* All agents, in no order. Borrowed. */
 const struct agent *reconcile_agents(const struct reconcile *r);
 
-/* The logs of stopped services here. Borrowed. */
-struct stopped_logs *reconcile_kept_logs(struct reconcile *r);
-
 /* The agent of task @task_id; NULL if there is none. */
 struct agent *reconcile_find(struct reconcile *r, int64_t task_id);
 

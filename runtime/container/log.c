@@ -27,12 +27,14 @@ enum {
     CHUNK_MIN = 32768, /* room for the longest line the shim writes */
     CHUNK_MAX = 4 << 20,
     BLOCK = 65536,
+    TRIMMED_MAX = 1 << 20, /* of a file that is cut: its end has to be copied */
 };
 
 struct log_file {
     int fd;
     int64_t id;
     int64_t size;
+    int age; /* how often it was rotated */
 };
 
 /* The files of one run, oldest first. */
@@ -61,6 +63,11 @@ static int64_t identity(int fd, int64_t *ret_size)
     return id ? (int64_t)id : 1;
 }
 
+static char *log_file_name(int64_t run, int age)
+{
+    return str_printf(age ? "%lld.log.%d" : "%lld.log", (long long)run, age);
+}
+
 /* Open the files of @run. Newest first: a rotation in between then shows one twice, which is
  * dropped, and hides only the newest, which is found the next time. */
 static void open_run(int dir_fd, int64_t run, struct run_files *ret_files)
@@ -68,14 +75,14 @@ static void open_run(int dir_fd, int64_t run, struct run_files *ret_files)
     struct run_files newest_first = {.n = 0};
     /* A rotation under way, or cut short, leaves a gap of one. */
     for (int age = 0, missing = 0; age < SHIM_LOG_FILES_MAX && missing < 2; age++) {
-        char name[64];
-        snprintf(name, sizeof(name), age ? "%lld.log.%d" : "%lld.log", (long long)run, age);
+        cleanup_free char *name = log_file_name(run, age);
         struct log_file file = {.fd = openat(dir_fd, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW)};
         if (file.fd < 0) {
             missing++;
             continue;
         }
         missing = 0;
+        file.age = age;
         file.id = identity(file.fd, &file.size);
         bool seen = file.id == 0;
         for (size_t i = 0; i < newest_first.n; i++)
@@ -121,7 +128,7 @@ static int64_t *list_runs(int dir_fd, size_t *ret_n)
     return runs;
 }
 
-static char *kept_path(const struct runtime *rt, const char *name)
+char *log_kept_path(const struct runtime *rt, const char *name)
 {
     return str_printf("%s/stopped/%s", rt->data_dir, name);
 }
@@ -132,7 +139,7 @@ static int open_logs(struct runtime *rt, const char *id, struct err *err)
         return err_set(err, ERR_INVALID, "invalid container ID '%s'", str_or_empty(id));
     cleanup_free char *data = container_data_dir(rt, id);
     cleanup_free char *path = str_printf("%s/" SHIM_DIR_LOG, data);
-    cleanup_free char *kept = kept_path(rt, id);
+    cleanup_free char *kept = log_kept_path(rt, id);
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 && errno == ENOENT)
         fd = open(kept, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -309,24 +316,86 @@ int log_seek_tail(struct runtime *rt, const char *id, int64_t lines, struct log_
     return 0;
 }
 
+int64_t log_bytes(struct runtime *rt, const char *id)
+{
+    struct err err;
+    cleanup_close int dir_fd = open_logs(rt, id, &err);
+    size_t runs_n = 0;
+    int64_t bytes = 0;
+    cleanup_free int64_t *runs = dir_fd < 0 ? NULL : list_runs(dir_fd, &runs_n);
+    for (size_t i = 0; i < runs_n; i++) {
+        struct run_files files;
+        open_run(dir_fd, runs[i], &files);
+        for (size_t f = 0; f < files.n; f++)
+            bytes += files.file[f].size;
+        run_files_release(&files);
+    }
+    return bytes;
+}
+
 int log_keep(struct runtime *rt, const char *id, const char *name, struct err *err)
 {
     cleanup_free char *data = container_data_dir(rt, id);
     cleanup_free char *from = str_printf("%s/" SHIM_DIR_LOG, data);
-    cleanup_free char *to = kept_path(rt, name);
+    cleanup_free char *to = log_kept_path(rt, name);
     cleanup_free char *folder = str_printf("%s/stopped", rt->data_dir);
-    int rv = file_mkdirs(folder, 0700, err);
+    if (!container_record_id_ok(name))
+        return err_set(err, ERR_INVALID, "invalid log name '%s'", name);
+    if (!file_exists(from))
+        return file_exists(to) ? err_set(err, ERR_EXISTS, "the log of %s is kept already", id)
+                               : file_mkdirs(folder, 0700, err) ?: file_mkdirs(to, 0700, err);
+    const int rv = file_mkdirs(folder, 0700, err) ?: file_remove_tree(to, err);
     if (rv < 0)
         return rv;
-    if (rename(from, to) == 0)
-        return 0;
-    return errno == ENOENT ? err_set(err, ERR_NOTFOUND, "container %s has no log", id)
-                           : err_errno(err, errno, "move %s to %s", from, to);
+    return rename(from, to) == 0 ? 0 : err_errno(err, errno, "move %s to %s", from, to);
+}
+
+/* Replace @file by the whole lines among its last @bytes. It is deleted first, and closed, because
+ * the disk may be full. */
+static int cut_file(const char *path, struct log_file *file, int64_t bytes, struct err *err)
+{
+    const int64_t wanted = bytes < TRIMMED_MAX ? bytes : TRIMMED_MAX;
+    cleanup_free char *end = mem_alloc((size_t)wanted + 1, 1);
+    const ssize_t n = pread(file->fd, end, (size_t)wanted + 1, file->size - wanted - 1);
+    const char *newline = n > 1 ? memchr(end, '\n', (size_t)n) : NULL;
+    close(file->fd);
+    if (unlink(path) < 0)
+        return err_errno(err, errno, "delete %s", path);
+    return newline ? file_write_fast(path, newline + 1, (size_t)(end + n - newline - 1), 0600, err)
+                   : 0;
+}
+
+int log_trim(struct runtime *rt, const char *name, int64_t max_bytes, struct err *err)
+{
+    cleanup_free char *dir = log_kept_path(rt, name);
+    cleanup_close int dir_fd = open_logs(rt, name, err);
+    size_t runs_n;
+    int rv = 0;
+    if (dir_fd < 0)
+        return dir_fd;
+    cleanup_free int64_t *runs = list_runs(dir_fd, &runs_n);
+    for (size_t i = runs_n; i-- > 0;) {
+        struct run_files files;
+        open_run(dir_fd, runs[i], &files);
+        for (size_t f = files.n; f-- > 0;) {
+            struct log_file *file = &files.file[f];
+            cleanup_free char *base = log_file_name(runs[i], file->age);
+            cleanup_free char *path = str_printf("%s/%s", dir, base);
+            if (file->size <= max_bytes) {
+                max_bytes -= file->size;
+                close(file->fd);
+            } else {
+                rv = cut_file(path, file, max_bytes, err) ?: rv;
+                max_bytes = 0;
+            }
+        }
+    }
+    return rv;
 }
 
 void log_list_kept(struct runtime *rt, void (*cb)(void *arg, const char *name), void *arg)
 {
-    cleanup_free char *path = kept_path(rt, "");
+    cleanup_free char *path = log_kept_path(rt, "");
     DIR *dir = opendir(path);
     if (!dir)
         return;
@@ -339,6 +408,6 @@ void log_list_kept(struct runtime *rt, void (*cb)(void *arg, const char *name), 
 int log_discard(struct runtime *rt, const char *name, struct err *err)
 {
     check(container_record_id_ok(name));
-    cleanup_free char *path = kept_path(rt, name);
+    cleanup_free char *path = log_kept_path(rt, name);
     return file_remove_tree(path, err);
 }

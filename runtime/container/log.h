@@ -33,12 +33,22 @@ int log_read_cri(struct runtime *rt, const char *id, struct log_cursor *cursor, 
 int log_seek_tail(struct runtime *rt, const char *id, int64_t lines, struct log_cursor *cursor,
                   struct err *err);
 
+/* Return the size of all files of the log, or 0 if there is none. */
+int64_t log_bytes(struct runtime *rt, const char *id);
+
+/* Return the directory of the kept log @name. The caller frees it. */
+char *log_kept_path(const struct runtime *rt, const char *name);
+
 /* Move the log of container @id, which has ended, to stopped/@name, where it outlives the
- * container. The functions above then read it with @name as the id. ERR_NOTFOUND: it has no log. */
+ * container. The functions above then read it with @name as the id. Without a log, it keeps an
+ * empty one, or returns ERR_EXISTS if @name is there already. Nothing is synced. */
 int log_keep(struct runtime *rt, const char *id, const char *name, struct err *err);
 
 /* Call @cb with the name of each log that was kept. */
 void log_list_kept(struct runtime *rt, void (*cb)(void *arg, const char *name), void *arg);
+
+/* Delete the oldest lines of the kept log @name, so that at most @max_bytes are left. */
+int log_trim(struct runtime *rt, const char *name, int64_t max_bytes, struct err *err);
 
 /* Delete the kept log @name. A missing one is fine. */
 int log_discard(struct runtime *rt, const char *name, struct err *err);

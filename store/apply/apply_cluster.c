@@ -141,6 +141,18 @@ static void set_sleep_reservation(struct apply *apply, struct cluster *cluster, 
                 "services with sleep count at %" PRId64 "%% of their reservations", percent);
 }
 
+/* --- logs ------------------------------------------------------------------------------------- */
+
+static void set_log_history(struct apply *apply, struct cluster *cluster, int64_t bytes)
+{
+    if (bytes == 0 || bytes == cluster->log_history_bytes)
+        return;
+    cluster->log_history_bytes = bytes;
+    apply_put(apply, TABLE_CLUSTER, cluster);
+    apply_event(apply, "cluster", cluster->uuid,
+                "each node keeps %" PRId64 " MiB of the logs of earlier tasks", bytes / (1 << 20));
+}
+
 /* --- all of it -------------------------------------------------------------------------------- */
 
 int apply_cluster_set(struct apply *apply, const struct change_cluster_set *change, struct err *err)
@@ -153,6 +165,8 @@ int apply_cluster_set(struct apply *apply, const struct change_cluster_set *chan
             "invalid label key '%.80s': expected 1 to 63 printable characters without '='", spread);
     if (change->sleep_reservation < 0 || change->sleep_reservation > 100)
         return err_set(err, ERR_INVALID, "sleep_reservation must be 1 to 100 percent");
+    if (change->log_history_bytes < -1)
+        return err_set(err, ERR_INVALID, "log_history_bytes must be a size, or -1 for none");
     if (check_backup(&change->backup, err) < 0 || check_isolate(change, err) < 0)
         return err->code;
     if (store_get(apply->store, TABLE_CLUSTER, 1, &cluster) < 0)
@@ -183,6 +197,7 @@ int apply_cluster_set(struct apply *apply, const struct change_cluster_set *chan
         return err->code;
     set_encryption(apply, &cluster, change->encryption);
     set_sleep_reservation(apply, &cluster, change->sleep_reservation);
+    set_log_history(apply, &cluster, change->log_history_bytes);
     set_backup(apply, &cluster, &change->backup);
     set_isolate(apply, &cluster, change);
     return 0;

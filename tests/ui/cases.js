@@ -343,6 +343,8 @@ await test("a service that fails says why, with its last lines, which stay when 
   await see("No tasks.");
   await go("stacks/mail.app/logs");
   await see("no database at db:5432", ".log");
+  await page.getByLabel("Earlier tasks").uncheck();
+  await see("No logs yet.");
 });
 
 await test("a service is marked when its registry has a newer image", async () => {

@@ -143,7 +143,7 @@ grown() { # what is there counts, too
 }
 limited() { # limited SERVICE: less than 40 MB were written, and more than none
     local size
-    size=$($w logs "shop.$1" | sed -n 's/.*wrote //p' | head -1)
+    size=$($w logs --no-history "shop.$1" | sed -n 's/.*wrote //p' | head -1)
     [ -n "$size" ] && [ "$size" -gt 1000000 ] && [ "$size" -le 16777216 ] || { $w logs "shop.$1"; return 1; }
 }
 out_of_memory() { $w ps shop.glutton | grep -qi "out of memory\|oom"; }

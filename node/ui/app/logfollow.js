@@ -14,6 +14,7 @@ const BEHIND_MAX = 4; // full answers in a row before we skip ahead
 export class LogFollower {
   lines = [];
   sources = new Map();
+  seen = new Map(); // also those that are no longer listed, which may come back as earlier tasks
   asking = new Set();
   numbered = 0;
 
@@ -28,8 +29,9 @@ export class LogFollower {
 
   /** Follow these from now on. Lines of tasks that are gone stay. */
   setTasks(tasks) {
-    const source = (task) => this.sources.get(task.id) ?? { reader: new LogReader(), due: 0, pause: 0, behind: 0 };
+    const source = (task) => this.seen.get(task.id) ?? { reader: new LogReader(), due: 0, pause: 0, behind: 0 };
     this.sources = new Map(tasks.filter((t) => t.id).map((task) => [task.id, Object.assign(source(task), { task })]));
+    for (const [id, listed] of this.sources) this.seen.set(id, listed);
     this.onChange();
   }
 
@@ -55,7 +57,7 @@ export class LogFollower {
       await visible();
       const [next] = [...this.sources.values()]
         .filter((s) => s.due <= Date.now() && !s.task.away && !this.asking.has(s.task.node))
-        .sort((a, b) => a.due - b.due);
+        .sort((a, b) => a.due - b.due || b.task.id - a.task.id);
       if (next) await this.read(next);
       if (!next || !this.unread) await sleep(next ? REST_MS : 100);
     }
@@ -63,12 +65,14 @@ export class LogFollower {
 
   async read(source) {
     const { task, reader } = source;
-    const tail = Math.min(this.most, Math.ceil((3 * this.most) / this.sources.size));
+    // Earlier tasks must not shorten what is shown of the current ones, nor older ones that of newer ones.
+    const sharing = [...this.sources.values()].filter((s) => !s.task.earlier || (task.earlier && s.task.id >= task.id));
+    const tail = Math.min(this.most, Math.ceil((3 * this.most) / sharing.length));
     this.asking.add(task.node);
     try {
       const { lines, more, ended, run, file, offset } = await call("logs.read", {
         task_id: task.id,
-        kept_on: task.state === "stopped" ? task.node : "",
+        kept_on: task.earlier || task.state === "stopped" ? task.node : "",
         ...(source.cursor ?? { has_tail: true, tail }),
       });
       const taken = [...reader.take(fromHex(lines)), ...(ended || !lines ? reader.flush() : [])];

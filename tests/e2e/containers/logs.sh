@@ -102,8 +102,33 @@ daemon_kill 2
 daemon_start 2
 test_case "and after a restart of the daemon" wait_for 30 "the log" kept
 w 1 start logs.small >/dev/null
-w 1 rm logs.count >/dev/null
-test_case "they are deleted when the service is started or removed" wait_for 30 "no logs" none_kept
+both_tasks() { [ "$(w 1 logs logs.small | grep -c 'small 5000$')" = 2 ]; }
+test_case "a service that is started again keeps its earlier log" wait_for 30 "two last lines" both_tasks
+w 1 rm logs.count logs.small >/dev/null
+test_case "the logs are deleted with their service" wait_for 30 "no logs" none_kept
+
+release() { # release COMMAND
+    w 1 deploy -f "$(compose shop <<YAML
+services:
+  web:
+    image: demo/busybox:1
+    command: ["sh", "-c", "$1"]
+    deploy:
+      placement: {constraints: ["node.hostname == n2"]}
+      restart_policy: {condition: none}
+      update_config: {order: stop-first, failure_action: rollback, monitor: 30s}
+YAML
+)" -d >/dev/null
+}
+release "trap 'echo goodbye; exit' TERM; echo hello; sleep 1000 & wait"
+WHERRY_HOST=unix://$LAB_RUN/1/wherry.sock "$WHERRY" logs -f shop.web.1 >"$followed" 2>"$followed.err" &
+follower=$!
+wait_for 30 "the first line" grep -q hello "$followed"
+release "echo broken; exit 7"
+followed_all() { [ "$(sort "$followed" | xargs)" = "broken goodbye hello hello" ]; }
+test_case "-f shows each line once across a failed update" wait_for 60 "four lines" followed_all
+kill -TERM "$follower"
+test_case "and the log still has them afterwards" [ "$(w 1 logs shop.web.1 | xargs)" = "hello goodbye broken hello" ]
 
 file=$(compose jobs <<'YAML'
 services:

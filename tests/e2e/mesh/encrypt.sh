@@ -10,7 +10,7 @@ begin encrypt 2
 
 has_device() { ip -n "$LAB-$1" link show wherry1; }
 turn_off() { w 1 network encrypt off && wait_for 30 "no device" not has_device 1 && wait_for 30 "no device" not has_device 2; }
-sees_client() { w 1 logs -n 1 app.web 2>&1 | grep -F "$PREFIX.9"; }
+sees_client() { w 1 logs --no-history -n 1 app.web 2>&1 | grep -F "$PREFIX.9"; }
 large_arrives() { app_locate && [ "$("${@:2}" curl -fsS -m 20 "http://$1/large" | wc -c)" = 300000 ]; }
 
 test_case "deploy" app_deploy

@@ -97,6 +97,8 @@ test_case "and to nobody else" jq -e '.[0].findings | all(.about | contains("oth
 w 1 start other >/dev/null
 test_case "the other stack is not there" says "no such (stack|service)" as ci ls other
 test_case "nor its logs" says "no such (stack|service)" as ci logs other.web
+has_history() { as "$1" ps -a --json | jq -e "any(.earlier and .service == \"other.web\") == $2"; }
+test_case "nor its earlier tasks, which a viewer sees" eval 'has_history eyes true && has_history ci false'
 test_case "nor can it be removed" says "no such stack: other" as ci rm other
 test_case "nor deployed to" says "no access to stack 'other'" as ci deploy -f "$other"
 test_case "a deployer deploys" as ci deploy -f "$(stack app 2)"

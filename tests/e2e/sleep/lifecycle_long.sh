@@ -126,7 +126,7 @@ sleeps kept.slow >/dev/null
 answers "^v1 3 1$" 1 -H "Host: slow.test" "http://$PREFIX.1/" >"$LAB_RUN/slow" &
 client=$!
 explains kept.slow "waking" >/dev/null
-wait_for 20 "its start" eval 'w 1 logs kept.slow | grep "start 3"' >/dev/null
+wait_for 20 "its start" eval 'w 1 logs --no-history kept.slow | grep "start 3"' >/dev/null
 daemon_kill 2
 daemon_start 2
 test_case "a daemon that is killed during a wake-up loses no connection" wait_for 60 "the answer" grep "^v1 3 1$" "$LAB_RUN/slow"
@@ -140,7 +140,7 @@ daemon_start 2
 test_case "it starts again" wait_for 60 "that" ice "^v1 2 "
 
 sleeps kept.cold >/dev/null
-starts=$(w 1 logs kept.cold | grep -c "start [0-9]")
+starts=$(w 1 logs --no-history kept.cold | grep -c "start [0-9]")
 host_kill 2
 host_boot 2
 wait_for 60 "the other task" ice "^v1 3 " >/dev/null

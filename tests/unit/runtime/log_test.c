@@ -234,6 +234,22 @@ static void test_tail_counts_parts_as_one(void **state)
     assert_reads(&cursor, "part end ");
 }
 
+static void test_a_kept_log_is_trimmed_from_its_beginning(void **state)
+{
+    (void)state;
+    append_lines("1.log", 0, 2);
+    append_lines("2.log.1", 2, 6);
+    append_lines("2.log", 6, 8);
+    assert_int_equal(log_keep(&rt, "c", "c", &err), 0);
+    assert_int_equal(log_keep(&rt, "c", "c", &err), ERR_EXISTS);
+    const int64_t line_bytes = log_bytes(&rt, "c") / 8;
+    assert_int_equal(log_trim(&rt, "c", 4 * line_bytes, &err), 0);
+    assert_reads(&(struct log_cursor){0}, "4 5 6 7 ");
+    assert_int_equal(log_trim(&rt, "c", 2 * line_bytes - 1, &err), 0);
+    assert_reads(&(struct log_cursor){0}, "7 ");
+    assert_int_equal(log_bytes(&rt, "c"), line_bytes);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -245,6 +261,7 @@ int main(void)
         TEST(test_unfinished_line_waits),
         TEST(test_pieces_are_whole_lines),
         TEST(test_garbage_ends),
+        TEST(test_a_kept_log_is_trimmed_from_its_beginning),
         TEST(test_tail),
         TEST(test_tail_counts_parts_as_one),
     };

@@ -69,7 +69,7 @@ shuts_down() {
     local old
     old=$(primary)
     stop_for_shutdown "$old" && await 30 "a failover" is_primary $((3 - old)) && commits_go_on &&
-        w 3 logs shop.db 2>/dev/null | tail -n 3 | grep 'database system was shut down' &&
+        w 3 logs --no-history shop.db 2>/dev/null | tail -n 3 | grep 'database system was shut down' &&
         power_off "$old" && power_on "$old" && settles
 }
 test_case "at a shutdown, the database stops cleanly and starts on the other node" shuts_down

@@ -2,7 +2,7 @@
 // The logs of all tasks of the cluster, a stack or a service, as one.
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { call } from "../api.js";
-import { askNodes, cluster, useLoad, within } from "../cluster.js";
+import { askNodes, cluster, useLoad } from "../cluster.js";
 import { clock, count, matches } from "../format.js";
 import { LogFollower } from "../logfollow.js";
 import { Check, Choice, Empty, Filter, Missing, Problem } from "../widgets.jsx";
@@ -13,7 +13,7 @@ const colourOf = (task) => 2 + ([...task.service].reduce((n, c) => n + c.charCod
 const draw = ({ id, time, task, stream, parts }) => (
   <div key={id} class={stream}>
     <time title={time}>{clock(new Date(time))}</time>{" "}
-    <b class={`c${colourOf(task)}`} title={`on ${task.node}`}>
+    <b class={`c${colourOf(task)}`} title={`revision ${task.revision || "unknown"} on ${task.node}`}>
       {task.name}
     </b>{" "}
     <span>{parts.map(({ text, colour }) => (colour ? <span class={`c${colour}`}>{text}</span> : text))}</span>
@@ -26,13 +26,25 @@ function download(name, lines) {
   setTimeout(() => URL.revokeObjectURL(href), 60000);
 }
 
-/** Stopped services have no tasks, but nodes keep their logs. */
-async function tasksWithLogs(name) {
-  const { tasks } = await call("task.list", { name });
-  if (!name || !cluster.services.some((s) => s.stopped && (within(s.name, name) || within(name, s.name)))) return tasks;
-  const kept = await askNodes(cluster.nodes, (node) => call("logs.kept", { node, name }));
-  return [...tasks, ...kept.flatMap((answer) => answer.tasks ?? [])];
-}
+const HISTORY_MS = 10000;
+const EARLIER_MAX = 100; // each costs a call
+
+/** What each node has of earlier tasks. Those before 0.11.0 keep only the logs of stopped services. */
+const askHistory = (name) =>
+  askNodes(
+    cluster.nodes.filter((node) => node.role !== "witness"),
+    (node) =>
+      call("logs.kept", { node, name, all: true }).catch((error) => {
+        if (error.reason !== "unknown_field") throw error;
+        return name ? call("logs.kept", { node, name }) : {};
+      }),
+  );
+
+const newestOf = (answers) =>
+  answers
+    .flatMap((answer) => answer.tasks ?? [])
+    .sort((a, b) => b.id - a.id)
+    .slice(0, EARLIER_MAX);
 
 export function Logs({ name = "" }) {
   const [, redraw] = useState();
@@ -41,16 +53,19 @@ export function Logs({ name = "" }) {
   const [most, setMost] = useState("500");
   const [held, setHeld] = useState(null); // the lines that stand still while somebody reads them
   const box = useRef(null);
-  const { data, error } = useLoad(() => tasksWithLogs(name), name);
-  const tasks = data ?? [];
-  const follower = useMemo(() => new LogFollower(+most, () => redraw({})), [source, most]);
+  const [withHistory, setWithHistory] = useState(true);
+  const { data, error } = useLoad(() => call("task.list", { name }), name);
+  const history = useLoad(() => (withHistory ? askHistory(name) : []), `${name} ${withHistory}`, HISTORY_MS);
+  const current = data?.tasks ?? [];
+  const tasks = [...current, ...newestOf(history.data ?? [])];
+  const follower = useMemo(() => new LogFollower(+most, () => redraw({})), [source, most, withHistory]);
   useEffect(() => {
     setHeld(null);
     return () => follower.stop();
   }, [follower]);
   useLayoutEffect(
     () => follower.setTasks(tasks.filter((t) => !source || [t.name, t.service, `on ${t.node}`].includes(source))),
-    [follower, data],
+    [follower, data, history.data],
   );
 
   const all = held ?? follower.lines;
@@ -67,7 +82,9 @@ export function Logs({ name = "" }) {
     ...placed.map((t) => `on ${t.node}`).sort(),
     ...(source ? [source] : []),
   ]);
-  const loading = !cluster.lost && !error && (!data || follower.unread > 0);
+  const missing = new Map([...(history.data ?? []), ...follower.missing].map((answer) => [answer.node, answer]));
+  const following = [...follower.sources.values()].filter((s) => !s.task.earlier).length;
+  const loading = !cluster.lost && !error && (!data || !(history.data || history.error) || follower.unread > 0);
   return (
     <>
       <div class="tools">
@@ -87,17 +104,20 @@ export function Logs({ name = "" }) {
         <Check value={!held} set={(on) => setHeld(on ? null : all)}>
           Follow
         </Check>
+        <Check value={withHistory} set={setWithHistory}>
+          Earlier tasks
+        </Check>
         <button onClick={() => download(name, lines)}>Download</button>
       </div>
       {!cluster.lost && (
         <>
           <Problem error={error} />
-          <Missing answers={follower.missing} what="logs" />
+          <Missing answers={[...missing.values()]} what="logs" />
         </>
       )}
-      {follower.sources.size > 50 && (
+      {following > 50 && (
         <small>
-          Following {follower.sources.size} tasks, so new lines may be delayed. Select a source for faster updates.
+          Following {following} tasks, so new lines may be delayed. Select a source for faster updates.
         </small>
       )}
       <div

@@ -57,7 +57,7 @@ def processes(_, containers):
             call = f"{c.workload.user(manifest)} {hashlib.sha256(words.encode()).hexdigest()[:12]}"
             lines += ["start " + call, "exit 0 " + call]
         # A probe may time out on a busy machine, so what follows the first start does not count.
-        logged = re.findall(r"stand-in: (.*)", wherry("logs", c.task))
+        logged = re.findall(r"stand-in: (.*)", wherry("logs", "--no-history", c.task))
         expect(f"{c.task}: processes", logged[:len(lines) - 1], lines[:-1])
 
 

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * log_history_option - the value of the setting log_history, on the command line and in
+ * cluster.yaml. Pure.
+ */
+#ifndef WHERRY_CLI_COMMON_LOG_HISTORY_OPTION_H
+#define WHERRY_CLI_COMMON_LOG_HISTORY_OPTION_H
+
+#include <stdint.h>
+
+struct err;
+
+/* Parse a size such as "2g". "off" and "0" give -1, as in struct cluster. */
+int log_history_parse(const char *text, int64_t *ret_bytes, struct err *err);
+
+/* Return a text that parses to @bytes, or to the default for 0. The caller frees it. */
+char *log_history_text(int64_t bytes);
+
+#endif
