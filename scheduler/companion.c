@@ -3,7 +3,10 @@
 
 #include "base/base.h"
 #include "scheduler/slot_home.h"
+#include "scheduler/supervise.h"
+#include "store/lifecycle.h"
 #include "store/pre_start.h"
+#include "store/task_standing.h"
 
 bool service_is_companion(const struct service *service)
 {
@@ -54,7 +57,9 @@ const struct task *companion_host(const struct planner *planner, const struct se
     for (size_t i = 0; host && i < host->n; i++) {
         const struct task *task = host->tasks[i];
         if (task->slot == slot && task->desired == DESIRED_RUN &&
-            (pre_start_is_over(task) || spec_is_solo(&service->spec)) &&
+            (pre_start_is_over(task) || spec_is_solo(&service->spec) ||
+             (service->spec.sidecar &&
+              spec_early_sidecar(lookup_spec(lookup, host->service, task), service->name))) &&
             lookup_node(lookup, task->node_id, &place) && !is_ended(planner, task))
             found = task; /* they are in order of their ids */
     }
@@ -79,16 +84,52 @@ bool companion_stays(const struct lookup *lookup, const struct task *task)
     return host && host->desired == DESIRED_RUN;
 }
 
+static bool is_needed_by(const struct service *companion, const struct service *host)
+{
+    return companion->spec.sidecar && !companion->removed && companion_is_with(companion, host) &&
+           spec_needs_sidecar(&host->spec, companion->name);
+}
+
+/* A sidecar that its host needs follows the order of that. */
+static bool can_run_twice(const struct lookup *lookup, const struct service *service, int64_t slot)
+{
+    const struct service_tasks *host = find_host(lookup, service);
+    const bool starts_first = service->spec.update.order == ORDER_START_FIRST ||
+                              (host && is_needed_by(service, host->service) &&
+                               host->service->spec.update.order == ORDER_START_FIRST);
+    bool writes = false;
+    for (size_t i = 0; i < service->spec.mounts_n; i++)
+        writes |= !service->spec.mounts[i].read_only;
+    return (!writes || starts_first) && !slot_has_data(lookup->view, service, slot);
+}
+
+bool companions_can_overlap(const struct lookup *lookup, const struct service *host, int64_t slot)
+{
+    for (size_t i = 0; i < lookup->companions_n; i++)
+        if (is_needed_by(lookup->companions[i], host) &&
+            !can_run_twice(lookup, lookup->companions[i], slot))
+            return false;
+    return true;
+}
+
+bool companion_goes_with_host(const struct lookup *lookup, const struct service *service,
+                              const struct task *task)
+{
+    const struct service_tasks *host = service->spec.sidecar ? find_host(lookup, service) : NULL;
+    if (!host || (rollout_is_paused(host->service) && !is_needed_by(service, host->service)))
+        return false;
+    for (size_t i = 0; i < host->n; i++)
+        if (host->tasks[i]->id == task->network_task)
+            return task_is_outdated(host->service, host->tasks[i]) && task_is_healthy(task);
+    return false;
+}
+
 bool companion_is_behind(const struct planner *planner, const struct service *service,
                          const struct task *task)
 {
     if (task->network_task == 0 || spec_is_solo(&service->spec) || task->desired != DESIRED_RUN)
         return false;
-    bool writes = false;
-    for (size_t i = 0; i < service->spec.mounts_n; i++)
-        writes |= !service->spec.mounts[i].read_only;
-    if ((writes && service->spec.update.order != ORDER_START_FIRST) ||
-        slot_has_data(planner->view, service, task->slot))
+    if (!can_run_twice(&planner->lookup, service, task->slot))
         return false;
     const struct task *host = companion_host(planner, service, task->slot);
     return host && host->id > task->network_task && companion_stays(&planner->lookup, task);

@@ -20,9 +20,9 @@ bool service_is_companion(const struct service *service);
 /* True when @companion runs beside @host. */
 bool companion_is_with(const struct service *companion, const struct service *host);
 
-/* The task that one in @slot of @service, a companion, is to be beside: it has started, the
- * plan does not end it, and of two it is the newer. NULL: there is none yet. Borrowed from the
- * view. */
+/* The task that one in @slot of @service, a companion, is to be beside: it has started unless the
+ * companion starts first, the plan does not end it, and of two it is the newer. NULL: there is none
+ * yet. Borrowed from the view. */
 const struct task *companion_host(const struct planner *planner, const struct service *service,
                                   int64_t slot);
 
@@ -35,6 +35,15 @@ bool companion_stays(const struct lookup *lookup, const struct task *task);
  * have networks, and so ports and addresses, of their own. */
 bool companion_is_behind(const struct planner *planner, const struct service *service,
                          const struct task *task);
+
+/* Return false if a second task in @slot of @host could not become ready, because it needs a
+ * sidecar that cannot run twice. */
+bool companions_can_overlap(const struct lookup *lookup, const struct service *host, int64_t slot);
+
+/* Return true if @task is a working sidecar beside a task that an update is going to replace.
+ * Replacing it sooner would interrupt that one. */
+bool companion_goes_with_host(const struct lookup *lookup, const struct service *service,
+                              const struct task *task);
 
 /* What @slot of @service waits for when it has no host: "app.vpn.1, whose network it shares, to
  * run". */

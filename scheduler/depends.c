@@ -2,6 +2,7 @@
 #include "scheduler/depends.h"
 
 #include "base/mem.h"
+#include "store/lifecycle.h"
 #include "store/task_standing.h"
 
 #include <stdio.h>
@@ -142,13 +143,16 @@ static bool are_there(const struct lookup *lookup, const struct service_tasks *s
     const struct service *row = service->service;
     const bool is_rolled_back =
         !mode_is_job(row->spec.mode) && cause_rollback_target(row->cause) != 0;
-    for (size_t i = 0; i < row->spec.depends_on_n; i++) {
-        const struct depends_spec *depends = &row->spec.depends_on[i];
+    for (size_t i = 0; i < spec_dependencies_n(&row->spec); i++) {
+        const struct depends_spec dependency = spec_dependency(&row->spec, i),
+                                  *depends = &dependency;
         const char *name = str_or_empty(depends->service);
         const struct service_tasks *on = lookup_service(lookup, row, name);
         const char *what = NULL;
         if (depends->condition == DEPENDS_COMPLETED && is_rolled_back)
             continue; /* a rollback runs no migration, and the last one may have failed */
+        if (i >= row->spec.depends_on_n && (!on || on->service->removed))
+            continue; /* a hook that its user has removed */
         if (!for_update || depends->condition == DEPENDS_COMPLETED)
             what = lacks(lookup, on, depends->condition);
         else if (depends->restart && on && !on->service->stopped &&
@@ -168,7 +172,7 @@ static bool are_there(const struct lookup *lookup, const struct service_tasks *s
 bool depends_let_start(const struct lookup *lookup, const struct service_tasks *service,
                        char *ret_waits_for)
 {
-    if (service->service->spec.depends_on_n == 0 || has_run(service))
+    if (spec_dependencies_n(&service->service->spec) == 0 || has_run(service))
         return true;
     return are_there(lookup, service, false, ret_waits_for);
 }
@@ -183,8 +187,9 @@ int64_t depends_progress_ms(const struct lookup *lookup, const struct service_ta
 {
     const struct service *row = service->service;
     int64_t latest_ms = 0;
-    for (size_t i = 0; i < row->spec.depends_on_n; i++) {
-        const struct depends_spec *depends = &row->spec.depends_on[i];
+    for (size_t i = 0; i < spec_dependencies_n(&row->spec); i++) {
+        const struct depends_spec dependency = spec_dependency(&row->spec, i),
+                                  *depends = &dependency;
         const struct service_tasks *on =
             lookup_service(lookup, row, str_or_empty(depends->service));
         if (has_failed(lookup, on))

@@ -2,6 +2,7 @@
 #include "scheduler/jobs.h"
 
 #include "scheduler/depends.h"
+#include "scheduler/hook_order.h"
 #include "scheduler/patience.h"
 #include "scheduler/place.h"
 #include "scheduler/quota_cap.h"
@@ -352,7 +353,8 @@ static void begin_next(struct planner *planner, const struct service_tasks *task
         return;
     }
     const struct job_run *last = lookup_last_run(&planner->lookup, service);
-    if ((last && last->revision == service->revision) || is_migrating(planner, tasks))
+    if ((last && last->revision == service->revision) || hook_order_holds(planner, tasks) ||
+        is_migrating(planner, tasks))
         return;
     cancel_all(planner, service, "replaced by a new revision");
     planner_job_start(planner, service, 0, last ? "updated" : "deployed");

@@ -102,7 +102,8 @@ static bool starts_first(const struct planner *planner, const struct service *se
                          const struct task *old, int64_t revision, enum replace_cause cause)
 {
     const struct update_policy *policy = rollout_policy(service);
-    if (!can_overlap(planner->view, service, old->slot))
+    if (!can_overlap(planner->view, service, old->slot) ||
+        !companions_can_overlap(&planner->lookup, service, old->slot))
         return false;
     if (cause == REPLACE_MOVE &&
         (!task_is_healthy(old) || !quota_fits_twice(planner->view, service->id)))
@@ -399,7 +400,8 @@ bool replace_task(struct slots *slots, struct slot *slot, enum replace_cause cau
     const bool is_over = task_is_terminal(old->state);
     const bool overlaps = starts_first(slots->planner, service, old, revision, cause);
     const bool is_forced = cause == REPLACE_MOVE && slot->node->availability == AVAILABLE_DRAIN;
-    if (waits_for_migration(slots, slot) || (!is_over && slot->blocked))
+    if (waits_for_migration(slots, slot) || (!is_over && slot->blocked) ||
+        companion_goes_with_host(&slots->planner->lookup, service, old))
         return false;
     if (!is_over && take_beside(slots, slot, !overlaps, &node_id)) {
         planner_create(slots->planner, service, revision, slot->id, node_id, true, !overlaps);

@@ -44,11 +44,16 @@ void supervise_count(struct rollout_tally *tally, const struct task *task, int64
     if (task->stopped &&
         task->desired == DESIRED_RUN) /* it has not failed, and is not on its way */
         return;
-    if (!task_is_healthy(task) && task->state != TASK_COMPLETE)
-        tally->unsettled++;
+    /* Only a patient rollout lasts long enough to see a crashing task run again. */
+    const bool relapses =
+        tally->patient && *str_or_empty(task->last_failure) && task->health != HEALTH_HEALTHY;
+    const bool serves = (task_is_healthy(task) && !relapses) || task->state == TASK_COMPLETE;
+    const bool advances = !tally->patient || (serves && !*str_or_empty(task->last_failure));
+    tally->unsettled += !serves;
+    tally->progress_ms = MAX(tally->progress_ms, advances ? task->state_ms : task->created_ms);
     if (task_is_held(task)) { /* the rollout's deadline waits too */
-        tally->newest_ms = now_ms;
-    } else if (has_failed(task, now_ms)) {
+        tally->newest_ms = tally->progress_ms = now_ms;
+    } else if (relapses || has_failed(task, now_ms)) {
         tally->failed++;
         tally->culprit = task;
     }
@@ -113,7 +118,7 @@ bool rollout_is_held_back(const struct slots *slots)
 {
     const struct planner *planner = slots->planner;
     const struct service *service = slots_service(slots);
-    struct rollout_tally tally = {0};
+    struct rollout_tally tally = {.patient = service->spec.lifecycle.patient};
     char waits_for[WAITS_FOR_BYTES];
     if (!is_going(service))
         return rollout_is_paused(service);
@@ -156,7 +161,9 @@ bool supervise(struct slots *slots, const struct rollout_tally *tally)
     char reason[sizeof(((struct step *)0)->reason)];
     if (!is_going(service))
         return !rollout_is_paused(service);
-    if (too_many_failed(slots, tally)) {
+    const bool waits = tally->patient && too_many_failed(slots, tally) &&
+                       rollout_policy(service)->failure != FAILURE_CONTINUE;
+    if (!waits && too_many_failed(slots, tally)) {
         const struct task *task = tally->culprit;
         cleanup_free char *summary = task_summary(task, task->message);
         snprintf(reason, sizeof(reason), "%" PRId64 " of %" PRId64 " failed: %s.%" PRId64 ": %.90s",
@@ -167,13 +174,13 @@ bool supervise(struct slots *slots, const struct rollout_tally *tally)
         if (!on_failure(slots, reason))
             return false;
     }
-    bool settled = tally->unsettled <= tally->failed || service->stopped;
+    bool settled = (!waits && tally->unsettled <= tally->failed) || service->stopped;
     if (!tally->outdated && tally->moving == 0 && settled)
         return finish(slots, tally);
     int64_t deadline = service->spec.rollout_deadline_ms;
     int64_t since = service->rollout_ms;
-    if (tally->started && tally->newest_ms > since)
-        since = tally->newest_ms;
+    if (tally->started && tally->progress_ms > since)
+        since = tally->progress_ms;
     if (!tally->started)
         since = MAX(since, depends_progress_ms(&planner->lookup, slots->service));
     if (tally->migrating) /* that takes as long as it takes */

@@ -9,28 +9,32 @@
  * follows: the rollout pauses, or the stable revision comes back. Failed tasks that the policy
  * puts up with hold nothing up. It is done when nothing is left to replace and all others have
  * served for the policy's monitor time.
+ *
+ * A patient rollout fails only by its deadline. Failing tasks hold it back until they recover.
  */
 #ifndef WHERRY_SCHEDULER_SUPERVISE_H
 #define WHERRY_SCHEDULER_SUPERVISE_H
 
 #include "scheduler/slots.h"
+#include "store/lifecycle.h"
 
 enum {
     ROLLOUT_MONITOR_MS = 5000,
-    ROLLOUT_DEADLINE_MS = 10 * 60 * 1000,
     HELD_PATIENCE_MS = 30 * 1000,
 };
 
 /* What the tasks of a service say. */
 struct rollout_tally {
-    int64_t slots;              /* that are wanted */
-    int64_t moving;             /* slots between two tasks */
-    int64_t unsettled;          /* tasks of the new revision that do not serve */
-    int64_t failed;             /* slots whose task of the new revision failed */
-    int64_t newest_ms;          /* when the last of the new revision changed its state */
-    bool started;               /* there are tasks of the new revision */
-    bool outdated;              /* slots with a task of an older one */
-    bool migrating;             /* one of those has to finish first */
+    bool patient;        /* set by the caller, from the service's lifecycle */
+    int64_t slots;       /* that are wanted */
+    int64_t moving;      /* slots between two tasks */
+    int64_t unsettled;   /* tasks of the new revision that do not serve */
+    int64_t failed;      /* slots whose task of the new revision failed */
+    int64_t newest_ms;   /* when the last of the new revision changed its state */
+    int64_t progress_ms; /* the same, but for a patient rollout without changes of failing tasks */
+    bool started;        /* there are tasks of the new revision */
+    bool outdated;       /* slots with a task of an older one */
+    bool migrating;      /* one of those has to finish first */
     const struct task *culprit; /* one of the failed */
     int64_t patience_ms; /* when a held task that is not ready has failed; 0: there is none */
 };

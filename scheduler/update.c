@@ -232,7 +232,7 @@ static void replace(struct slots *slots, const struct progress *progress, bool g
 
 void update_step(struct slots *slots)
 {
-    struct progress progress = {0};
+    struct progress progress = {.tally.patient = slots_service(slots)->spec.lifecycle.patient};
     survey(slots, &progress);
     const struct plan *plan = slots->planner->plan;
     size_t steps_n = plan->steps_n;

@@ -2,6 +2,7 @@
 #include "store/run_once.h"
 
 #include "base/base.h"
+#include "store/lifecycle.h"
 
 bool spec_may_complete(const struct spec *spec)
 {
@@ -17,8 +18,18 @@ bool spec_awaits_completion(const struct spec *dependent, const char *name)
     return false;
 }
 
+bool spec_completes(const struct spec *spec, bool has_lasted)
+{
+    if (mode_is_job(spec->mode))
+        return true;
+    return spec->restart.implicit && !has_lasted && !spec->sidecar &&
+           spec->ports_n + spec->routes_n + spec->service_ports_n + spec->exposed_n == 0;
+}
+
 bool service_is_migration(const struct service *service, const struct service *others, size_t n)
 {
+    if (spec_is_hook(&service->spec))
+        return true;
     for (size_t i = 0; i < n && spec_may_complete(&service->spec); i++)
         if (others[i].stack_id == service->stack_id && !others[i].removed &&
             spec_awaits_completion(&others[i].spec, service->name))

@@ -4,7 +4,10 @@
 #include "base/base.h"
 #include "base/container/vm_options.h"
 #include "store/level.h"
+#include "store/lifecycle.h"
 #include "store/secret_variable.h"
+
+#include <sys/param.h>
 
 static const struct {
     const char *field;
@@ -44,7 +47,6 @@ static const struct {
     {"exposed", SPEC_SCALED},
     {"prefer_site", SPEC_KEEPS},
     {"stops_first", SPEC_SCALED},
-    {"lifecycle", SPEC_SCALED},
 };
 
 static enum spec_change change_of(const struct field *f)
@@ -116,13 +118,21 @@ static bool is_files(const struct field *f)
 enum spec_change spec_change(const struct spec *from, const struct spec *to)
 {
     enum spec_change most = SPEC_SAME;
+    const struct spec adopted = lifecycle_adopt(from, to);
     for (size_t i = 0; i < spec_type.fields_n; i++) {
         const struct field *f = &spec_type.fields[i];
         enum spec_change change = is_files(f) ? change_of_files(from, to) : change_of(f);
         if (change > most && !record_field_equal(f, from, to))
-            most = change;
+            most = record_field_equal(f, &adopted, to) ? MAX(most, SPEC_SCALED) : change;
     }
     return most;
+}
+
+bool spec_replaces(const struct spec *from, const struct spec *to)
+{
+    struct spec next = *to; /* shallow */
+    next.restarts = from->restarts;
+    return spec_change(from, &next) == SPEC_REPLACE;
 }
 
 enum spec_change spec_change_at(int64_t level, const struct spec *from, const struct spec *to)

@@ -27,4 +27,7 @@ enum spec_change spec_change(const struct spec *from, const struct spec *to);
 /* The same in a cluster at @level. Since level 9, a virtual machine is replaced to resize it. */
 enum spec_change spec_change_at(int64_t level, const struct spec *from, const struct spec *to);
 
+/* Return true if going from @from to @to replaces the tasks, whatever their counts of restarts. */
+bool spec_replaces(const struct spec *from, const struct spec *to);
+
 #endif

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/container/device_request.h"
 #include "cli/compose/keys/compose_autoscale.h"
+#include "cli/compose/keys/compose_lifecycle.h"
 #include "cli/compose/keys/compose_mac.h"
 #include "cli/compose/keys/compose_partner.h"
 #include "cli/compose/keys/compose_stateful.h"
@@ -364,4 +365,6 @@ void compose_check(struct reader *r)
             settle_sidecar(r, i);
     compose_settle_resources(r);
     compose_settle_names(r);
+    for (size_t i = 0; i < r->project.services_n && r->errs->n == 0; i++)
+        compose_settle_lifecycle(r, &r->drafts[i]);
 }

@@ -60,7 +60,7 @@ static void make_one_off(struct spec *spec)
                                           "update",     "rollback", "auto_update", "job",
                                           "single",     "lease_ms", "on_change",   "max_per_node",
                                           "post_start", "pre_stop", "autoscale",   "hostname",
-                                          "stateful",   "liveness", "startup"};
+                                          "stateful",   "liveness", "startup",     "lifecycle"};
     for (size_t i = 0; i < spec_type.fields_n; i++)
         for (size_t k = 0; k < ARRAY_SIZE(dropped); k++)
             if (str_equal(spec_type.fields[i].name, dropped[k]))
@@ -177,6 +177,7 @@ static void keep_only(struct compose_project *project, const char *service)
     }
     project->services_n = kept;
     check(kept == 1);
+    project->services[0].lacks_restart = false; /* make_one_off() gives it a policy */
 }
 
 /* Standard output is the command's alone, so progress goes to standard error. */

@@ -136,11 +136,6 @@ static bool is_idle_hook(struct kube *k, const struct kube_object *object)
             k, NULL, strstr(hook, "test") ? "Helm tests" : "Helm hooks for delete and rollback");
         return true;
     }
-    if (lists("Job Pod ", object->kind))
-        kube_warn(k, object->root,
-                  "is a Helm hook (%.64s); it runs %s the other services, at the first "
-                  "deploy and whenever it changes",
-                  hook, strstr(hook, "pre-install") ? "before" : "together with");
     return false;
 }
 

@@ -86,6 +86,10 @@ int bundle_deploy(struct cli *cli, const char *root, struct err *err)
             return err->code;
     cleanup_free char *mark = str_printf("%s/manifests", root);
     project.manifests = file_exists(mark);
+    for (size_t i = 0; i < project.services_n; i++) {
+        cleanup_free char *lacks = str_printf("%s/lacks-restart.%zu", root, i);
+        project.services[i].lacks_restart = file_exists(lacks);
+    }
     free(project.file);
     project.file = str_printf("%s/project/compose.yaml", root);
     return load_images(cli, root, err) < 0 ? err->code

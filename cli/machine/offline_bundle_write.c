@@ -198,6 +198,11 @@ static int add_stack(struct compose_project *p, const char *root, struct err *er
     cleanup_free char *mark = str_printf("%s/manifests", root);
     if (rv == 0 && p->manifests)
         rv = file_write_fast(mark, "", 0, 0600, err);
+    for (size_t i = 0; i < p->services_n && rv == 0; i++) {
+        cleanup_free char *lacks = str_printf("%s/lacks-restart.%zu", root, i);
+        if (p->services[i].lacks_restart)
+            rv = file_write_fast(lacks, "", 0, 0600, err);
+    }
     struct compose_project packed = *p; /* shallow */
     packed.skipped_n = 0;               /* older releases refuse the field */
     record_encode(&compose_project_type, &packed, &bytes);

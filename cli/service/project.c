@@ -10,6 +10,7 @@
 #include "cli/service/data_keys.h"
 #include "cli/service/replace_secrets.h"
 #include "cli/text/table.h"
+#include "store/lifecycle.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -149,9 +150,11 @@ void project_request(const struct compose_project *project, struct deploy_reques
         .contents_n = project->contents_n,
         .kept_by_user = !project->manifests && replace_secrets_look_like_keys(project),
     };
-    for (size_t i = 0; i < project->services_n; i++)
+    for (size_t i = 0; i < project->services_n; i++) {
         ret->services[i] = (struct deploy_spec){.name = project->services[i].name,
                                                 .spec = project->services[i].spec};
+        ret->services[i].spec.restart.implicit |= project->services[i].lacks_restart;
+    }
     replace_secrets_fill(NULL, ret);
 }
 
@@ -196,14 +199,28 @@ static bool drop_descriptions(struct deploy_request *request)
     return any;
 }
 
+/* Remove what release 0.10.0 does not know, and deployed the same file without. It keeps every
+ * marked secret, and need not be told to. False: there is nothing of that. */
+static bool drop_level_11(struct deploy_request *request)
+{
+    bool any = request->kept_by_user;
+    request->kept_by_user = false;
+    for (size_t i = 0; i < request->services_n; i++) {
+        struct spec *spec = &request->services[i].spec;
+        any |= lifecycle_drop(spec) || spec->stops_first;
+        spec->stops_first = false;
+    }
+    return any;
+}
+
 int project_call(struct cli *cli, const char *verb, const struct deploy_request *request,
                  void *ret_reply, struct err *err)
 {
     int rv = cli_call(cli, verb, request, ret_reply, err);
-    /* Release 0.10.0 keeps every marked secret, and need not be told to. */
-    struct deploy_request untold = *request;
-    untold.kept_by_user = false;
-    if (rv < 0 && request->kept_by_user && err->reason == REASON_UNKNOWN_FIELD) {
+    cleanup_of(deploy_request) struct deploy_request untold = {0};
+    if (rv < 0 && err->reason == REASON_UNKNOWN_FIELD)
+        record_copy(&deploy_request_type, request, &untold);
+    if (drop_level_11(&untold)) {
         request = &untold;
         rv = cli_call(cli, verb, request, ret_reply, err);
     }

@@ -5,6 +5,7 @@
 #include "base/legacy_errors.h"
 #include "base/reason.h"
 #include "cli/service/service_state.h"
+#include "store/lifecycle.h"
 
 enum {
     EXIT_NOT_RUN = 126, /* as shells have it: the command cannot be run … */
@@ -56,11 +57,36 @@ static void note(const struct task_info **slot, const struct task_info *task)
         *slot = task;
 }
 
-static int64_t restarts_allowed(const struct rollout *r, const struct task_info *t)
+static bool lacks_command(const struct task_info *t)
 {
+    const int reason = legacy_task_reason(t->reason, t->message);
+    return reason == REASON_COMMAND_NOT_FOUND || reason == REASON_COMMAND_NOT_EXECUTABLE;
+}
+
+/* True when @t, which is between two runs, is not expected to come up any more. */
+static bool is_looping(const struct rollout *r, const struct task_info *t)
+{
+    const int64_t restarts = t->restarts - r->restarts;
+    const int64_t ended_run = is_state(t, "waiting") ? t->run : t->run - 1;
+    if (r->patient)
+        return restarts >= 1 && lacks_command(t);
     if (t->exit_code == EXIT_NOT_RUN || t->exit_code == EXIT_NOT_FOUND)
-        return 1; /* the next time will be no better */
-    return r->alone ? ROLLOUT_RESTARTS_ALONE : ROLLOUT_RESTARTS_MAX;
+        return restarts >= 1; /* the next time will be no better */
+    return (r->excused_run == 0 || ended_run > r->excused_run) &&
+           restarts >= (r->alone ? ROLLOUT_RESTARTS_ALONE : ROLLOUT_RESTARTS_MAX);
+}
+
+/* Note whether the new task @t of @s is starting, and which of its runs others may have spoiled. */
+static void note_start(struct rollout *r, const struct service_info *s, const struct task_info *t)
+{
+    const bool works_on = str_equal(t->health, "starting") || str_ends(s->mode, "-job");
+    if (t->id == 0 || t->away || str_equal(t->desired, "end"))
+        return;
+    r->starting |=
+        t->run <= 1 && (is_state(t, "new") || is_state(t, "fetching") || is_state(t, "creating") ||
+                        is_state(t, "starting") || (is_state(t, "running") && works_on));
+    if (r->excused && t->run > r->excused_run)
+        r->excused_run = t->run;
 }
 
 /* One that runs now, of either revision. */
@@ -123,7 +149,7 @@ static void weigh(const struct rollout *r, const struct task_info *t, bool curre
         note(&e->failed, t);
     else if (is_state(t, "running"))
         note(&e->waiting, has_message(t) ? t : NULL);
-    else if (t->run > 0 && t->restarts >= r->restarts + restarts_allowed(r, t))
+    else if (t->run > 0 && is_looping(r, t))
         note(&e->looping, t);
     else if (t->run == 0 && is_state(t, "waiting") && has_message(t) && !ready)
         note(&e->unready, t);
@@ -202,7 +228,8 @@ static void judge_ended(struct rollout *r, struct evidence *e)
     if (r->ended_task == 0) {
         r->ended_task = e->ended->id;
         r->ended_slot = e->ended->slot;
-    } else if (r->alone && e->ended->slot == r->ended_slot && e->ended->id != r->ended_task) {
+    } else if (r->alone && !r->patient && !r->excused && e->ended->slot == r->ended_slot &&
+               e->ended->id != r->ended_task) {
         note(&e->looping, e->ended);
     }
 }
@@ -236,9 +263,7 @@ static void judge_tasks(struct rollout *r, bool job, const struct evidence *e, i
             snprintf(times, sizeof(times), "restarted %" PRId64 " time%s", t->restarts,
                      t->restarts == 1 ? "" : "s");
         r->verdict = VERDICT_FAILED;
-        int reason = legacy_task_reason(t->reason, t->message);
-        if (has_message(t) &&
-            (reason == REASON_COMMAND_NOT_FOUND || reason == REASON_COMMAND_NOT_EXECUTABLE))
+        if (has_message(t) && lacks_command(t))
             snprintf(r->reason, sizeof(r->reason), "%s on %s: cannot run its command: %.160s",
                      t->name, t->node, t->message);
         else
@@ -253,12 +278,41 @@ static bool is_scheduled(const struct service_info *s)
     return str_ends(s->mode, "-job") && *str_or_empty(s->spec.job.schedule);
 }
 
+/* True for a job of which the change that is waited for starts no run. */
+static bool is_idle(const struct service_info *s)
+{
+    return is_scheduled(s) || s->spec.lifecycle.hook.turn == TURN_SKIPPED;
+}
+
+static bool is_rolling(const struct service_info *s)
+{
+    return str_equal(s->rollout, "updating") || str_equal(s->rollout, "rolling back");
+}
+
+/* A first deploy has no rollout that could fail. */
+static void judge_deadline(struct rollout *r, const struct service_info *s,
+                           const struct evidence *e, int64_t now_ms)
+{
+    const int64_t deadline_ms = s->spec.rollout_deadline_ms ?: ROLLOUT_DEADLINE_MS;
+    if (r->progress_ms == 0 || e->steady > r->most_steady || (e->depends && !e->ended))
+        r->progress_ms = now_ms;
+    if (e->steady > r->most_steady)
+        r->most_steady = e->steady;
+    if (!r->patient || r->verdict != VERDICT_GOING || str_ends(s->mode, "-job") || is_rolling(s) ||
+        (r->excused && !r->starting) || now_ms - r->progress_ms < deadline_ms)
+        return;
+    r->verdict = VERDICT_FAILED;
+    snprintf(r->reason, sizeof(r->reason), "%.130s: no progress for %" PRId64 " s%s%.200s", r->name,
+             deadline_ms / 1000, *r->cause ? ": " : "", r->cause);
+}
+
 /* A run that exceeds its deadline or is canceled ends without a task that has failed. */
 static void judge_run(struct rollout *r, const struct service_info *s, const struct evidence *e)
 {
     const bool canceled = str_equal(s->state, "canceled");
     if (r->verdict != VERDICT_GOING || !str_ends(s->mode, "-job") ||
-        !(canceled || str_equal(s->state, "failed")) || e->old > 0 || e->ending > 0)
+        !(canceled || str_equal(s->state, "failed")) || e->old > 0 || e->ending > 0 ||
+        s->spec.lifecycle.hook.turn == TURN_SKIPPED)
         return;
     r->verdict = VERDICT_FAILED;
     if (canceled)
@@ -275,7 +329,8 @@ static void judge_unhealthy(struct rollout *r, const struct service_info *s,
                             const struct task_info *t, int64_t now_ms)
 {
     const struct health_spec *health = &s->spec.health;
-    if (!t || !health_is_checked(health) || health->on_unhealthy != UNHEALTHY_RESTART) {
+    if (!t || r->patient || r->excused || !health_is_checked(health) ||
+        health->on_unhealthy != UNHEALTHY_RESTART) {
         r->unhealthy_since_ms = 0;
         return;
     }
@@ -309,9 +364,11 @@ static bool is_good(const struct rollout *r, const struct service_info *s, const
         return s->running == 0 && e->ending == 0;
     if (s->removed || e->old > 0 || e->unfit || e->depends)
         return false;
-    if (str_equal(s->state, "complete") || is_scheduled(s))
+    if (str_equal(s->state, "complete") || is_idle(s))
         return true; /* nobody waits for what is due later */
     if (!str_equal(s->state, "running") || job)
+        return false;
+    if (r->patient && r->ends && is_rolling(s))
         return false;
     if (global && s->replicas == 0)
         return now_ms - r->since_ms >= ROLLOUT_SETTLE_MS;
@@ -366,6 +423,8 @@ static void describe(struct rollout *r, const struct service_info *s, const stru
         buf_puts(&line, r->verdict == VERDICT_DONE ? "stopped" : "stopping");
     } else if (is_scheduled(s)) {
         buf_printf(&line, "scheduled (%.60s)", s->spec.job.schedule);
+    } else if (is_idle(s)) {
+        buf_puts(&line, "skipped (not a hook of this deploy)");
     } else {
         bool ends = going && r->ends && !job;
         int64_t well = ends ? e->steady + s->complete : service_state_is_healthy(s);
@@ -417,10 +476,17 @@ void rollout_judge(struct rollout *r, const struct service_info *s, const struct
             snprintf(r->line, sizeof(r->line), "replaced by a later deploy");
         return;
     }
-    for (size_t i = 0; i < tasks_n; i++)
-        if (str_equal(tasks[i].service, s->name) && !str_equal(tasks[i].standing, "history"))
-            weigh(r, &tasks[i], is_current(&tasks[i], s->revision), &e);
-    if (is_scheduled(s)) /* its runs are not started by the change that is waited for */
+    r->patient = s->spec.lifecycle.patient;
+    r->starting = false;
+    for (size_t i = 0; i < tasks_n; i++) {
+        if (!str_equal(tasks[i].service, s->name) || str_equal(tasks[i].standing, "history"))
+            continue;
+        const bool current = is_current(&tasks[i], s->revision);
+        if (current)
+            note_start(r, s, &tasks[i]);
+        weigh(r, &tasks[i], current, &e);
+    }
+    if (is_idle(s))
         e = (struct evidence){.ending = e.ending};
     judge_ended(r, &e);
     r->updating |= e.old > 0;
@@ -432,6 +498,8 @@ void rollout_judge(struct rollout *r, const struct service_info *s, const struct
     bool good = r->verdict == VERDICT_GOING && is_good(r, s, &e, now_ms);
     if (is_done(r, s, good, now_ms))
         r->verdict = VERDICT_DONE;
+    if (!good)
+        judge_deadline(r, s, &e, now_ms);
     keep_cause(r);
     describe(r, s, &e);
 }

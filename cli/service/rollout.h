@@ -13,6 +13,10 @@
  * that a task needs (its image) cannot be had. What waits for another service is not judged by its
  * waiting.
  *
+ * A task may need another service of the deploy, so it has not failed before a run has ended that
+ * began after the others had started. Of a patient service (store/lifecycle_spec.h), restarts and
+ * health do not count at all: it fails when its rollout does, or without one at the same deadline.
+ *
  * The node says which tasks count (store/task_standing.h). A job with a schedule is done at once,
  * since a deploy starts none of its runs.
  *
@@ -56,10 +60,16 @@ struct rollout {
     int64_t ended_task;         /* the first that has; 0: none */
     int64_t ended_slot;         /* … and its slot */
     bool alone;                 /* set by the caller: no other service is on its way up */
-    int64_t restarts;           /* of a task, at most, at the first look */
-    int64_t revision;           /* at the first look */
-    int64_t stuck_since_ms;     /* 0: it is not */
-    int64_t stuck_task;         /* the task that cannot be prepared, 0: no node fits */
+    bool starting;              /* a task of it is on its first way up */
+    bool excused;               /* set by the caller: another service is starting */
+    int64_t excused_run;        /* the last run of a task that began while that was so */
+    bool patient;
+    int64_t most_steady;    /* the most tasks that have served at once */
+    int64_t progress_ms;    /* when that last grew, or the service last waited for another */
+    int64_t restarts;       /* of a task, at most, at the first look */
+    int64_t revision;       /* at the first look */
+    int64_t stuck_since_ms; /* 0: it is not */
+    int64_t stuck_task;     /* the task that cannot be prepared, 0: no node fits */
     enum rollout_verdict verdict;
     bool back;        /* VERDICT_FAILED: the revision before has come back */
     bool replaced;    /* VERDICT_FAILED: a later deploy came before this one was done */

@@ -183,6 +183,16 @@ static bool is_alone(const struct waiting *w, const struct rollout *r)
     return true;
 }
 
+static bool is_excused(const struct waiting *w, const struct rollout *r)
+{
+    for (size_t i = 0; i < w->request->names_n; i++) {
+        const struct rollout *other = &w->rollouts[i];
+        if (other != r && other->starting && !other->ends && other->verdict == VERDICT_GOING)
+            return true;
+    }
+    return false;
+}
+
 static struct tally judge(struct waiting *w, const struct look *look)
 {
     struct tally tally = {0};
@@ -193,6 +203,7 @@ static struct tally judge(struct waiting *w, const struct look *look)
     for (size_t i = 0; i < w->request->names_n; i++) {
         struct rollout *r = &w->rollouts[i];
         r->alone = is_alone(w, r);
+        r->excused = is_excused(w, r);
         rollout_judge(r, find_service(look, r->name), look->tasks.tasks, look->tasks.tasks_n, now);
         add_line(&lines, str_printf("%-*s  %s", w->width, r->name, r->line));
         tally.failed += r->verdict == VERDICT_FAILED;
@@ -263,6 +274,8 @@ static int say_timeout(struct waiting *w, struct err *err)
         const struct rollout *r = &w->rollouts[i];
         if (r->verdict == VERDICT_GOING && (r->reason[0] || r->cause[0]))
             cli_warn("%s", r->reason[0] ? r->reason : r->cause);
+        if (r->verdict == VERDICT_GOING && r->culprit != 0)
+            log_tail_print(w->cli, r->culprit, r->name);
     }
     return err_set(err, ERR_TIMEOUT,
                    "timed out after %s. %s continues in the background; run 'wherry why' to see "

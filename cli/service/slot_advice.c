@@ -51,6 +51,8 @@ static bool add_of_image(struct cli *cli, const struct spec *spec, struct slot_c
 {
     cleanup_of(image_record) struct image_record image = {0};
     struct err ignored;
+    if (spec->lifecycle.fresh_volumes)
+        return true;
     if (cli_call(cli, "image.inspect", &(struct image_request){.name = spec->image}, &image,
                  &ignored) < 0)
         return false;
@@ -111,6 +113,8 @@ static void check_volumes(struct cli *cli, const char *title, const struct spec 
             is_in_tmpfs(spec, volume->target) || mounts_anonymous(spec, volume->target))
             continue;
         const struct mount_spec *mount = mount_of(spec, volume->target);
+        if (!mount && spec->lifecycle.fresh_volumes && volume->used)
+            continue; /* the node says that it keeps this one */
         if (!mount && !asked) {
             image_known = add_of_image(cli, spec, &of_image);
             asked = true;

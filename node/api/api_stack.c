@@ -28,6 +28,7 @@
 #include "node/leader/backup_plan.h"
 #include "node/leader/copies_check.h"
 #include "node/leader/foresee.h"
+#include "node/leader/kept_behaviour.h"
 #include "node/leader/pins.h"
 #include "node/leader/port_allocation.h"
 #include "node/leader/sleep_plan.h"
@@ -139,6 +140,7 @@ static struct deploying *deploying_new(struct api_call *c, struct deploy_request
     *r = (struct deploy_request){0};
     drop_macs(c->daemon->store, &w->request, &w->reply);
     stable_order(c->daemon->store, &w->request);
+    kept_behaviour_apply(c->daemon->store, &w->request, &w->reply);
     return w;
 }
 

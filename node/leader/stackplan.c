@@ -9,9 +9,11 @@
 #include "node/leader/storage_plan.h"
 #include "node/leader/survival.h"
 #include "store/level.h"
+#include "store/lifecycle.h"
 #include "store/options.h"
 #include "store/replication.h"
 #include "store/route.h"
+#include "store/sidecars.h"
 #include "store/spec_change.h"
 
 static void add(struct plan_reply *reply, const char *action, char *object, const char *node,
@@ -71,7 +73,7 @@ static void differences(const struct record_type *type, const void *a, const voi
     for (size_t i = 0; i < type->fields_n; i++) {
         const struct field *f = &type->fields[i];
         if (record_field_equal(f, a, b) || strcmp(f->name, "image_architectures") == 0 ||
-            f->type == &built_image_type)
+            f->type == &built_image_type || f->type == &lifecycle_type)
             continue;
         if (type == &spec_type && strcmp(f->name, "image_digest") == 0)
             describe_digest(a, b, out);
@@ -101,7 +103,7 @@ static bool is_named(const struct change_stack_deploy *deploy, const char *servi
  * unchanged file is no update. */
 static bool only_gains_description(const struct spec *old, const struct spec *new)
 {
-    struct spec named = *old; /* shallow */
+    struct spec named = lifecycle_adopt(old, new); /* shallow */
     if (!*str_or_empty(old->container_name))
         named.container_name = new->container_name;
     named.stops_first |= new->stops_first;
@@ -110,6 +112,17 @@ static bool only_gains_description(const struct spec *old, const struct spec *ne
         named.exposed_n = new->exposed_n;
     }
     return !record_equal(&spec_type, old, new) && record_equal(&spec_type, &named, new);
+}
+
+static bool has_changed_sidecar(const struct plan_states *states, const struct service *service)
+{
+    struct sidecars sidecars = sidecars_of(states->after, service);
+    bool found = false;
+    for (size_t i = 0; i < sidecars.n; i++)
+        found |= spec_needs_sidecar(&service->spec, sidecars.items[i].name) &&
+                 sidecars.items[i].modified_index == service->modified_index;
+    sidecars_release(&sidecars);
+    return found;
 }
 
 static void compare_service(struct plan_reply *reply, const struct change_stack_deploy *deploy,
@@ -131,6 +144,11 @@ static void compare_service(struct plan_reply *reply, const struct change_stack_
         struct spec spec = new->spec; /* borrowed */
         if (spec.restarts != old->spec.restarts)
             storage_plan_restart_causes(states, old, deploy->renew_volumes, &causes);
+        if (spec.restarts != old->spec.restarts && causes.len == 0 && spec_is_hook(&spec))
+            buf_puts(&causes, "a new run");
+        if (spec.restarts != old->spec.restarts && causes.len == 0 &&
+            has_changed_sidecar(states, new))
+            buf_puts(&causes, "a changed sidecar");
         if (causes.len > 0)
             spec.restarts = old->spec.restarts;
         differences(&spec_type, &old->spec, &spec, &changed);
@@ -154,6 +172,16 @@ static void compare_service(struct plan_reply *reply, const struct change_stack_
         return;
     }
     reply->changes = true;
+}
+
+/* Say when the hook @new runs, if the deploy gives it a revision. @old may be NULL. */
+static void describe_hook(struct plan_reply *reply, const struct service *old,
+                          const struct service *new)
+{
+    const enum hook_turn turn = new->spec.lifecycle.hook.turn;
+    if (turn != TURN_NONE && (!old || old->revision != new->revision))
+        add(reply, "hook", str_printf("%s.%s", new->stack, new->name), "",
+            turn == TURN_SKIPPED ? "does not run in this deploy" : hook_turn_names[turn]);
 }
 
 static bool has_address(const struct service *service, const struct route_spec *route)
@@ -196,6 +224,7 @@ static void compare_services(struct plan_reply *reply, struct store *old, struct
             continue;
         bool known = store_get(old, TABLE_SERVICE, services[i].id, &before) == 0;
         compare_service(reply, deploy, known ? &before : NULL, &services[i], &states);
+        describe_hook(reply, known ? &before : NULL, &services[i]);
         if (known && !services[i].removed)
             storage_plan_switches(&states, &before, &services[i], reply);
         add_addresses(reply, "serve", &services[i], NULL);

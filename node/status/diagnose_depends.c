@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "node/status/diagnose_jobs.h"
+#include "store/lifecycle.h"
 #include "store/task_standing.h"
 
 static const struct service *find_service(const struct view *view, const char *stack,
@@ -46,6 +47,10 @@ static char *check_dependency(const struct view *view, const char *stack,
     bool current = run && run->revision == on->revision;
     if (current && run->state == JOB_SUCCEEDED)
         return NULL;
+    if (!current && on->spec.lifecycle.hook.turn == TURN_SKIPPED) {
+        buf_printf(cause, "waiting for the hook %s, which was skipped", name);
+        return str_printf("deploy the stack again, or run 'wherry job run %s'", name);
+    }
     if (on->stopped) {
         buf_printf(cause, "waiting for %s, which is stopped", name);
         return str_printf("run 'wherry start %s'", name);
@@ -67,8 +72,11 @@ static char *check_dependency(const struct view *view, const char *stack,
 char *diagnose_depends(const struct view *view, const struct service *service, struct buf *cause)
 {
     char *advice = NULL;
-    for (size_t i = 0; i < service->spec.depends_on_n && !advice; i++)
-        if (!service->spec.depends_on[i].optional)
-            advice = check_dependency(view, service->stack, &service->spec.depends_on[i], cause);
+    for (size_t i = 0; i < spec_dependencies_n(&service->spec) && !advice; i++) {
+        const struct depends_spec depends = spec_dependency(&service->spec, i);
+        const bool is_hook = i >= service->spec.depends_on_n;
+        if (!depends.optional && (!is_hook || find_service(view, service->stack, depends.service)))
+            advice = check_dependency(view, service->stack, &depends, cause);
+    }
     return advice;
 }

@@ -466,7 +466,7 @@ static void get_data(struct agent *a)
         return;
     }
     cleanup_of(slot_data) struct slot_data data = {0};
-    bool foreign = find_data(a, &data) && !owns(a, &data);
+    bool foreign = gate->mounts.targets_n > 0 && find_data(a, &data) && !owns(a, &data);
     if (foreign && a->run == 0)
         take_over(a, &data);
     else

@@ -27,6 +27,7 @@ struct slot_owner slot_owner_of(const struct task *task, const struct spec *spec
     if (mode_is_job(spec->mode) || spec_is_solo(spec))
         return owner;
     owner.kept = true;
+    owner.fresh = spec->lifecycle.fresh_volumes;
     str_fill(owner.stack, sizeof(owner.stack), str_or_empty(task->stack));
     str_fill(owner.service, sizeof(owner.service), str_or_empty(task->service));
     owner.slot = mode_is_global(spec->mode) ? 0 : task->slot;
@@ -116,8 +117,9 @@ int slot_mounts_add(struct runtime *rt, const struct slot_owner *owner, struct c
         if (*str_or_empty(mount->source))
             continue;
         cleanup_free char *target = volume_target(mount->target);
+        const bool kept = owner->kept && (i < first || !owner->fresh);
         cleanup_free char *name =
-            owner->kept ? slot_owner_volume(owner, target) : own_volume(spec->id, i - first);
+            kept ? slot_owner_volume(owner, target) : own_volume(spec->id, i - first);
         free(mount->source);
         mount->source = volume_folder(rt, name);
     }
@@ -139,6 +141,12 @@ static bool is_named_after(const char *volume, const char *id)
     const char *rest = str_starts(volume, id) ? volume + strlen(id) : "";
     size_t digits = *rest == '-' ? strspn(rest + 1, "0123456789") : 0;
     return digits > 0 && (rest[1 + digits] == '\0' || rest[1 + digits] == '/');
+}
+
+/* True for a volume that container @id has for an anonymous mount of its spec. */
+static bool is_anonymous_of(const char *volume, const char *id)
+{
+    return is_named_after(volume, id) && strtoll(volume + strlen(id) + 1, NULL, 10) < OWN_FIRST;
 }
 
 /* True when @mount is in the slot volume that is known by @target, of any generation. */
@@ -182,10 +190,10 @@ int slot_mounts_read(struct runtime *rt, const struct slot_owner *owner, const c
         LIST_ADD(mounts.targets) = str_copy(bare.targets[i]);
     for (size_t i = 0; i < record.spec.mounts_n; i++) {
         const struct container_mount *mount = &record.spec.mounts[i];
-        bool own = is_named_after(volume_of(rt, mount), id);
-        mounts.has_own |= own && !owner->kept;
-        mounts.legacy |= own && owner->kept;
-        if ((own && owner->kept) || is_slot_mount(rt, owner, mount))
+        const bool legacy = owner->kept && is_anonymous_of(volume_of(rt, mount), id);
+        mounts.has_own |= !legacy && is_named_after(volume_of(rt, mount), id);
+        mounts.legacy |= legacy;
+        if (legacy || is_slot_mount(rt, owner, mount))
             LIST_ADD(mounts.targets) = volume_target(mount->target);
     }
     *ret_mounts = mounts;
@@ -243,7 +251,7 @@ static int rescue(struct runtime *rt, const struct slot_owner *owner, const char
         const struct container_mount *mount = &spec->mounts[i];
         cleanup_free char *target = volume_target(mount->target);
         cleanup_free char *name = slot_owner_volume(owner, target);
-        if (is_named_after(volume_of(rt, mount), id))
+        if (is_anonymous_of(volume_of(rt, mount), id))
             rv = volume_adopt_directory(rt, mount->source, name, err);
     }
     return rv < 0 ? err_wrap(err, "move its data into a volume") : 0;
@@ -269,7 +277,7 @@ int slot_mounts_rescue(struct runtime *rt, const struct slot_owner *owner, const
         return err_set_from(err, &why, rv, "%s", why.msg);
     bool legacy = bare.targets_n > 0;
     for (size_t i = 0; i < record.spec.mounts_n; i++)
-        legacy |= is_named_after(volume_of(rt, &record.spec.mounts[i]), id);
+        legacy |= is_anonymous_of(volume_of(rt, &record.spec.mounts[i]), id);
     if (!legacy)
         return 0;
     /* The note only helps after a crash; a full disk must not keep the data from being renamed. */

@@ -4,7 +4,8 @@
  *
  * An image's VOLUME gets a volume unless a mount covers it, also one further up: that already holds
  * the data. Jobs and single containers have no slot to keep anything for, so their volumes are
- * named after the container and removed with it.
+ * named after the container and removed with it. So are the VOLUMEs of a service that asks for
+ * fresh ones.
  *
  * Releases up to 0.9.0 left a VOLUME in the writable layer and named anonymous volumes after the
  * task. Such a "legacy" container runs on as it is, and its data is rescued when it is removed.
@@ -24,6 +25,7 @@ struct runtime;
 /* Whose volumes they are. Zeroed: the container's own. */
 struct slot_owner {
     bool kept;
+    bool fresh; /* those of the image's VOLUMEs are the container's own all the same */
     char stack[64];
     char service[64];
     int64_t slot; /* 0: of a global service */

@@ -21,19 +21,26 @@ static uint32_t hash_of(const char *text)
     return hash;
 }
 
-char *container_hostname(const struct spec *spec, const struct task *task)
+char *container_task_name(const struct spec *spec, const struct task *task)
 {
     const char *service = str_or_empty(task->service);
-    char end[48];
     if (spec->stateful.on)
         return stateful_hostname(spec, service, task->slot);
-    if (*str_or_empty(spec->hostname))
+    if (*str_or_empty(spec->hostname) && !spec->lifecycle.unique_names)
         return str_copy(spec->hostname);
-    int len = snprintf(end, sizeof(end), "-%lld", (long long)task->slot);
-    if (strlen(service) + (size_t)len <= HOSTNAME_LONGEST)
-        return str_printf("%s%s", service, end);
-    len = snprintf(end, sizeof(end), "-%08x-%lld", hash_of(service), (long long)task->slot);
-    return str_printf("%.*s%s", HOSTNAME_LONGEST - len, service, end);
+    cleanup_free char *number = spec->lifecycle.unique_names
+                                    ? str_printf("-%" PRId64 "-t%" PRId64, task->slot, task->id)
+                                    : str_printf("-%" PRId64, task->slot);
+    if (strlen(service) + strlen(number) <= HOSTNAME_LONGEST)
+        return str_printf("%s%s", service, number);
+    cleanup_free char *end = str_printf("-%08x%s", hash_of(service), number);
+    return str_printf("%.*s%s", HOSTNAME_LONGEST - (int)strlen(end), service, end);
+}
+
+char *container_hostname(const struct spec *spec, const struct task *task)
+{
+    return *str_or_empty(spec->hostname) && !spec->stateful.on ? str_copy(spec->hostname)
+                                                               : container_task_name(spec, task);
 }
 
 const char *container_image(const struct spec *spec)

@@ -43,6 +43,10 @@ void task_container(const struct container_of *from, struct container_spec *ret_
  * is too long for that, it begins as the name and stays the same and its own. The caller frees. */
 char *container_hostname(const struct spec *spec, const struct task *task);
 
+/* Return $(task.name) as a new string. It is the host name, but with lifecycle.unique_names it is
+ * "web-1-t42" even if the spec has a hostname. */
+char *container_task_name(const struct spec *spec, const struct task *task);
+
 /* The name its image is fetched and found by: with the digest where the deploy found one. */
 const char *container_image(const struct spec *spec);
 

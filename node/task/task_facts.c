@@ -22,7 +22,7 @@ void task_facts_of(const struct task_place *place, struct task_facts *ret_facts)
 {
     const struct task *owner = place->owner;
     struct task_facts facts = {0};
-    add(&facts, "task.name", container_hostname(place->owner_spec, owner));
+    add(&facts, "task.name", container_task_name(place->owner_spec, owner));
     add(&facts, "task.slot", str_printf("%" PRId64, owner->slot));
     add(&facts, "task.index",
         str_printf("%" PRId64, place->owner_spec->stateful.first + owner->slot - 1));

@@ -163,7 +163,8 @@ bool service_revise_among(struct apply *apply, struct service *service, const st
             service->spec.replicas == spec->replicas)
             apply_event(apply, "service", title, "container_name changed");
         else if (service->spec.replicas == spec->replicas &&
-                 service->spec.exposed_n + spec->exposed_n > 0)
+                 (service->spec.exposed_n + spec->exposed_n > 0 ||
+                  !record_equal(&lifecycle_type, &service->spec.lifecycle, &spec->lifecycle)))
             apply_event(apply, "service", title, "settings changed");
         else
             apply_event(apply, "service", title, "scaled from %" PRId64 " to %" PRId64,

@@ -12,9 +12,11 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/apply/apply_sidecars.h"
+#include "store/apply/deploy_hooks.h"
 #include "store/apply/route_weights.h"
 #include "store/egress.h"
 #include "store/level.h"
+#include "store/lifecycle.h"
 #include "store/route.h"
 #include "store/sidecars.h"
 #include "store/spec_change.h"
@@ -69,9 +71,10 @@ static bool keep_generated_secrets(struct apply *apply, const struct service *se
     return true;
 }
 
-/* *@keeps_secrets is keep_generated_secrets()'s @always, and then its result. */
+/* *@keeps_secrets is keep_generated_secrets()'s @always, and then its result. With @renews, the
+ * tasks are replaced even if the revision asks for the same ones. */
 static int roll_back(struct apply *apply, struct service *service, int64_t revision,
-                     const char *message, bool *keeps_secrets, struct err *err)
+                     const char *message, bool renews, bool *keeps_secrets, struct err *err)
 {
     cleanup_of(spec) struct spec spec = {0};
     int rv = revision_spec(apply, service, revision, &spec, err);
@@ -81,7 +84,9 @@ static int roll_back(struct apply *apply, struct service *service, int64_t revis
     cleanup_free char *title = service_title(service);
     spec.replicas = service->spec.replicas;
     autoscale_keep_count(apply, service, &spec);
-    spec.restarts = service->spec.restarts;
+    spec.restarts = service->spec.restarts + (renews && !spec_replaces(&service->spec, &spec));
+    while (spec.lifecycle.awaited_hooks_n > 0) /* they belong to a deploy that is over */
+        free(spec.lifecycle.awaited_hooks[--spec.lifecycle.awaited_hooks_n]);
     /* Like the count, it says how the service is scaled now. */
     spec.sidecar = service->spec.sidecar && str_equal(spec.network_of, service->spec.network_of) &&
                    !*str_or_empty(spec.network_stack);
@@ -118,20 +123,30 @@ int service_roll_back(struct apply *apply, struct service *service, int64_t revi
 {
     struct sidecars sidecars = sidecars_of(apply->store, service);
     cleanup_free int64_t *revisions = mem_alloc(sidecars.n, sizeof(*revisions));
-    for (size_t i = 0; i < sidecars.n; i++)
-        revisions[i] = sidecar_revision_with(apply->store, &sidecars.items[i], service, revision);
+    bool renews = false;
+    for (size_t i = 0; i < sidecars.n; i++) {
+        const struct service *sidecar = &sidecars.items[i];
+        cleanup_of(spec) struct spec spec = {0};
+        struct err ignored;
+        revisions[i] = sidecar_revision_with(apply->store, sidecar, service, revision);
+        renews |= spec_needs_sidecar(&service->spec, sidecar->name) &&
+                  revision_spec(apply, sidecar, revisions[i], &spec, &ignored) == 0 &&
+                  spec_replaces(&sidecar->spec, &spec);
+    }
     bool keeps_secrets = false;
-    int rv = roll_back(apply, service, revision, message, &keeps_secrets, err);
+    int rv = roll_back(apply, service, revision, message, renews, &keeps_secrets, err);
     for (size_t i = 0; i < sidecars.n && rv == 0; i++) {
         bool keeps = keeps_secrets;
         struct err why = {0};
         if (revisions[i] != 0 &&
-            roll_back(apply, &sidecars.items[i], revisions[i], message, &keeps, &why) < 0 &&
+            roll_back(apply, &sidecars.items[i], revisions[i], message, false, &keeps, &why) < 0 &&
             why.reason != REASON_REVISION_IS_CURRENT)
             rv = err_set_from(err, &why, why.code, "%s", why.msg);
     }
     if (rv == 0) /* the revision may have other limits for autoscaling */
         sidecars_follow_count(apply, service);
+    if (rv == 0)
+        deploy_hooks_on_rollback(apply, service);
     sidecars_release(&sidecars);
     return rv;
 }

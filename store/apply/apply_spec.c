@@ -8,6 +8,7 @@
 #include "base/netip.h"
 #include "store/apply/apply_offsite.h"
 #include "store/health_check.h"
+#include "store/lifecycle.h"
 #include "store/options.h"
 #include "store/route.h"
 #include "store/secret_variable.h"
@@ -171,6 +172,7 @@ static int check_numbers(const struct spec *spec, const char *object, struct err
         {"the number of pre_stop hooks", (int64_t)spec->pre_stop_n, HOOKS_MAX},
         {"stop_grace_period", spec->stop_grace_ms, DURATION_MS_MAX},
         {"restart_policy.delay", spec->restart.delay_ms, DURATION_MS_MAX},
+        {"x-wherry.backoff.max", spec->restart.max_delay_ms, DURATION_MS_MAX},
         {"restart_policy.max_attempts", spec->restart.max_attempts, COUNT_MAX},
         {"restart_policy.window", spec->restart.window_ms, DURATION_MS_MAX},
         {"healthcheck.interval", spec->health.interval_ms, DURATION_MS_MAX},
@@ -319,10 +321,10 @@ static int check_job(const struct spec *spec, const char *object, struct err *er
 int spec_validate(const struct spec *spec, const char *object, struct err *err)
 {
     int (*const checks[])(const struct spec *, const char *, struct err *) = {
-        check_strings,     check_numbers,  check_ports,         check_mounts,
-        check_networks,    check_contents, check_job,           health_checks_validate,
-        check_resources,   check_single,   sleep_spec_validate, check_addresses,
-        check_constraints,
+        check_strings,     check_numbers,      check_ports,         check_mounts,
+        check_networks,    check_contents,     check_job,           health_checks_validate,
+        check_resources,   check_single,       sleep_spec_validate, check_addresses,
+        check_constraints, lifecycle_validate,
     };
     for (size_t i = 0; i < ARRAY_SIZE(checks); i++) {
         int rv = checks[i](spec, object, err);

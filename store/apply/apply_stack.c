@@ -14,11 +14,13 @@
 #include "store/apply/apply_offsite.h"
 #include "store/apply/apply_replication.h"
 #include "store/apply/apply_sidecars.h"
+#include "store/apply/deploy_hooks.h"
 #include "store/apply/route_weights.h"
 #include "store/apply/storage_marks.h"
 #include "store/apply/volume_remounts.h"
 #include "store/egress.h"
 #include "store/level.h"
+#include "store/lifecycle.h"
 #include "store/route.h"
 #include "store/sidecars.h"
 #include "store/spec_change.h"
@@ -49,6 +51,7 @@ struct deploy {
      * written once, with them. */
     bool write_late;
     struct volume_remounts remounts;
+    struct deploy_service *hooked; /* in place of the change's services if it has hooks, or NULL */
 };
 
 /* --- the change itself --------------------------------------------------------------------- */
@@ -331,10 +334,25 @@ static int check_numbering(const struct service *service, const struct spec *spe
                    object, spec->stateful.first, old->first);
 }
 
+/* True when the deploy replaces a sidecar without which the tasks of @spec do not work. */
+static bool replaces_needed_sidecar(const struct deploy *deploy, const struct spec *spec)
+{
+    if (spec->lifecycle.early_sidecars_n + spec->lifecycle.ready_with_n == 0)
+        return false;
+    for (size_t i = 0; i < deploy->change->services_n; i++) {
+        const struct deploy_service *given = &deploy->change->services[i];
+        if (spec_needs_sidecar(spec, given->name) &&
+            (deploy->places[i] == NOT_THERE ||
+             spec_replaces(&deploy->services[deploy->places[i]].spec, &given->spec)))
+            return true;
+    }
+    return false;
+}
+
 /* Service @at of the change. */
 static int deploy_service(struct deploy *deploy, size_t at, struct err *err)
 {
-    const struct deploy_service *given = &deploy->change->services[at];
+    const struct deploy_service *given = &(deploy->hooked ?: deploy->change->services)[at];
     cleanup_free char *title = joined(deploy->stack.name, '.', given->name);
     cleanup_free char *object = joined("service", ' ', title);
     if (spec_is_solo(&given->spec))
@@ -366,6 +384,9 @@ static int deploy_service(struct deploy *deploy, size_t at, struct err *err)
         spec.restarts =
             service->spec.restarts + (renews || volume_remounts_affect(&deploy->remounts, &spec) ||
                                       service_has_replaced_storage(deploy->apply, service));
+        spec.restarts += deploy->hooked ? given->spec.restarts : 0;
+        spec.restarts +=
+            replaces_needed_sidecar(deploy, &spec) && !spec_replaces(&service->spec, &spec);
         deploy->renewed[service - deploy->services] =
             service->removed || spec_change_at(store_level(deploy->apply->store), &service->spec,
                                                &spec) == SPEC_REPLACE;
@@ -447,6 +468,7 @@ static int deploy_services(struct deploy *deploy, struct err *err)
     deploy->touched = mem_alloc(most, sizeof(bool));
     deploy->renewed = mem_alloc(most, sizeof(bool));
     find_places(deploy);
+    deploy->hooked = deploy_hooks_order(deploy->apply, change, deploy->services, deploy->old_n);
     deploy->fixed_first = store_level(deploy->apply->store) > LEVEL_FIRST;
     deploy->write_late = deploy->fixed_first && deploy->old_n == 0;
     int rv = deploy_given(deploy, false, err);
@@ -481,6 +503,8 @@ int apply_stack_deploy(struct apply *apply, const struct change_stack_deploy *ch
     int64_t first_new_id = apply->store->meta.last_id + 1;
     int rv = check_names(&deploy, err);
     if (rv == 0)
+        rv = deploy_hooks_check(change, err);
+    if (rv == 0)
         rv = deploy_stack(&deploy, err);
     if (rv == 0)
         rv = git_on_deploy(apply, change, err);
@@ -495,6 +519,7 @@ int apply_stack_deploy(struct apply *apply, const struct change_stack_deploy *ch
     if (rv == 0)
         offsite_restores_on_deploy(apply, change->name);
     record_free_list(&service_type, deploy.services, deploy.services_n);
+    record_free_list(&deploy_service_type, deploy.hooked, deploy.hooked ? change->services_n : 0);
     free(deploy.names);
     free(deploy.places);
     free(deploy.touched);

@@ -389,6 +389,11 @@ void compose_settle_deploy(struct reader *r, struct compose_draft *draft)
     settle_resources(r, draft);
     compose_settle_job(r, draft);
     compose_settle_health(r, draft);
+    struct restart_policy *restart = &draft->service->spec.restart;
+    if (restart->max_delay_ms != 0) { /* x-wherry.backoff */
+        draft->policy.delay_ms = restart->delay_ms;
+        draft->policy.max_delay_ms = restart->max_delay_ms;
+    }
     if (draft->restart_policy)
-        draft->service->spec.restart = draft->policy;
+        *restart = draft->policy;
 }

@@ -122,6 +122,10 @@ static void rename_service(struct reader *r, const struct compose_draft *draft)
         replace(&spec->partner, written, service->name);
         for (size_t k = 0; k < spec->depends_on_n; k++)
             replace(&spec->depends_on[k].service, written, service->name);
+        for (size_t k = 0; k < spec->lifecycle.early_sidecars_n; k++)
+            replace(&spec->lifecycle.early_sidecars[k].service, written, service->name);
+        for (size_t k = 0; k < spec->lifecycle.ready_with_n; k++)
+            replace(&spec->lifecycle.ready_with[k], written, service->name);
     }
 }
 

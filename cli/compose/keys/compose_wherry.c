@@ -6,6 +6,7 @@
 #include "cli/compose/keys/compose_autoscale.h"
 #include "cli/compose/keys/compose_backup.h"
 #include "cli/compose/keys/compose_egress.h"
+#include "cli/compose/keys/compose_lifecycle.h"
 #include "cli/compose/keys/compose_pod.h"
 #include "cli/compose/keys/compose_probes.h"
 #include "cli/compose/keys/compose_service_names.h"
@@ -151,6 +152,15 @@ static const struct compose_key keys[] = {
     {"startup", .read = compose_read_startup},
     {"stateful", .read = compose_read_stateful},
     {"sidecar", IN_SPEC(sidecar, VALUE_BOOL)},
+    {"start-after", .read = compose_read_start_after},
+    {"ready-with", .read = compose_read_ready_with},
+    {"patient", IN_SPEC(lifecycle.patient, VALUE_BOOL)},
+    {"fresh-volumes", IN_SPEC(lifecycle.fresh_volumes, VALUE_BOOL)},
+    {"unique-names", IN_SPEC(lifecycle.unique_names, VALUE_BOOL)},
+    {"backoff", .read = compose_read_backoff},
+    {"hook", .read = compose_read_deploy_hook},
+    {"hook-weight", IN_SPEC(lifecycle.hook.weight, VALUE_NUMBER), .min = INT32_MIN,
+     .max = INT32_MAX},
     {"expand", IN_SPEC(expand, VALUE_BOOL)},
     {"on-unhealthy", IN_SPEC(health.on_unhealthy, VALUE_CHOICE), .names = unhealthy_action_names},
     {"schedule", .read = compose_read_schedule},

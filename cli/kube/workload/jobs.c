@@ -5,8 +5,13 @@
 #include "base/base.h"
 #include "cli/compose/schedule_never.h"
 
+#include <sys/param.h>
+
 enum {
     BACKOFF_LIMIT = 6,
+    BACKOFF_FIRST_SECONDS = 10,
+    BACKOFF_JOB_SECONDS = 360, /* the longest delay of the Job controller */
+    BACKOFF_POD_SECONDS = 300, /* that of the kubelet */
     ATTEMPTS_MAX = 1000000,
     HISTORY_MAX = 100,
     CATCH_UP_SECONDS = 24 * 3600, /* Kubernetes has no limit by default */
@@ -33,6 +38,12 @@ static void put_retries(struct workload *w, int64_t limit)
 {
     struct yaml *policy = kube_put_map(w->k, w->pod->service, "deploy.restart_policy", NULL);
     kube_put_text(w->k, policy, "condition", NULL, limit == 0 ? "none" : "on-failure");
+    if (limit != 0) {
+        struct yaml *backoff = kube_put_map(w->k, w->pod->service, "x-wherry.backoff", NULL);
+        workload_put_seconds(w->k, backoff, "first", NULL, BACKOFF_FIRST_SECONDS);
+        workload_put_seconds(w->k, backoff, "max", NULL,
+                             is_pod(w) ? BACKOFF_POD_SECONDS : BACKOFF_JOB_SECONDS);
+    }
     if (limit <= 0 || limit > ATTEMPTS_MAX)
         return;
     kube_put_int(w->k, policy, "max_attempts", NULL, limit);
@@ -135,12 +146,30 @@ static const char *annotation(const struct workload *w, const char *key)
     return str_or_empty(workload_peek(metadata ? yaml_get(metadata, "annotations") : NULL, key));
 }
 
-/* Only these can do without the chart's other workloads: a pre-upgrade hook may need its database.
- */
+static bool runs_at_deploy(const struct workload *w)
+{
+    return w->mode == WORKLOAD_JOB && !kube_peek(w->pod->service, "x-wherry.schedule");
+}
+
+static void translate_moments(const struct workload *w)
+{
+    static const char *const moments[] = {"pre-install", "post-install", "pre-upgrade",
+                                          "post-upgrade"};
+    struct kube *k = w->k;
+    const long weight = strtol(annotation(w, "helm.sh/hook-weight"), NULL, 10);
+    for (size_t i = 0; i < ARRAY_SIZE(moments); i++)
+        if (strstr(annotation(w, "helm.sh/hook"), moments[i]) &&
+            (runs_at_deploy(w) || str_starts(moments[i], "pre-")))
+            kube_add_text(k, kube_put_list(k, w->pod->service, "x-wherry.hook", NULL), NULL,
+                          moments[i]);
+    if (weight != 0 && kube_peek(w->pod->service, "x-wherry.hook"))
+        kube_put_int(k, w->pod->service, "x-wherry.hook-weight", NULL,
+                     MAX(INT32_MIN, MIN(weight, INT32_MAX)));
+}
+
 static bool is_install_hook(const struct workload *w)
 {
-    return w->mode == WORKLOAD_JOB && !kube_peek(w->pod->service, "x-wherry.schedule") &&
-           strstr(annotation(w, "helm.sh/hook"), "pre-install");
+    return runs_at_deploy(w) && strstr(annotation(w, "helm.sh/hook"), "pre-install");
 }
 
 /* Helm runs hooks by weight, and then by name. */
@@ -157,6 +186,7 @@ void jobs_order_hooks(struct workloads *all)
     size_t hooks_n = 0;
     for (size_t i = 0; i < all->items_n; i++) {
         const struct workload *hook = all->items[i];
+        translate_moments(hook);
         if (!is_install_hook(hook))
             continue;
         if (++hooks_n > POD_CONTAINERS_MAX) {

@@ -61,6 +61,7 @@ static void place_sidecar(struct kube_container *c)
                                       kube_printf(k, "%s_%s", pod->name, c->name));
     c->service = kube_put_key_map(k, kube_put_map(k, k->compose, "services", NULL), name, c->spec);
     c->options = c->service;
+    c->service_name = name;
     LIST_ADD(pod->sidecars) = c->service;
 }
 
@@ -93,19 +94,15 @@ static void add_init_containers(struct workload *w)
     static const char *const policies[] = {"Never", "OnFailure", "Always", NULL};
     struct kube *k = w->k;
     const struct yaml *list = workload_list(k, w->pod->spec, "initContainers", POD_CONTAINERS_MAX);
-    const char *sidecar = NULL;
     for (size_t i = 0; i < kube_count(list); i++) {
         const struct yaml *spec = workload_item(k, list, i);
         if (!spec)
             continue;
         const bool stays = kube_choice(k, spec, "restartPolicy", policies, 0) == 2;
-        if (!stays && sidecar)
-            kube_warn(k, spec, "runs before the sidecar '%.63s' starts, so it cannot use that",
-                      steal(&sidecar));
-        if (stays)
-            sidecar = workload_peek(spec, "name");
         add_container(w, spec, stays ? ROLE_SIDECAR : ROLE_INIT);
     }
+    for (size_t i = 0; i < w->containers_n; i++)
+        w->containers[i]->is_early = w->containers[i]->role == ROLE_SIDECAR;
 }
 
 static void add_containers(struct workload *w)
@@ -165,6 +162,11 @@ static void translate_service(struct kube_container *c)
         kube_put_bool(k, c->service, "stdin_open", NULL, true);
     if (kube_bool(k, c->spec, "tty", false))
         kube_put_bool(k, c->service, "tty", NULL, true);
+    kube_put_bool(k, c->service, "x-wherry.patient", NULL, true);
+    if (c->workload->mode != WORKLOAD_JOB) {
+        kube_put_text(k, c->service, "restart", NULL, "always");
+        kube_put_bool(k, c->service, "x-wherry.fresh-volumes", NULL, true);
+    }
     probes_translate(c);
 }
 
@@ -224,6 +226,35 @@ static void check_pull_secrets(struct workload *w)
               "is ignored: if an image is private, run 'wherry registry login REGISTRY' once");
 }
 
+static void order_sidecars(struct workload *w)
+{
+    struct kube *k = w->k;
+    struct yaml *main = w->pod->service;
+    int64_t steps = 0;
+    for (size_t i = 0; i < w->containers_n; i++) {
+        const struct kube_container *c = w->containers[i];
+        steps += c->role == ROLE_INIT;
+        if (c->role != ROLE_SIDECAR)
+            continue;
+        if (!w->pod->host_network && kube_peek(c->service, "x-wherry.readiness"))
+            kube_add_text(k, kube_put_list(k, main, "x-wherry.ready-with", NULL), c->spec,
+                          c->service_name);
+        if (!c->is_early)
+            continue;
+        if (w->pod->host_network ||
+            str_starts(str_or_empty(workload_peek(c->service, "pid")), "service:")) {
+            kube_warn(k, c->spec,
+                      "does not start before the other containers, or stop after them, "
+                      "in a pod with hostNetwork or shareProcessNamespace");
+            continue;
+        }
+        struct yaml *entry =
+            kube_add_map(k, kube_put_list(k, main, "x-wherry.start-after", NULL), c->spec);
+        kube_put_text(k, entry, "service", NULL, c->service_name);
+        kube_put_int(k, entry, "after-steps", NULL, steps);
+    }
+}
+
 void pod_translate(struct workload *w)
 {
     struct kube *k = w->k;
@@ -243,6 +274,7 @@ void pod_translate(struct workload *w)
         translate_container(w->containers[i]);
     mounts_finish(w);
     pod_translate_network(w);
+    order_sidecars(w);
     placement_translate(w);
     check_pull_secrets(w);
     kube_accept(k, spec, "enableServiceLinks");

@@ -61,6 +61,8 @@ static void translate_hostname(struct workload *w)
     const char *subdomain = str_or_empty(kube_text(k, pod->spec, "subdomain"));
     if (!pod->subdomain && *subdomain)
         pod->subdomain = subdomain;
+    if (w->mode != WORKLOAD_STATEFUL && !w->indexed && !str_equal(w->object->kind, "Pod"))
+        kube_put_bool(k, pod->service, "x-wherry.unique-names", NULL, true);
     if (pod->host_network)
         return;
     const char *name = *given && w->mode != WORKLOAD_STATEFUL ? given : NULL;

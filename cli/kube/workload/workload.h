@@ -76,7 +76,9 @@ struct kube_container {
     struct yaml *service; /* its Compose service, or its entry of pre_start */
     struct yaml *options; /* the same, but for an init container that entry's x-wherry */
     struct variables *variables;
-    bool expands; /* it has a value that only its node knows */
+    const char *service_name; /* of a sidecar */
+    bool is_early;            /* a sidecar among the init containers */
+    bool expands;             /* it has a value that only its node knows */
     size_t files_n;
 };
 
@@ -121,7 +123,8 @@ void controller_translate(struct workload *w);
 void job_read_count(struct workload *w);
 void job_translate(struct workload *w);
 
-/* Have all other workloads wait for the jobs that are Helm's pre-install hooks. */
+/* Translate Helm's hooks. The other workloads also get the pre-install hooks as depends_on, which
+ * is all the order that a cluster with nodes of release 0.10.0 knows. */
 void jobs_order_hooks(struct workloads *all);
 
 /* autoscaler.c: apply the HorizontalPodAutoscaler @object to its workload. */

@@ -54,7 +54,7 @@ x-base: &base
   volumes: ["$LOG:/log"]
   command: sh -c 'echo >>/log/$$NAME; touch /tmp/$$(wc -l </log/$$NAME); until rm /log/$$NAME.exit 2>/dev/null; do sleep 0.2; done; exit $$STATUS'
 services:
-  default: {<<: *base, environment: {NAME: default, STATUS: 0}}
+  default: {<<: *base, environment: {NAME: default, STATUS: 0}, expose: [80]}
   never: {<<: *base, environment: {NAME: never, STATUS: 5}, restart: "no"}
   always: {<<: *base, environment: {NAME: always, STATUS: 0}, restart: always}
   succeeds: {<<: *base, environment: {NAME: succeeds, STATUS: 0}, restart: on-failure}

@@ -67,8 +67,28 @@ test_case "it deploys from standard input" w 1 deploy -f - shop <"$manifests"
 test_case "the init containers ran in order, before the sidecar" wait_for 30 "the page" page_is_at 127.0.0.1:8080
 test_case "the Service's port leads to the target port" wait_for 30 "the page" page_is_at front.store.svc.cluster.local
 test_case "new files belong to the fsGroup" [ "$(in_sidecar stat -c %u:%g /page/index.html)" = 1000:2000 ]
-test_case "the sidecar has the pod's hostname" [ "$(in_sidecar hostname)" = web-1 ]
+test_case "the sidecar has the pod's hostname" [ "$(in_sidecar hostname | sed 's/-t[0-9]*$/-ID/')" = web-1-ID ]
 test_case "a probe runs as the pod's user, with its groups" [ "$(w 1 exec shop.web cat /tmp/probe)" = "1000 0 2000" ]
 test_case "inspect does not show the Secret" hides_the_secret
 test_case "the output of convert plans as nothing to do" converts_to_the_same "$manifests" shop
+
+# deploys_site RELEASE: its image has its files in a VOLUME.
+deploys_site() {
+    mkdir -p site && echo "$1" >site/release &&
+        printf 'FROM demo/busybox:1\nCOPY release /www/\nVOLUME /www\n' >site/Dockerfile &&
+        w 1 build -t "demo/site:$1" site && w 1 deploy -f - site <<YAML
+apiVersion: v1
+kind: Pod
+metadata: {name: web}
+spec:
+  terminationGracePeriodSeconds: 0
+  containers: [{name: web, image: "demo/site:$1", command: [sleep, "9999"], securityContext: {readOnlyRootFilesystem: true}}]
+YAML
+}
+has_release() { deploys_site "$1" && [ "$(w 1 exec site.web sh -c 'mkdir /www/new && cat /www/release')" = "$1" ]; }
+has_one_volume() { [ "$(find "$LAB_DATA/1/volumes" -name release | wc -l)" = 1 ]; }
+
+test_case "an image's VOLUME is writable" has_release 1
+test_case "it is new in each task" has_release 2
+test_case "and is removed with its task" wait_for 30 "the removal" has_one_volume
 finish

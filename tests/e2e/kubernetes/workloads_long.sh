@@ -122,7 +122,7 @@ test_case "its files have their mode" prints ran web /usr/run.sh
 test_case "a subPath is one file" prints first web 'cat /etc/motd'
 test_case "a Secret's file belongs to the fsGroup" prints "440 2002 correct-horse" web 'echo $(stat -c "%a %g" /run/login/db/pw) $(cat /run/login/db/pw)'
 test_case "and so do new files in a claim" prints "1001 2002" web 'echo kept >/data/note && stat -c "%u %g" /data/note'
-test_case "the sidecar sees the init container's file" wait_for 60 "the sidecar" prints web-1 web_side 'cat /work/by'
+test_case "the sidecar sees the init container's file" wait_for 60 "the sidecar" prints web-1 web_side 'cut -d- -f1,2 /work/by'
 test_case "and reaches the main container on loopback" prints first web_side 'wget -qO- 127.0.0.1:8080/index.html'
 test_case "each replica has its own name and volume" prints "db-1 db-1.peers.default.svc.cluster.local" db.2 'echo $(cat /data/runs) $(hostname -f)'
 indexes() { [ "$(w 1 logs app.count | grep -o 'index=.*' | sort | xargs)" = "index=0 index=1" ]; }

@@ -42,7 +42,7 @@ quick='interval: 2s, timeout: 20s, retries: 2'
 # --- the table ------------------------------------------------------------------------------------
 
 broken exits failing 'exited with code 3.* -> see .wherry logs app.exits.1' "$(sh 'exit 3')"
-broken no-daemon failing 'exited with code 0.*stay in the foreground' 'command: ["true"]'
+broken no-daemon failing 'exited with code 0.*stay in the foreground' 'restart: always, command: ["true"]'
 broken slow-crash failing 'exited with code 1 \([0-9]+ times' "$(sh 'sleep 12; exit 1')"
 broken segfault failing 'segmentation fault' "$(sh 'timeout -s SEGV 5 sleep 9; exit $$?')"
 broken oom failing 'out of memory.* -> raise its memory limit' "mem_limit: 16m, $(sh 'sleep 12; exec tail /dev/zero')"

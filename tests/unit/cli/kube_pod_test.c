@@ -224,10 +224,10 @@ static void what_differs_is_said(void **state)
 {
     (void)state;
     static const struct kube_case cases[] = {
-        {POD("initContainers: [{name: a, image: 'i:1', restartPolicy: Always}, {name: b, image: "
-             "'i:1'}],",
+        {POD("shareProcessNamespace: true, initContainers: [{name: a, image: 'i:1', restartPolicy: "
+             "Always}],",
              ""),
-         "runs before the sidecar 'a' starts"},
+         "does not start before the other containers"},
         {POD("imagePullSecrets: [{name: s}],", ""), "wherry registry login"},
         {POD("tolerations: [{operator: Exists}],", ""), "tolerations"},
         {CONTAINER("lifecycle: {preStop: {httpGet: {port: 80}}}"), "a hook can only run a command"},

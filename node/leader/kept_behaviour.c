@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/leader/kept_behaviour.h"
+
+#include "base/base.h"
+#include "base/fileset.h"
+#include "cluster/api/api.h"
+#include "store/host_path.h"
+#include "store/level.h"
+#include "store/lifecycle.h"
+#include "store/per_replica.h"
+#include "store/slot_data.h"
+#include "store/storage.h"
+#include "store/store.h"
+
+static bool is_mounted(const struct spec *spec, const char *path)
+{
+    bool found = false;
+    for (size_t i = 0; i < spec->mounts_n && !found; i++) {
+        cleanup_free char *target = host_path_clean(str_or_empty(spec->mounts[i].target));
+        found = spec->mounts[i].step == 0 && fileset_below(path, target);
+    }
+    return found;
+}
+
+/* A path at which @service has data in a volume that its file does not mention, or NULL. */
+static const char *find_image_volume(const struct slot_data *rows, size_t n, const char *stack,
+                                     const struct deploy_spec *service)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (!str_equal(rows[i].stack, stack) || !str_equal(rows[i].service, service->name) ||
+            !slot_data_is_used(&rows[i]))
+            continue;
+        for (size_t k = 0; k < rows[i].current.targets_n; k++) {
+            const char *target = rows[i].current.targets[k];
+            if (!per_replica_is_target(target) && !is_mounted(&service->spec, target))
+                return target;
+        }
+    }
+    return NULL;
+}
+
+static void drop_all(struct deploy_request *deploy, struct deploy_reply *reply)
+{
+    for (size_t i = 0; i < deploy->services_n; i++) {
+        struct spec *spec = &deploy->services[i].spec;
+        if (spec_is_hook(spec) || spec->lifecycle.early_sidecars_n > 0)
+            LIST_ADD(reply->warnings) = str_printf(
+                "%s: the order of hooks and sidecars applies only once all nodes are upgraded",
+                str_or_empty(deploy->services[i].name));
+        lifecycle_drop(spec);
+    }
+}
+
+void kept_behaviour_apply(struct store *store, struct deploy_request *deploy,
+                          struct deploy_reply *reply)
+{
+    struct slot_data *rows;
+    size_t n;
+    if (store_level(store) < LIFECYCLE_LEVEL) {
+        drop_all(deploy, reply);
+        return;
+    }
+    store_list(store, TABLE_SLOT_DATA, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < deploy->services_n; i++) {
+        struct deploy_spec *given = &deploy->services[i];
+        struct lifecycle *life = &given->spec.lifecycle;
+        cleanup_of(service) struct service old = {0};
+        const bool known =
+            store_find_service(store, deploy->name, given->name, &old) == 0 && !old.removed;
+        /* One whose file had another policy until now does not rely on restarts. */
+        if (known && !old.spec.restart.implicit && old.spec.restart.condition == RESTART_ANY)
+            given->spec.restart.implicit = false;
+        if (deploy->renew_volumes)
+            continue;
+        const char *path = life->fresh_volumes && !old.spec.lifecycle.fresh_volumes
+                               ? find_image_volume(rows, n, deploy->name, given)
+                               : NULL;
+        if (path) {
+            life->fresh_volumes = false;
+            LIST_ADD(reply->warnings) = str_printf(
+                "%s.%s keeps its volume at %s, which has data from an earlier deploy and hides the "
+                "files of newer images; to give each task a new one, deploy once with "
+                "--renew-anon-volumes",
+                deploy->name, given->name, path);
+        }
+        if (path || (known && !mode_is_job(old.spec.mode) && spec_writes_storage(&old.spec) &&
+                     given->spec.update.order == ORDER_STOP_FIRST))
+            life->unique_names &= old.spec.lifecycle.unique_names;
+    }
+    record_free_list(&slot_data_type, rows, n);
+}
