@@ -286,7 +286,8 @@ static bool is_idle(const struct service_info *s)
 
 static bool is_rolling(const struct service_info *s)
 {
-    return str_equal(s->rollout, "updating") || str_equal(s->rollout, "rolling back");
+    return str_equal(s->rollout, rollout_state_names[ROLLOUT_UPDATING]) ||
+           str_equal(s->rollout, rollout_state_names[ROLLOUT_ROLLING_BACK]);
 }
 
 /* A first deploy has no rollout that could fail. */

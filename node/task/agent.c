@@ -404,8 +404,9 @@ static bool waits_at(struct agent *a, enum gate_stage stage)
         a->attempts = a->failures = 0;
     if (gate->on_wait)
         gate->on_wait(a);
-    if (*ruling.text)
-        agent_say(a, TASK_WAITING, ruling.reason, ruling.text);
+    if (*ruling.text) /* a run that was reported as waiting counts as over */
+        agent_say(a, a->run_goes_on && stage != STAGE_WANTED ? TASK_STARTING : TASK_WAITING,
+                  ruling.reason, ruling.text);
     return true;
 }
 
@@ -475,7 +476,7 @@ static bool may_restart(const struct agent *a, int64_t exit_code)
         return false;
     switch (policy->condition) {
     case RESTART_ANY:
-        return !mode_is_job(a->spec.mode) || exit_code != 0;
+        return exit_code != 0 || !spec_completes(&a->spec, a->has_lasted);
     case RESTART_ON_FAILURE:
         return exit_code != 0;
     case RESTART_NONE:
@@ -534,7 +535,8 @@ static void follow_restart_policy(struct agent *a, const struct run_end *end)
         a->phase = AGENT_DELAY;
         a->due_ms = clock_boot_ms();
         if (!end->rebooted)
-            a->due_ms += backoff_ms(a, first_ms, a->attempts++, DELAY_MAX_MS);
+            a->due_ms += backoff_ms(a, first_ms, a->attempts++,
+                                    a->spec.restart.max_delay_ms ?: DELAY_MAX_MS);
         agent_say(a, TASK_WAITING, end->reason, end->message);
     }
 }
@@ -566,6 +568,7 @@ static void on_run_ended(struct agent *a, struct run_end end)
         str_fill(end.message, sizeof(end.message), stop.text);
     }
     a->exit_code = end.exit_code;
+    a->has_lasted |= end.ran_ms >= window_ms;
     if (end.rebooted || (a->started_ms && clock_boot_ms() - a->started_ms >= window_ms))
         a->attempts = 0;
     if (by_person)
@@ -987,6 +990,7 @@ void agent_adopt(struct agent *a, const struct container_state *state)
     a->ready &= state->run <= a->run && state->status != CONTAINER_RUNNING;
     if (state->run > a->run)
         a->run = state->run;
+    a->has_lasted = a->run > a->task.attempts + 1;
     /* As told last, but never the last straw: failures of before the start are among them. */
     a->attempts = a->task.attempts;
     if (a->attempts > ADOPTED_ATTEMPTS_MAX)

@@ -73,11 +73,15 @@ struct agent {
     bool has_netns;             /* its network namespace exists: part of the network state */
 
     int64_t run;
-    int64_t step;                 /* the init container that runs, or ran last (agent_steps.h) */
+    int64_t step;      /* the init container that runs, or ran last (agent_steps.h) */
+    int64_t next_step; /* START: the one that comes next (sidecar_gate.h) */
+    bool knows_next_step;
+    int sidecar_place;            /* the last sidecar_gate_place(), for when its host is gone */
     bool run_goes_on;             /* the next start belongs to the same run */
     bool skips_shared;            /* another task runs the steps that are not per replica */
     int64_t host_run;             /* of the task whose IPC namespace it joined; 0: not known */
     int64_t first_run;            /* of a single container since its last start; 0: not known */
+    bool has_lasted;              /* a run has, or may have, outlasted the restart window */
     int64_t attempts;             /* restarts since it last ran long enough */
     struct agent_job *fetching;   /* a pull that may be cancelled, agent_jobs.c's */
     int64_t failures;             /* of what comes before the start */

@@ -68,9 +68,16 @@ static struct ruling check_init(const struct agent *a, enum gate_stage stage)
                      slot);
 }
 
+bool agent_steps_skips_shared(const struct agent *a)
+{
+    bool done;
+    find_first(a, &done);
+    return done;
+}
+
 static void note_shared_steps(struct agent *a)
 {
-    find_first(a, &a->skips_shared);
+    a->skips_shared = agent_steps_skips_shared(a);
 }
 
 const struct gate init_gate = {.ask = check_init, .on_start = note_shared_steps};

@@ -12,9 +12,13 @@
 #ifndef WHERRY_NODE_TASK_AGENT_STEPS_H
 #define WHERRY_NODE_TASK_AGENT_STEPS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 struct agent;
+
+/* Return true if another task has run the steps that are not per replica. */
+bool agent_steps_skips_shared(const struct agent *a);
 
 /* Step a->step was started, or found running. */
 void agent_steps_on_started(struct agent *a);

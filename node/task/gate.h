@@ -58,8 +58,8 @@ struct gate {
 };
 
 extern const struct gate depends_gate, disk_gate, docker_run_gate, hold_gate, init_gate, lease_gate,
-    partner_gate, quota_gate, restore_gate, shutdown_gate, sleep_gate, slot_gate, stop_order_gate,
-    stopped_gate, turn_gate, volume_gate;
+    partner_gate, quota_gate, restore_gate, shutdown_gate, sidecar_gate, sleep_gate, slot_gate,
+    stop_order_gate, stopped_gate, turn_gate, volume_gate;
 
 /* The verdict GATE_GO. */
 #define RULING_GO ((struct ruling){0})

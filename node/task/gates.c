@@ -21,6 +21,7 @@ static const struct gate *const gates[] = {
     &disk_gate,       /* its stack is within its disk quota */
     &shutdown_gate,   /* its machine is shutting down */
     &stop_order_gate, /* tasks that need it stop first */
+    &sidecar_gate,    /* early sidecars; it is last, because they need what the others prepare */
     NULL,
 };
 

@@ -21,6 +21,7 @@
 #include "node/task/image_healthcheck.h"
 #include "node/task/liveness.h"
 #include "node/task/reconcile.h"
+#include "node/task/sidecar_gate.h"
 
 #include <sys/param.h>
 
@@ -36,6 +37,11 @@ static bool awaits_startup(const struct agent *a)
            health_is_checked(&a->spec.startup);
 }
 
+static bool awaits_sidecars(const struct agent *a)
+{
+    return a->health == HEALTH_STARTING && a->spec.lifecycle.ready_with_n > 0;
+}
+
 /* The check that a->check_due_ms is for. */
 static const struct health_spec *current_check(const struct agent *a)
 {
@@ -49,7 +55,7 @@ static void plan_check(struct agent *a)
     if (a->health == HEALTH_STARTING)
         interval = MIN(interval, health->start_interval_ms ?: STARTING_INTERVAL_MS);
     a->check_due_ms = MAX(clock_boot_ms() + interval, a->started_ms + health->delay_ms);
-    if (!health_is_checked(health))
+    if (!health_is_checked(health) && !awaits_sidecars(a))
         a->check_due_ms = 0;
 }
 
@@ -80,7 +86,8 @@ void health_begin(struct agent *a)
         a->check_due_ms = clock_boot_ms();
         return;
     }
-    bool has_check = health_is_checked(&a->check) || health_is_checked(&a->spec.startup);
+    bool has_check = health_is_checked(&a->check) || health_is_checked(&a->spec.startup) ||
+                     a->spec.lifecycle.ready_with_n > 0;
     a->health = has_check ? HEALTH_STARTING : HEALTH_NONE;
     plan_check(a);
 }
@@ -111,7 +118,7 @@ static void done_learn(void *arg)
     if (a->daemon->stopping)
         return;
     if (a->phase == AGENT_RUN && !health_is_checked(&a->check) &&
-        !health_is_checked(&a->spec.startup)) {
+        !health_is_checked(&a->spec.startup) && a->spec.lifecycle.ready_with_n == 0) {
         health_begin(a);
         agent_say(a, TASK_RUNNING, a->note_reason, a->note);
     }
@@ -206,6 +213,12 @@ static void on_passed(struct agent *a)
     } else if (++a->check_successes < a->check.successes && a->health != HEALTH_HEALTHY) {
         return;
     }
+    const char *sidecar = awaits_sidecars(a) ? sidecar_gate_find_unready(a) : NULL;
+    if (sidecar) {
+        cleanup_free char *text = str_printf("waits for the sidecar %s to be ready", sidecar);
+        agent_say(a, TASK_RUNNING, REASON_HEALTH_CHECK_PENDING, text);
+        return;
+    }
     a->health = HEALTH_HEALTHY;
     agent_problem_on_health(&a->problem, NULL);
     agent_say(a, TASK_RUNNING, a->note_reason, a->note);
@@ -231,6 +244,13 @@ int64_t health_due_ms(const struct agent *a)
                                                                               : a->check_due_ms;
 }
 
+/* For a task without a check of its own. */
+static void check_sidecars(struct agent *a)
+{
+    on_passed(a);
+    plan_check(a);
+}
+
 void health_step(struct agent *a)
 {
     note_overdue(a);
@@ -246,6 +266,8 @@ void health_step(struct agent *a)
     else if (health_is_checked(&a->check))
         check_run(a, &a->check, a->check.readiness ? "readiness check" : "health check",
                   on_checked);
+    else if (awaits_sidecars(a))
+        check_sidecars(a);
     else
         a->check_due_ms = 0; /* adopted after its startup check, which was its only one */
 }

@@ -6,6 +6,7 @@
 #include "node/task/agent.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
+#include "node/task/sidecar_gate.h"
 
 /* The partner may keep exiting, but its PID and IPC namespaces can only be joined while it runs. */
 static bool has_partner(const struct agent *a)
@@ -30,7 +31,7 @@ static struct ruling check_partner(const struct agent *a, enum gate_stage stage)
 {
     const bool joins = stage == STAGE_CREATE || (stage == STAGE_START && agent_joins_processes(a) &&
                                                  !spec_is_solo(&a->spec));
-    if (joins && !has_partner(a))
+    if (joins && !has_partner(a) && sidecar_gate_place(a) == 0)
         return ruling_of(GATE_WAIT, REASON_WAITING_FOR_NETWORK,
                          "waits for the task whose %s it shares",
                          a->task.network_task ? "network" : "namespace");

@@ -53,7 +53,9 @@ static const char *meaning_of(int64_t code)
 struct run_end run_end_of(const struct agent *a, const struct container_state *state)
 {
     const bool exited = state && state->status == CONTAINER_EXITED;
+    const bool is_timed = exited && state->started_ms != 0 && state->finished_ms != 0;
     struct run_end end = {.exit_code = exited ? state->exit_code : EXIT_UNKNOWN,
+                          .ran_ms = is_timed ? state->finished_ms - state->started_ms : INT64_MAX,
                           .rebooted = state && state->rebooted,
                           .reason = REASON_EXITED};
     if (end.rebooted && a->stop.reason != REASON_NODE_SHUTTING_DOWN) {

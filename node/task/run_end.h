@@ -18,6 +18,7 @@ enum {
 
 struct run_end {
     int64_t exit_code;
+    int64_t ran_ms;    /* INT64_MAX: not known */
     bool rebooted;     /* its node took it down */
     int reason;        /* base/reason.h */
     char message[240]; /* "": it exited with 0 */

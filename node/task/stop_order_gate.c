@@ -2,16 +2,38 @@
 /*
  * Tasks that this node stops together, as for a shutdown or a backup, stop before those that they
  * need. Services that a person stops or removes are ordered by scheduler/stop_order.h.
+ * Early sidecars (sidecar_gate.h) stop last in either case.
  */
 #include "base/base.h"
 #include "node/common/daemon.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
+#include "node/task/sidecar_gate.h"
 #include "store/depends_on.h"
+
+/* True if @sidecar has started before @a, which is its host or another sidecar of that. */
+static bool is_earlier_sidecar(const struct agent *sidecar, const struct agent *a)
+{
+    if (sidecar->task.network_task != (a->task.network_task ?: a->task_id))
+        return false;
+    const int place = sidecar_gate_place(sidecar), own = sidecar_gate_place(a);
+    return place > 0 && (own == 0 || own > place);
+}
+
+/* The scheduler may end a sidecar before its host if their service is stopped or scaled down. */
+static bool ends_with_host(const struct agent *sidecar)
+{
+    const struct agent *host = agent_host(sidecar);
+    cleanup_of(service) struct service service = {0};
+    return !host || agent_should_end(host) ||
+           (store_get(host->daemon->store, TABLE_SERVICE, host->task.service_id, &service) == 0 &&
+            (service.stopped || service.removed ||
+             (service.spec.mode == MODE_REPLICATED && host->task.slot > service.spec.replicas)));
+}
 
 static bool needs_task(const struct agent *a, const struct agent *other)
 {
-    return task_beside(&a->task) == other->task_id ||
+    return (task_beside(&a->task) == other->task_id && sidecar_gate_place(a) == 0) ||
            (spec_depends_on(&a->spec, other->task.service) &&
             str_equal(a->task.stack, other->task.stack));
 }
@@ -26,8 +48,11 @@ static bool are_suspended_together(const struct agent *a, const struct agent *b)
 /* True if @then must keep running until @first, which is being stopped, has exited. */
 static bool stops_before(const struct agent *first, const struct agent *then)
 {
-    return first != then && agent_is_running(first) && needs_task(first, then) &&
-           are_suspended_together(first, then);
+    if (first == then || !agent_is_running(first))
+        return false;
+    if (is_earlier_sidecar(then, first))
+        return ends_with_host(then) || are_suspended_together(first, then);
+    return needs_task(first, then) && are_suspended_together(first, then);
 }
 
 /* True if @last waits for @first, perhaps through others. */

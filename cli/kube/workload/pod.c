@@ -162,12 +162,12 @@ static void translate_service(struct kube_container *c)
         kube_put_bool(k, c->service, "stdin_open", NULL, true);
     if (kube_bool(k, c->spec, "tty", false))
         kube_put_bool(k, c->service, "tty", NULL, true);
+    probes_translate(c);
     kube_put_bool(k, c->service, "x-wherry.patient", NULL, true);
     if (c->workload->mode != WORKLOAD_JOB) {
         kube_put_text(k, c->service, "restart", NULL, "always");
         kube_put_bool(k, c->service, "x-wherry.fresh-volumes", NULL, true);
     }
-    probes_translate(c);
 }
 
 static void translate_container(struct kube_container *c)

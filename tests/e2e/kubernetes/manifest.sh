@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # A Kubernetes manifest runs: init containers, a sidecar, a Secret, and a Service with a target port.
-# shellcheck disable=SC2016 source=tests/e2e/lib.sh
+# shellcheck disable=SC2016,SC2031 source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
 . "$top/tests/e2e/lib/kubernetes/lib.sh"
 begin manifest 1
@@ -72,20 +72,24 @@ test_case "a probe runs as the pod's user, with its groups" [ "$(w 1 exec shop.w
 test_case "inspect does not show the Secret" hides_the_secret
 test_case "the output of convert plans as nothing to do" converts_to_the_same "$manifests" shop
 
-# deploys_site RELEASE: its image has its files in a VOLUME.
+# pack_site RELEASE: an image that has its files in a VOLUME.
+pack_site() (
+    out=$LAB_RUN work=$LAB_RUN/site$1
+    . "$top/deploy/demo/pack.sh"
+    mkdir -p "$work"/root/{bin,www} && cd "$work" && cp "$(command -v busybox)" root/bin && echo "$1" >root/www/release &&
+        tar_layer root layer && pack "site$1" '{"Volumes": {"/www": {}}}' layer
+)
 deploys_site() {
-    mkdir -p site && echo "$1" >site/release &&
-        printf 'FROM demo/busybox:1\nCOPY release /www/\nVOLUME /www\n' >site/Dockerfile &&
-        w 1 build -t "demo/site:$1" site && w 1 deploy -f - site <<YAML
+    pack_site "$1" && w 1 image load "site$1.tar" && w 1 deploy -f - site <<YAML
 apiVersion: v1
 kind: Pod
 metadata: {name: web}
 spec:
   terminationGracePeriodSeconds: 0
-  containers: [{name: web, image: "demo/site:$1", command: [sleep, "9999"], securityContext: {readOnlyRootFilesystem: true}}]
+  containers: [{name: web, image: "demo/site$1:1", command: [/bin/busybox, sleep, "9999"], securityContext: {readOnlyRootFilesystem: true}}]
 YAML
 }
-has_release() { deploys_site "$1" && [ "$(w 1 exec site.web sh -c 'mkdir /www/new && cat /www/release')" = "$1" ]; }
+has_release() { deploys_site "$1" && [ "$(w 1 exec site.web /bin/busybox sh -c '[ ! -e /www/new ] && : >/www/new && busybox cat /www/release')" = "$1" ]; }
 has_one_volume() { [ "$(find "$LAB_DATA/1/volumes" -name release | wc -l)" = 1 ]; }
 
 test_case "an image's VOLUME is writable" has_release 1

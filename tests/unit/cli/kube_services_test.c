@@ -75,18 +75,21 @@ static void a_service_is_a_name_and_translates_ports(void **state)
     check_error(refused, ARRAY_SIZE(refused));
 }
 
+#define NAMED_TO_ITS_END                                                                           \
+    "s.default.svc.cluster.local\ndomains:\n- default.svc.cluster.local\n"                         \
+    "- svc.cluster.local\n- cluster.local\nrestart: always\n"                                      \
+    "deploy:\nupdate_config:\norder: start-first\nnetworks:\n- cluster\n- default\n"
+
 static void a_selector_may_match_several_workloads(void **state)
 {
     (void)state;
     static const struct kube_case gives[] = {
         {POD("a") POD("b")
              SERVICE("s", "selector: {tier: all}, ports: [{port: 80, targetPort: http}]"),
-         "s.default.svc.cluster.local\ndomains:\n- default.svc.cluster.local\n- "
-         "svc.cluster.local\n- cluster.local\nnetworks:\n- cluster\n- default\nb:"},
+         NAMED_TO_ITS_END "b:"},
         {POD("a") POD("b")
              SERVICE("s", "selector: {tier: all}, ports: [{port: 80, targetPort: http}]"),
-         "s.default.svc.cluster.local\ndomains:\n- default.svc.cluster.local\n- "
-         "svc.cluster.local\n- cluster.local\nnetworks:\n- cluster\n- default\n\nnetworks:"},
+         NAMED_TO_ITS_END "\nnetworks:"},
     };
     static const struct kube_case warns[] = {
         {POD("a") POD("b")

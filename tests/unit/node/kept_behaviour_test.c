@@ -12,6 +12,7 @@ static void data_in_the_volume_of_an_image_is_kept_until_it_is_renewed(void **st
     struct world *w = *state;
     const struct spec old = {.image = "i", .replicas = 1};
     init_three(w);
+    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){LIFECYCLE_LEVEL});
     deploy_app(w, (struct deploy_service[]){{"db", old}, {"web", old}}, 2, false);
     const struct change_slot_claim claim = {
         .task_id = place(w, "app.db", 1, 1).id, .targets = (char *[]){"/data"}, .targets_n = 1};
@@ -58,6 +59,7 @@ static void an_unchanged_chart_is_no_update(void **state)
     struct err err;
     assert_true(lifecycle_drop(&old[0].spec) && lifecycle_drop(&old[1].spec));
     init_three(w);
+    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){LIFECYCLE_LEVEL});
     deploy_app(w, old, 2, false);
     assert_int_equal(stack_plan(w->store, &again, true, &plan, &err), 0);
     assert_false(plan.changes);

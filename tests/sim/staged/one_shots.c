@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which services without a restart setting are complete when they exit with 0. */
+#include "stage.h"
+
+#define DEPLOY "deploy -f app/compose.yaml"
+
+enum {
+    CALM_MS = 40000,
+};
+
+static int runs, failures;
+
+static void count_runs(struct box *box)
+{
+    box->does.fails = runs++ < failures;
+}
+
+static void write_setup(int runs_ms, const char *keys)
+{
+    programs_on_start = count_runs;
+    compose("app",
+            "services: {setup: {image: setup, environment: {DOES: once, STARTS_MS: %d}, %s}}",
+            runs_ms, keys);
+}
+
+STAGED_RUN(a_one_shot_without_a_restart_setting_completes)
+{
+    form_cluster_of(1);
+    for (failures = 0; failures <= 2; failures += 2) {
+        runs = 0;
+        write_setup(100 + failures, "");
+        succeeds(N1, DEPLOY);
+        expect(lines(succeeds(N1, DEPLOY), "Nothing to do"));
+        pass_time(CALM_MS);
+        expect(runs == failures + 1);
+        succeeds(N1, "status");
+    }
+}
+
+static void expect_restarts(int runs_ms, const char *keys)
+{
+    write_setup(runs_ms, keys);
+    succeeds(N1, DEPLOY " -d");
+    runs = 0;
+    within(60, runs >= 3);
+}
+
+STAGED_RUN(workers_servers_and_deployed_services_are_no_one_shots)
+{
+    form_cluster_of(1);
+    expect_restarts(11000, "");
+    expect_restarts(100, "ports: ['8080:80']");
+    expect_restarts(101, "restart: always"); /* as earlier releases stored it */
+    expect_restarts(102, "");
+}
