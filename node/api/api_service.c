@@ -150,6 +150,10 @@ static const char *job_state_of(const struct service *s, const struct job_run *r
                                 const struct service_info *info, bool waiting)
 {
     bool scheduled = *str_or_empty(s->spec.job.schedule);
+    const enum hook_turn turn = s->spec.lifecycle.hook.turn;
+    const bool has_run = run && (run->revision == s->revision || run->state == JOB_RUNNING);
+    if (!has_run && turn != TURN_NONE)
+        return turn == TURN_SKIPPED ? "skipped" : waiting ? "waiting" : "starting";
     if (!run || (scheduled && run->state != JOB_RUNNING))
         return scheduled ? "scheduled" : "starting";
     if (run->state == JOB_RUNNING)
@@ -268,11 +272,14 @@ static void describe_service(const struct picture *p, const struct service *s, b
     describe_condition(p, s, info);
     describe_ports(&s->spec, info);
     git_describe_service(p->store, p->view.now_ms, info);
-    struct spec some = {.job = s->spec.job,
-                        .health = s->spec.health,
-                        .autoscale = s->spec.autoscale,
-                        .sidecar = s->spec.sidecar,
-                        .network_of = s->spec.sidecar ? s->spec.network_of : NULL};
+    struct spec some = {
+        .job = s->spec.job,
+        .lifecycle = {.patient = s->spec.lifecycle.patient, .hook = s->spec.lifecycle.hook},
+        .rollout_deadline_ms = s->spec.rollout_deadline_ms,
+        .health = s->spec.health,
+        .autoscale = s->spec.autoscale,
+        .sidecar = s->spec.sidecar,
+        .network_of = s->spec.sidecar ? s->spec.network_of : NULL};
     record_copy(&autoscale_state_type, &s->autoscale, &info->autoscale);
     record_copy(&spec_type, brief ? &some : &s->spec, &info->spec);
 }
