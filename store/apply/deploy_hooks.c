@@ -195,8 +195,12 @@ static bool comes_before(const struct entry *hook, const struct entry *e)
 static void decide(const struct release *r)
 {
     struct entry *const end = r->entries + r->n;
-    for (struct entry *e = r->entries; e < end; e++)
+    for (struct entry *e = r->entries; e < end; e++) {
+        struct entry *partner = find(r, e->spec->network_of);
         drop_depends_on_hooks(r, e->spec);
+        if (partner && e->change == SPEC_REPLACE && spec_needs_sidecar(partner->spec, e->name))
+            partner->change = SPEC_REPLACE; /* apply_stack.c replaces it with its sidecar */
+    }
     for (struct entry *e = r->entries; e < end; e++) {
         const enum hook_turn turn = choose_turn(r, e->spec);
         if (spec_is_hook(e->spec))
