@@ -33,6 +33,8 @@ const char *refusal_text(enum refusal refusal)
         return "do not have its host path's data";
     case REFUSED_TOGETHER:
         return "would separate it from another service";
+    case REFUSED_UNREACHABLE:
+        return "unreachable from other nodes";
     case REFUSED_CPU:
         return "with insufficient CPU";
     case REFUSED_MEMORY:
@@ -74,6 +76,8 @@ const char *refusal_text_of_one(enum refusal refusal)
         return "does not have its host path's data";
     case REFUSED_TOGETHER:
         return "would separate it from another service";
+    case REFUSED_UNREACHABLE:
+        return "is unreachable from other nodes";
     case REFUSED_CPU:
         return "has insufficient CPU";
     case REFUSED_MEMORY:

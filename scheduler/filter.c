@@ -13,8 +13,7 @@
 #include "base/container/device_request.h"
 #include "store/replication.h"
 
-/* A port of the task's own node can be had by one task there. */
-static bool has_node_port(const struct spec *spec)
+bool filter_has_node_port(const struct spec *spec)
 {
     for (size_t i = 0; i < spec->ports_n; i++)
         if (spec->ports[i].mode == PORT_HOST)
@@ -58,14 +57,14 @@ static bool is_room_anywhere(const struct demand *demand, const struct lookup *l
 void demand_init(struct demand *demand, const struct lookup *lookup, const struct service *service,
                  const struct spec *spec)
 {
-    *demand = (struct demand){.spec = spec, .home = HOME_ANY};
+    *demand = (struct demand){.view = lookup->view, .spec = spec, .home = HOME_ANY};
     if (spec->mounts_n > 0 || spec->options.devices_n > 0 ||
         options_request_devices(&spec->options) || spec->options.network_host ||
         spec->options.extra_hosts_n > 0 || lookup->companions_n > 0)
         demand->tenant = tenant_of(lookup, service);
     if (spec->mode == MODE_GLOBAL)
         return;
-    demand->max_per_node = has_node_port(spec) ? 1 : spec->max_per_node;
+    demand->max_per_node = filter_has_node_port(spec) ? 1 : spec->max_per_node;
     if (*str_or_empty(spec->network_of))
         demand->max_per_node = 0; /* that of its host counts */
     seek_homes(demand, lookup, spec);
@@ -231,9 +230,8 @@ enum refusal filter_room(const struct demand *demand, const struct node_ledger *
     return REFUSED_MAX;
 }
 
-enum refusal filter_node(const struct demand *demand, const struct node_ledger *page)
+static enum refusal filter_suitable(const struct demand *demand, const struct node *node)
 {
-    const struct node *node = page->node;
     if (node->witness)
         return REFUSED_WITNESS;
     if (node->status != NODE_UP)
@@ -256,5 +254,28 @@ enum refusal filter_node(const struct demand *demand, const struct node_ledger *
     if (tenant && (tenant->may_be_tied || tenant->uses.n > 0 ||
                    options_request_devices(&demand->spec->options)))
         refusal = affinity_verdicts(tenant)[node - tenant->lookup->view->nodes].refusal;
-    return refusal != REFUSED_MAX ? refusal : filter_room(demand, page);
+    return refusal;
+}
+
+bool filter_avoids_unreachable(const struct demand *demand, const struct node *node)
+{
+    const struct spec *spec = demand->spec;
+    if (!node->unreachable || mode_is_global(spec->mode) || spec->options.network_host ||
+        *str_or_empty(spec_beside(spec)))
+        return false;
+    for (size_t i = 0; i < demand->view->nodes_n; i++) {
+        const struct node *other = &demand->view->nodes[i];
+        if (!other->unreachable && filter_suitable(demand, other) == REFUSED_MAX)
+            return true;
+    }
+    return false;
+}
+
+enum refusal filter_node(const struct demand *demand, const struct node_ledger *page)
+{
+    const enum refusal refusal = filter_suitable(demand, page->node);
+    if (refusal != REFUSED_MAX)
+        return refusal;
+    return filter_avoids_unreachable(demand, page->node) ? REFUSED_UNREACHABLE
+                                                         : filter_room(demand, page);
 }

@@ -19,6 +19,7 @@ enum {
 
 /* What a replica asks of its node. */
 struct demand {
+    const struct view *view;
     const struct spec *spec;
     int64_t home;          /* the node where its volumes are, or HOME_ANY or HOME_NONE */
     bool homeless;         /* a volume of it gets its home with the first replica */
@@ -47,6 +48,13 @@ void demand_settle(struct demand *demand, const struct lookup *lookup, int64_t n
 
 /* Why the node of @page refuses a replica, by what the node is; REFUSED_MAX when it does not. */
 enum refusal filter_node(const struct demand *demand, const struct node_ledger *page);
+
+/* Return true if other nodes cannot reach @node, and the replica could run on one of them if that
+ * had room. A replica that is bound to @node is better there than nowhere. */
+bool filter_avoids_unreachable(const struct demand *demand, const struct node *node);
+
+/* Return true if @spec publishes a port on its task's own node, which only one task can have. */
+bool filter_has_node_port(const struct spec *spec);
 
 /* @refusal in words that follow a number of nodes: "short of CPU". */
 const char *refusal_text(enum refusal refusal);

@@ -18,8 +18,30 @@ static bool has_steps(const struct plan *plan, const struct service *service)
     return false;
 }
 
+static bool has_unreachable_node(const struct view *view)
+{
+    for (size_t i = 0; i < view->nodes_n; i++)
+        if (view->nodes[i].unreachable)
+            return true;
+    return false;
+}
+
+/* Why a task of @service should leave @node, or NULL. */
+static const char *reason_to_leave(const struct planner *planner, const struct service *service,
+                                   const struct node *node)
+{
+    struct demand demand;
+    if (!filter_constraints(&service->spec, node))
+        return "its node no longer meets the constraints";
+    if (!node->unreachable)
+        return NULL;
+    demand_init(&demand, &planner->lookup, service, &service->spec);
+    return filter_avoids_unreachable(&demand, node) ? "other nodes cannot reach its node" : NULL;
+}
+
 /* The task of @tasks that is to go; NULL: none, or another one is on its way. */
-static const struct task *pick(const struct planner *planner, const struct service_tasks *tasks)
+static const struct task *pick(const struct planner *planner, const struct service_tasks *tasks,
+                               const char **ret_reason)
 {
     const struct service *service = tasks->service;
     const struct task *found = NULL;
@@ -33,13 +55,15 @@ static const struct task *pick(const struct planner *planner, const struct servi
             continue;
         if (task->desired != DESIRED_RUN || task->move_to != 0 || task_is_outdated(service, task))
             return NULL;
-        if (filter_constraints(&service->spec, node)) {
+        const char *reason = reason_to_leave(planner, service, node);
+        if (!reason) {
             /* Perhaps it has just moved. If it never gets healthy, the others keep serving. */
             if (!task_is_healthy(task))
                 return NULL;
         } else if (!found && node->availability == AVAILABLE_ACTIVE &&
                    !slot_has_data(planner->view, service, task->slot)) {
             found = task;
+            *ret_reason = reason;
         }
     }
     return found;
@@ -48,13 +72,15 @@ static const struct task *pick(const struct planner *planner, const struct servi
 void misplaced_plan(struct planner *planner)
 {
     const struct view *view = planner->view;
+    const bool has_unreachable = has_unreachable_node(view);
     /* While upgrading, it is not known which tasks have slot volumes. */
     for (size_t i = 0; i < view->services_n && !view->upgrading; i++) {
         const struct service *service = &view->services[i];
         const struct service_tasks *tasks = &planner->lookup.services[i];
-        if (service->spec.constraints_n == 0 || !service_is_movable(service))
+        if ((service->spec.constraints_n == 0 && !has_unreachable) || !service_is_movable(service))
             continue;
-        const struct task *task = pick(planner, tasks);
+        const char *reason = "";
+        const struct task *task = pick(planner, tasks, &reason);
         if (!task || has_steps(planner->plan, service) ||
             affinity_keeps_in_place(&planner->lookup, service))
             continue;
@@ -62,8 +88,7 @@ void misplaced_plan(struct planner *planner)
         int64_t node_id;
         placement_init(&placement, planner, tasks);
         if (placement_take_after(&placement, task->node_id, false, false, &node_id))
-            planner_move(planner, service, task, node_id,
-                         "its node no longer meets the constraints");
+            planner_move(planner, service, task, node_id, "%s", reason);
         placement_release(&placement);
     }
 }

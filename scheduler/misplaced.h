@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * misplaced - a task leaves a node that no longer meets its constraints, as after a label changed.
+ * misplaced - a task leaves a node that no longer meets its constraints, as after a label changed,
+ * or that other nodes cannot reach.
  *
  * One task of a service at a time, and only when another node takes it. It goes by task.move_to.
  * A task with data on its node keeps running there, and so do

@@ -75,6 +75,7 @@ struct view {
     bool paths_reported; /* false: some nodes are too old for that, and host paths are ignored */
     bool upgrading;      /* some nodes are too old to say which tasks have data (patience.h) */
     bool starts_old_revisions; /* all nodes can create a task of an earlier revision */
+    bool marks_optional_moves; /* all nodes know task.move_is_optional */
     const struct host_path *paths;
     size_t paths_n;
     const struct network *networks; /* no plan depends on them: for node/status */
@@ -114,6 +115,7 @@ enum refusal {
     REFUSED_PATH,         /* Lacks one of its host paths or devices. */
     REFUSED_PATH_DATA,    /* The data of one of its host paths is on another node. */
     REFUSED_TOGETHER,     /* Does not or cannot run a service that it must stay with. */
+    REFUSED_UNREACHABLE,  /* Other nodes cannot reach it, and one of them would do. */
     REFUSED_CPU,          /* Too little CPU left unreserved. */
     REFUSED_MEMORY,       /* Too little memory left unreserved. */
     REFUSED_RESOURCE,     /* Too few of a generic resource left, or it has none. */
@@ -146,6 +148,7 @@ struct step {
     bool lost;        /* STEP_REMOVE: its node is gone */
     bool beside;      /* STEP_CREATE: the slot's task runs on for now */
     bool hold;        /* STEP_CREATE: it gets ready, and starts when it is released */
+    bool is_optional; /* STEP_MOVE: see task.move_is_optional */
     int64_t revision; /* STEP_CREATE: an earlier one; 0: the service's */
     enum rollout_state rollout;
     int64_t job_id;       /* STEP_CREATE: the run it is of */
@@ -166,7 +169,7 @@ struct unplaced {
     char platform[44];            /* what spec.platform asks for */
     char runtime[64];             /* … and spec.options.runtime */
     char advice[240];             /* what to do about its host paths or ties; else "" */
-    char waits_for[96];           /* not for a node: "app.db to be healthy"; else "" */
+    char waits_for[272];          /* not for a node: "app.db to be healthy"; else "" */
     bool
         waits_for_successor; /* @waits_for only says that the slot's replacement is not ready yet */
     bool waits_for_data;     /* ... or that a replicated volume is being converted or switched */

@@ -155,6 +155,9 @@ static void say(const struct view *view, const struct demand *demand,
     case REFUSED_TOGETHER:
         affinity_explain_node(demand->tenant, page->node, out);
         break;
+    case REFUSED_UNREACHABLE:
+        buf_puts(out, "other nodes cannot reach its containers: see 'wherry status'");
+        break;
     case REFUSED_CPU:
         say_cpu(demand->spec, page, out);
         break;

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 struct daemon;
+struct ping_report;
 
 struct member_parts {
     struct propose *propose;
@@ -22,6 +23,9 @@ struct member_parts {
     bool raising_level;        /* a change of the cluster's level is under way */
     /* True if packets to node @id go through a relay. NULL: none do. */
     bool (*is_relayed)(struct daemon *d, int64_t id);
+    /* Fill the empty @ret (unreachable.h) from @pings. NULL: this node sends no pings. */
+    void (*report_pings)(const void *pings, struct ping_report *ret);
+    const void *pings;
 };
 
 #endif

@@ -14,6 +14,7 @@
 #include "node/member/leader_seat.h"
 #include "node/member/propose.h"
 #include "node/member/space.h"
+#include "node/member/unreachable.h"
 #include "node/peers/addresses.h"
 #include "node/peers/daemon_parts.h"
 #include "store/level.h"
@@ -41,6 +42,7 @@ struct beat {
     int64_t term, index; /* the sender's position; in answers only while it rests */
     bool stopping;
     int64_t offer; /* 1 + the distance at which the sender would lead; 0: it would not */
+    struct ping_report pings;
 };
 static const struct field beat_fields[] = {
     FIELD_BOOL(struct beat, answer),
@@ -52,6 +54,7 @@ static const struct field beat_fields[] = {
     FIELD_INT(struct beat, index),
     FIELD_BOOL(struct beat, stopping),
     FIELD_INT(struct beat, offer),
+    FIELD_RECORD(struct beat, pings, ping_report_type),
 };
 static const struct record_type beat_type = RECORD_TYPE("beat", struct beat, beat_fields);
 
@@ -80,6 +83,7 @@ struct heartbeat {
     bool ready;
     struct seen *seen;
     size_t seen_n;
+    struct unreachable unreachable;
     struct node *nodes; /* the table, as of nodes_index */
     size_t nodes_n;
     int64_t nodes_index;
@@ -172,6 +176,15 @@ static void list_full(const struct heartbeat *h, struct beat *beat)
             beat->full[beat->full_n++] = (struct full){h->seen[i].id, h->seen[i].free_bytes};
 }
 
+static struct ping_report own_pings(const struct heartbeat *h)
+{
+    const struct member_parts *member = h->daemon->member;
+    struct ping_report report = {0};
+    if (member->report_pings)
+        member->report_pings(member->pings, &report);
+    return report;
+}
+
 static void send_beat(struct heartbeat *h, int64_t to, bool answer)
 {
     struct beat beat = {.answer = answer,
@@ -184,13 +197,15 @@ static void send_beat(struct heartbeat *h, int64_t to, bool answer)
         list_full(h, &beat);
     else if (!h->stopping)
         beat.offer = 1 + leader_seat_offer_ms(h->daemon);
+    if (!answer)
+        beat.pings = own_pings(h);
     if (!answer || consensus_is_quiesced(h->daemon->consensus)) {
         struct consensus_position position = consensus_position(h->daemon->consensus);
         beat.term = position.term;
         beat.index = position.index;
     }
     record_encode(&beat_type, &beat, &message);
-    free(beat.full);
+    record_release(&beat_type, &beat);
     bus_send(h->daemon->bus, to, BUS_HEARTBEAT, false, message.data, message.len);
 }
 
@@ -243,14 +258,20 @@ static void judge(struct heartbeat *h, const struct node *node, int64_t now)
     if (node->id == h->daemon->id)
         seen->last_ms = now;
     bool up = now - seen->last_ms < ttl_ms(h, node->id);
-    if (seen->reporting || up == (node->status == NODE_UP))
+    if (seen->reporting)
+        return;
+    const bool unreachable = unreachable_judge(&h->unreachable, node, h->nodes, h->nodes_n, now) &&
+                             store_level(h->daemon->store) >= UNREACHABLE_LEVEL;
+    if (up == (node->status == NODE_UP) && unreachable == node->unreachable)
         return;
     /* Only a beat that came after we took over proves that it is back. */
     if (up && node->id != h->daemon->id && !seen->heard)
         return;
-    log_info("leader", "node %s is %s", node->name, up ? "up" : "down");
+    log_info("leader", "node %s is %s%s", node->name, up ? "up" : "down",
+             up && unreachable ? ", but unreachable" : "");
     seen->reporting = true;
-    struct change_node_status change = {.node_id = node->id, .status = up ? NODE_UP : NODE_DOWN};
+    struct change_node_status change = {
+        .node_id = node->id, .status = up ? NODE_UP : NODE_DOWN, .unreachable = unreachable};
     change.planned_stop = !up && (announced_stop(h, node->id) || is_late_to_boot(h, node->id)) &&
                           store_level(h->daemon->store) >= SLOT_DATA_LEVEL;
     struct judgement j = {.heartbeat = h, .id = node->id};
@@ -293,6 +314,8 @@ static void on_judge_check(uv_check_t *check)
         store_list(h->daemon->store, TABLE_NODE, BY_NONE, 0, &h->nodes, &h->nodes_n);
         h->nodes_index = store_index(h->daemon->store);
     }
+    struct ping_report pings = own_pings(h);
+    unreachable_take_report(&h->unreachable, h->daemon->id, &pings);
     for (size_t i = 0; i < h->nodes_n; i++)
         judge(h, &h->nodes[i], now);
     judge_later(h, now);
@@ -326,6 +349,7 @@ static void release(void *self)
 {
     struct heartbeat *h = self;
     free(h->seen);
+    unreachable_release(&h->unreachable);
     free(h->notices);
     free(h->met);
     record_free_list(&node_type, h->nodes, h->nodes_n);
@@ -372,6 +396,7 @@ void heartbeat_on_leader(struct heartbeat *h, bool ready)
     h->was_synced |= ready;
     h->ready = ready;
     h->seen_n = 0;
+    unreachable_release(&h->unreachable);
     if (!ready) {
         controller_rest(h->judging);
         controller_wake_in(h->beats, 0);
@@ -425,6 +450,7 @@ void heartbeat_on_message(struct heartbeat *h, int64_t from, const void *data, s
         seen->is_short = beat.is_short;
         seen->free_bytes = beat.free_bytes;
         seen->offer = beat.offer;
+        unreachable_take_report(&h->unreachable, from, &beat.pings);
         consensus_quiesce_heard(h->daemon->consensus, from, position);
         if (!consensus_is_quiesced(h->daemon->consensus)) /* else our next beat is the answer */
             send_beat(h, from, true);

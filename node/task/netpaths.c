@@ -9,6 +9,8 @@
 #include "cluster/bus/link.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
+#include "node/member/daemon_parts.h"
+#include "node/member/unreachable.h"
 #include "node/mesh/mesh.h"
 #include "node/task/netpath.h"
 #include "runtime/net/network.h"
@@ -156,6 +158,15 @@ static void on_answers(void *arg)
         paths->on_change(paths->arg);
 }
 
+static void report_pings(const void *self, struct ping_report *ret)
+{
+    const struct netpaths *paths = self;
+    ret->pings = paths->n > 0;
+    for (size_t i = 0; i < paths->n; i++)
+        if (!paths->list[i].up && !paths->list[i].plain)
+            LIST_ADD(ret->silent) = (struct silent_peer){paths->list[i].peer};
+}
+
 static void release(void *self)
 {
     struct netpaths *paths = self;
@@ -182,6 +193,8 @@ struct netpaths *netpaths_new(struct daemon *d, void (*on_change)(void *arg), vo
     paths->controller = controller_new(d, &ops, paths);
     controller_watch_fd(paths->controller, netprobe_fd(probe), on_answers, paths);
     controller_wake(paths->controller);
+    d->member->report_pings = report_pings;
+    d->member->pings = paths;
     return paths;
 }
 

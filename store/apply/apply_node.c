@@ -448,6 +448,14 @@ int apply_node_status(struct apply *apply, const struct change_node_status *chan
                                               : EVENT_ERROR,
                        "node", node.name, "is %s", node_status_names[node.status]);
     }
+    if (node.unreachable != change->unreachable) {
+        node.unreachable = change->unreachable;
+        apply_put(apply, TABLE_NODE, &node);
+        apply_event_as(apply, node.unreachable ? EVENT_WARNING : EVENT_INFO, "node", node.name,
+                       "%s",
+                       node.unreachable ? "is unreachable for container traffic, so tasks avoid it"
+                                        : "is no longer avoided as unreachable");
+    }
     return 0;
 }
 

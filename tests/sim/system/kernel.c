@@ -3,9 +3,12 @@
 #include "world.h"
 
 #include "base/file.h"
+#include "node/common/daemon.h"
 #include "node/dns/dns.h"
 #include "node/ingress/haproxy.h"
 #include "node/ingress/haproxy_sync.h"
+#include "node/member/daemon_parts.h"
+#include "node/member/unreachable.h"
 #include "node/peers/portcheck.h"
 #include "node/task/netpaths.h"
 #include "node/task/port_check.h"
@@ -206,9 +209,11 @@ void listener_holder(const struct listener *listener, char out[LISTENERS_HOLDER]
 int tcp_connections_read(const char *netns, struct tcp_connection **ret, size_t *ret_n,
                          struct err *err)
 {
+    const struct tcp_connection download = {
+        .id = 1, .port = 80, .segments_in = 1, .segments_out = 99, .received_ago_ms = 20000};
     (void)netns, (void)err;
-    *ret = NULL;
-    *ret_n = 0;
+    *ret = world->downloading ? mem_copy(&download, sizeof(download)) : NULL;
+    *ret_n = world->downloading;
     return 0;
 }
 
@@ -223,9 +228,20 @@ enum wireguard_kind wireguard_support(void)
     return WIREGUARD_NONE;
 }
 
+static void report_pings(const void *pings, struct ping_report *ret)
+{
+    const struct machine *own = pings;
+    ret->pings = true;
+    for (const struct machine *m = world->machines; m < world->machines + MACHINES; m++)
+        if (m->unreachable || own->unreachable)
+            LIST_ADD(ret->silent) = (struct silent_peer){m->node_id};
+}
+
 struct netpaths *netpaths_new(struct daemon *d, void (*on_change)(void *arg), void *arg)
 {
-    (void)d, (void)on_change, (void)arg;
+    (void)on_change, (void)arg;
+    d->member->report_pings = report_pings;
+    d->member->pings = &world->machines[me->machine];
     return NULL;
 }
 

@@ -103,6 +103,7 @@ struct wire {
 struct machine {
     bool powered;
     bool disk_full;
+    bool unreachable;       /* container traffic does not get to it, but its daemon is connected */
     uint64_t hoarded_bytes; /* all else on its disk is too small to count */
     bool listens, takes_calls, takes_remote_calls;
     int64_t skew_ms;
@@ -204,6 +205,7 @@ struct world {
     bool verbose;
     bool wires_changed, boxes_changed, copies_changed, children_changed;
     bool registry_away, target_away, target_damaged;
+    bool downloading;          /* every container is sending a response */
     unsigned failing_permille; /* of the calls that create or start something */
     struct sim_process processes[PROCESSES];
     struct machine machines[MACHINES];
