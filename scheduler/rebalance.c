@@ -231,7 +231,10 @@ void rebalance(struct planner *planner)
     /* While upgrading, it is not known which tasks have slot volumes. */
     if (view->no_rebalance || view->upgrading || planner->plan->steps_n > 0 || !is_quiet(planner))
         return;
-    for (size_t i = 0; i < view->services_n; i++)
-        if (may_move(&view->services[i]) && move_one(planner, &planner->lookup.services[i]))
+    for (size_t i = 0; i < view->services_n; i++) {
+        if (may_move(&view->services[i]) && move_one(planner, &planner->lookup.services[i])) {
+            planner->plan->steps[0].is_optional = view->marks_optional_moves;
             return;
+        }
+    }
 }

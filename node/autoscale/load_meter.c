@@ -13,6 +13,7 @@ struct tally {
     const struct load_node *nodes;
     size_t nodes_n;
     struct autoscale_sample sample;
+    int64_t open; /* requests at both this reading and the last, which leaves out a short burst */
 };
 
 static const struct meter_task *find_task(const struct load_meter *meter, int64_t id)
@@ -176,6 +177,8 @@ static void measure_ingress(struct tally *t, const struct load_reading *r,
         if (reset && task->healthy)
             mark_partial(t);
         grown += MIN(now->value - (was && !reset ? was->value : 0), (int64_t)RATE_MAX);
+        if (was && was->open > 0 && now->open > 0)
+            t->open += MIN(MIN(was->open, now->open), INT32_MAX);
         LIST_ADD(kept.requests) = *now;
     }
     if (last->time_ns > 0 && r->time_ns > last->time_ns)
@@ -204,6 +207,7 @@ static void measure_requests(struct tally *t)
             mark_missing(t, node->name, "cannot read the counters of its ingress");
         }
     }
+    t->sample.requests_milli = MAX(t->sample.requests_milli, t->open * 1000);
     if (absent == t->nodes_n)
         mark_missing(t, "no node", "runs the ingress");
 }

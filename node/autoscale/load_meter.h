@@ -7,6 +7,7 @@
  *     load_meter_sample()       with their answers
  *
  * A counter that is missing once keeps its last value, so the next sample covers the gap.
+ * The rate of requests is at least the number of those that stay open, so long downloads are load.
  * Pure functions; a zeroed meter is empty.
  */
 #ifndef WHERRY_NODE_AUTOSCALE_LOAD_METER_H

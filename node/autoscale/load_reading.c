@@ -44,12 +44,14 @@ static void read_cpu(struct runtime *rt, struct load_counter *counter)
         counter->value = -1;
 }
 
-static void on_requests(void *arg, int64_t task_id, int64_t requests)
+static void on_requests(void *arg, int64_t task_id, int64_t requests, int64_t open)
 {
     struct load_reading *r = arg;
     struct load_counter *counter = load_counter_find(r->requests, r->requests_n, task_id);
-    if (counter)
-        counter->value += requests;
+    if (!counter)
+        return;
+    counter->value += requests;
+    counter->open += open;
 }
 
 static void work(void *arg)

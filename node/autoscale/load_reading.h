@@ -19,6 +19,7 @@ struct load_counter {
     int64_t task_id;
     int64_t value; /* nanoseconds of CPU, or requests; -1: it could not be read */
     int64_t run;   /* of the container that used the CPU; 0: it is not running */
+    int64_t open;  /* requests that are under way now */
 } RECORD(load_counter);
 
 enum load_ingress {

@@ -49,26 +49,46 @@ static void add_server(struct haproxy_usage *usage, char *line)
     task->requests += strtoll(column[SESSIONS], NULL, 10);
 }
 
-/* A line of "show table": "0x55d0: key=42:51234 use=1 exp=0 conn_cur=1". */
-static void add_stream(struct haproxy_usage *usage, const char *line)
+/* A line of "show table": "0x55d0: key=42:51234 use=1 exp=0 conn_cur=1". Returns the id of its
+ * task, or 0. */
+static int64_t split_stream(const char *line, uint16_t *ret_port, int64_t *ret_count)
 {
     const char *key = strstr(line, " key="), *count = strstr(line, " conn_cur=");
     char *port;
     if (!key || !count)
+        return 0;
+    const int64_t task_id = strtoll(key + strlen(" key="), &port, 10);
+    if (*port != ':')
+        return 0;
+    *ret_count = strtoll(count + strlen(" conn_cur="), NULL, 10);
+    *ret_port = (uint16_t)strtoul(port + 1, NULL, 10);
+    return task_id;
+}
+
+static void add_stream(struct haproxy_usage *usage, const char *line)
+{
+    uint16_t port = 0;
+    int64_t count = 0;
+    struct task_usage *task = haproxy_usage_find(usage, split_stream(line, &port, &count));
+    if (!task)
         return;
-    struct task_usage *task = haproxy_usage_find(usage, strtoll(key + strlen(" key="), &port, 10));
-    if (!task || *port != ':')
-        return;
-    task->requests -= strtoll(count + strlen(" conn_cur="), NULL, 10);
-    LIST_ADD(task->stream_ports) = (uint16_t)strtoul(port + 1, NULL, 10);
+    task->requests -= count;
+    LIST_ADD(task->stream_ports) = port;
+}
+
+/* In this order, a stream that closes in between cannot hide a request. */
+static int ask_usage(const struct runtime *rt, struct buf *servers, struct buf *streams,
+                     struct err *err)
+{
+    if (haproxy_ask(rt, "show stat -1 4 -1", servers, err) < 0)
+        return err->code;
+    return haproxy_ask(rt, "show table streams data.conn_cur gt 0", streams, err);
 }
 
 int haproxy_usage_read(const struct runtime *rt, struct haproxy_usage *usage, struct err *err)
 {
     cleanup_buf struct buf servers = BUF_INIT, streams = BUF_INIT;
-    /* In this order, a stream that closes in between cannot hide a request. */
-    if (haproxy_ask(rt, "show stat -1 4 -1", &servers, err) < 0 ||
-        haproxy_ask(rt, "show table streams data.conn_cur gt 0", &streams, err) < 0)
+    if (ask_usage(rt, &servers, &streams, err) < 0)
         return err->code;
     for (char *rest = servers.data; rest;)
         add_server(usage, strsep(&rest, "\n"));
@@ -78,11 +98,11 @@ int haproxy_usage_read(const struct runtime *rt, struct haproxy_usage *usage, st
 }
 
 int haproxy_usage_totals(const struct runtime *rt,
-                         void (*cb)(void *arg, int64_t task_id, int64_t requests), void *arg,
-                         struct err *err)
+                         void (*cb)(void *arg, int64_t task_id, int64_t requests, int64_t open),
+                         void *arg, struct err *err)
 {
-    cleanup_buf struct buf servers = BUF_INIT;
-    if (haproxy_ask(rt, "show stat -1 4 -1", &servers, err) < 0)
+    cleanup_buf struct buf servers = BUF_INIT, streams = BUF_INIT;
+    if (ask_usage(rt, &servers, &streams, err) < 0)
         return err->code;
     /* All zeros would be taken for a reload, and the next answer for a burst of requests. */
     if (!str_starts(str_or_empty(servers.data), "# pxname,") || !str_ends(servers.data, "\n\n"))
@@ -91,7 +111,14 @@ int haproxy_usage_totals(const struct runtime *rt,
         char *column[COLUMNS];
         const int64_t task_id = split_server(strsep(&rest, "\n"), column);
         if (task_id != 0)
-            cb(arg, task_id, strtoll(column[TOTAL], NULL, 10));
+            cb(arg, task_id, strtoll(column[TOTAL], NULL, 10), strtoll(column[SESSIONS], NULL, 10));
+    }
+    for (char *rest = streams.data; rest;) {
+        uint16_t port;
+        int64_t count = 0;
+        const int64_t task_id = split_stream(strsep(&rest, "\n"), &port, &count);
+        if (task_id != 0)
+            cb(arg, task_id, 0, -count);
     }
     return 0;
 }

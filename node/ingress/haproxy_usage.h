@@ -30,11 +30,12 @@ struct haproxy_usage {
 /* Fill the empty @usage. Release it after a failure too. */
 int haproxy_usage_read(const struct runtime *rt, struct haproxy_usage *usage, struct err *err);
 
-/* Call @cb with how many requests this process has sent to a task so far. It may be called several
- * times for one task: add them up. */
+/* Call @cb with how many requests this process has sent to a task so far, and how many of them are
+ * open, without websockets and server-sent events. It may be called several times for one task,
+ * also with a negative @open: add them up. */
 int haproxy_usage_totals(const struct runtime *rt,
-                         void (*cb)(void *arg, int64_t task_id, int64_t requests), void *arg,
-                         struct err *err);
+                         void (*cb)(void *arg, int64_t task_id, int64_t requests, int64_t open),
+                         void *arg, struct err *err);
 
 /* The entry of a task, or NULL if nothing is open with it. Borrowed. */
 struct task_usage *haproxy_usage_find(const struct haproxy_usage *usage, int64_t task_id);

@@ -42,6 +42,7 @@ static const uint64_t RELEVANT = TABLE_BIT(TABLE_CLUSTER) | TABLE_BIT(TABLE_SERV
                                  TABLE_BIT(TABLE_STACK_QUOTA) | TABLE_BIT(TABLE_OFFSITE_RESTORE);
 
 enum {
+    OPTIONAL_MOVE_LEVEL = 11,
     SETTLE_MS = 5,
     SETTLE_MAX_MS = 100, /* changes that keep coming put a round off no longer */
     REST_MS = 100,       /* after a round that changed services gave nothing to do */
@@ -110,6 +111,7 @@ void view_read(struct store *store, int64_t now_ms, struct view *ret_view)
     view.paths_reported = store_level(store) >= HOST_PATH_LEVEL;
     view.upgrading = store_level(store) < SLOT_DATA_LEVEL;
     view.starts_old_revisions = store_level(store) >= OLD_REVISION_LEVEL;
+    view.marks_optional_moves = store_level(store) >= OPTIONAL_MOVE_LEVEL;
     read_quota_caps(store, &view);
     view.quota_rooms = quota_rooms_read(store, &view.quota_rooms_n);
     *ret_view = view;

@@ -26,8 +26,10 @@ void step_to_change(const struct step *step, struct step_change *ret)
         break;
     case STEP_MOVE:
         ret->kind = CHANGE_TASK_MOVE;
-        ret->body.move = (struct change_task_move){
-            .task_id = step->task_id, .node_id = step->node_id, .reason = reason};
+        ret->body.move = (struct change_task_move){.task_id = step->task_id,
+                                                   .node_id = step->node_id,
+                                                   .reason = reason,
+                                                   .is_optional = step->is_optional};
         break;
     case STEP_ROLLOUT:
         ret->kind = CHANGE_ROLLOUT_SET;

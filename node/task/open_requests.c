@@ -23,7 +23,7 @@ struct open_request {
     uint32_t pause_ms;                  /* after which its response counts as complete */
 };
 
-static uint32_t limit_ms(const struct tcp_connection *c)
+static uint32_t limit_ms(const struct tcp_connection *c, bool is_patient)
 {
     /* SQL Server, MQTT, etcd, MySQL, NATS, PostgreSQL, AMQP, Redis, Kafka, memcached, MongoDB */
     static const uint16_t ports[] = {1433, 1883, 2379, 2380, 3306,  4222, 5432,
@@ -31,7 +31,7 @@ static uint32_t limit_ms(const struct tcp_connection *c)
     for (size_t i = 0; i < ARRAY_SIZE(ports); i++)
         if (c->port == ports[i])
             return OPEN_QUERY_MS;
-    return OPEN_REQUEST_MS;
+    return is_patient ? UINT32_MAX : OPEN_REQUEST_MS;
 }
 
 /* Both sides spoke within one tick: a quick response, or a request right after the last response.
@@ -62,7 +62,8 @@ bool open_request_is_unanswered(const struct tcp_connection *c)
 static bool owes_response(const struct tcp_connection *c)
 {
     const bool just_opened = c->segments_in == 0 && c->received_ago_ms < OPEN_PAUSE_MS;
-    return just_opened || (open_request_is_unanswered(c) && c->received_ago_ms < limit_ms(c));
+    return just_opened ||
+           (open_request_is_unanswered(c) && c->received_ago_ms < limit_ms(c, false));
 }
 
 /* Segments of earlier responses count too, which can only shorten it. */
@@ -77,29 +78,32 @@ static uint32_t usual_pause_ms(const struct tcp_connection *c)
     return twice < OPEN_STREAM_PAUSE_MS ? (uint32_t)twice : OPEN_STREAM_PAUSE_MS;
 }
 
-static bool is_responding(const struct tcp_connection *c, uint32_t pause_ms)
+static bool is_responding(const struct tcp_connection *c, uint32_t pause_ms, bool is_patient)
 {
     if (c->unacked_bytes > 0)
         return c->retransmits < CLIENT_GONE_RETRANSMITS;
-    return c->sent_ago_ms < pause_ms && c->received_ago_ms < limit_ms(c);
+    return c->sent_ago_ms < pause_ms && c->received_ago_ms < limit_ms(c, is_patient);
 }
 
 static enum request_state next_state(const struct open_request *before,
-                                     const struct tcp_connection *c, bool first_update)
+                                     const struct tcp_connection *c,
+                                     const struct open_requests *all)
 {
     switch (before->state) {
     case REQUEST_NONE:
         if (owes_response(c))
             return REQUEST_RECEIVED;
         /* Later, quick requests on one pooled connection after another would keep us waiting. */
-        return first_update && is_responding(c, before->pause_ms) ? REQUEST_RESPONDING
-                                                                  : REQUEST_NONE;
+        return !all->started && is_responding(c, before->pause_ms, all->is_patient)
+                   ? REQUEST_RESPONDING
+                   : REQUEST_NONE;
     case REQUEST_RECEIVED:
         if (c->segments_out != before->segments_out)
             return REQUEST_RESPONDING;
         return owes_response(c) ? REQUEST_RECEIVED : REQUEST_DONE;
     case REQUEST_RESPONDING:
-        return c->segments_in == before->segments_in && is_responding(c, before->pause_ms)
+        return c->segments_in == before->segments_in &&
+                       is_responding(c, before->pause_ms, all->is_patient)
                    ? REQUEST_RESPONDING
                    : REQUEST_DONE;
     case REQUEST_DONE:
@@ -127,9 +131,9 @@ size_t open_requests_update(struct open_requests *requests, const struct tcp_con
                 : NULL;
         if (!before)
             before = &fresh;
-        const enum request_state state = elapsed_ms >= limit_ms(&now[i])
+        const enum request_state state = elapsed_ms >= limit_ms(&now[i], requests->is_patient)
                                              ? REQUEST_DONE
-                                             : next_state(before, &now[i], !requests->started);
+                                             : next_state(before, &now[i], requests);
         seen[i] =
             (struct open_request){now[i].id, state, now[i].segments_in, now[i].segments_out,
                                   state == REQUEST_RESPONDING ? before->pause_ms : OPEN_PAUSE_MS};
@@ -138,7 +142,9 @@ size_t open_requests_update(struct open_requests *requests, const struct tcp_con
     if (n > 0)
         qsort(seen, n, sizeof(*seen), by_id);
     free(requests->seen);
-    *requests = (struct open_requests){.seen = seen, .seen_n = n, .started = true};
+    requests->seen = seen;
+    requests->seen_n = n;
+    requests->started = true;
     return busy;
 }
 

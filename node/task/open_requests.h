@@ -35,6 +35,7 @@ struct open_requests {
     struct open_request *seen; /* by connection id */
     size_t seen_n;
     bool started;
+    bool is_patient; /* set by the caller: a response may go on beyond OPEN_REQUEST_MS */
 };
 
 /* Take in the task's @n connections as they are now, @elapsed_ms after it began to drain. Returns

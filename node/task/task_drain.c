@@ -14,6 +14,7 @@
 #include "node/task/open_requests.h"
 #include "node/task/reconcile.h"
 #include "runtime/net/tcp_connections.h"
+#include "store/task_standing.h"
 
 enum {
     LEVEL_ANSWERS = 10, /* nodes below it ignore the question */
@@ -122,6 +123,57 @@ static bool ask_senders(const struct agent *a, int64_t now)
     return stopped;
 }
 
+/* --- how long it may take --------------------------------------------------------------------- */
+
+static bool keeps_its_tasks(struct store *store, int64_t node_id)
+{
+    cleanup_of(node) struct node node = {0};
+    return store_get(store, TABLE_NODE, node_id, &node) == 0 && node.status == NODE_UP &&
+           node.availability != AVAILABLE_DRAIN;
+}
+
+/* True if every slot of @service is served and can stay so. That of @old may be waiting for it. */
+static bool serves_without(struct store *store, const struct service *service,
+                           const struct task *old)
+{
+    int64_t serving = 0, waiting = 0;
+    struct task *tasks;
+    size_t n;
+    store_list(store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
+    for (size_t i = 0; i < n; i++) {
+        const struct task *t = &tasks[i];
+        if (t->move_to != 0 || !keeps_its_tasks(store, t->node_id))
+            continue;
+        serving += t->desired == DESIRED_RUN && task_is_healthy(t);
+        waiting += t->desired == DESIRED_READY && t->slot == old->slot;
+    }
+    record_free_list(&task_type, tasks, n);
+    return serving > 0 && serving + waiting >= service->spec.replicas;
+}
+
+/* True if Wherry removes the task unasked, and nothing waits for that. A slot gets no further task
+ * until this one is over. A task in another's network is judged by that one. */
+static bool may_take_long(const struct agent *a)
+{
+    struct store *store = a->daemon->store;
+    const struct agent *host = agent_host(a);
+    const struct task *task = host ? &host->task : &a->task;
+    cleanup_of(service) struct service service = {0};
+    if (a->row_gone || a->halted || a->stop.verdict != GATE_GO || task->desired != DESIRED_END ||
+        store_get(store, TABLE_SERVICE, task->service_id, &service) < 0 || service.removed ||
+        service.stopped || task_is_outdated(&service, task) ||
+        !keeps_its_tasks(store, task->node_id))
+        return false;
+    if (task->slot > service.spec.replicas)
+        return service.spec.autoscale.max > 0;
+    return task->move_is_optional && serves_without(store, &service, task);
+}
+
+static int drain_limit_ms(const struct drain *drain)
+{
+    return drain->open.is_patient ? DRAIN_PATIENT_MS : OPEN_REQUEST_MS;
+}
+
 /* --- the task's connections ------------------------------------------------------------------ */
 
 static void poll_later(struct agent *a, int64_t now)
@@ -142,7 +194,7 @@ static void decide(struct agent *a, size_t busy_connections)
         poll_later(a, now);
     if (busy && !drain->reported && elapsed >= REPORT_AFTER_MS) {
         cleanup_free char *text =
-            str_printf("finishing its requests, for up to %ds", OPEN_REQUEST_MS / 1000);
+            str_printf("finishing its requests, for up to %ds", drain_limit_ms(drain) / 1000);
         drain->reported = true;
         log_info("node", "%s: %s", a->id, text);
         agent_say(a, TASK_RUNNING, REASON_STOPPING, text);
@@ -222,9 +274,10 @@ bool task_drain_step(struct agent *a)
         return true;
     if (drain->fixed_ms > 0)
         return step_fixed(a, now);
-    if (!drain->over && now - drain->began_ms >= OPEN_REQUEST_MS) {
-        log_info("node", "%s: stopping it with requests under way, after %ds", a->id,
-                 OPEN_REQUEST_MS / 1000);
+    a->drain->open.is_patient = may_take_long(a);
+    if (!drain->over && now - drain->began_ms >= drain_limit_ms(drain)) {
+        log_info("node", "%s: stopping it with requests under way, after %" PRId64 "s", a->id,
+                 (now - drain->began_ms) / 1000);
         a->drain->over = true;
     }
     if (drain->over)

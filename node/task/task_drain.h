@@ -6,6 +6,9 @@
  * ingress still has there. For published ports and service addresses it watches the task's own
  * connections (open_requests.h). The drain is over when nothing is left, or after OPEN_REQUEST_MS.
  *
+ * A task that autoscaling or rebalancing removes gets DRAIN_PATIENT_MS instead, for as long as
+ * nothing waits for its end.
+ *
  * With a fixed drain time, only the first question matters: that time starts when all have stopped.
  *
  * Nodes keep no state for a question: it is repeated until the answer is final. Loop thread.
@@ -20,6 +23,7 @@ struct daemon;
 
 enum {
     DRAIN_BLIND_MS = 500, /* the wait where nodes cannot be asked, or connections cannot be seen */
+    DRAIN_PATIENT_MS = 3600000,
 };
 
 /* A BUS_DRAIN. */

@@ -162,6 +162,7 @@ static int move_task(struct apply *apply, struct task *task, const struct change
         name = node.name;
     }
     task->move_to = change->node_id < 0 ? -1 : change->node_id;
+    task->move_is_optional = change->is_optional;
     free(task->move_reason);
     task->move_reason = str_copy(str_or_empty(change->reason));
     apply_put(apply, TABLE_TASK, task);

@@ -16,6 +16,8 @@ enum {
 
 static const struct autoscale by_cpu = {.cpu_percent = 70}, by_requests = {.requests_milli = 1};
 
+static int64_t open_requests; /* from each node to each task */
+
 /* Task 1 on node 1 has been healthy for long, and task 2 on node 2 since @second_ms. */
 static void start(struct load_meter *meter, int64_t second_ms)
 {
@@ -42,13 +44,30 @@ static struct autoscale_sample sample(struct load_meter *meter, const struct aut
         r->ingress = value == NO_INGRESS ? LOAD_INGRESS_ABSENT : LOAD_INGRESS_READ;
         for (size_t k = 0; k < r->cpu_n; k++)
             r->cpu[k].value = value * 1000000;
-        for (size_t k = 0; k < r->requests_n; k++)
+        for (size_t k = 0; k < r->requests_n; k++) {
             r->requests[k].value = value;
+            r->requests[k].open = open_requests;
+        }
     }
     const struct autoscale_sample s = load_meter_sample(meter, settings, nodes, 2, second * 1000);
     for (size_t i = 0; i < 2; i++)
         record_release(&load_reading_type, &nodes[i].reading);
     return s;
+}
+
+static void requests_that_stay_open_are_load(void **state)
+{
+    struct load_meter m;
+    (void)state;
+    start(&m, 0);
+    sample(&m, &by_requests, 0, 0, 0);
+    open_requests = 5;
+    assert_int_equal(sample(&m, &by_requests, 5, 5, 5).requests_milli, 4000);
+    assert_int_equal(sample(&m, &by_requests, 10, 5, 5).requests_milli, 20000);
+    assert_int_equal(sample(&m, &by_requests, 15, 55, 55).requests_milli, 40000);
+    open_requests = 0;
+    assert_int_equal(sample(&m, &by_requests, 20, 55, 55).requests_milli, 0);
+    load_meter_release(&m);
 }
 
 static void requests_add_up_over_nodes_gaps_and_reloads(void **state)
@@ -128,6 +147,7 @@ static void a_task_on_a_node_that_is_down_leaves_the_sample_incomplete(void **st
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(requests_that_stay_open_are_load),
         cmocka_unit_test(requests_add_up_over_nodes_gaps_and_reloads),
         cmocka_unit_test(a_task_that_warms_up_counts_no_more_than_the_others),
         cmocka_unit_test(stopping_to_sleep_and_waking_leave_samples_complete),
