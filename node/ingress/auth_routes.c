@@ -49,8 +49,9 @@ static void add_check(struct routes *routes, struct daemon *d, const char *servi
     const int64_t port = site->spec->rules.forward_auth.port;
     site->check = str_printf("%s:%" PRId64, service, port);
     const struct route_spec spec = {.host = site->check, .port = port};
-    const struct route *check = find(routes, &spec);
-    const struct route_share *share = (check ? check : add(routes, d, service, &spec))->shares;
+    const struct route *check = find(routes, &spec) ?: add(routes, d, service, &spec);
+    const struct route_share *share = check->shares;
+    site->check_stops_to_sleep = route_stops_to_sleep(check);
     if (share->service->id == 0 || share->service->removed)
         err_set(&site->problem, ERR_NOTFOUND,
                 "closed, because its forward-auth service %s does not exist", service);

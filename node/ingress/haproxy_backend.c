@@ -186,14 +186,6 @@ bool haproxy_speaks_http2(const struct route *route)
     return false;
 }
 
-static bool has_stopping_sleeper(const struct route *route)
-{
-    for (size_t i = 0; route && i < route->shares_n; i++)
-        if (route->shares[i].service->spec.sleep.mode == SLEEP_STOP)
-            return true;
-    return false;
-}
-
 static void put_tasks_backend(const struct route *route, size_t number,
                               const struct haproxy_server *servers, size_t n, struct buf *out)
 {
@@ -206,7 +198,7 @@ static void put_tasks_backend(const struct route *route, size_t number,
                       " if { nbsrv eq 0 } !{ stopping }\n");
     /* A stopped sleeper accepts the connection once it has started. All attempts together last
      * longer than its node keeps them waiting. */
-    if (has_stopping_sleeper(route))
+    if (route && route_stops_to_sleep(route))
         buf_puts(out, "    timeout connect 15s\n");
     haproxy_relay_put_first_attempt(number, out);
     if (route) {

@@ -3,13 +3,18 @@
 
 #include "base/base.h"
 #include "node/ingress/haproxy_config.h"
+#include "runtime/container/sleep.h"
 #include "store/forward_auth.h"
 
 #include <ctype.h>
 #include <strings.h>
 
+enum {
+    CHECK_TIMEOUT_S = 10,
+};
+
 const char haproxy_forward_auth_script[] =
-    "local TIMEOUT_S, REPLY_MAX = 10, 14000 -- a reply must fit into one buffer\n"
+    "local REPLY_MAX = 14000 -- a reply must fit into one buffer\n"
     "local function set(words)\n"
     "  local all = {}\n"
     "  for word in words:gmatch('%S+') do all[word] = true end\n"
@@ -58,9 +63,9 @@ const char haproxy_forward_auth_script[] =
     "  end\n"
     "  return status and answer\n"
     "end\n"
-    "local function ask(relay, request)\n"
+    "local function ask(relay, timeout, request)\n"
     "  local socket = core.tcp()\n"
-    "  socket:settimeout(TIMEOUT_S)\n"
+    "  socket:settimeout(tonumber(timeout))\n"
     "  local answer = socket:connect(relay) and socket:send(request) and read_answer(socket)\n"
     "  socket:close()\n"
     "  return answer\n"
@@ -92,15 +97,15 @@ const char haproxy_forward_auth_script[] =
     "  txn:done(reply)\n"
     "end\n"
     "core.register_action('forward_auth', {'http-req'}, function(txn, relay, route, service, path, "
-    "copied)\n"
+    "copied, timeout)\n"
     "  local site = site_of(txn)\n"
     "  if not site then return refuse(txn, {status = 400, headers = {}}) end\n"
     "  local request = relay_header(route) .. check_of(txn, site, service, path)\n"
-    "  local answer = ask(relay, request)\n"
-    "  if answer and answer.status == 502 then answer = ask(relay, request) end\n"
+    "  local answer = ask(relay, timeout, request)\n"
+    "  if answer and answer.status == 502 then answer = ask(relay, timeout, request) end\n"
     "  if not answer or answer.status < 200 or answer.status >= 502 then return end\n"
     "  if answer.status < 300 then admit(txn, answer, copied) else refuse(txn, answer) end\n"
-    "end, 5)\n"
+    "end, 6)\n"
     "core.register_action('auth_cookies', {'http-res'}, function(txn)\n"
     "  for cookie in txn:get_var('txn.auth_cookies'):gmatch('[^\\n]+') do\n"
     "    txn.http:res_add_header('set-cookie', cookie)\n"
@@ -189,12 +194,13 @@ static void put_check(const struct route *route, bool jailed, struct buf *out)
         buf_putc(out, ',');
     }
     buf_printf(out,
-               "'%s\n"
+               "' %d%s\n"
                "    http-response lua.auth_cookies if { var(txn.auth_cookies) -m found }\n"
                ".endif\n"
                "    http-request return status 503 content-type text/plain hdr Retry-After 5"
                " string \"The sign-in service of this site is unavailable.\\n\""
                " unless { var(txn.signed_in) -m bool }\n",
+               CHECK_TIMEOUT_S + (route->check_stops_to_sleep ? SLEEP_START_MAX_MS / 1000 : 0),
                unless);
 }
 

@@ -51,9 +51,10 @@ struct route {
     struct buf page;
     struct err problem; /* with its users, its page or its auth service; code 0: none */
 
-    char *check;           /* with forward-auth: the host of the route that answers its checks */
-    bool has_identity;     /* its tasks may trust identity headers … */
-    const char **identity; /* … such as these */
+    char *check; /* with forward-auth: the host of the route that answers its checks */
+    bool check_stops_to_sleep; /* see route_stops_to_sleep() */
+    bool has_identity;         /* its tasks may trust identity headers … */
+    const char **identity;     /* … such as these */
     size_t identity_n;
 };
 
@@ -92,6 +93,15 @@ void route_find_tasks(struct daemon *d, struct route_share *share);
  * nodes are taken out of the shares, unless no other task would get requests. If a share has near
  * tasks, they take all of its percentage. Pure. */
 void route_weigh(struct route *route);
+
+/* Return true if a request to @route may have to wait until a sleeping task has started. Pure. */
+static inline bool route_stops_to_sleep(const struct route *route)
+{
+    for (size_t i = 0; i < route->shares_n; i++)
+        if (route->shares[i].service->spec.sleep.mode == SLEEP_STOP)
+            return true;
+    return false;
+}
 
 /* Append the users in @len bytes of an htpasswd file to @out, one a line. ERR_INVALID names the
  * first wrong line; the right ones are appended all the same. Pure. */

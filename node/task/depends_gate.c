@@ -3,7 +3,11 @@
  * Every start waits for the services in depends_on that are on their way up, as after a reboot. It
  * does not wait for one that is failing or stopped: the task may be of use without it. The first
  * start of a service, and every wait for a migration, is the scheduler's (scheduler/depends.h).
+ *
+ * A dependency that sleeps is on its way up too, because the wait wakes it.
  */
+#include "node/task/depends_gate.h"
+
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/reason.h"
@@ -13,6 +17,7 @@
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 #include "node/task/sleep.h"
+#include "node/task/sleep_status.h"
 
 #include <sys/param.h>
 
@@ -26,6 +31,8 @@ enum readiness {
     READINESS_ABSENT,
     READINESS_COMING,
     READINESS_THERE,
+    READINESS_FROZEN,  /* a connection may go to any task, so all must be awake */
+    READINESS_STOPPED, /* to sleep, or it is starting after that */
 };
 
 /* A copy of @row that borrows from it. For a task of this node it has what the agent knows, because
@@ -63,39 +70,74 @@ static enum readiness judge_task(const struct agent *a, const struct task *row,
         return READINESS_COMING;
     if (node.id != a->daemon->id && node.status != NODE_UP)
         return READINESS_ABSENT;
+    const enum sleep_shown sleep = sleep_status_of(a->daemon, row);
+    if (sleep != SHOWN_AWAKE && node.level >= SLEEP_WAKE_LEVEL)
+        return sleep == SHOWN_FROZEN || sleep == SHOWN_SWAPPED ? READINESS_FROZEN
+                                                               : READINESS_STOPPED;
     if (depends->condition == DEPENDS_HEALTHY ? task_is_healthy(&task) : task.state == TASK_RUNNING)
         return READINESS_THERE;
     return task.health == HEALTH_UNHEALTHY || task.attempts > 1 ? READINESS_ABSENT
                                                                 : READINESS_COMING;
 }
 
-static bool is_coming(const struct agent *a, const struct depends_spec *depends)
+/* List the tasks that @depends is about. With @if_sleeps, only those of a service with sleep. */
+static size_t list_dependency(const struct agent *a, const struct depends_spec *depends,
+                              bool if_sleeps, struct task **ret)
 {
     struct store *store = a->daemon->store;
     cleanup_of(service) struct service service = {0};
-    enum readiness best = READINESS_ABSENT;
+    size_t n = 0;
+    *ret = NULL;
+    if (depends->condition != DEPENDS_COMPLETED &&
+        store_find_service(store, a->task.stack, depends->service, &service) == 0 &&
+        !mode_is_job(service.spec.mode) && (!if_sleeps || service.spec.sleep.after_ms > 0))
+        store_list(store, TABLE_TASK, BY_SERVICE_ID, service.id, ret, &n);
+    return n;
+}
+
+static enum readiness judge_dependency(const struct agent *a, const struct depends_spec *depends)
+{
+    enum readiness whole = READINESS_ABSENT;
     struct task *tasks;
-    size_t n;
-    if (depends->condition == DEPENDS_COMPLETED ||
-        store_find_service(store, a->task.stack, depends->service, &service) < 0 ||
-        mode_is_job(service.spec.mode))
-        return false;
-    store_list(store, TABLE_TASK, BY_SERVICE_ID, service.id, &tasks, &n);
-    for (size_t i = 0; i < n && best != READINESS_THERE; i++) {
+    const size_t n = list_dependency(a, depends, false, &tasks);
+    for (size_t i = 0; i < n; i++) {
         const enum readiness readiness = judge_task(a, &tasks[i], depends);
-        best = MAX(best, readiness);
+        whole = MAX(whole, readiness);
     }
     record_free_list(&task_type, tasks, n);
-    return best == READINESS_COMING;
+    return whole;
+}
+
+bool depends_gate_has_stopped(const struct agent *a)
+{
+    for (size_t i = 0; i < a->spec.depends_on_n; i++)
+        if (judge_dependency(a, &a->spec.depends_on[i]) == READINESS_STOPPED)
+            return true;
+    return false;
+}
+
+void depends_gate_wake(struct agent *a)
+{
+    for (size_t i = 0; i < a->spec.depends_on_n; i++) {
+        struct task *tasks;
+        const size_t n = list_dependency(a, &a->spec.depends_on[i], true, &tasks);
+        for (size_t k = 0; k < n; k++)
+            if (tasks[k].desired == DESIRED_RUN)
+                sleep_status_wake(a->daemon, &tasks[k]);
+        record_free_list(&task_type, tasks, n);
+    }
 }
 
 static struct ruling check_depends(const struct agent *a, enum gate_stage stage)
 {
-    if (stage != STAGE_START || clock_boot_ms() - a->wanted_ms >= DEPENDS_WAIT_MAX_MS)
+    /* A stopped sleeper has been at this stage since it fell asleep, and has a limit of its own. */
+    if (stage != STAGE_START ||
+        (!sleep_is_hidden(a) && clock_boot_ms() - a->wanted_ms >= DEPENDS_WAIT_MAX_MS))
         return RULING_GO;
     for (size_t i = 0; i < a->spec.depends_on_n; i++) {
         const struct depends_spec *depends = &a->spec.depends_on[i];
-        if (is_coming(a, depends))
+        const enum readiness readiness = judge_dependency(a, depends);
+        if (readiness != READINESS_ABSENT && readiness != READINESS_THERE)
             return ruling_of(GATE_WAIT, REASON_WAITING_FOR_DEPENDENCY, "waits for %s.%s to be %s",
                              a->task.stack, depends->service,
                              depends->condition == DEPENDS_HEALTHY ? "healthy" : "started");
@@ -103,4 +145,4 @@ static struct ruling check_depends(const struct agent *a, enum gate_stage stage)
     return RULING_GO;
 }
 
-const struct gate depends_gate = {.ask = check_depends};
+const struct gate depends_gate = {.ask = check_depends, .on_wait = depends_gate_wake};

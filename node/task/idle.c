@@ -33,6 +33,7 @@ struct idle_verdict idle_judge(const struct idle_sample *sample)
         if (!c->outgoing && traffic_filter_ignores(sample->filter, c->port))
             continue;
         quiet_ms = least(quiet_ms, ago_ms);
+        verdict.has_peers |= !c->loopback && !(c->outgoing && c->peer_closed);
         if (c->outgoing)
             continue;
         const bool unanswered = open_request_is_unanswered(c) || c->unacked_bytes > 0;
@@ -42,7 +43,6 @@ struct idle_verdict idle_judge(const struct idle_sample *sample)
             recheck_ms = least(recheck_ms, most(ago_ms, OPEN_RECHECK_MIN_MS));
         if (c->loopback)
             continue;
-        verdict.has_clients = true;
         verdict.has_unread |= c->unread_bytes > 0;
         verdict.traffic_ago_ms = least(verdict.traffic_ago_ms, ago_ms);
         waited_for |= unanswered && ago_ms < OPEN_REQUEST_MS;

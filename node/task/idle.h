@@ -50,8 +50,8 @@ struct idle_verdict {
     bool idle;
     enum awake_cause cause; /* if it is not */
     int64_t traffic_ago_ms; /* of AWAKE_TRAFFIC */
-    bool has_clients;       /* that a stop would disconnect */
-    bool has_unread;        /* data from one of them */
+    bool has_peers;         /* clients or servers that a stop would disconnect it from */
+    bool has_unread;        /* data from a client */
     int64_t recheck_ms;     /* a client may be waiting: wake it after so long; 0: none is */
 };
 

@@ -7,6 +7,7 @@
 #include "base/reason.h"
 #include "node/common/daemon.h"
 #include "node/task/daemon_parts.h"
+#include "node/task/depends_gate.h"
 #include "node/task/reconcile.h"
 #include "runtime/container/sleep.h"
 #include "runtime/net/netns.h"
@@ -20,6 +21,7 @@ enum {
     PORTS_STEP_MS = 10,
     LATE_PORTS_MS = 2000, /* after its first port, for the others */
     CHECK_AGAIN_MS = 200,
+    DEPENDS_AGAIN_MS = 250,
     MEMORY_SAID_MS = 5000, /* a shorter wait is not reported */
 };
 
@@ -244,10 +246,35 @@ void sleeper_want(struct sleeper *s)
     sleepers_announce(s->all);
 }
 
+void sleeper_on_needed(struct sleeper *s)
+{
+    if (s->state == SLEEPER_AWAKE)
+        s->traffic_ms = clock_boot_ms();
+    else
+        sleeper_want(s);
+}
+
+/* Again and again, or a quick one could be asleep before this task gets to use it. */
+static void wake_dependencies(struct sleeper *s, int64_t now)
+{
+    if (now - s->depends_ms < DEPENDS_AGAIN_MS)
+        return;
+    s->depends_ms = now;
+    depends_gate_wake(s->agent);
+}
+
+/* A frozen dependency accepts connections and wakes at once, so only a stopped one is waited for.
+ */
+static bool may_thaw(const struct sleeper *s)
+{
+    return clock_boot_ms() - s->wanted_ms > SLEEP_START_MAX_MS ||
+           !depends_gate_has_stopped(s->agent);
+}
+
 void sleeper_on_admitted(struct sleeper *s)
 {
     s->admitted = true;
-    if (s->state == SLEEPER_FROZEN)
+    if (s->state == SLEEPER_FROZEN && may_thaw(s))
         wake_frozen(s);
     else
         reconcile_wake(s->all->daemon->task->reconcile);
@@ -269,8 +296,11 @@ void sleeper_on_rechecked(struct sleeper *s, const struct sleep_result *result)
 static void step_frozen(struct sleeper *s, bool ending, int64_t now)
 {
     const struct agent *a = s->agent;
-    if (ending || a->phase != AGENT_RUN || a->stop.verdict != GATE_GO)
+    if (ending || a->phase != AGENT_RUN || a->stop.verdict != GATE_GO ||
+        (s->admitted && may_thaw(s)))
         wake_frozen(s);
+    else if (s->admitted)
+        wake_dependencies(s, now);
     else if (!s->watch && !s->wanted_ms)
         sleeper_run_watch(s);
     else if (!a->spec.sleep.after_ms || is_filter_outdated(s) || has_companion(a) ||
@@ -367,6 +397,7 @@ static void step_hidden(struct sleeper *s, bool ending, int64_t now)
     } else if (!s->hold && a->has_netns && a->phase >= AGENT_START) {
         sleeper_run_hold(s);
     } else if (s->state == SLEEPER_STARTING) {
+        wake_dependencies(s, now);
         if (a->phase == AGENT_RUN && now >= s->due_ms)
             sleeper_run_ports(s);
     } else if (!stopping &&

@@ -243,7 +243,7 @@ static void attempt_freeze(struct sleep_job *job)
     struct err *err = &job->result.err;
     struct traffic_filter asleep = job->filter;
     struct err ignored;
-    /* One that should stop does so once its clients have left. */
+    /* One that should stop does so once its connections are closed. */
     asleep.kind = job->spec.sleep.mode == SLEEP_STOP ? TRAFFIC_CLOSE : TRAFFIC_DATA;
     if (traffic_watch_set(job->watch, &asleep, err) == 0 && is_still_idle(job) &&
         container_freeze_idle(job->runtime, job->id, job->idle_ms, err) == 0)
@@ -265,7 +265,7 @@ static void attempt_stop(struct sleep_job *job)
     struct err *err = &job->result.err;
     if (packet_hold_begin(job->netns, &job->ports, &job->hold, err) < 0)
         return;
-    if (is_still_idle(job) && !job->result.verdict.has_clients &&
+    if (is_still_idle(job) && !job->result.verdict.has_peers &&
         container_note_stop(job->runtime, job->id, job->run, &job->ports, job->idle_ms, err) == 0)
         job->result.state = SLEEPER_STOPPING;
     else
@@ -278,8 +278,9 @@ static void work_attempt(void *arg)
     work_measure(job);
     if (job->result.err.code != 0 || !can_be_woken(job) || !judge(job))
         return;
-    /* A stop would break the connections of a pool, and with them the next request. */
-    if (job->spec.sleep.mode == SLEEP_STOP && !job->result.verdict.has_clients &&
+    /* A stop would break the connections of a pool, and with them the next request. A worker would
+     * no longer hear of its next job. */
+    if (job->spec.sleep.mode == SLEEP_STOP && !job->result.verdict.has_peers &&
         !job->too_many_ports)
         attempt_stop(job);
     else

@@ -5,6 +5,8 @@
 #include "cluster/bus/bus.h"
 #include "node/common/daemon.h"
 #include "node/task/daemon_parts.h"
+#include "node/task/reconcile.h"
+#include "node/task/sleeper.h"
 
 #include <utlist.h>
 
@@ -63,11 +65,52 @@ bool sleep_status_publish(struct daemon *d, struct sleep_status *status)
     return sent;
 }
 
+static struct sleeper *local_sleeper(const struct daemon *d, int64_t task_id)
+{
+    const struct agent *a =
+        d->task->sleepers && !d->stopping ? reconcile_find(d->task->reconcile, task_id) : NULL;
+    return a ? a->sleeper : NULL;
+}
+
+static void wake_local(struct daemon *d, int64_t task_id)
+{
+    struct sleeper *s = local_sleeper(d, task_id);
+    if (s)
+        sleeper_on_needed(s);
+}
+
+void sleep_status_wake(struct daemon *d, const struct task *task)
+{
+    cleanup_of(node) struct node node = {0};
+    cleanup_buf struct buf data = BUF_INIT;
+    if (task->node_id == d->id) {
+        wake_local(d, task->id);
+    } else if (store_get(d->store, TABLE_NODE, task->node_id, &node) == 0 &&
+               node.level >= SLEEP_WAKE_LEVEL) {
+        record_encode(&sleep_status_type, &(struct sleep_status){.wake_task = task->id}, &data);
+        bus_send(d->bus, node.id, BUS_SLEEP, false, data.data, data.len);
+    }
+}
+
+enum sleep_shown sleep_status_of(const struct daemon *d, const struct task *task)
+{
+    if (task->node_id == d->id) {
+        const struct sleeper *s = local_sleeper(d, task->id);
+        return s ? sleeper_shown(s) : SHOWN_AWAKE;
+    }
+    const struct sleep_entry *entry = sleep_status_find(d, task);
+    return entry ? entry->state : SHOWN_AWAKE;
+}
+
 void sleep_status_on_message(struct daemon *d, int64_t from, const void *data, size_t len)
 {
-    struct sleep_status status = {0};
+    cleanup_of(sleep_status) struct sleep_status status = {0};
     struct err err;
-    if (record_decode(&sleep_status_type, data, len, false, &status, &err) == 0)
+    if (record_decode(&sleep_status_type, data, len, false, &status, &err) < 0)
+        return;
+    if (status.wake_task)
+        wake_local(d, status.wake_task);
+    else
         keep(d, from, &status);
 }
 

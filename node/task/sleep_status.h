@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sleep_status - which tasks of the cluster sleep, for `ps` and `why`.
+ * sleep_status - which tasks of the cluster sleep, for `ps`, `why` and those that depend on them.
  *
  * That changes with every visitor, so it is not in the state. Each node tells the others of its
  * own tasks, at every change and when one connects, and they keep it in memory. Loop thread.
@@ -12,6 +12,10 @@
 
 struct daemon;
 struct task;
+
+enum {
+    SLEEP_WAKE_LEVEL = 11, /* an older node cannot be asked to wake a task */
+};
 
 enum sleep_shown {
     SHOWN_AWAKE,
@@ -33,6 +37,7 @@ struct sleep_entry {
 struct sleep_status {
     struct sleep_entry *tasks;
     size_t tasks_n;
+    int64_t wake_task; /* if set, this is no status, but a request to wake that task */
 } RECORD(sleep_status);
 
 /* Take over @status as that of this node, and send it. False if it must be sent again. */
@@ -46,6 +51,12 @@ void sleep_status_on_peer(struct daemon *d, int64_t id, bool up);
 
 /* What the node of @task says of it, or NULL. Borrowed until the loop goes on. */
 const struct sleep_entry *sleep_status_find(const struct daemon *d, const struct task *task);
+
+/* Return how @task sleeps. For a task of this node, that is newer than what has been published. */
+enum sleep_shown sleep_status_of(const struct daemon *d, const struct task *task);
+
+/* Have the node of @task treat it as if a request had come. The message may get lost. */
+void sleep_status_wake(struct daemon *d, const struct task *task);
 
 /* True if @task is frozen or stopped. */
 bool sleep_status_is_asleep(const struct daemon *d, const struct task *task);

@@ -44,9 +44,8 @@ static struct sleep_text describe_awake(const struct sleep_spec *spec, enum awak
 static struct sleep_text describe_asleep(const struct sleep_spec *spec, const char *how,
                                          bool frozen)
 {
-    const char *note = frozen && spec->mode == SLEEP_STOP
-                           ? " (not stopped, because clients keep connections open)"
-                           : "";
+    const char *note =
+        frozen && spec->mode == SLEEP_STOP ? " (not stopped, because it has open connections)" : "";
     return (struct sleep_text){"sleeping", REASON_SLEEPING,
                                str_printf("%s%s; the next request wakes it", how, note), ""};
 }

@@ -55,7 +55,7 @@ void sleeper_arm(const struct sleeper *s)
         arm(all, s->due_ms);
     if (s->learn_ms > now)
         arm(all, s->learn_ms);
-    if (s->wanted_ms && !s->admitted)
+    if (s->wanted_ms && (!s->admitted || s->state == SLEEPER_FROZEN || s->state == SLEEPER_STOPPED))
         arm(all, next_tick_ms(ADMISSION_MS));
     else if (s->state == SLEEPER_AWAKE && quarter_ms < TICK_SHORT_MS)
         arm(all, next_tick_ms(quarter_ms > TICK_MIN_MS ? quarter_ms : TICK_MIN_MS));
@@ -65,24 +65,30 @@ void sleeper_arm(const struct sleeper *s)
         arm(all, next_tick_ms(all->is_short || quarter_ms < TICK_MS ? TICK_SHORT_MS : TICK_MS));
 }
 
-static void publish(struct sleepers *all)
+enum sleep_shown sleeper_shown(const struct sleeper *s)
 {
     static const enum sleep_shown shown[] = {
         [SLEEPER_AWAKE] = SHOWN_AWAKE,       [SLEEPER_FROZEN] = SHOWN_FROZEN,
         [SLEEPER_STOPPING] = SHOWN_STOPPED,  [SLEEPER_STOPPED] = SHOWN_STOPPED,
         [SLEEPER_STARTING] = SHOWN_STARTING,
     };
+    if (s->wanted_ms && !s->admitted)
+        return SHOWN_QUEUED;
+    if (s->wanted_ms && s->state == SLEEPER_FROZEN) /* it waits for a dependency */
+        return SHOWN_STARTING;
+    return s->swapped ? SHOWN_SWAPPED : shown[s->state];
+}
+
+static void publish(struct sleepers *all)
+{
     struct sleep_status status = {0};
     const int64_t offset_ms = clock_wall_ms() - clock_boot_ms();
     for (const struct sleeper *s = NULL; (s = sleepers_next(all, s));)
         if (s->state != SLEEPER_AWAKE || s->cause != AWAKE_TRAFFIC)
-            LIST_ADD(status.tasks) =
-                (struct sleep_entry){.task_id = s->agent->task_id,
-                                     .state = s->wanted_ms && !s->admitted ? SHOWN_QUEUED
-                                              : s->swapped                 ? SHOWN_SWAPPED
-                                                                           : shown[s->state],
-                                     .cause = s->cause,
-                                     .since_ms = s->since_ms + offset_ms};
+            LIST_ADD(status.tasks) = (struct sleep_entry){.task_id = s->agent->task_id,
+                                                          .state = sleeper_shown(s),
+                                                          .cause = s->cause,
+                                                          .since_ms = s->since_ms + offset_ms};
     all->status_ms = sleep_status_publish(all->daemon, &status) ? 0 : clock_boot_ms() + TICK_MS;
 }
 

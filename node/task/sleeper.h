@@ -15,6 +15,7 @@
 #include "node/task/agent.h"
 #include "node/task/idle.h"
 #include "node/task/sleep.h"
+#include "node/task/sleep_status.h"
 #include "runtime/net/packet_hold.h"
 #include "runtime/net/traffic_watch.h"
 #include "runtime/swap/swap_out.h"
@@ -56,6 +57,7 @@ struct sleeper {
 
     int64_t wanted_ms;     /* since when it waits to wake or start */
     bool admitted;         /* there is memory for that */
+    int64_t depends_ms;    /* when it last woke what it depends on */
     int64_t warm_until_ms; /* until then, it is expected to take @warm_bytes more */
     int64_t warm_bytes;
     int64_t size_bytes; /* its memory when it last fell asleep */
@@ -84,6 +86,9 @@ struct sleepers {
 
 /* Somebody needs @s: wake it as soon as memory allows. */
 void sleeper_want(struct sleeper *s);
+
+/* A task that depends on @s is starting or waking, which counts as a request. */
+void sleeper_on_needed(struct sleeper *s);
 
 /* There is memory for @s to wake. */
 void sleeper_on_admitted(struct sleeper *s);
@@ -181,6 +186,9 @@ struct sleeper *sleepers_next(const struct sleepers *all, const struct sleeper *
 
 /* Have the clock come by when @s next needs it. */
 void sleeper_arm(const struct sleeper *s);
+
+/* Return what other nodes are told of @s. */
+enum sleep_shown sleeper_shown(const struct sleeper *s);
 
 /* What `ps` and `why` say of a sleeper has changed. */
 void sleepers_announce(struct sleepers *all);

@@ -210,6 +210,19 @@ YAML
 slowly() { "$@" || ! sleep 1; }
 test_case "status reports a port on which the auth service does not listen" wrong_port
 
+slow_to_wake() {
+    w 1 deploy -f "$(compose auth <<YAML
+services:
+  check:
+    $python
+    entrypoint: [sh, -c, 'sleep 12; exec "\$\$@"', sh]
+    x-wherry: {probe: {tcp: {port: 80}, start_period: 1m}, sleep: {after: 3s, mode: stop}}
+YAML
+)" && wait_for 90 "its stop" slowly shows "sleeping +(it is )?stopped" w 1 why auth &&
+        status_is 200 1 https://shop.test/ -b do=pass --max-time 70
+}
+test_case "a visitor waits for an auth service that is slow to wake" slow_to_wake
+
 stopped() {
     w 1 scale auth.check=0 && soon status_is 503 1 https://shop.test/ -b do=pass &&
         soon unwell "auth.check has no healthy task" 1 && status_is 200 1 https://shop.test/public

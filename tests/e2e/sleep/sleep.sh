@@ -95,6 +95,8 @@ test_case "a frozen task wakes without its daemon" answers "^v1 1 " 1 "http://$P
 daemon_start 2
 test_case "the others sleep on under the next daemon" eval 'sleeps shop.db && wait_for 20 that is_frozen 2 shop.db && stopped'
 test_case "and wake" eval 'site "^visit 3$" shop /db && answers "^v1 [0-9]+ 1$" 1 "http://$PREFIX.1:8081/"'
+test_case "a task in stop mode connects to its database" site "^visit 4$" cold /db
+test_case "and is then only frozen" explains shop.cold "not stopped, because it has open connections"
 test_case "all is well" wait_for 20 "that" w 1 status
 sleeps shop.db >/dev/null
 sleeps shop.web >/dev/null

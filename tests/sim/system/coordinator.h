@@ -171,6 +171,9 @@ extern void (*programs_on_change)(void);
 /* Let the programs do what is due. Returns when there is more to do. */
 int64_t programs_step(void);
 
+/* Send a request to the program of @box. */
+void program_visit(struct box *box);
+
 /* Send a request to each sleeping program, which must wake it. Returns how many sleep. */
 int programs_visit(void);
 

@@ -171,6 +171,13 @@ static bool send_request(const struct box *b, const char *kind)
     return fd >= 0 && write(fd, "", 1) == 1;
 }
 
+void program_visit(struct box *box)
+{
+    send_request(box, "hold");
+    if (!send_request(box, "watch"))
+        box->asleep = false; /* its shim does that */
+}
+
 int programs_visit(void)
 {
     int sleepers = 0, stack, service;
@@ -180,9 +187,7 @@ int programs_visit(void)
         sleepers += b->asleep || (b->asleep_run && b->status != CONTAINER_RUNNING);
         if ((b->asleep || b->asleep_run) && service_parse(b->does.service, &stack, &service))
             replay("visit %d %d", b->machine + 1, stack_port(stack, service));
-        send_request(b, "hold");
-        if (!send_request(b, "watch"))
-            b->asleep = false; /* its shim does that */
+        program_visit(b);
     }
     return sleepers;
 }

@@ -35,7 +35,7 @@ static void an_idle_pooled_connection_lets_it_sleep(void **state)
     (void)state;
     const struct idle_verdict verdict = judge(CONNECTION(10020, 10010), 0);
     assert_true(verdict.idle);
-    assert_true(verdict.has_clients);
+    assert_true(verdict.has_peers);
 }
 
 static void an_open_connection_gets_rechecks_until_its_client_closes_it(void **state)
@@ -73,7 +73,10 @@ static void its_own_connections_only_delay_it_for_a_moment(void **state)
     assert_int_equal(judge(CONNECTION(50, 60, .outgoing = true), 0).cause, AWAKE_BUSY);
     assert_true(judge(CONNECTION(500, 600, .outgoing = true), 0).idle);
     assert_true(judge(CONNECTION(600, 500, .loopback = true), 0).idle);
-    assert_false(judge(CONNECTION(600, 500, .loopback = true), 0).has_clients);
+    assert_false(judge(CONNECTION(600, 500, .loopback = true), 0).has_peers);
+    assert_true(judge(CONNECTION(600, 500, .outgoing = true), 0).has_peers);
+    assert_false(judge(CONNECTION(600, 500, .outgoing = true, .loopback = true), 0).has_peers);
+    assert_false(judge(CONNECTION(600, 500, .outgoing = true, .peer_closed = true), 0).has_peers);
     assert_true(judge(CONNECTION(0, 5, .port = 9090), 0).idle);
 }
 

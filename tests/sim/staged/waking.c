@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A task that wakes waits for the services in its depends_on, and wakes those too. */
+#include "stage.h"
+
+enum {
+    LONG_SLEEP_MS = 320000, /* longer than a start waits for its dependencies */
+};
+
+static struct box *app;
+
+static bool app_is_awake(void)
+{
+    const struct box *box = next_running("app", NULL);
+    return box && !box->asleep;
+}
+
+static void deploy_sleepers(const char *app_mode, const char *db_node)
+{
+    form_cluster_of(2);
+    compose("app",
+            "services:\n"
+            "  db:\n"
+            "    image: db\n"
+            "    environment: {SERVICE: db, STARTS_MS: 5000, PORT: 80}\n"
+            "    healthcheck: {test: [CMD, check], interval: 1s, start_period: 1m}\n"
+            "    deploy: {placement: {constraints: [node.hostname == %s]}}\n"
+            "    x-wherry: {sleep: {after: 4s, mode: stop}}\n"
+            "  app:\n"
+            "    image: app\n"
+            "    environment: {SERVICE: app, STARTS_MS: 8000, PORT: 80}\n"
+            "    depends_on: {db: {condition: service_healthy}}\n"
+            "    deploy: {placement: {constraints: [node.hostname == n1]}}\n"
+            "    x-wherry: {sleep: {after: 4s, mode: %s}}\n",
+            db_node, app_mode);
+    succeeds(N1, "deploy -f app/compose.yaml");
+    app = &world->boxes[next_running("app", NULL) - world->boxes];
+    within(60, !app_is_awake() && running("db") == 0);
+    pass_time(2000);
+}
+
+static void app_wakes_after_db(void)
+{
+    program_visit(app);
+    within(20, app_is_awake());
+    expect(serving("db") == 1);
+    within(20, serving("app") == 1);
+    expect(serving("db") == 1);
+    within(60, !app_is_awake() && running("db") == 0);
+}
+
+STAGED_RUN(waking_waits_for_a_dependency_on_another_node)
+{
+    deploy_sleepers("stop", "n2");
+    pass_time(LONG_SLEEP_MS);
+    expect(running("db") == 0);
+    app_wakes_after_db();
+}
+
+STAGED_RUN(waking_from_a_freeze_waits_for_a_stopped_dependency)
+{
+    deploy_sleepers("freeze", "n1");
+    app_wakes_after_db();
+}
+
+STAGED_RUN(waking_a_dependency_is_part_of_a_restart)
+{
+    deploy_sleepers("stop", "n1");
+    wherry_start(N1, "restart app.app");
+    within(30, app_is_awake());
+    expect(serving("db") == 1);
+}
