@@ -38,6 +38,12 @@ services:
     command: ["sh", "-c", "while :; do printf '\\0\\0\\0\\4\\0\\0\\0\\0\\0\\0\\0\\1\\1\\4\\0\\0\\0\\1\\210\\0\\0\\7\\0\\0\\0\\0\\0\\1\\0\\0\\0\\0\\2\\10\\1' | nc -l -p 50051; done"]
     stop_grace_period: 0s
     x-wherry: {probe: {<<: *probe, grpc: {port: 50051, service: shop}}}
+  user:
+    image: demo/busybox:1
+    command: ["sleep", "1000"]
+    user: "999:998"
+    stop_grace_period: 0s
+    healthcheck: {<<: *patient, interval: 1m, start_interval: 1s, test: "test $$(id -u):$$(id -g) = 999:998"}
   wrong:
     image: demo/busybox:1
     command: ["httpd", "-f", "-p", "8080"]
@@ -53,6 +59,7 @@ is() { [ "$(health "$1")" = "$2" ]; }
 said() { message "$1" | grep -q "$2"; } # the first probes may come before it listens
 test_case "HTTP: healthy" wait_for 30 "health" is web healthy
 test_case "TCP: healthy without a network" wait_for 30 "health" is port healthy
+test_case "a healthcheck runs as the container's user" wait_for 30 "health" is user healthy
 test_case "gRPC: healthy" wait_for 30 "health" is rpc healthy
 test_case "in the host's network it is asked too" wait_for 30 "its health" is host unhealthy
 test_case "what it answered is said" wait_for 20 "the reason" said host 'GET /none: HTTP status 404'
