@@ -35,8 +35,8 @@ const struct action commands[] = {
     ROW(MANAGING, CHANGE, "rollout pause <service>"),
     ROW(MANAGING, CHANGE, "rollout resume <service>" WAIT),
     ROW(MANAGING, CHANGE, "promote <service>"),
-    ROW(MANAGING, CHANGE, "rm <stack>" WAIT),
-    ROW(MANAGING, CHANGE, "rm <service>" WAIT),
+    ROW(MANAGING, CHANGE | REMOVES, "rm <stack>" WAIT),
+    ROW(MANAGING, CHANGE | REMOVES, "rm <service>" WAIT),
 
     ROW(INSPECTING, TENANTS, "why <stack>"),
     ROW(INSPECTING, TENANTS, "why <service>"),

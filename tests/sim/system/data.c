@@ -26,6 +26,7 @@ static struct dataset {
     int64_t needed;                /* rows from this one on may be gone; NEVER: none may */
     int machine;                   /* of the last write */
     bool mirrored;
+    bool is_foreign;  /* it was given another stack's volume, whatever its own file says */
     bool lacked_disk; /* at its last start, the disk for volumes was missing */
     bool left_rows;   /* a fault has made it start without its rows */
     bool promised;    /* a command has promised it old data */
@@ -95,21 +96,23 @@ static void report(const char *what, const char *target, const char *who, const 
 /* --- what programs do ------------------------------------------------------------------------- */
 
 /* How many rows of @d below @end are in @rows. */
-static int64_t count_rows(const struct dataset *d, const char *rows, int64_t end)
+static int64_t count_rows(struct dataset *d, const char *rows, int64_t end)
 {
     const size_t len = strlen(d->name);
     int64_t n = 0;
     for (const char *row = rows; *row; row = strchr(row, '\n') + 1) {
         const int64_t number = strncmp(row, d->name, len) == 0 ? strtoll(row + len, NULL, 10) : -1;
-        if (strncmp(row, d->name, strcspn(row, ".") + 1) != 0)
+        if (strncmp(row, d->name, strcspn(row, ".") + 1) != 0) {
+            d->is_foreign = true;
             violation("stack-reads-another", "%s reads what %.*s wrote", d->service,
                       (int)strcspn(row, " "), row);
+        }
         n += number >= d->first_row && number < end;
     }
     return n;
 }
 
-static bool lacks_rows(const struct dataset *d, const char *rows, int64_t end)
+static bool lacks_rows(struct dataset *d, const char *rows, int64_t end)
 {
     return count_rows(d, rows, end) < MIN(end, d->next_row) - d->first_row;
 }
@@ -149,6 +152,11 @@ void data_on_start(const struct box *b, const char *rows)
     }
     d->left_rows = (guarantees_effects() & FAULT) != 0;
     begin_anew(d);
+}
+
+bool data_lacked_disk(const struct box *b)
+{
+    return *b->mount.source && dataset_of(b)->lacked_disk;
 }
 
 const char *data_next_row(const struct box *b)
@@ -235,13 +243,18 @@ void data_on_backup_done(void)
         d->backed_up = kind_of(d->target) == HOST_PATH ? 0 : d->backing_up;
 }
 
+static bool is_on_server(const struct dataset *d)
+{
+    return kind_of(d->target) == SHARED && !d->is_foreign;
+}
+
 void data_on_lost_disk(int machine)
 {
     for (size_t i = orphans_n; i-- > 0;)
         if (orphans[i].machine == machine)
             orphans[i] = orphans[--orphans_n];
     for (struct dataset *d = NULL; (d = next_dataset(d));)
-        if (d->machine == machine && !d->mirrored && kind_of(d->target) != SHARED)
+        if (d->machine == machine && !d->mirrored && !is_on_server(d))
             allow_loss(d, 0);
 }
 
@@ -249,7 +262,7 @@ void data_on_lost_cluster(void)
 {
     orphans_n = 0;
     for (struct dataset *d = NULL; (d = next_dataset(d));)
-        if (kind_of(d->target) != SHARED)
+        if (!is_on_server(d))
             allow_loss(d, d->backed_up);
 }
 

@@ -281,10 +281,14 @@ void guarantees_on_exit(const struct box *b, int exit_code)
         stack->migrated[b->does.release] = true;
         stack->schema = MAX(stack->schema, b->does.release);
     }
+    if (b->does.migrates && b->signal && !(stack->effects & REMOVES))
+        violation("cuts-off-migration", "release %lld of %s is stopped halfway",
+                  (long long)b->does.release, b->does.service);
     if (b->signal && b->serves && b->does.port && !b->asleep_run && !is_asked(stack) &&
         !(effects & (FAULT | DRAINS)) && !find_serving(b->does.service, b))
-        violation("stops-last-task-unasked", "%s on n%d is stopped, and no other task serves",
-                  b->does.service, b->machine + 1);
+        violation(data_lacked_disk(b) ? "disk-hides-writes-in-use" : "stops-last-task-unasked",
+                  "%s on n%d is stopped, and no other task serves", b->does.service,
+                  b->machine + 1);
 }
 
 /* --- at rest ---------------------------------------------------------------------------------- */

@@ -17,6 +17,7 @@
 #include <openssl/pem.h>
 #include <openssl/rand.h>
 #include <stdarg.h>
+#include <sys/file.h>
 #include <sys/random.h>
 #include <sys/statfs.h>
 #include <sys/statvfs.h>
@@ -139,6 +140,17 @@ int posix_fallocate64(int fd, off64_t offset, off64_t len)
     const int error = fallocate(fd, 0, offset, len) < 0 ? errno : 0;
     lseek(fd, position, SEEK_SET);
     return error;
+}
+
+/* Whoever holds the lock needs a turn to release it. */
+int flock(int fd, int operation)
+{
+    const bool waits = me && !(operation & LOCK_NB);
+    long rv;
+    while ((rv = syscall(SYS_flock, fd, waits ? operation | LOCK_NB : operation)) < 0 && waits &&
+           errno == EWOULDBLOCK)
+        fiber_sleep(1);
+    return (int)rv;
 }
 
 static long last_written;

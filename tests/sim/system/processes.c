@@ -188,6 +188,10 @@ static void give_turn(struct sim_process *first)
         then_ms = world->now_ms;
         if (stuck_ms == STUCK_MS)
             kill(p->pid, SIGABRT);
+        if (stuck_ms == INT64_C(2) * STUCK_MS) { /* that signal may be blocked */
+            violation("daemon-hangs", "a process on n%d never ends its turn", p->machine + 1);
+            kill(p->pid, SIGKILL);
+        }
     }
     if (world->running->exited)
         reap(world->running);

@@ -41,12 +41,13 @@ enum effect {
     BACKS_UP = 1 << 18,
     FOLLOWS_GIT = 1 << 19, /* from now on the stack may change at any time */
     SETS_QUOTA = 1 << 20,  /* or removes it */
+    REMOVES = 1 << 21,     /* a service, or all of the stack */
 
     /* These say how to carry it out. */
-    WITH_FILE = 1 << 21,      /* the stack's next Compose file is written first */
-    TENANTS = 1 << 22,        /* the tenant may do this to its own stack */
-    PREPARES = 1 << 23,       /* it comes once, in its order, before the rest of its group */
-    ONLY_SIMULATED = 1 << 24, /* see story_fit_for_replay() */
+    WITH_FILE = 1 << 22,      /* the stack's next Compose file is written first */
+    TENANTS = 1 << 23,        /* the tenant may do this to its own stack */
+    PREPARES = 1 << 24,       /* it comes once, in its order, before the rest of its group */
+    ONLY_SIMULATED = 1 << 25, /* see story_fit_for_replay() */
 };
 
 enum group {
