@@ -11,8 +11,6 @@ enum {
     WAITS_FOR_BYTES = sizeof(((struct unplaced *)0)->waits_for),
 };
 
-#define WAITS_FOR_MIGRATION "its previous run to finish; 'wherry kill' ends that"
-
 /* True when everything that @service depends on is there. Else @ret_waits_for, of WAITS_FOR_BYTES,
  * names the first thing that is not: "app.db to be healthy".
  *

@@ -16,10 +16,9 @@
 static bool may_leave(const struct service *service)
 {
     const struct spec *spec = &service->spec;
-    bool rolling = service->rollout != ROLLOUT_NONE && service->rollout != ROLLOUT_DONE &&
-                   service->rollout != ROLLOUT_ROLLED_BACK;
-    if (spec->mode != MODE_REPLICATED || service->removed || service->stopped || rolling ||
-        service_is_companion(service) || spec_is_solo(spec))
+    if (spec->mode != MODE_REPLICATED || service->removed || service->stopped ||
+        !rollout_is_settled(service->rollout) || service_is_companion(service) ||
+        spec_is_solo(spec))
         return false;
     for (size_t i = 0; i < spec->mounts_n; i++)
         if (spec->mounts[i].kind == MOUNT_VOLUME && *str_or_empty(spec->mounts[i].source))

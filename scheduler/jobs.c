@@ -2,11 +2,12 @@
 #include "scheduler/jobs.h"
 
 #include "scheduler/depends.h"
+#include "scheduler/finish_first.h"
 #include "scheduler/hook_order.h"
 #include "scheduler/patience.h"
 #include "scheduler/place.h"
 #include "scheduler/quota_cap.h"
-#include "scheduler/slots.h"
+#include "scheduler/replace.h"
 
 #include "base/base.h"
 #include "store/run_once.h"
@@ -19,6 +20,9 @@ enum {
 struct seat {
     int64_t id;              /* of the slot */
     const struct task *task; /* meant to run, or done */
+    const struct task *lost; /* on a node that is down; it goes on unless another node takes over */
+    const struct node *lost_on;
+    bool completed; /* one of its tasks has, perhaps after it was told to end */
     bool wanted;
     bool blocked; /* a former task has yet to stop, or its node is waited for */
 };
@@ -31,9 +35,15 @@ struct round {
     const struct job_run *run;
     struct seat *seats;
     size_t n;
-    int64_t completed;
     int64_t active;
     const struct task *failed;
+    bool puts_off_update; /* one of its tasks has to finish before the next revision runs */
+};
+
+/* What became of all runs of a job. */
+struct summary {
+    int64_t active; /* runs that go on */
+    bool puts_off_update;
 };
 
 static const struct service *service_of(const struct round *r)
@@ -44,6 +54,15 @@ static const struct service *service_of(const struct round *r)
 static bool is_global(const struct round *r)
 {
     return service_of(r)->spec.mode == MODE_GLOBAL_JOB;
+}
+
+/* True when the revision of @service is due for its run, which cancels those under way. */
+static bool awaits_new_run(const struct planner *planner, const struct service *service)
+{
+    const struct job_run *last = lookup_last_run(&planner->lookup, service);
+    return !*str_or_empty(service->spec.job.schedule) &&
+           service->spec.lifecycle.hook.turn != TURN_SKIPPED &&
+           (!last || last->revision != service->revision);
 }
 
 /* --- seats ------------------------------------------------------------------------------------ */
@@ -81,25 +100,30 @@ static void seat_live(struct round *r, struct seat *seat, const struct task *tas
 {
     struct planner *planner = r->planner;
     const struct service *service = service_of(r);
+    const bool drains = node->availability == AVAILABLE_DRAIN;
     if (node->status != NODE_UP && is_global(r)) {
         seat->blocked = true; /* the run waits for its node */
         struct unplaced *unplaced = planner_unplaced(planner, service, seat->id);
         snprintf(unplaced->waits_for, sizeof(unplaced->waits_for), "node %.60s, which is down",
                  str_or_empty(node->name));
+    } else if (node->status != NODE_UP && patience_holds(planner, service, task, node)) {
+        seat->blocked = true;
     } else if (node->status != NODE_UP) {
-        if (patience_holds(planner, service, task, node))
-            seat->blocked = true;
-        else
-            planner_end(planner, service, task, "node %s is down", str_or_empty(node->name));
-    } else if (node->availability == AVAILABLE_DRAIN) {
+        seat->lost = task;
+        seat->lost_on = node;
+    } else if (drains && !replace_is_put_off(planner, service, task, REPLACE_MOVE)) {
         planner_end(planner, service, task, "node %s is draining", str_or_empty(node->name));
         seat->blocked = true;
     } else {
         seat->task = task;
         r->active++;
-        return;
     }
     seat->wanted = true;
+    if (seat->lost || !awaits_new_run(planner, service))
+        return;
+    const bool is_noted = drains || node->status != NODE_UP;
+    r->puts_off_update |= is_noted ? replace_must_finish(planner, service, task, REPLACE_UPDATE)
+                                   : replace_is_put_off(planner, service, task, REPLACE_UPDATE);
 }
 
 static void seat_task(struct round *r, const struct task *task, const struct node *node)
@@ -111,7 +135,9 @@ static void seat_task(struct round *r, const struct task *task, const struct nod
     if (task->state == TASK_COMPLETE && seat && !seat->task) {
         seat->task = task;
         seat->wanted = true;
-        r->completed++;
+        seat->completed = true;
+    } else if (seat && seat->completed && !task_may_be_working(task)) {
+        planner_end(planner, service, task, "an earlier attempt has completed");
     } else if (!seat || seat->task) {
         planner_end(planner, service, task, seat ? "its slot has another task" : "scaled down");
     } else if (task->state == TASK_FAILED) {
@@ -143,7 +169,9 @@ static void sort_task(struct round *r, const struct task *task)
     const struct node *node = &planner->view->nodes[place];
     if (task->desired == DESIRED_END) {
         struct seat *seat = under_way ? seat_of(r, task) : NULL;
-        if (over)
+        if (seat && task->state == TASK_COMPLETE)
+            seat->completed = seat->wanted = true;
+        else if (over)
             planner_remove(planner, service, task, false);
         else if (seat && node->status == NODE_UP)
             seat->blocked = true;
@@ -165,11 +193,14 @@ static bool ends(struct round *r)
     const struct service *service = service_of(r);
     int64_t now_ms = planner->view->now_ms;
     int64_t deadline_ms = service->spec.job.deadline_ms;
-    int64_t wanted = 0;
+    int64_t wanted = 0, completed = 0;
     char reason[sizeof(((struct step *)0)->reason)] = "";
-    for (size_t i = 0; i < r->n; i++)
+    for (size_t i = 0; i < r->n; i++) {
         wanted += r->seats[i].wanted;
-    bool all = r->completed >= wanted && (wanted > 0 || !is_global(r));
+        completed += r->seats[i].completed;
+    }
+    /* A second attempt is not cut off when the first turns out to have completed. */
+    bool all = completed >= wanted && r->active == 0 && (wanted > 0 || !is_global(r));
     enum job_state state = JOB_FAILED;
     if (service->stopped) {
         state = JOB_CANCELED;
@@ -216,6 +247,9 @@ static void fill_seat(struct round *r, const struct seat *seat)
     bool found = is_global(r) ? placement_take_on(r->placement, seat->id, refused)
                               : placement_take(r->placement, &node_id);
     if (found) {
+        if (seat->lost)
+            planner_end(r->planner, service_of(r), seat->lost, "node %s is down",
+                        str_or_empty(seat->lost_on->name));
         planner_create_of(r->planner, service_of(r), r->run, seat->id, node_id);
         r->active++;
         return;
@@ -238,7 +272,7 @@ static void fill(struct round *r)
     for (size_t i = 0; i < r->n; i++) {
         struct seat *seat = &r->seats[i];
         any |= seat->wanted;
-        if (!seat->wanted || seat->task || seat->blocked || r->active >= limit)
+        if (!seat->wanted || seat->task || seat->completed || seat->blocked || r->active >= limit)
             continue;
         if (may_start) {
             fill_seat(r, seat);
@@ -251,9 +285,9 @@ static void fill(struct round *r)
         explain_no_node(r);
 }
 
-/* Returns true when the run goes on. */
-static bool plan_run(struct planner *planner, const struct service_tasks *service,
-                     struct placement *placement, const struct job_run *run)
+static void plan_run(struct planner *planner, const struct service_tasks *service,
+                     struct placement *placement, const struct job_run *run,
+                     struct summary *summary)
 {
     struct round r = {.planner = planner, .service = service, .placement = placement, .run = run};
     bool under_way = run && run->state == JOB_RUNNING;
@@ -264,10 +298,11 @@ static bool plan_run(struct planner *planner, const struct service_tasks *servic
         if (service->tasks[i]->job_id == job_id)
             sort_task(&r, service->tasks[i]);
     bool goes_on = under_way && !ends(&r);
-    if (goes_on)
+    if (goes_on && !awaits_new_run(planner, service->service))
         fill(&r);
     free(r.seats);
-    return goes_on;
+    summary->active += goes_on;
+    summary->puts_off_update |= r.puts_off_update;
 }
 
 /* --- the beginning of one --------------------------------------------------------------------- */
@@ -318,25 +353,8 @@ static void begin_due(struct planner *planner, const struct service *service, co
     planner_job_start(planner, service, due->at_ms, "schedule");
 }
 
-/* True when a task of the migration @tasks is running, which must not be cut off. That is noted. */
-static bool is_migrating(struct planner *planner, const struct service_tasks *tasks)
-{
-    const struct view *view = planner->view;
-    for (size_t i = 0; i < tasks->n; i++) {
-        const struct task *task = tasks->tasks[i];
-        if (task->desired != DESIRED_RUN ||
-            (task->state != TASK_STARTING && task->state != TASK_RUNNING))
-            continue;
-        if (!service_is_migration(tasks->service, view->services, view->services_n))
-            return false;
-        struct unplaced *unplaced = planner_unplaced(planner, tasks->service, task->slot);
-        str_fill(unplaced->waits_for, sizeof(unplaced->waits_for), WAITS_FOR_MIGRATION);
-        return true;
-    }
-    return false;
-}
-
-static void begin_next(struct planner *planner, const struct service_tasks *tasks, int64_t active)
+static void begin_next(struct planner *planner, const struct service_tasks *tasks,
+                       const struct summary *summary)
 {
     const struct service *service = tasks->service;
     const struct view *view = planner->view;
@@ -347,14 +365,14 @@ static void begin_next(struct planner *planner, const struct service_tasks *task
         return;
     if (*str_or_empty(service->spec.job.schedule)) {
         if (due && due->at_ms != 0)
-            begin_due(planner, service, due, active);
+            begin_due(planner, service, due, summary->active);
         if (due && due->next_ms != INT64_MAX)
             planner_wake(planner, due->next_ms);
         return;
     }
     const struct job_run *last = lookup_last_run(&planner->lookup, service);
-    if ((last && last->revision == service->revision) || hook_order_holds(planner, tasks) ||
-        is_migrating(planner, tasks))
+    if (!awaits_new_run(planner, service) || hook_order_holds(planner, tasks) ||
+        summary->puts_off_update)
         return;
     cancel_all(planner, service, "replaced by a new revision");
     planner_job_start(planner, service, 0, last ? "updated" : "deployed");
@@ -384,12 +402,12 @@ void jobs_plan(struct planner *planner, const struct service_tasks *service)
 {
     struct placement placement;
     size_t n;
-    int64_t active = 0;
+    struct summary summary = {0};
     const struct job_run **runs = lookup_runs(&planner->lookup, service->service, &n);
     placement_init(&placement, planner, service);
     drop_strays(planner, service, runs, n);
     for (size_t i = 0; i < n; i++)
-        active += plan_run(planner, service, &placement, runs[i]);
-    begin_next(planner, service, active);
+        plan_run(planner, service, &placement, runs[i], &summary);
+    begin_next(planner, service, &summary);
     placement_release(&placement);
 }

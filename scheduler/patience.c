@@ -5,7 +5,10 @@
 #include "scheduler/slot_home.h"
 
 #include "base/base.h"
+#include "store/run_once.h"
 #include "store/slot_data.h"
+
+#include <sys/param.h>
 
 static bool writes_host_path(const struct spec *spec)
 {
@@ -24,8 +27,8 @@ static int64_t down_before_this_leader_ms(const struct view *view, const struct 
     return 0;
 }
 
-int64_t patience_of(const struct view *view, const struct service *service, const struct task *task,
-                    const struct node *node)
+static int64_t patience_for_data(const struct view *view, const struct service *service,
+                                 const struct task *task, const struct node *node)
 {
     int64_t failover_ms = stateful_waits_for_data(&service->spec) ? -1 : service->spec.failover_ms;
     if (failover_ms == 0 && view->upgrading)
@@ -38,15 +41,27 @@ int64_t patience_of(const struct view *view, const struct service *service, cons
     return patience_ms;
 }
 
+int64_t patience_of(const struct view *view, const struct service *service, const struct task *task,
+                    const struct node *node)
+{
+    const int64_t patience_ms =
+        node->availability == AVAILABLE_DRAIN ? 0 : patience_for_data(view, service, task, node);
+    if (patience_ms < 0 || service->spec.failover_ms != 0 || !task_may_be_working(task) ||
+        !service_runs_once(service, &service->spec, view->services, view->services_n))
+        return patience_ms;
+    return MAX(patience_ms, RUN_ONCE_PATIENCE_MS);
+}
+
 bool patience_holds(struct planner *planner, const struct service *service, const struct task *task,
                     const struct node *node)
 {
     int64_t patience_ms = patience_of(planner->view, service, task, node);
     int64_t now_ms = planner->view->now_ms;
     int64_t until_ms;
-    int64_t site_ms =
-        service->spec.failover_ms == 0 ? site_cut_waits_until_ms(planner->view, service, node) : 0;
-    if ((patience_ms == 0 && site_ms == 0) || node->availability == AVAILABLE_DRAIN)
+    int64_t site_ms = service->spec.failover_ms == 0 && node->availability != AVAILABLE_DRAIN
+                          ? site_cut_waits_until_ms(planner->view, service, node)
+                          : 0;
+    if (patience_ms == 0 && site_ms == 0)
         return false;
     if (patience_ms < 0 || __builtin_add_overflow(node->status_ms, patience_ms, &until_ms))
         until_ms = INT64_MAX;

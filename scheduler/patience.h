@@ -12,7 +12,8 @@
  *   so all of them wait for a short time. Host paths have no homes yet, so their writers wait
  * without a limit.
  *
- * They also wait where a site may only be cut off: see site_cut.h.
+ * They also wait where a site may only be cut off: see site_cut.h. Work that runs once
+ * (store/run_once.h) waits even on a node that is being emptied, because a drain lets it finish.
  */
 #ifndef WHERRY_SCHEDULER_PATIENCE_H
 #define WHERRY_SCHEDULER_PATIENCE_H

@@ -5,6 +5,7 @@
 #include "scheduler/companion.h"
 #include "scheduler/depends.h"
 #include "scheduler/filter.h"
+#include "scheduler/finish_first.h"
 #include "scheduler/ordered.h"
 #include "scheduler/quota_cap.h"
 #include "scheduler/replication.h"
@@ -114,13 +115,26 @@ static bool starts_first(const struct planner *planner, const struct service *se
            !spec_writes_storage(lookup_spec(&planner->lookup, service, old));
 }
 
-bool replace_must_wait(const struct slots *slots, const struct slot *slot)
+bool replace_must_finish(const struct planner *planner, const struct service *service,
+                         const struct task *task, enum replace_cause cause)
 {
-    const struct view *view = slots->planner->view;
-    const struct service *service = slots_service(slots);
-    return (slot->task->state == TASK_STARTING || slot->task->state == TASK_RUNNING) &&
-           spec_may_complete(lookup_spec(&slots->planner->lookup, service, slot->task)) &&
-           service_is_migration(service, view->services, view->services_n);
+    const struct view *view = planner->view;
+    return task_may_be_working(task) &&
+           service_runs_once(service, lookup_spec(&planner->lookup, service, task), view->services,
+                             view->services_n) &&
+           (cause != REPLACE_UPDATE ||
+            service_is_migration(service, view->services, view->services_n));
+}
+
+bool replace_is_put_off(struct planner *planner, const struct service *service,
+                        const struct task *task, enum replace_cause cause)
+{
+    if (!replace_must_finish(planner, service, task, cause))
+        return false;
+    struct unplaced *unplaced = planner_unplaced(planner, service, task->slot);
+    str_fill(unplaced->waits_for, sizeof(unplaced->waits_for),
+             "its running task to finish; 'wherry kill' ends that");
+    return true;
 }
 
 bool replace_is_unnoticed(const struct planner *planner, const struct service_tasks *service,
@@ -379,14 +393,6 @@ static bool fill(struct slots *slots, struct slot *slot, enum replace_cause caus
     return true;
 }
 
-static bool waits_for_migration(struct slots *slots, const struct slot *slot)
-{
-    if (!replace_must_wait(slots, slot))
-        return false;
-    slots_note_wait(slots, slot, WAITS_FOR_MIGRATION);
-    return true;
-}
-
 bool replace_task(struct slots *slots, struct slot *slot, enum replace_cause cause)
 {
     const struct service *service = slots_service(slots);
@@ -400,7 +406,7 @@ bool replace_task(struct slots *slots, struct slot *slot, enum replace_cause cau
     const bool is_over = task_is_terminal(old->state);
     const bool overlaps = starts_first(slots->planner, service, old, revision, cause);
     const bool is_forced = cause == REPLACE_MOVE && slot->node->availability == AVAILABLE_DRAIN;
-    if (waits_for_migration(slots, slot) || (!is_over && slot->blocked) ||
+    if (replace_is_put_off(slots->planner, service, old, cause) || (!is_over && slot->blocked) ||
         companion_goes_with_host(&slots->planner->lookup, service, old))
         return false;
     if (!is_over && take_beside(slots, slot, !overlaps, &node_id)) {
@@ -444,7 +450,8 @@ void replace_hand_over(struct slots *slots)
             /* It would take the turn of the replica that has failed since. */
             planner_end(slots->planner, slots_service(slots), steal(&slot->held),
                         "another replica is not healthy");
-        } else if (!waits_for_migration(slots, slot)) {
+        } else if (!replace_is_put_off(slots->planner, slots_service(slots), slot->task,
+                                       REPLACE_UPDATE)) {
             end_old(slots, slot,
                     slot->held->revision == slot->task->revision ? REPLACE_MOVE : REPLACE_UPDATE);
         }

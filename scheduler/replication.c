@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/replication.h"
 
+#include "scheduler/finish_first.h"
+#include "scheduler/replace.h"
 #include "scheduler/volume_affinity.h"
 #include "scheduler/volume_groups.h"
 
@@ -118,6 +120,18 @@ static const struct volume *anchor_of(const struct subject *s)
     return anchor ? anchor : s->volume;
 }
 
+/* True when work that runs once uses the group's volumes, and a switch would cut it off. */
+static bool has_unfinished_work(const struct subject *s)
+{
+    for (size_t i = 0; i < s->view->services_n; i++) {
+        const struct service_tasks *user = &s->planner->lookup.services[i];
+        for (size_t k = 0; k < user->n && s->groups->of_service[i] == s->group; k++)
+            if (replace_must_finish(s->planner, user->service, user->tasks[k], REPLACE_MOVE))
+                return true;
+    }
+    return false;
+}
+
 /* The node that the primary should go to while its own is up; NULL: it stays. */
 static const struct node *destination(const struct subject *s)
 {
@@ -135,7 +149,9 @@ static const struct node *destination(const struct subject *s)
         !anchor->replication.primary.failed && services_accept(s, node))
         return node;
     bool must_leave = s->home->availability == AVAILABLE_DRAIN || !services_accept(s, s->home);
-    return must_leave && is_usable(s->second) && can_run_on(s, s->second) ? s->second : NULL;
+    if (!must_leave || has_unfinished_work(s))
+        return NULL;
+    return is_usable(s->second) && can_run_on(s, s->second) ? s->second : NULL;
 }
 
 /* True when each replicated volume of the group is on @node_id, or has a current copy there. With

@@ -2,6 +2,7 @@
 #include "scheduler/update.h"
 
 #include "scheduler/depends.h"
+#include "scheduler/finish_first.h"
 #include "scheduler/replace.h"
 #include "scheduler/supervise.h"
 
@@ -85,7 +86,9 @@ static void survey_held(struct slots *slots, struct progress *progress, struct s
     bool outdated = is_outdated(slots, slot);
     bool leaving = is_leaving(slots, slot);
     progress->tally.outdated |= outdated;
-    progress->tally.migrating |= outdated && replace_must_wait(slots, slot);
+    progress->tally.migrating |=
+        outdated &&
+        replace_must_finish(slots->planner, slots_service(slots), slot->task, REPLACE_UPDATE);
     if (slot->successor || slot->held) {
         const struct task *next = slot->successor ? slot->successor : slot->held;
         progress->tally.moving++;

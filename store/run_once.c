@@ -2,6 +2,7 @@
 #include "store/run_once.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "store/lifecycle.h"
 
 bool spec_may_complete(const struct spec *spec)
@@ -9,7 +10,7 @@ bool spec_may_complete(const struct spec *spec)
     return mode_is_job(spec->mode) || spec->restart.condition != RESTART_ANY;
 }
 
-bool spec_awaits_completion(const struct spec *dependent, const char *name)
+static bool spec_awaits_completion(const struct spec *dependent, const char *name)
 {
     for (size_t i = 0; i < dependent->depends_on_n; i++)
         if (dependent->depends_on[i].condition == DEPENDS_COMPLETED &&
@@ -35,4 +36,24 @@ bool service_is_migration(const struct service *service, const struct service *o
             spec_awaits_completion(&others[i].spec, service->name))
             return true;
     return false;
+}
+
+bool spec_runs_once(const struct spec *spec)
+{
+    return mode_is_job(spec->mode) || spec->solo.remove_ms > 0;
+}
+
+bool service_runs_once(const struct service *service, const struct spec *spec,
+                       const struct service *others, size_t n)
+{
+    return spec_runs_once(spec) ||
+           (spec_may_complete(spec) && service_is_migration(service, others, n));
+}
+
+bool task_may_be_working(const struct task *task)
+{
+    if (task->desired != DESIRED_RUN || task_is_terminal(task->state))
+        return false;
+    /* One that was held and has just been released starts at once. */
+    return task->state != TASK_WAITING || reason_parse(task->reason) == REASON_READY;
 }

@@ -254,7 +254,7 @@ static int attend(struct one_off *r, bool *ret_detached, struct err *err)
         record_release(&task_info_type, &task);
         if (rv == 0 || (!cli_may_retry(rv) && rv != ERR_NOTFOUND))
             return rv;
-        tell(r, "its node was lost; restarting on another node");
+        tell(r, "its node was lost; restarting on another node unless it is back within a minute");
         nanosleep(&(struct timespec){.tv_sec = 1}, NULL);
     }
 }

@@ -132,15 +132,15 @@ bool agent_runs_once(const struct agent *a)
     cleanup_of(service) struct service service = {0};
     struct service *siblings;
     size_t n;
-    if (mode_is_job(a->spec.mode) || a->spec.solo.remove_ms > 0)
-        return true;
-    if (!spec_may_complete(&a->spec) || spec_is_solo(&a->spec) ||
+    /* The store is read only if the answer depends on the rest of the stack. */
+    const bool by_itself = spec_runs_once(&a->spec);
+    if (by_itself || !spec_may_complete(&a->spec) || spec_is_solo(&a->spec) ||
         store_get(store, TABLE_SERVICE, a->task.service_id, &service) < 0)
-        return false;
+        return by_itself;
     store_list(store, TABLE_SERVICE, BY_STACK_ID, service.stack_id, &siblings, &n);
-    const bool is_migration = service_is_migration(&service, siblings, n);
+    const bool runs_once = service_runs_once(&service, &a->spec, siblings, n);
     record_free_list(&service_type, siblings, n);
-    return is_migration;
+    return runs_once;
 }
 
 bool agent_should_end(const struct agent *a)
@@ -683,6 +683,8 @@ static void on_ended(struct agent *a, const struct container_state *state)
         a->last_words_reason = (unsigned short)end.reason;
         str_fill(a->last_words, sizeof(a->last_words), end.message);
     }
+    if (run_end_completes_work(a, &end))
+        agent_say(a, TASK_COMPLETE, end.reason, end.message);
     a->phase = AGENT_REMOVE;
     a->due_ms = 0; /* the rest of its grace is not needed */
 }

@@ -95,3 +95,11 @@ struct run_end run_end_of_failed_start(const struct err *err)
     str_fill(end.message, sizeof(end.message), err->msg);
     return end;
 }
+
+bool run_end_completes_work(const struct agent *a, const struct run_end *end)
+{
+    const bool was_stopped =
+        a->stop.verdict != GATE_GO || (*a->signal.signal && !a->signal.unheard);
+    return end->exit_code == 0 && a->step == 0 && !was_stopped && !spec_is_solo(&a->spec) &&
+           agent_runs_once(a);
+}

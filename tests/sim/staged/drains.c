@@ -6,6 +6,7 @@
 
 enum {
     CALM_MS = 30000,
+    LOST_MS = 75000, /* until work that runs once stops waiting for its node */
 };
 
 static bool was_down;
@@ -53,41 +54,84 @@ STAGED_RUN(two_drains_at_once_keep_a_service_up_whose_tasks_stop_first)
 }
 
 /* Returns the machine of its task. */
-static int start_job(const char *environment)
+static int start_job(int takes_s, const char *keys)
 {
     form_cluster_of(3);
     programs_on_start = count_starts;
     compose("app",
-            "services: {job: {image: job, environment: {SERVICE: job, %s},"
-            " deploy: {mode: replicated-job, restart_policy: {condition: none}}}}",
-            environment);
+            "services: {job: {image: job, environment: {SERVICE: job, DOES: once, STARTS_MS: %d},"
+            " deploy: {mode: replicated-job, restart_policy: {condition: none}}, %s}}\n"
+            "volumes: {data: {}}",
+            takes_s * 1000, keys);
     succeeds(N1, "deploy -d -f app/compose.yaml");
     within(30, running("job") == 1);
     return next_running("job", NULL)->machine;
 }
 
-STAGED_RUN(a_job_that_a_drain_has_killed_starts_elsewhere)
+static bool has_succeeded(void)
 {
-    succeeds(N1, "node drain n%d", start_job("DOES: once, STARTS_MS: 100000000") + 1);
-    within(30, running("job") == 1 && starts == 2);
-    expect(str_equal(succeeds(N1, "job runs --format {state} app.job"), "running\n"));
+    return str_equal(wherry(N1, "job runs --format {state} app.job")->output, "succeeded\n");
 }
 
-STAGED_RUN(a_job_that_completes_during_a_drain_does_not_run_again)
+static void stop_daemon_for(int machine, int64_t ms)
 {
-    succeeds(N1, "node drain -d n%d", start_job("DOES: once deaf, STARTS_MS: 6000") + 1);
-    pass_time(CALM_MS);
-    expect(starts > 0 && running("job") == 0);
-    known_violation_of(starts == 1);
+    daemon_signal(machine, SIGTERM);
+    pass_time(ms);
+    daemon_start(machine);
+}
+
+STAGED_RUN(a_drain_lets_a_job_finish)
+{
+    succeeds(N1, "node drain n%d", start_job(20, "") + 1);
+    within(5, has_succeeded());
+    expect(starts == 1);
+}
+
+STAGED_RUN(a_drain_says_how_to_end_a_job_that_it_waits_for)
+{
+    const int node = start_job(100000, "") + 1;
+    expect(lines(exits(8, N1, "node drain --timeout 5s n%d", node), "app.job.1 .*'wherry kill'"));
+    succeeds(N1, "kill app.job");
+    succeeds(N1, "node drain n%d", node);
+    expect(starts == 1);
 }
 
 STAGED_RUN(a_job_that_completes_while_its_daemon_restarts_does_not_run_again)
 {
-    const int machine = start_job("DOES: once, STARTS_MS: 3000");
-    pass_time(1500);
-    daemon_signal(machine, SIGTERM);
-    pass_time(6000);
-    daemon_start(machine);
+    stop_daemon_for(start_job(3, ""), 6000);
+    within(30, has_succeeded());
+    expect(starts == 1);
+}
+
+STAGED_RUN(a_job_waits_for_its_daemon_during_a_drain_too)
+{
+    const int machine = start_job(20, "");
+    succeeds(N1, "node drain -d n%d", machine + 1);
+    stop_daemon_for(machine, 6000);
+    within(30, has_succeeded());
+    expect(starts == 1);
+}
+
+STAGED_RUN(a_job_whose_node_stays_down_starts_elsewhere)
+{
+    machine_cut_power(start_job(100000, ""));
     pass_time(CALM_MS);
-    known_violation_of(starts == 1);
+    expect(starts == 1);
+    within(LOST_MS / 1000, starts == 2);
+}
+
+STAGED_RUN(a_job_that_no_other_node_can_take_goes_on_when_its_daemon_is_back)
+{
+    stop_daemon_for(start_job(20, "volumes: ['data:/data'], x-wherry: {failover: 1s}"), 10000);
+    within(30, has_succeeded());
+    expect(starts == 1);
+}
+
+STAGED_RUN(a_job_that_completed_on_a_lost_node_has_succeeded_even_if_its_second_attempt_fails)
+{
+    stop_daemon_for(start_job(30, ""), LOST_MS);
+    pass_time(5000);
+    expect(starts == 2 && running("job") == 1);
+    succeeds(N1, "kill app.job");
+    within(10, has_succeeded());
 }

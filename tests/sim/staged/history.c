@@ -95,7 +95,7 @@ STAGED_RUN(history_shows_the_attempt_of_a_job_on_a_node_that_was_down)
     within(20, running("job") == 1);
     const int lost = next_running("job", NULL)->machine, other = lost == N1 ? N2 : N1;
     machine_cut_power(lost);
-    pass_time(60000);
+    pass_time(90000);
     const char *runs = succeeds(other, "job runs app.job");
     expect(lines(runs, "^1 +app.job.1 +1 +n%d +lost", lost + 1) == 1);
     expect(lines(runs, "earlier tasks on n%d are not shown", lost + 1) == 1);

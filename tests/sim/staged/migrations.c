@@ -2,6 +2,10 @@
 /* A migration runs once and to its end, whatever is deployed, rolled back or lost meanwhile. */
 #include "stage.h"
 
+#include "base/file.h"
+
+#include <signal.h>
+
 enum {
     CALM_MS = 30000,
     MIGRATION_MS = 15000,
@@ -33,8 +37,10 @@ static void write_stack(int release, const char *kind, const char *migrate_does,
             " environment: {SERVICE: migrate, RELEASE: %d, STARTS_MS: %d, DOES: once %s}}\n"
             "  web:\n"
             "    {image: web, environment: {SERVICE: web, RELEASE: %d, DOES: it %s},"
-            " depends_on: {migrate: {condition: service_completed_successfully}}}\n",
-            kind, release, MIGRATION_MS, migrate_does, release, web_does);
+            " depends_on: {migrate: {condition: service_completed_successfully}}}\n"
+            "volumes: {data: {}, mirrored: {x-wherry: {copies: %d}}}\n",
+            kind, release, MIGRATION_MS, migrate_does, release, web_does,
+            strstr(kind, "mirrored") ? 2 : 1);
 }
 
 static void deploy_first_release(const char *kind)
@@ -113,4 +119,103 @@ STAGED_RUN(a_completed_migration_does_not_run_again_when_its_node_is_removed)
     pass_time(CALM_MS);
     expect(serves_release(1) && migrations[1] == 1);
     succeeds(other, "status");
+}
+
+/* Returns the machine that runs the migration of release 2. */
+static int begin_second_release(const char *kind)
+{
+    deploy_first_release(kind);
+    write_stack(2, kind, "", "");
+    succeeds(N1, "deploy -d -f app/compose.yaml");
+    within(30, migrations[2] == 1);
+    return next_running("migrate", NULL)->machine;
+}
+
+static void expect_one_whole_run(void)
+{
+    within(60, serves_release(2));
+    expect(migrations[2] == 1 && world->now_ms >= migrated_ms[2] + MIGRATION_MS);
+}
+
+static void drain_meanwhile(const char *kind)
+{
+    succeeds(N1, "node drain n%d", begin_second_release(kind) + 1);
+    expect_one_whole_run();
+}
+
+STAGED_RUN(a_drain_lets_a_migration_finish)
+{
+    drain_meanwhile(AS_SERVICE);
+}
+
+STAGED_RUN(a_drain_lets_a_migration_finish_that_is_a_job)
+{
+    drain_meanwhile(AS_JOB);
+}
+
+STAGED_RUN(a_drain_lets_a_migration_finish_before_its_volume_switches_to_the_second_copy)
+{
+    drain_meanwhile(AS_SERVICE ", volumes: ['mirrored:/data']");
+}
+
+STAGED_RUN(a_migration_does_not_run_again_because_its_daemon_restarts)
+{
+    const int machine = begin_second_release(AS_SERVICE);
+    daemon_signal(machine, SIGKILL);
+    pass_time(8000);
+    daemon_start(machine);
+    expect_one_whole_run();
+}
+
+STAGED_RUN(a_backup_that_stops_services_lets_a_migration_finish)
+{
+    const int machine = begin_second_release(
+        AS_SERVICE ", volumes: ['data:/data'], x-wherry: {backup: {stop: true}}");
+    cleanup_free char *file = machine_path(machine, DATA_DIR "/volumes/app_data/schema");
+    expect(file_write_fast(file, "1", 1, 0644, NULL) == 0);
+    succeeds(N1, "backup target set /server/backups --key-out /server/key");
+    expect(running("migrate") == 1);
+    expect(lines(succeeds(N1, "backup now app"), "^app_data: saved"));
+    expect_one_whole_run();
+}
+
+static void kill_for_newer_deploy(const char *kind)
+{
+    begin_second_release(kind);
+    write_stack(3, kind, "", "");
+    expect(lines(exits(8, N1, "deploy --timeout 3s -f app/compose.yaml"), "'wherry kill'"));
+    succeeds(N1, "kill app.migrate");
+    within(60, serves_release(3));
+    expect(migrations[2] == 1 && migrations[3] == 1);
+    expect(migrated_ms[3] < migrated_ms[2] + MIGRATION_MS);
+}
+
+STAGED_RUN(a_killed_migration_makes_way_for_a_newer_deploy)
+{
+    kill_for_newer_deploy(AS_SERVICE);
+}
+
+STAGED_RUN(a_killed_migration_that_is_a_job_makes_way_for_a_newer_deploy)
+{
+    kill_for_newer_deploy(AS_JOB);
+}
+
+STAGED_RUN(a_killed_migration_has_failed_and_does_not_run_again)
+{
+    begin_second_release(AS_SERVICE);
+    pass_time(1000);
+    succeeds(N1, "kill app.migrate");
+    pass_time(CALM_MS);
+    expect(serves_release(1) && migrations[2] == 1);
+    expect(lines(exits(1, N1, "status"), "app.migrate"));
+}
+
+STAGED_RUN(a_newer_deploy_does_not_fill_the_slots_that_a_migration_has_left)
+{
+    const char *kind = "deploy: {mode: replicated-job, replicas: 2}, x-wherry: {parallelism: 1}";
+    begin_second_release(kind);
+    write_stack(3, kind, "", "");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    expect(migrations[2] == 1 && migrations[3] == 2);
+    expect(lines(succeeds(N1, "events app.migrate"), "assigned to") == 2 + 1 + 2);
 }
