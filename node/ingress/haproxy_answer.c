@@ -3,7 +3,8 @@
 
 #include "base/base.h"
 
-/* If the server's side can still receive, it was the client that gave up. HAProxy logs only some of
+/* The client has given up if its side is closed and the server's is not. The server's side alone
+ * does not tell: it is still open right after a write to it has failed. HAProxy logs only some of
  * these requests, so the script writes the line itself, in the log-format of haproxy_config.c. */
 const char haproxy_answer_script[] =
     "local Answer = {id = 'answer', flags = filter.FLT_CFG_FL_HTX}\n"
@@ -22,10 +23,13 @@ const char haproxy_answer_script[] =
     "    word(f:capture_req_hdr(0)), word(f:capture_req_hdr(1)), word(f:capture_req_hdr(2))))\n"
     "  txn:set_var('txn.task', '" HAPROXY_LOGGED "')\n"
     "end\n"
+    "local function has_client_left(txn)\n"
+    "  return txn.res:may_recv() and not txn.req:may_recv() and not txn.req:is_full()\n"
+    "end\n"
     "function Answer:new() return setmetatable({began = now_ms()}, Answer) end\n"
     "function Answer:end_analyze(txn)\n"
     "  self.end_analyze = false -- not again for the other direction\n"
-    "  if txn:get_var('txn.answered') or txn.res:may_recv() then return end\n"
+    "  if txn:get_var('txn.answered') or has_client_left(txn) then return end\n"
     "  pcall(log, txn, self.began)\n"
     "  txn:done{status = 502, headers = {['content-type'] = {'text/plain'}},\n"
     "           body = '" HAPROXY_BAD_GATEWAY "\\n'}\n"
