@@ -79,8 +79,15 @@ test_case "with room again it has all" wait_for 60 "the same index" alike
 test_case "its reserve is there again" wait_for 30 "the reserve" has_reserve "$one"
 
 # --- all of them ---
-for n in 1 2 3; do leave $n 20000; done
-for n in 1 2 3; do wait_for 30 "the warning" warned $n $n >/dev/null; done
+# The leader's is last. Otherwise it would hand over, and a node that is full by then would miss the new
+# leader's first entry, and so complain that its own state is out of date.
+wait_for 30 "all nodes up" members_up 1 3
+wait_for 30 "the same index" alike
+lead=$(leader 1)
+for n in $(seq 3 | grep -vx "$lead") "$lead"; do
+    leave "$n" 20000
+    wait_for 30 "the warning" warned "$lead" "$n"
+done
 refused() { says "cannot accept changes: leader n[123] has [0-9]+ MiB free in $LAB_DATA/[123] but needs" write "$(leader 1)" refused; }
 test_case "no disk has room: changes are refused, and why" wait_for 40 "the reason" refused
 lead=$(leader 1)
