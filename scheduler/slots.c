@@ -5,6 +5,7 @@
 #include "scheduler/patience.h"
 #include "scheduler/replace.h"
 #include "scheduler/replication.h"
+#include "scheduler/scale_down.h"
 #include "scheduler/single.h"
 #include "scheduler/slot_home.h"
 #include "scheduler/stop_order.h"
@@ -165,7 +166,7 @@ static void end_surplus(struct slots *slots, const struct task *task, const stru
     struct planner *planner = slots->planner;
     if (slots_service(slots)->stopped && stop_order_holds(planner, slots_service(slots), task))
         return;
-    if (ordered_holds_surplus(slots, task))
+    if (ordered_holds_surplus(slots, task) || scale_down_holds(slots, task))
         return;
     if (slots_service(slots)->stopped)
         planner_end(planner, slots_service(slots), task, "service stopped");

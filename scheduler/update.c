@@ -128,8 +128,8 @@ static int compare_urgency(const void *a, const void *b)
 {
     const struct slot *x = *(const struct slot *const *)a;
     const struct slot *y = *(const struct slot *const *)b;
-    bool x_serves = task_is_healthy(x->task);
-    bool y_serves = task_is_healthy(y->task);
+    bool x_serves = task_may_serve(x->task);
+    bool y_serves = task_may_serve(y->task);
     if (x_serves != y_serves)
         return x_serves - y_serves;
     return (x->id > y->id) - (x->id < y->id);
@@ -141,7 +141,8 @@ static int compare_urgency_down(const void *a, const void *b)
     const struct slot *x = *(const struct slot *const *)a;
     const struct slot *y = *(const struct slot *const *)b;
     bool alike = task_is_healthy(x->task) == task_is_healthy(y->task);
-    return alike ? compare_urgency(b, a) : compare_urgency(a, b);
+    return alike ? (y->id > x->id) - (y->id < x->id)
+                 : task_is_healthy(x->task) - task_is_healthy(y->task);
 }
 
 /* --- steps ----------------------------------------------------------------------------------- */

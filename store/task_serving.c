@@ -3,11 +3,6 @@
 
 #include "store/held_task.h"
 
-bool reason_withdraws(int reason)
-{
-    return reason_is_hold(reason) || reason == REASON_NODE_SHUTTING_DOWN;
-}
-
 bool task_takes_requests(const struct task *task)
 {
     return task->desired == DESIRED_RUN && task->state == TASK_RUNNING &&
@@ -22,6 +17,11 @@ bool task_is_known_to_serve(const struct task *task)
 bool task_is_silent(const struct task *task)
 {
     return task->ports.open == 0 && task->ports.closed > 0;
+}
+
+bool task_may_serve(const struct task *task)
+{
+    return task_is_healthy(task) && !task_is_silent(task);
 }
 
 bool task_listens_like(const struct task *task, const struct task *old)

@@ -14,10 +14,6 @@ enum {
     TASK_PORTS_LEVEL = 11, /* the feature level from which nodes report task.ports */
 };
 
-/* Return true if a running task that reports @reason (base/reason.h) is about to be stopped by its
- * node, and finishes its requests first. */
-bool reason_withdraws(int reason);
-
 /* Return true if new requests may be sent to @task: it runs, and is not about to stop. */
 bool task_takes_requests(const struct task *task);
 
@@ -26,6 +22,9 @@ bool task_is_known_to_serve(const struct task *task);
 
 /* Return true if @task has ports to listen on, and has opened none of them. */
 bool task_is_silent(const struct task *task);
+
+/* Return true if @task is healthy and not silent. */
+bool task_may_serve(const struct task *task);
 
 /* Return true if @task has opened enough of its ports to take over from @old. */
 bool task_listens_like(const struct task *task, const struct task *old);

@@ -53,6 +53,7 @@ static const struct box *find_serving(void)
     const struct box *b = NULL;
     while ((b = next_running("web", b)) && !b->serves)
         continue;
+    expect(b);
     return b;
 }
 
@@ -243,4 +244,27 @@ STAGED_RUN(a_failover_does_not_take_data_back_to_an_older_revision)
 {
     lose_the_only_task_of_a_broken_release("volumes: ['data:/data']");
     expect(serving("web") == 0 && broken_starts > 0);
+}
+
+STAGED_RUN(last_listening_task_outlasts_an_update_right_after_scaling_up)
+{
+    form_cluster_of(3);
+    deploy_web("STARTS_MS: 8000", "", PUBLISHED);
+    watch_counts();
+    succeeds(N1, "scale app.web=3");
+    deploy_web("STARTS_MS: 8001", "replicas: 3", PUBLISHED);
+    expect(fewest_serving >= 1);
+}
+
+STAGED_RUN(last_listening_task_outlasts_scaling_down_during_an_update)
+{
+    form_cluster_of(3);
+    deploy_web("STARTS_MS: 8000", "replicas: 3", PUBLISHED);
+    watch_counts();
+    write_web("STARTS_MS: 8001", "replicas: 3", PUBLISHED);
+    succeeds(N1, "deploy -d -f app/compose.yaml");
+    within(10, serving("web") == 2);
+    succeeds(N1, "scale app.web=1");
+    within(20, running("web") == 1 && serving("web") == 1);
+    expect(fewest_serving >= 1);
 }

@@ -80,3 +80,20 @@ STAGED_RUN(shutdown_does_not_complete_a_job_that_exits_with_0_at_its_signal)
     machine_start(N1);
     within(20, running("job") == 1);
 }
+
+STAGED_RUN(shutdown_does_not_fail_a_rollout)
+{
+    deploy_chain();
+    for (int release = 1; release <= 2; release++) {
+        compose("site",
+                "services: {site: {image: site, environment: {SERVICE: site, RELEASE: %d},\n"
+                "  deploy: {replicas: 3, update_config: {monitor: 1m, parallelism: 3},\n"
+                "    placement: {max_replicas_per_node: 1}}}}",
+                release);
+        succeeds(N1, "deploy -d -f site/compose.yaml");
+        pass_time(10000);
+    }
+    machine_begin_shutdown(N3);
+    pass_time(10000);
+    expect(running("site") == 2 && !lines(succeeds(N1, "ls site"), "paused"));
+}
