@@ -13,6 +13,7 @@ LONG_cluster = $(call scripts,fault/kills fault/nemesis fault/power fault/disk f
 LONG_storage = $(call scripts,e2e/volumes/storage_random e2e/volumes/storage e2e/volumes/identity)
 LONG_apps = $(wildcard tests/e2e/apps/*.sh) tests/e2e/services/real_app.sh
 LONG_churn = $(call scripts,e2e/cluster/churn)
+LONG_steady = $(call scripts,e2e/services/steady_long)
 LONG_stories = $(call scripts,e2e/cluster/stories_long)
 LONG_services = $(call scripts,fault/single fault/reboots fault/daemon_kills e2e/security/ways_out e2e/web/notify \
   e2e/compose/partners_long)
@@ -39,7 +40,7 @@ LONG_vm = $(wildcard tests/e2e/vm/vm_*.sh)
 LONG_replicas = $(call scripts,vm/replicas/incidents vm/replicas/killed_daemons vm/replicas/operations vm/replicas/backup vm/replicas/guide \
   vm/replicas/failover vm/replicas/encryption vm/replicas/damaged_copy)
 LONG_power-cuts = $(call scripts,vm/replicas/power_cuts)
-LONG_boot = $(call scripts,vm/systemd vm/check)
+LONG_boot = $(call scripts,vm/systemd vm/shutdown vm/check)
 LONG_os = $(filter-out %/lib.sh,$(wildcard tests/vm/os/*.sh)) $(wildcard tests/e2e/machines/os_*.sh)
 LONG_machines = $(call scripts,e2e/machines/machine_long vm/machine)
 LONG_docs = $(call scripts,e2e/cli/guides)
@@ -48,7 +49,7 @@ FROM_0_9_0 = $(call scripts,e2e/machines/devices_upgrade e2e/machines/upgrade_da
 # This one also gets every fault script that no other part names.
 LONG_runtime = $(call scripts,e2e/docker/docker_streams e2e/docker/docker_lost_node) \
   $(filter-out $(foreach part,$(filter-out runtime,$(SCRIPT_PARTS)),$(LONG_$(part))),$(FAULT))
-SCRIPT_PARTS = cluster network storage backups apps churn stories services runtime docker images ingress git security sleep tenants kubernetes cri ui vm replicas power-cuts boot os machines release docs
+SCRIPT_PARTS = cluster network storage backups apps churn steady stories services runtime docker images ingress git security sleep tenants kubernetes cri ui vm replicas power-cuts boot os machines release docs
 LONG_SCRIPTS = $(foreach part,$(SCRIPT_PARTS),$(LONG_$(part)))
 
 # Two guests keep two processors busy.

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# What a Debian with systemd runs at its first boots; the stages are systemd.sh's. Says "ok NAME" or
+# What a Debian with systemd runs at its first boots; the stages are systemd.sh's and shutdown.sh's. Says "ok NAME" or
 # "FAIL NAME" per case on the console.
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root DEBIAN_FRONTEND=noninteractive
 exec >/dev/ttyS0 2>&1 </dev/null
@@ -120,6 +120,79 @@ rebooted() {
     test_case "the package, too" dpkg -P wherry
     test_case "and nothing stays" gone
     echo "DONE"
+}
+
+# --- shutdown.sh ---
+
+sql() { wherry exec shop.db psql -U postgres -Atc "$1"; }
+has_clients() { [ "$(sql "select count(*) from pg_stat_activity where query like 'select pg_sleep%'")" -ge 2 ]; }
+clean_starts() { # clean_starts N: and none with a recovery
+    local log
+    log=$(wherry logs shop.db) && is "$(grep -c 'database system was shut down at' <<<"$log")" "$1" &&
+        is "$(grep -E 'interrupted|recovery' <<<"$log")" ""
+}
+start_database() {
+    systemctl start lan
+    test_case "PostgreSQL has open clients at start $1" wait_for 120 has_clients
+    test_case "and start $1 has needed no recovery" clean_starts "$1"
+}
+
+# The app needs longer to stop than the unit's TimeoutStopSec, and then needs DNS, the network and the database.
+database() {
+    systemctl start lan
+    echo secret >/root/password
+    cat >/root/compose.yaml <<'YAML'
+name: shop
+services:
+  db:
+    image: demo/postgres:1
+    environment: {POSTGRES_PASSWORD_FILE: /run/secrets/password}
+    secrets: [password]
+    volumes: ["data:/var/lib/postgresql/data"]
+    restart: on-failure
+    stop_grace_period: 2m
+    healthcheck: {test: [CMD, pg_isready], start_period: 10m, start_interval: 5s}
+    post_start:
+      - command: [sh, -c, "(until psql -U postgres -c 'select pg_sleep(9999)'; do sleep 5; done) >/dev/null 2>&1 &"]
+  app:
+    image: demo/postgres:1
+    environment: {PGHOST: db, PGUSER: postgres, PGPASSWORD: secret}
+    command:
+      - sh
+      - -c
+      - trap 'sleep 70; psql -c "insert into stops values (2)"; exit' USR1; psql -c 'select pg_sleep(9999)' & wait
+    pre_stop: [{command: [psql, -c, insert into stops values (1)]}]
+    stop_signal: SIGUSR1
+    stop_grace_period: 2m
+    depends_on: {db: {condition: service_healthy}}
+volumes: {data: {}}
+secrets: {password: {file: password}}
+YAML
+    test_case "a cluster is created" wait_for 120 wherry init
+    test_case "PostgreSQL's image is loaded" wherry image load /image.tar
+    test_case "it is deployed" wherry deploy --timeout 15m -f /root/compose.yaml
+    test_case "it has a table" sql 'create table stops (step int)'
+    start_database 1
+    echo DONE
+    systemctl poweroff
+}
+afterpoweroff() {
+    start_database 2
+    test_case "at 'poweroff' the app had its hook, signal and grace period first" is "$(sql 'table stops' | xargs)" "1 2"
+    echo DONE
+    systemctl reboot
+}
+afterreboot() {
+    start_database 3
+    test_case "so it had at 'reboot'" is "$(sql 'table stops' | xargs)" "1 2 1 2"
+    systemctl stop wherry
+    echo DONE
+    systemctl poweroff
+}
+afterfallback() { # no daemon ran at the shutdown
+    start_database 4
+    echo DONE
+    systemctl poweroff -ff
 }
 
 echo "# systemd $(systemctl --version | awk 'NR == 1 {print $2}'), kernel $(uname -r)"

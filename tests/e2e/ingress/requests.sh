@@ -6,6 +6,8 @@
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/e2e/lib/ingress/lib.sh
 . "$top/tests/e2e/lib/ingress/lib.sh"
+PATH=$top/tests/e2e/lib/init:$PATH
+export LAB_RUN
 begin requests 3
 load busybox 1 2 3
 gates=$LAB_RUN/gates
@@ -83,6 +85,16 @@ for version in http1.1 http2; do
     test_case "an upload by $version that the task aborts runs once and gets a 502" cut_short /abort/$version 502 --$version
 done
 test_case "aborted uploads count in the metrics" soon eval "[ \$(errors) = $((before + 6)) ]"
+# HAProxy notices the abort in a write first for about one upload in a hundred.
+many_aborted() {
+    local client i
+    for client in 1 2 3 4; do
+        for i in $(seq 250); do ask 1 -T "$LAB_RUN/upload" -H Expect: --http2 "https://shop.test/abort/many-$client-$i"; done >/dev/null 2>&1 &
+    done
+    wait
+    soon ran 1000 '/abort/many-.*'
+}
+[ -z "${LONG:-}" ] || test_case "none of 1,000 aborted uploads runs twice" many_aborted
 test_case "an upload that the task refuses early runs once" cut_short /refuse/http2 "(413|502)" --http2
 test_case "a POST that only looks like gRPC runs once" fails 1 shop.test /die/grpc 0 -H "Content-Type: application/grpc" -d x
 for version in http1.1 http2; do
@@ -179,6 +191,33 @@ if [ -n "${LONG:-}" ]; then
     wait $never
     test_case "the request that outlasts the drain gets a 502" grep "^HTTP/2 502" "$LAB_RUN/never"
 fi
+
+# --- a task is stopped ----------------------------------------------------------------------------
+
+answered_despite() { # answered_despite NAME COMMAND...: the task answers /hold/NAME before that stops it
+    local client
+    ask 3 "https://shop.test/hold/$1" -d pay=1 >"$LAB_RUN/held" 2>&1 &
+    client=$!
+    soon ran 1 "/hold/$1" && "${@:2}" && soon shows "finishing its requests" w 3 ps shop.web && soon serves 3 0
+    local status=$?
+    touch "$gates/$1"
+    wait "$client"
+    [ "$status" = 0 ] && shows "^v$version " cat "$LAB_RUN/held"
+}
+soon settled >/dev/null
+soon serves 3 1 >/dev/null
+test_case "'wherry stop' waits for a request" answered_despite stop w 1 stop -d shop.web
+w 1 start shop.web >/dev/null
+w 1 move shop.web.1 n2 >/dev/null 2>&1
+on_n2() { tasks 1 shop.web | jq -e 'all(.node == "n2")' && settled && serves 3 1; }
+soon on_n2 >/dev/null
+echo stopping >"$LAB_RUN/system-state"
+test_case "a shutdown waits for a request" answered_despite shutdown kill -TERM "$(daemon_pid 2)"
+test_case "and then the daemon exits" soon not daemon_alive 2
+rm "$LAB_RUN/system-state"
+host_kill 2
+host_boot 2
+soon members_up 1 3 >/dev/null
 
 # --- most nodes are lost --------------------------------------------------------------------------
 
