@@ -3,7 +3,7 @@
  * gate - how a feature holds a task back or ends its run.
  *
  * A gate only answers a question about a task that it cannot change. The agent (agent.h) asks the
- * gates in the order of the table in gates.c, and alone decides what follows from a verdict.
+ * gates in the order of the table GATES, and alone decides what follows from a verdict.
  * To add a gate, write one file and add one line to that table. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_GATE_H
@@ -57,9 +57,28 @@ struct gate {
     void (*on_running)(struct agent *a);
 };
 
-extern const struct gate depends_gate, disk_gate, docker_run_gate, hold_gate, init_gate, lease_gate,
-    partner_gate, quota_gate, restore_gate, shutdown_gate, sidecar_gate, sleep_gate, slot_gate,
-    stop_order_gate, stopped_gate, turn_gate, volume_gate;
+/* The first closed gate is the one that is reported, and that works to open. */
+#define GATES(X)                                                                                   \
+    X(docker_run_gate) /* a container of 'docker run' is created, stopped or restarted */          \
+    X(stopped_gate)    /* 'docker stop' of a service's task */                                     \
+    X(turn_gate)       /* a successor waits until the old task is over */                          \
+    X(init_gate)       /* init containers that another replica runs for all */                     \
+    X(sleep_gate)      /* it sleeps, or waits for the memory to wake */                            \
+    X(partner_gate)    /* the task whose namespaces it joins */                                    \
+    X(depends_gate)    /* depends_on */                                                            \
+    X(lease_gate)      /* single: true */                                                          \
+    X(hold_gate)       /* a backup or restore on this node */                                      \
+    X(restore_gate)    /* a restore from a backup target */                                        \
+    X(volume_gate)     /* a replicated volume is mounted */                                        \
+    X(slot_gate)       /* anonymous and per-replica volumes are here */                            \
+    X(quota_gate)      /* the cgroup of its quota has memory for it */                             \
+    X(disk_gate)       /* its stack is within its disk quota */                                    \
+    X(shutdown_gate)   /* its machine is shutting down */                                          \
+    X(stop_order_gate) /* tasks that need it stop first */                                         \
+    X(sidecar_gate)    /* last, since early sidecars need what the others prepare */
+
+#define DECLARE_GATE(name) extern const struct gate name;
+GATES(DECLARE_GATE)
 
 /* The verdict GATE_GO. */
 #define RULING_GO ((struct ruling){0})
