@@ -12,10 +12,6 @@
 #include "store/task_serving.h"
 #include "store/task_standing.h"
 
-enum {
-    STEADY_MS = 700, /* that a task without a health check must run to show that it starts at all */
-};
-
 /* How far it is. */
 struct progress {
     struct rollout_tally tally;
@@ -68,7 +64,7 @@ static bool is_starting(const struct task *task)
 
 static void note_serving(struct progress *progress, const struct task *task)
 {
-    int64_t steady_ms = task->health == HEALTH_NONE ? task->state_ms + STEADY_MS : 1;
+    int64_t steady_ms = task_steady_ms(task);
     if (task_is_healthy(task) && (progress->steady_ms == 0 || steady_ms < progress->steady_ms))
         progress->steady_ms = steady_ms;
 }

@@ -3,6 +3,11 @@
 
 #include "store/held_task.h"
 
+int64_t task_steady_ms(const struct task *task)
+{
+    return task->health == HEALTH_NONE ? task->state_ms + TASK_STEADY_MS : 1;
+}
+
 bool task_takes_requests(const struct task *task)
 {
     return task->desired == DESIRED_RUN && task->state == TASK_RUNNING &&

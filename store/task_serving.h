@@ -12,7 +12,11 @@
 
 enum {
     TASK_PORTS_LEVEL = 11, /* the feature level from which nodes report task.ports */
+    TASK_STEADY_MS = 700,  /* that a task without a health check must run to show that it starts */
 };
+
+/* Return the time from which the healthy @task has shown that its program does not exit at once. */
+int64_t task_steady_ms(const struct task *task);
 
 /* Return true if new requests may be sent to @task: it runs, and is not about to stop. */
 bool task_takes_requests(const struct task *task);

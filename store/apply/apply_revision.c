@@ -11,6 +11,8 @@
 #include "base/reason.h"
 #include "store/level.h"
 #include "store/spec_change.h"
+#include "store/task_serving.h"
+#include "store/task_standing.h"
 
 enum {
     UNFINISHED_LEVEL = 11,
@@ -120,6 +122,26 @@ static int64_t take_over(struct apply *apply, const struct service *service)
 
 /* --- a new one ----------------------------------------------------------------------------- */
 
+/* True if only the default monitor time is left of the rollout. 'wherry deploy' does not wait for
+ * that, and has told its user that this revision works. */
+static bool is_only_monitored(struct apply *apply, const struct service *service)
+{
+    struct task *tasks;
+    size_t n, serving = 0, wanted = 0;
+    if (store_level(apply->store) < UNFINISHED_LEVEL || service->rollout != ROLLOUT_UPDATING ||
+        service->spec.update.monitor_ms != 0)
+        return false;
+    store_list(apply->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
+    for (size_t i = 0; i < n; i++) {
+        const struct task *t = &tasks[i];
+        wanted += t->desired != DESIRED_END;
+        serving += t->desired == DESIRED_RUN && !task_is_outdated(service, t) &&
+                   task_may_serve(t) && t->run == 1 && apply->now_ms >= task_steady_ms(t);
+    }
+    record_free_list(&task_type, tasks, n);
+    return serving > 0 && serving == wanted;
+}
+
 static void begin_rollout(struct apply *apply, struct service *service, const char *cause)
 {
     if (rollout_is_settled(service->rollout))
@@ -171,6 +193,8 @@ bool service_revise_among(struct apply *apply, struct service *service, const st
                         service->spec.replicas, spec->replicas);
         set_spec(service, spec);
     } else {
+        if (str_equal(cause, CAUSE_DEPLOYED) && is_only_monitored(apply, service))
+            service->rollout = ROLLOUT_DONE;
         keep_revision(apply, service);
         files_times_revise(apply, service, spec, siblings, siblings_n);
         service->revision++;
