@@ -2,6 +2,7 @@
 #include "scheduler/replace.h"
 
 #include "base/base.h"
+#include "base/container/device_request.h"
 #include "scheduler/companion.h"
 #include "scheduler/depends.h"
 #include "scheduler/filter.h"
@@ -98,6 +99,15 @@ static bool can_overlap(const struct view *view, const struct service *service, 
            !slot_has_data(view, service, slot);
 }
 
+/* An update, unlike a move, brings other mounts, and puts the second task on the same node. */
+static bool fits_beside(const struct view *view, const struct service *service)
+{
+    const struct spec *spec = &service->spec;
+    return !spec_writes_storage(spec) && !filter_has_node_port(spec) &&
+           spec->options.devices_n == 0 && !options_request_devices(&spec->options) &&
+           quota_fits_twice(view, service->id);
+}
+
 /* Whether a task of @revision starts before @old stops. */
 static bool starts_first(const struct planner *planner, const struct service *service,
                          const struct task *old, int64_t revision, enum replace_cause cause)
@@ -111,7 +121,10 @@ static bool starts_first(const struct planner *planner, const struct service *se
         return false;
     if (policy->order == ORDER_START_FIRST)
         return true;
-    return revision == old->revision && !service->spec.stops_first &&
+    if (revision != old->revision &&
+        !(policy->prefers_start_first && fits_beside(planner->view, service)))
+        return false;
+    return !service->spec.stops_first &&
            !spec_writes_storage(lookup_spec(&planner->lookup, service, old));
 }
 
@@ -433,7 +446,7 @@ static void note_unready(struct slots *slots, const struct slot *slot)
     const char *why = str_or_empty(slot->held->message);
     char waits_for[WAITS_FOR_BYTES];
     /* The command lines of 0.8.0 and 0.9.0 match this text. */
-    snprintf(waits_for, sizeof(waits_for), "its successor to be ready%s%.60s", *why ? ": " : "",
+    snprintf(waits_for, sizeof(waits_for), "its successor to be ready%s%.240s", *why ? ": " : "",
              why);
     slots_note_wait(slots, slot, waits_for)->waits_for_successor = !*why;
 }

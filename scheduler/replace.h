@@ -11,7 +11,8 @@
  *     no room       end the old one ─► over ─► create
  *
  * An update starts first if its policy says so. A move starts first unless the task writes to
- * storage or the policy says stop-first. Neither does if two tasks cannot run at once.
+ * storage or the policy says stop-first. Neither does if two tasks cannot run at once. With
+ * prefers_start_first, an update is treated like a move, unless it has a device or a node's port.
  *
  * A running migration (store/run_once.h) is not replaced until it has ended.
  *

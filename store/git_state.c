@@ -49,6 +49,43 @@ enum git_presence git_stack_presence(struct store *store, const struct git_stack
     return str_equal(stack.project, project) ? GIT_STACK_PRESENT : GIT_STACK_TAKEN_OVER;
 }
 
+static bool has_failed_at(struct store *store, const struct service *service, const char *commit)
+{
+    const char *message = str_or_empty(service->rollout_message);
+    struct revision *revisions;
+    bool found = false;
+    size_t n;
+    if ((service->rollout != ROLLOUT_ROLLING_BACK && service->rollout != ROLLOUT_ROLLED_BACK) ||
+        !*message || str_equal(message, CAUSE_MANUAL))
+        return false;
+    store_list(store, TABLE_REVISION, BY_SERVICE_ID, service->id, &revisions, &n);
+    for (size_t i = 0; i < n; i++)
+        found |= revisions[i].revision == service->revision - 1 &&
+                 str_equal(revisions[i].author.commit, commit);
+    record_free_list(&revision_type, revisions, n);
+    return found;
+}
+
+char *git_stack_rollback(struct store *store, const struct git_stack *row)
+{
+    cleanup_of(git_source) struct git_source source = {0};
+    cleanup_of(stack) struct stack stack = {0};
+    struct service *services;
+    char *message = NULL;
+    size_t n;
+    if (!row->applied || (row->state != GIT_DEPLOYED && row->state != GIT_FAILED) ||
+        store_find(store, TABLE_GIT_SOURCE, row->source, &source) < 0 || !source.safe_defaults ||
+        store_find(store, TABLE_STACK, row->name, &stack) < 0)
+        return NULL;
+    store_list(store, TABLE_SERVICE, BY_STACK_ID, stack.id, &services, &n);
+    for (size_t i = 0; i < n && !message; i++)
+        if (has_failed_at(store, &services[i], row->commit))
+            message = str_printf("%s.%s was rolled back: %s", row->name, services[i].name,
+                                 services[i].rollout_message);
+    record_free_list(&service_type, services, n);
+    return message;
+}
+
 int64_t git_preview_expiry_ms(const struct git_source *source, const struct git_stack *preview)
 {
     int64_t ttl_ms = source->settings.preview_ttl_ms;

@@ -24,6 +24,11 @@ enum git_presence {
 /* What has become of the stack of @row since its commit was deployed. */
 enum git_presence git_stack_presence(struct store *store, const struct git_stack *row);
 
+/* If the source of @row has the safe defaults, and a service was rolled back from its commit for a
+ * failure, return that as a new message. This can happen after the deploy has ended. Otherwise
+ * return NULL. */
+char *git_stack_rollback(struct store *store, const struct git_stack *row);
+
 /* When the time of @preview is up. */
 int64_t git_preview_expiry_ms(const struct git_source *source, const struct git_stack *preview);
 

@@ -110,6 +110,7 @@ struct compose_options {
     sops_unwrap_cb unwrap; /* NULL: encrypted values are not read, so do not deploy the project */
     void *unwrap_data;
     struct compose_inputs *inputs; /* gets the files and variables that are read; may be NULL */
+    bool safe_defaults; /* updates start first and roll back, unless the file says otherwise */
 };
 
 /* One thing said about the file. */

@@ -47,7 +47,7 @@ static struct arg_texts texts_of(char **items, size_t n)
     return (struct arg_texts){(const char **)(uintptr_t)items, n};
 }
 
-static int deploy_checkout(struct cli *cli, const struct git_order *order, struct err *err)
+static int deploy_checkout(struct cli *cli, struct git_order *order, struct err *err)
 {
     const struct git_settings *s = &order->settings;
     const struct git_stack *row = &order->stack;
@@ -55,7 +55,8 @@ static int deploy_checkout(struct cli *cli, const struct git_order *order, struc
     struct project_options options = {.files = preview && s->preview_files_n
                                                    ? texts_of(s->preview_files, s->preview_files_n)
                                                    : texts_of(s->files, s->files_n),
-                                      .profiles = texts_of(s->profiles, s->profiles_n)};
+                                      .profiles = texts_of(s->profiles, s->profiles_n),
+                                      .safe_defaults = order->safe_defaults};
     cleanup_free char *dir = str_printf(GIT_CHECKOUT "/%s", str_or_empty(s->dir));
     cleanup_free char *origin = git_project(row->source);
     struct compose_project project;
@@ -79,7 +80,8 @@ static int deploy_checkout(struct cli *cli, const struct git_order *order, struc
                                         .commit = row->commit,
                                         .prune = s->prune || preview,
                                         .adopt = row->adopt,
-                                        .keep_changed = !preview && !row->forced};
+                                        .keep_changed = !preview && !row->forced,
+                                        .ret_applied = &order->stack.applied};
     int rv = project_deploy_commit(cli, &project, &from, err);
     compose_project_release(&project);
     return rv;
@@ -89,6 +91,9 @@ static int deploy_checkout(struct cli *cli, const struct git_order *order, struc
 static int await_services(struct cli *cli, const struct git_stack *row, struct err *err)
 {
     cleanup_of(service_list_reply) struct service_list_reply list = {0};
+    if (!*str_or_empty(row->deployed))
+        return err_set(err, ERR_CONFLICT,
+                       "a later deploy replaced this one, and took the stack over");
     if (cli_brief(cli, "service.list", &(struct filter_request){row->name}, &list, err) < 0)
         return err->code;
     cleanup_free const char **names = mem_alloc(list.services_n, sizeof(char *));
@@ -106,6 +111,7 @@ static int await_services(struct cli *cli, const struct git_stack *row, struct e
                                                   .names = names,
                                                   .names_n = n,
                                                   .changed = true,
+                                                  .is_deploy = true,
                                                   .timeout_ms = ROLLOUT_MS,
                                                   .what = "The deploy"},
                         err);
@@ -203,8 +209,10 @@ static int run_job(struct cli *cli, const void *options, int words_n, char **wor
     if (rv < 0) {
         text_clean(why.msg, &error);
         answer.outcome.error = buf_take(&error);
-        /* After a rollout's timeout, the commit is applied and its services carry on. */
-        answer.outcome.retry = rv == ERR_CONFLICT || (cli_may_retry(rv) && rv != ERR_TIMEOUT);
+        /* After a rollout's timeout, the commit is applied and its services carry on. A conflict
+         * after it was applied means that a later deploy has replaced it. */
+        answer.outcome.retry =
+            rv == ERR_CONFLICT ? !order.stack.applied : cli_may_retry(rv) && rv != ERR_TIMEOUT;
     }
     record_encode(&git_answer_type, &answer, &encoded);
     rv = fd_write_all(answer_fd, encoded.data, encoded.len);

@@ -205,6 +205,7 @@ struct deploy_options {
     struct build_options builds;
     int64_t timeout_ms;
     const char *commit; /* of a deploy from git */
+    bool *ret_applied;  /* likewise */
 };
 
 /* "app.web is failing" for a service of @request that needs a fix, as a new string; else NULL. */
@@ -395,6 +396,8 @@ static int deploy(struct cli *cli, const struct deploy_options *o,
         request.stored = (struct bytes){(unsigned char *)stored->data, stored->len};
     int rv = send(cli, &request, &reply, err);
     if (rv == 0) {
+        if (o->ret_applied)
+            *o->ret_applied = true;
         print_left(project, reply.left, reply.left_n);
         print_left(project, request.keep, request.keep_n);
         print_warnings(reply.warnings, reply.warnings_n);
@@ -427,7 +430,8 @@ int project_deploy_commit(struct cli *cli, struct compose_project *project,
         .prune = from->prune,
         .adopt = from->adopt,
         .beside = {.yes = true, .keep_changed = from->keep_changed, .checkout = from->origin},
-        .commit = from->commit};
+        .commit = from->commit,
+        .ret_applied = from->ret_applied};
     if ((o.prune && selection_find_deployed(cli, project, err) < 0) ||
         upgrade_check(cli, project, err) < 0 || selection_check_writers(cli, project, err) < 0 ||
         project_build(cli, project, &o.builds, NULL, err) < 0 ||

@@ -86,6 +86,7 @@ int project_load(struct cli *cli, const struct project_options *o, const char *s
                                             .lookup = o->lookup,
                                             .lookup_is_secret = o->lookup_is_secret,
                                             .lookup_data = o->lookup_data,
+                                            .safe_defaults = o->safe_defaults,
                                             .inputs = o->inputs};
     int rv = kube_load(&(struct kube_options){.compose = compose,
                                               .namespace = o->namespace,

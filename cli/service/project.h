@@ -27,6 +27,7 @@ struct project_options {
     bool (*lookup_is_secret)(void *data, const char *name);
     void *lookup_data;
     struct compose_inputs *inputs;
+    bool safe_defaults;
 };
 
 /* Their rows, for options of @type with a member `project`. */
@@ -75,6 +76,7 @@ struct project_commit {
     bool prune;
     bool adopt;
     bool keep_changed; /* as in struct local_mounts_options */
+    bool *ret_applied; /* set once the cluster has accepted the deploy */
 };
 
 /* As 'wherry deploy --yes' for @project, which was read from a temporary checkout of @from. */

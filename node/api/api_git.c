@@ -12,6 +12,7 @@
 #include "node/status/git_describe.h"
 #include "node/trust/git_credentials.h"
 #include "store/git_state.h"
+#include "store/level.h"
 
 enum {
     WEBHOOK_SECRET_BYTES = 24,
@@ -245,6 +246,7 @@ static int prepare(struct setting *s, const struct git_set_request *r, bool add,
                  store_find(d->store, TABLE_GIT_SOURCE, row->name, &s->old) < 0))
         return no_such_source(row->name, err);
     s->change.expected_revision = s->old.revision;
+    row->safe_defaults = add && store_level(d->store) >= GIT_SAFE_DEFAULTS_LEVEL;
     if (git_settings_check(&row->settings, err) < 0 ||
         git_url_parse(row->settings.url, &transport, &host, err) < 0 ||
         choose_owner(s, str_or_empty(r->run_as), err) < 0 ||

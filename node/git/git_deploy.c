@@ -80,6 +80,7 @@ static void begin_deploy(struct gitops *g, const struct git_source *source,
     check(token_parse(token, &kind, ca, hash, &err) == 0);
     struct git_task *t = task_for(g, GIT_JOB_DEPLOY, row);
     t->order.token = token;
+    t->order.safe_defaults = source->safe_defaults;
     t->order.host = hostport_format(&ip, d->port + 1);
     record_copy(&git_settings_type, &source->settings, &t->order.settings);
     if (git_credentials_open(d, source, &t->order.credentials, &err) < 0)

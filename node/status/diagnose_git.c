@@ -60,14 +60,15 @@ static void judge_stack(struct store *store, const struct git_stack *row, struct
         diagnose_add(to, REASON_GIT_DEPLOY_FAILED, is_note ? FINDING_NOTE : FINDING_WARNING, KIND,
                      row->name, stop, "%s", absence);
     }
-    if (!*str_or_empty(row->error))
+    cleanup_free char *rollback = git_stack_rollback(store, row);
+    if (!rollback && !*str_or_empty(row->error))
         return;
     if (row->state == GIT_REMOVING)
         diagnose_add(to, REASON_GIT_PREVIEW_STUCK, FINDING_WARNING, KIND, row->name, "",
                      "the removal of this preview is being retried: %s", row->error);
     else if (row->retries == 0 || !*str_or_empty(source.problem))
         diagnose_add(to, REASON_GIT_DEPLOY_FAILED, is_note ? FINDING_NOTE : FINDING_WARNING, KIND,
-                     row->name, advice, "its last deploy failed: %s", row->error);
+                     row->name, advice, "its last deploy failed: %s", rollback ?: row->error);
 }
 
 void diagnose_git(struct store *store, const struct caller *caller, int64_t now_ms,

@@ -70,6 +70,7 @@ void git_describe_source(struct store *store, const struct git_source *source, i
         .has_key = source->has_key,
         .has_token = source->has_token,
         .webhook_path = source->has_webhook ? str_printf(GIT_HOOK_PATH "%s", source->name) : NULL,
+        .safe_defaults = source->safe_defaults,
         .waiting = source->waiting,
         .created_ms = source->created_ms};
     record_copy(&git_settings_type, &source->settings, &ret->settings);
@@ -77,10 +78,12 @@ void git_describe_source(struct store *store, const struct git_source *source, i
     for (size_t i = 0; i < n; i++) {
         bool preview = git_stack_is_preview(&rows[i]);
         char *absence = git_describe_absence(store, &rows[i]);
-        if (absence) {
+        char *failure = absence ?: git_stack_rollback(store, &rows[i]);
+        if (absence)
             free(steal(&rows[i].deployed));
+        if (failure) {
             free(rows[i].error);
-            rows[i].error = absence;
+            rows[i].error = failure;
             rows[i].state = GIT_FAILED;
         }
         describe_stack(source, &rows[i], with_logs,

@@ -133,6 +133,7 @@ int apply_git_set(struct apply *apply, const struct change_git_set *change, stru
     row.id = apply->made = old.id ? old.id : apply_next_id(apply);
     row.revision = old.revision + 1;
     row.paused = old.paused;
+    row.safe_defaults = old.id ? old.safe_defaults : given->safe_defaults;
     row.requests = old.requests;
     row.answered = old.answered;
     row.reports = old.reports;
@@ -168,8 +169,9 @@ static void act_on_stack(struct apply *apply, struct git_stack *row, enum git_ac
     }
     bool forced = action == GIT_FORCE && own;
     bool missing = own && git_stack_presence(apply->store, row) == GIT_STACK_REMOVED;
-    bool retried =
-        (action == GIT_SYNC || action == GIT_FORCE) && (row->state == GIT_FAILED || missing);
+    cleanup_free char *rollback = git_stack_rollback(apply->store, row);
+    bool retried = (action == GIT_SYNC || action == GIT_FORCE) &&
+                   (row->state == GIT_FAILED || missing || rollback);
     if (!forced && !retried && !(action == GIT_PAUSE && row->state == GIT_DEPLOYING))
         return;
     if (forced)

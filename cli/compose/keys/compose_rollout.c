@@ -54,3 +54,20 @@ void compose_read_rollback(struct reader *r, const struct yaml *value, void *obj
     compose_section(r, value, rollback_keys, ARRAY_SIZE(rollback_keys),
                     &draft->service->spec.rollback);
 }
+
+void compose_settle_rollout(struct reader *r, struct compose_draft *draft)
+{
+    struct spec *spec = &draft->service->spec;
+    const struct yaml *deploy = yaml_get(draft->node, "deploy");
+    const struct yaml *update = yaml_get(deploy, "update_config");
+    /* Work that runs once must neither overlap nor be repeated. */
+    if (!r->options->safe_defaults || mode_is_job(spec->mode) ||
+        spec->restart.condition == RESTART_NONE)
+        return;
+    if (!yaml_get(update, "failure_action"))
+        spec->update.failure = FAILURE_ROLLBACK;
+    if (r->tree || spec->stops_first) /* a manifest's strategy always gives the order */
+        return;
+    spec->update.prefers_start_first = !yaml_get(update, "order");
+    spec->rollback.prefers_start_first = !yaml_get(yaml_get(deploy, "rollback_config"), "order");
+}

@@ -103,7 +103,7 @@ push shop
 test_case "the site has answered all along" serves shop.test v3
 
 sed -i 's/command: .*/command: "false"/' "$shop/compose.yaml" && push shop
-test_case "a crash loop is a failure" says "services failed" w 1 git sync shop
+test_case "a crash loop is a failure" says "rolled back" w 1 git sync shop
 test_case "the fix is deployed" undo
 
 # --- what the repository leaves out, tags, rights
