@@ -4,6 +4,7 @@
 #include "scheduler/depends.h"
 
 #include "base/base.h"
+#include "base/shorten.h"
 #include "store/held_task.h"
 #include "store/run_once.h"
 #include "store/task_standing.h"
@@ -13,7 +14,7 @@
 
 static bool has_failed(const struct task *task, int64_t now_ms)
 {
-    if (task->desired == DESIRED_READY)
+    if (task->desired == DESIRED_READY || task_cannot_pull(task))
         return task->state == TASK_FAILED || (task->state == TASK_WAITING && !task->ready &&
                                               now_ms - task->created_ms >= HELD_PATIENCE_MS);
     switch (task->state) {
@@ -166,9 +167,11 @@ bool supervise(struct slots *slots, const struct rollout_tally *tally)
     if (!waits && too_many_failed(slots, tally)) {
         const struct task *task = tally->culprit;
         cleanup_free char *summary = task_summary(task, task->message);
-        snprintf(reason, sizeof(reason), "%" PRId64 " of %" PRId64 " failed: %s.%" PRId64 ": %.90s",
+        char cause[100]; /* events have little room, and the root cause comes last */
+        str_shorten(cause, sizeof(cause), summary);
+        snprintf(reason, sizeof(reason), "%" PRId64 " of %" PRId64 " failed: %s.%" PRId64 ": %s",
                  tally->failed, tally->slots, str_or_empty(service->name), task->slot,
-                 *summary                           ? summary
+                 *summary                           ? cause
                  : task->health == HEALTH_UNHEALTHY ? "unhealthy"
                                                     : task_state_names[task->state]);
         if (!on_failure(slots, reason))

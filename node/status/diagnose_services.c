@@ -56,8 +56,10 @@ static bool is_up(const struct view *view, int64_t node_id)
 /* Returns true if @t is one of the tasks that are to run. */
 static bool count_task(struct looked *l, const struct task *t)
 {
-    /* A crash loop goes on while its slot moves to another node. */
-    bool heir = t->desired == DESIRED_READY && t->problem.crashes > 0;
+    /* A crash loop goes on while its slot moves to another node, and a successor can fail before
+     * its turn. */
+    bool heir =
+        t->desired == DESIRED_READY && (t->problem.crashes > 0 || (t->attempts > 0 && !t->ready));
     if (t->desired != DESIRED_RUN && !heir)
         return false;
     l->paused += t->state == TASK_RUNNING && reason_parse(t->reason) == REASON_STOPPED;

@@ -98,7 +98,7 @@ enum task_condition task_condition(const struct view *view, const struct task *t
         return CONDITION_NO_DATA;
     if (task_is_held(task))
         return CONDITION_STARTING;
-    if (is_over_disk_quota(task) || task->health == HEALTH_UNHEALTHY ||
+    if (is_over_disk_quota(task) || task_cannot_pull(task) || task->health == HEALTH_UNHEALTHY ||
         disabled_network(view, task))
         return CONDITION_FAILING;
     if (has_problem(task))
@@ -163,9 +163,12 @@ static int put_cause(const struct view *view, const struct task *task, struct bu
                    reason != REASON_READY && reason != reason_parse(task->problem.reason);
     if (has_problem(task) && !over && !unhealthy && !blocked)
         return put_problem(&task->problem, out);
-    if (!over && !unhealthy && !blocked && task->attempts <= 1)
+    if (!over && !unhealthy && !blocked && task->attempts <= 1 && !task_cannot_pull(task))
         return put_stuck(task, out);
-    const char *trouble = task->run > 0 ? "it keeps exiting" : "it has failed to start";
+    const char *trouble = task_cannot_pull(task)
+                              ? "a pull of its image has failed, and is being retried"
+                          : task->run > 0 ? "it keeps exiting"
+                                          : "it has failed to start";
     buf_puts(out, *message ? message : unhealthy ? "its health check fails" : trouble);
     if (!over && !unhealthy && task->attempts > 0)
         buf_printf(out, " (tried %" PRId64 " time%s)", task->attempts, plural(task->attempts));

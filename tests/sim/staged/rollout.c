@@ -125,7 +125,7 @@ STAGED_RUN(a_rollout_of_a_missing_image_pauses_and_costs_no_task)
     expect(lines(exits(1, N1, DEPLOY " --timeout 40s"), "app.web.1|image"));
     expect(tasks_are(ids));
     within(60, rollout_is("paused"));
-    expect(lines(succeeds(N1, "ls"), "paused.*failed"));
+    expect(lines(succeeds(N1, "ls"), "paused.*is failing: .*pull"));
     expect(lines(exits(1, N1, DEPLOY " --timeout 1s"), "already deployed, but app.web is paused"));
 
     expect(lines(succeeds(N1, "rollback app.web"), "of app.web: rolled back to 1, image demo/web"));

@@ -76,3 +76,21 @@ STAGED_RUN(why_names_the_last_failure_of_a_task_until_it_has_recovered)
     program->serves = true;
     within(30, task_is("{run}:{health}:{last_failure}:{summary}", "2:healthy::"));
 }
+
+STAGED_RUN(a_failed_pull_is_reported_at_once_and_with_its_cause)
+{
+    form_cluster_of(1);
+    compose("app", "services: {web: {image: web}}");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    world->registry_away = true;
+    compose("app", "services: {web: {image: 'registry.of-a-company.test:5999/a-team/web:2'}}");
+    succeeds(N1, "deploy -d -f app/compose.yaml");
+    within(10, lines(succeeds(N1, "ps app"), "pull registry"));
+    for (int i = 0; i < 20; i++) {
+        expect(lines(wherry(N1, "status")->output, "app.web.1 on n1 is failing: .*pull"));
+        const char *texts[] = {succeeds(N1, "ls"), succeeds(N1, "ps app"), succeeds(N1, "events")};
+        for (size_t k = 0; k < ARRAY_SIZE(texts); k++)
+            expect(lines(texts[k], "pull registry") == lines(texts[k], "does not answer"));
+        pass_time(2000);
+    }
+}

@@ -87,7 +87,7 @@ int image_resolve(struct runtime *rt, const char *ref, char ret_digest[72], stru
     (void)rt;
     fiber_sleep(world_below(50));
     if (world->registry_away)
-        return err_set(err, ERR_UNAVAILABLE, "the registry does not answer");
+        return err_set(err, ERR_UNAVAILABLE, "pull %s: the registry does not answer", ref);
     return digest_for(ref, ret_digest, err);
 }
 
