@@ -111,7 +111,7 @@ static int await_services(struct cli *cli, const struct git_stack *row, struct e
                                                   .names = names,
                                                   .names_n = n,
                                                   .changed = true,
-                                                  .is_deploy = true,
+                                                  .deploy = &(struct deploy_reply){0},
                                                   .timeout_ms = ROLLOUT_MS,
                                                   .what = "The deploy"},
                         err);

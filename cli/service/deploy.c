@@ -343,8 +343,8 @@ static void print_sites(struct cli *cli, const struct deploy_request *request, b
 }
 
 static int wait_deployed(struct cli *cli, const struct deploy_options *o,
-                         const struct deploy_request *request, int64_t index, bool changed,
-                         struct err *err)
+                         const struct deploy_request *request, const struct deploy_reply *reply,
+                         bool changed, struct err *err)
 {
     cleanup_free char **names = mem_alloc(request->services_n, sizeof(char *));
     for (size_t i = 0; i < request->services_n; i++)
@@ -355,9 +355,9 @@ static int wait_deployed(struct cli *cli, const struct deploy_options *o,
                                   .names = (const char *const *)names,
                                   .names_n = request->services_n,
                                   .removed = request->prune,
-                                  .index = index,
+                                  .index = reply->index,
                                   .changed = changed,
-                                  .is_deploy = true,
+                                  .deploy = reply,
                                   .timeout_ms = o->timeout_ms ? o->timeout_ms : TIMEOUT_DEFAULT_MS,
                                   .what = "The deploy"},
         err);
@@ -404,7 +404,7 @@ static int deploy(struct cli *cli, const struct deploy_options *o,
         for (size_t i = 0; i < reply.notes_n; i++)
             puts(reply.notes[i]);
         if (!o->detach)
-            rv = wait_deployed(cli, o, &request, reply.index, changes, err);
+            rv = wait_deployed(cli, o, &request, &reply, changes, err);
         slot_advice_print(cli, &request, o->detach);
         if (rv == 0)
             print_sites(cli, &request, !o->detach);

@@ -461,7 +461,8 @@ void rollout_judge(struct rollout *r, const struct service_info *s, const struct
     r->verdict = VERDICT_GOING;
     r->reason[0] = '\0';
     if (r->since_ms == 0) {
-        r->revision = s ? s->revision : 0;
+        if (s && r->revision == 0)
+            r->revision = s->revision;
         begin(r, tasks, tasks_n, now_ms);
     }
     if (!s) {

@@ -53,7 +53,7 @@ struct rollout {
     int64_t good_since_ms;      /* all has run since then; 0: it does not */
     bool changed;               /* set by the caller: its tasks may have just started */
     int64_t unhealthy_since_ms; /* a new task is unhealthy since then; 0: none is */
-    bool is_deploy;             /* set by the caller: only the revision of the first look counts */
+    bool is_deploy;             /* set by the caller: only @revision counts */
     bool moved;                 /* not all ran at the first look */
     bool updating;              /* there were tasks of an older revision */
     bool ends;                  /* a task has ended since then that was to run on */
@@ -67,7 +67,7 @@ struct rollout {
     int64_t most_steady;    /* the most tasks that have served at once */
     int64_t progress_ms;    /* when that last grew, or the service last waited for another */
     int64_t restarts;       /* of a task, at most, at the first look */
-    int64_t revision;       /* at the first look */
+    int64_t revision;       /* set by the caller, or else that of the first look */
     int64_t stuck_since_ms; /* 0: it is not */
     int64_t stuck_task;     /* the task that cannot be prepared, 0: no node fits */
     enum rollout_verdict verdict;
@@ -88,11 +88,11 @@ struct rollout_request {
     const char *filter;       /* what to ask for: "app", "app.web" or "" */
     const char *const *names; /* full names to wait for */
     size_t names_n;
-    bool removed;   /* also until services that are being removed are gone */
-    bool gone;      /* instead: until filter names nothing any more */
-    int64_t index;  /* of the change waited for, or 0 */
-    bool changed;   /* that change may have started tasks */
-    bool is_deploy; /* that change is a deploy, which a later one may replace */
+    bool removed;                      /* also until services that are being removed are gone */
+    bool gone;                         /* instead: until filter names nothing any more */
+    int64_t index;                     /* of the change waited for, or 0 */
+    bool changed;                      /* that change may have started tasks */
+    const struct deploy_reply *deploy; /* if it is a deploy, which a later one may replace */
     int64_t timeout_ms;
     const char *what; /* for messages: "the deploy" */
     bool *ret_away;   /* of what was removed, tasks are left on members that are down; or NULL */

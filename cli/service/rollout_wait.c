@@ -341,6 +341,15 @@ static int wait_turn(struct waiting *w, bool *ret_done, struct err *err)
     return rv;
 }
 
+/* 0 if there is no @deploy, or its node does not say. */
+static int64_t deployed_revision(const struct deploy_reply *deploy, const char *name)
+{
+    for (size_t i = 0; deploy && i < deploy->services_n; i++)
+        if (str_equal(deploy->services[i].name, name))
+            return deploy->services[i].revision;
+    return 0;
+}
+
 int rollout_wait(struct cli *cli, const struct rollout_request *request, struct err *err)
 {
     struct waiting w = {.cli = cli,
@@ -351,9 +360,11 @@ int rollout_wait(struct cli *cli, const struct rollout_request *request, struct 
     bool done = false;
     int rv = 0;
     for (size_t i = 0; i < request->names_n; i++)
-        w.rollouts[i] = (struct rollout){.name = (char *)(uintptr_t)request->names[i],
-                                         .changed = request->changed,
-                                         .is_deploy = request->is_deploy};
+        w.rollouts[i] =
+            (struct rollout){.name = (char *)(uintptr_t)request->names[i],
+                             .changed = request->changed,
+                             .is_deploy = request->deploy != NULL,
+                             .revision = deployed_revision(request->deploy, request->names[i])};
     progress_init(&w.progress, stdout);
     while (rv == 0 && !done) {
         rv = wait_turn(&w, &done, err);

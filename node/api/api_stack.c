@@ -233,6 +233,36 @@ static int try_out(struct deploying *w, struct store *state, struct err *err)
 
 /* --- deploy ----------------------------------------------------------------------------------- */
 
+/* The revision that @service had at @index. A revision gets its row when the next one replaces it.
+ */
+static int64_t revision_at(struct store *store, const struct service *service, int64_t index)
+{
+    struct revision *rows;
+    size_t n;
+    int64_t revision = service->revision;
+    if (service->modified_index <= index)
+        return revision;
+    store_list(store, TABLE_REVISION, BY_SERVICE_ID, service->id, &rows, &n);
+    for (size_t i = 0; i < n; i++)
+        if (rows[i].created_index > index && rows[i].revision < revision)
+            revision = rows[i].revision;
+    record_free_list(&revision_type, rows, n);
+    return revision;
+}
+
+static void list_revisions(struct store *store, const struct deploy_request *request,
+                           struct deploy_reply *reply)
+{
+    for (size_t i = 0; i < request->services_n; i++) {
+        cleanup_of(service) struct service service = {0};
+        cleanup_free char *name = str_printf("%s.%s", str_or_empty(request->name),
+                                             str_or_empty(request->services[i].name));
+        if (store_find(store, TABLE_SERVICE, name, &service) == 0)
+            LIST_ADD(reply->services) = (struct deployed_service){
+                .name = steal(&name), .revision = revision_at(store, &service, reply->index)};
+    }
+}
+
 static void on_deployed(void *arg, const struct change_result *result)
 {
     struct deploying *w = arg;
@@ -241,6 +271,7 @@ static void on_deployed(void *arg, const struct change_result *result)
         api_fail(w->call, &result->err);
     } else {
         w->reply.index = result->index;
+        list_revisions(w->call->daemon->store, &w->request, &w->reply);
         if (store_find(w->call->daemon->store, TABLE_STACK, str_or_empty(w->request.name),
                        &stack) == 0) {
             w->reply.revision = stack.revision;

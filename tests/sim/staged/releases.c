@@ -109,3 +109,29 @@ STAGED_RUN(a_rollback_to_when_one_service_was_rolled_back_says_that_the_result_i
     const char *output = succeeds(N1, "rollback app");
     expect(lines(output, "mixed") == 1 && lines(output, "the result is mixed: app.api "));
 }
+
+/* The command stands still once its deploy has been stored. */
+static struct user_command *deploy_and_freeze(const char *web_does, const char *failure_action)
+{
+    form_cluster_of(1);
+    deploy(0, 1, "", failure_action);
+    write_stack(2, web_does, failure_action);
+    struct user_command *command = wherry_start(N1, "deploy -f app/compose.yaml");
+    str_fill(command->process->freezes_after, sizeof(command->process->freezes_after),
+             "stack.deploy");
+    pass_time(5000);
+    return command;
+}
+
+STAGED_RUN(a_deploy_that_is_replaced_before_its_first_poll_says_so)
+{
+    struct user_command *first = deploy_and_freeze("hang", "pause");
+    deploy(0, 3, "", "pause");
+    expect(wherry_await(first)->status == 5);
+}
+
+STAGED_RUN(a_deploy_that_is_rolled_back_before_its_first_poll_fails)
+{
+    const struct user_command *ended = wherry_await(deploy_and_freeze("fail", "rollback"));
+    expect(ended->status == 1 && lines(ended->output, "were rolled back"));
+}

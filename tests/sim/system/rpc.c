@@ -173,6 +173,8 @@ static int exchange(int machine, bool local, const struct call *call, int64_t de
         buf_append(ret_reply, m->data, m->len);
     if (m)
         message_free(m);
+    if (str_equal(call->verb, me->freezes_after))
+        fiber_sleep(60000);
     return answered ? 0
                     : err_set(err, ERR_UNKNOWN,
                               "n%d did not answer; the request may still complete", machine + 1);

@@ -89,6 +89,7 @@ struct sim_process {
     bool poked; /* something that it may wait for has happened */
     bool exited;
     struct queue inbox;
+    char freezes_after[24]; /* a command stands still for a minute after this API method */
 };
 
 /* A connection, one way. */
