@@ -2,7 +2,6 @@
 #include "scheduler/jobs.h"
 
 #include "scheduler/depends.h"
-#include "scheduler/finish_first.h"
 #include "scheduler/hook_order.h"
 #include "scheduler/patience.h"
 #include "scheduler/place.h"

@@ -6,7 +6,6 @@
 #include "scheduler/companion.h"
 #include "scheduler/depends.h"
 #include "scheduler/filter.h"
-#include "scheduler/finish_first.h"
 #include "scheduler/ordered.h"
 #include "scheduler/quota_cap.h"
 #include "scheduler/replication.h"

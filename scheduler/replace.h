@@ -14,7 +14,8 @@
  * storage or the policy says stop-first. Neither does if two tasks cannot run at once. With
  * prefers_start_first, an update is treated like a move, unless it has a device or a node's port.
  *
- * A running migration (store/run_once.h) is not replaced until it has ended.
+ * Work that runs once (store/run_once.h) finishes first. That holds for the tasks of jobs too,
+ * which jobs.h places because they belong to runs.
  *
  * Other modules only say when: update.h paces rollouts and drains, and rebalance.h, misplaced.h and
  * elsewhere.h ask for moves through task.move_to.
@@ -47,8 +48,14 @@ int64_t replace_revision(const struct slots *slots, const struct slot *slot);
  * woken when that has passed. */
 bool replace_is_ready(struct slots *slots, const struct task *successor, const struct task *old);
 
-/* Return true if the task of @slot is a migration that has to finish first. */
-bool replace_must_wait(const struct slots *slots, const struct slot *slot);
+/* Return true if @task of @service runs once, and has to finish before it is replaced for @cause.
+ */
+bool replace_must_finish(const struct planner *planner, const struct service *service,
+                         const struct task *task, enum replace_cause cause);
+
+/* As replace_must_finish(), and note that the task's slot waits if so. */
+bool replace_is_put_off(struct planner *planner, const struct service *service,
+                        const struct task *task, enum replace_cause cause);
 
 /* Return true if @task of @service is sure to move without an outage. Only then may it be moved
  * without being asked. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/replication.h"
 
-#include "scheduler/finish_first.h"
 #include "scheduler/replace.h"
 #include "scheduler/volume_affinity.h"
 #include "scheduler/volume_groups.h"

@@ -2,7 +2,6 @@
 #include "scheduler/update.h"
 
 #include "scheduler/depends.h"
-#include "scheduler/finish_first.h"
 #include "scheduler/replace.h"
 #include "scheduler/supervise.h"
 

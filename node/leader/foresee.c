@@ -293,6 +293,14 @@ static void add(struct plan_reply *reply, const char *action, const struct task 
     };
 }
 
+static bool has_completed(const struct view *view, const struct task *t)
+{
+    for (size_t i = 0; i < view->tasks_n; i++)
+        if (view->tasks[i].id == t->id)
+            return view->tasks[i].state == TASK_COMPLETE;
+    return false;
+}
+
 /* Slots that had a task: it stays, is replaced, moves or ends. */
 static void tell_old(const struct view *before, const struct view *after, const char *stack,
                      struct plan_reply *reply)
@@ -304,7 +312,8 @@ static void tell_old(const struct view *before, const struct view *after, const 
         const struct task *now = in_slot(after, t);
         const char *from = node_name(before, t->node_id);
         if (!now)
-            add(reply, "stop", t, from, str_copy(""));
+            add(reply, "stop", t, from,
+                str_copy(has_completed(after, t) ? "once it has finished" : ""));
         else if (now->id != t->id && now->node_id == t->node_id)
             add(reply, "replace", t, from, str_copy(""));
         else if (now->id != t->id)

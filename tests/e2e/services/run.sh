@@ -83,8 +83,9 @@ wait_for 20 "it to run" there
 wait_for 20 "its first words" grep -q begun "$LAB_RUN/anew.out"
 from=$(where)
 host_kill "${from#n}"
+wait_for 30 "the removal of $from" w 1 node rm --force "$from" # or the job waits a minute for it
 elsewhere() { [ -n "$(where)" ] && [ "$(where)" != "$from" ]; }
-test_case "its member is lost: it begins anew on another" wait_for 100 "it elsewhere" elsewhere
+test_case "its member is lost: it begins anew on another" wait_for 30 "it elsewhere" elsewhere
 begun() { [ "$(grep -c begun "$LAB_RUN/anew.out")" = 2 ]; }
 test_case "where it is attended again" wait_for 30 "its words" begun
 kill -TERM $pid

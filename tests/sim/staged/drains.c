@@ -90,6 +90,8 @@ STAGED_RUN(a_drain_lets_a_job_finish)
 STAGED_RUN(a_drain_says_how_to_end_a_job_that_it_waits_for)
 {
     const int node = start_job(100000, "") + 1;
+    expect(
+        lines(succeeds(N1, "node drain --dry-run n%d", node), "app.job.1 .*once it has finished"));
     expect(lines(exits(8, N1, "node drain --timeout 5s n%d", node), "app.job.1 .*'wherry kill'"));
     succeeds(N1, "kill app.job");
     succeeds(N1, "node drain n%d", node);
