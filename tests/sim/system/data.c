@@ -27,7 +27,7 @@ static struct dataset {
     int machine;                   /* of the last write */
     bool mirrored;
     bool is_foreign;  /* it was given another stack's volume, whatever its own file says */
-    bool lacked_disk; /* at its last start, the disk for volumes was missing */
+    bool lacked_disk; /* its last program wrote to a machine whose disk was missing */
     bool left_rows;   /* a fault has made it start without its rows */
     bool promised;    /* a command has promised it old data */
 } datasets[STACKS * SERVICES * SLOTS];
@@ -183,6 +183,7 @@ void data_on_write(const struct box *b, bool mirrored)
     }
     d->machine = b->machine;
     d->mirrored = mirrored;
+    d->lacked_disk |= mirrored && lacks_disk(mirror_below(b)->peer_machine);
     d->next_row++;
 }
 

@@ -19,8 +19,11 @@ struct outcome *outcome;
 struct service_state {
     bool stopped;    /* a person may have stopped it */
     bool said_mixed; /* the last rollback said that it is at another release than the rest */
-    int64_t serving_release;    /* when the last round ended; 0: it did not serve */
-    bool started[RELEASES_MAX]; /* a program of each release has */
+    bool may_stop_for_backup; /* once, because a new volume's first backup comes unasked */
+    int64_t serving_release;  /* when the last round ended; 0: it did not serve */
+    uint64_t with_storage[RELEASES_MAX]; /* for each release, the slots that ran it on writable
+                                            storage */
+    bool started[RELEASES_MAX];          /* a program of each release has */
 };
 
 static struct stack_state {
@@ -38,7 +41,7 @@ static struct stack_state {
 } stacks[STACKS];
 
 static unsigned effects;
-static bool ended;
+static bool ended, has_backups;
 static const struct step *last_step;
 static int last_status; /* of the command that has ended last */
 
@@ -113,6 +116,10 @@ void guarantees_on_step(const struct step *step)
     effects |= its;
     stack->effects |= its;
     stack->services[step->about.service].stopped |= (its & STOPS) != 0;
+    has_backups |= step->action->group == BACKUPS;
+    for (int role = 0; role < SERVICES && its & WITH_FILE; role++)
+        stack->services[role].may_stop_for_backup =
+            service_file_has(&step->file.services[role], "backup: {stop: true}");
     if (its & SETS_QUOTA)
         stack->quota = stack->tasks_max = 0;
     if (its & CHANGES) {
@@ -262,13 +269,23 @@ void guarantees_on_start(const struct box *b)
         (!(stack->effects & CHANGES) || stack->effects & ROLLS_BACK))
         violation("reruns-migration", "release %lld of %s runs again", (long long)b->does.release,
                   b->does.service);
-    if ((b->does.fails || b->does.never_ready) && b->run == 1 &&
+    const uint64_t slot = *b->mount.source ? UINT64_C(1) << b->slot % 64 : 0;
+    const bool keeps_release = service->with_storage[b->does.release] & slot;
+    service->with_storage[b->does.release] |= slot;
+    if ((b->does.fails || b->does.never_ready) && b->run == 1 && !keeps_release &&
         service->started[b->does.release] && service->serving_release && !is_asked(stack))
         violation("failed-release-starts-again", "%s gets a new task of release %lld, not of %lld",
                   b->does.service, (long long)b->does.release, (long long)service->serving_release);
     service->started[b->does.release] = true;
     if (*b->does.needs)
         judge_dependency(b, stack);
+}
+
+static bool takes_backup_stop(struct service_state *service)
+{
+    const bool may = has_backups && service->may_stop_for_backup;
+    service->may_stop_for_backup = false;
+    return may;
 }
 
 void guarantees_on_exit(const struct box *b, int exit_code)
@@ -285,7 +302,8 @@ void guarantees_on_exit(const struct box *b, int exit_code)
         violation("cuts-off-migration", "release %lld of %s is stopped halfway",
                   (long long)b->does.release, b->does.service);
     if (b->signal && b->serves && b->does.port && !b->asleep_run && !is_asked(stack) &&
-        !(effects & (FAULT | DRAINS)) && !find_serving(b->does.service, b))
+        !(effects & (FAULT | DRAINS)) && !find_serving(b->does.service, b) &&
+        !takes_backup_stop(&stack->services[role]))
         violation(data_lacked_disk(b) ? "disk-hides-writes-in-use" : "stops-last-task-unasked",
                   "%s on n%d is stopped, and no other task serves", b->does.service,
                   b->machine + 1);

@@ -74,7 +74,7 @@ int64_t guarantees_schema(int stack);
 /* At its start, the program of @box finds @rows. */
 void data_on_start(const struct box *box, const char *rows);
 
-/* True if @box was started on a volume while the disk for volumes was missing. */
+/* True if @box has used a volume, or its second copy, while the disk for volumes was missing. */
 bool data_lacked_disk(const struct box *box);
 
 /* The row that the program of @box writes next. */

@@ -111,6 +111,14 @@ static bool has_key_of(const struct service_file *s, const struct feature_row *r
     return false;
 }
 
+bool service_file_has(const struct service_file *service, const char *text)
+{
+    for (int i = 0; i < features_n; i++)
+        if (service->features & FEATURE(i) && str_equal(features[i].text, text))
+            return true;
+    return false;
+}
+
 int feature_percent(const struct stack_file *file, int role, int feature)
 {
     const struct service_file *s = &file->services[role];

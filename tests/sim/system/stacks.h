@@ -89,6 +89,9 @@ bool storage_is_per_slot(enum storage_kind kind);
 /* The chance in percent that @role of @file gets @feature; 0 if it cannot have it. */
 int feature_percent(const struct stack_file *file, int role, int feature);
 
+/* True if @service has the feature with this @text. */
+bool service_file_has(const struct service_file *service, const char *text);
+
 /* The port that @service of @stack publishes, if it does. */
 int stack_port(int stack, int service);
 
