@@ -76,6 +76,8 @@ static enum readiness judge_task(const struct agent *a, const struct task *row,
                                                                : READINESS_STOPPED;
     if (depends->condition == DEPENDS_HEALTHY ? task_is_healthy(&task) : task.state == TASK_RUNNING)
         return READINESS_THERE;
+    if (task.state == TASK_RUNNING && task.health == HEALTH_STARTING)
+        return READINESS_COMING; /* whatever became of its earlier runs */
     return task.health == HEALTH_UNHEALTHY || task.attempts > 1 ? READINESS_ABSENT
                                                                 : READINESS_COMING;
 }
@@ -95,13 +97,25 @@ static size_t list_dependency(const struct agent *a, const struct depends_spec *
     return n;
 }
 
+/* True if @held, one of the @n @tasks, starts as soon as the task that it replaces has stopped. */
+static bool is_next(const struct task *held, const struct task *tasks, size_t n)
+{
+    if (held->desired != DESIRED_READY || held->stopped)
+        return false;
+    for (size_t i = 0; i < n; i++)
+        if (tasks[i].slot == held->slot && tasks[i].desired == DESIRED_RUN)
+            return false;
+    return true;
+}
+
 static enum readiness judge_dependency(const struct agent *a, const struct depends_spec *depends)
 {
     enum readiness whole = READINESS_ABSENT;
     struct task *tasks;
     const size_t n = list_dependency(a, depends, false, &tasks);
     for (size_t i = 0; i < n; i++) {
-        const enum readiness readiness = judge_task(a, &tasks[i], depends);
+        const enum readiness readiness =
+            is_next(&tasks[i], tasks, n) ? READINESS_COMING : judge_task(a, &tasks[i], depends);
         whole = MAX(whole, readiness);
     }
     record_free_list(&task_type, tasks, n);

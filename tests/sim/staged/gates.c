@@ -57,6 +57,33 @@ STAGED_RUN(after_a_power_cut_a_task_waits_for_a_dependency_whose_node_boots_late
     expect(early_starts == 0);
 }
 
+STAGED_RUN(a_task_waits_for_a_dependency_that_is_starting_after_two_failures)
+{
+    deploy_pair("n2");
+    for (int kills = 1; kills <= 2; kills++) {
+        succeeds(N1, "kill app.db");
+        within(20, starts == kills);
+        pass_time(1000);
+    }
+    machine_cut_power(N3);
+    machine_start(N3);
+    within(60, serving("app") == 1);
+    expect(early_starts == 0);
+}
+
+STAGED_RUN(a_task_waits_for_a_dependency_whose_task_is_being_replaced)
+{
+    deploy_pair("n3");
+    struct box *db = &world->boxes[next_running("db", NULL) - world->boxes];
+    db->does.ignores_signals = true;
+    succeeds(N1, "restart -d app.db");
+    within(20, db->stop_due_ms != 0);
+    db->serves = false;
+    succeeds(N1, "kill app.app");
+    within(60, starts == 2);
+    expect(early_starts == 0);
+}
+
 STAGED_RUN(a_task_does_not_wait_for_a_dependency_that_was_stopped)
 {
     deploy_pair("n3");
