@@ -18,6 +18,7 @@
 #include "runtime/container/step.h"
 #include "runtime/container/subpath.h"
 #include "runtime/container/update.h"
+#include "runtime/files/checkpoint.h"
 #include "runtime/image/image.h"
 #include "runtime/volume/volume.h"
 #include "stacks.h"
@@ -232,6 +233,13 @@ int container_remove(struct runtime *rt, const char *id, struct err *err)
 static int64_t wall_ms(int64_t ms)
 {
     return ms ? ms + EPOCH_MS + world->machines[me->machine].skew_ms : 0;
+}
+
+int container_checkpoint(struct runtime *rt, const char *id, const char *name, bool leave_running,
+                         struct err *err)
+{
+    (void)rt, (void)name, (void)leave_running;
+    return box_running(id, err) ? err_set(err, ERR_UNSUPPORTED, "there is no criu") : err->code;
 }
 
 int container_state(struct runtime *rt, const char *id, struct container_state *ret_state,

@@ -5,6 +5,7 @@
 #include "base/file.h"
 
 #include <ftw.h>
+#include <glob.h>
 #include <sys/param.h>
 
 enum {
@@ -26,10 +27,11 @@ static struct dataset {
     int64_t needed;                /* rows from this one on may be gone; NEVER: none may */
     int machine;                   /* of the last write */
     bool mirrored;
-    bool is_foreign;  /* it was given another stack's volume, whatever its own file says */
-    bool lacked_disk; /* its last program wrote to a machine whose disk was missing */
-    bool left_rows;   /* a fault has made it start without its rows */
-    bool promised;    /* a command has promised it old data */
+    bool is_foreign;      /* it was given another stack's volume, whatever its own file says */
+    bool lacked_disk;     /* at its last start, the disk for volumes was missing */
+    bool has_hidden_copy; /* that disk was mounted over one of its copies */
+    bool left_rows;       /* a fault has made it start without its rows */
+    bool promised;        /* a command has promised it old data */
 } datasets[STACKS * SERVICES * SLOTS];
 
 /* The last rows of data that a task had to start without. */
@@ -144,8 +146,8 @@ void data_on_start(const struct box *b, const char *rows)
     /* An anonymous volume does not wait for a node that seems lost. */
     const bool failed_over = kind_of(d->target) == ANONYMOUS && guarantees_effects() & FAULT;
     if (lacks_rows(d, rows, d->needed) && !failed_over && !d->promised)
-        report(lacked_disk ? "disk-hides-writes" : "loses-writes", d->target, d->service,
-               *rows ? "lacks acknowledged rows" : "starts empty");
+        report(lacked_disk || d->has_hidden_copy ? "disk-hides-writes" : "loses-writes", d->target,
+               d->service, *rows ? "lacks acknowledged rows" : "starts empty");
     else if (d->needed == NEVER && orphans_n < ORPHANS_MAX) {
         orphans[orphans_n] = (struct orphan){.target = d->target, .machine = d->machine};
         write_row(d, d->next_row - 1, orphans[orphans_n++].row);
@@ -183,7 +185,6 @@ void data_on_write(const struct box *b, bool mirrored)
     }
     d->machine = b->machine;
     d->mirrored = mirrored;
-    d->lacked_disk |= mirrored && lacks_disk(mirror_below(b)->peer_machine);
     d->next_row++;
 }
 
@@ -257,6 +258,17 @@ void data_on_lost_disk(int machine)
     for (struct dataset *d = NULL; (d = next_dataset(d));)
         if (d->machine == machine && !d->mirrored && !is_on_server(d))
             allow_loss(d, 0);
+}
+
+void data_on_hidden(const char *volumes)
+{
+    for (struct dataset *d = NULL; (d = next_dataset(d));) {
+        cleanup_free char *pattern =
+            str_printf("%s/.copies%s.*/image", volumes, str_or_empty(strrchr(d->source, '/')));
+        glob_t found = {0};
+        d->has_hidden_copy |= glob(pattern, 0, NULL, &found) == 0;
+        globfree(&found);
+    }
 }
 
 void data_on_lost_cluster(void)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What goes wrong for a while. A step's <node> is the victim. */
-#include "coordinator.h"
+#include "guarantees.h"
 
 #include "base/file.h"
 #include "shutdown.h"
@@ -91,6 +91,7 @@ static void find_disk(const struct step *s)
     replay("lose_volumes %d 0", s->about.node + 1);
     check(file_mkdirs(hidden, 0755, NULL) == 0);
     check(mount(volumes, hidden, NULL, MS_MOVE, NULL) == 0);
+    data_on_hidden(hidden);
 }
 
 static void fill_disk(const struct step *s)
