@@ -115,7 +115,10 @@ static bool has_run(const struct service_tasks *service)
     bool job = mode_is_job(service->service->spec.mode);
     for (size_t i = 0; i < service->n; i++) {
         const struct task *task = service->tasks[i];
-        bool counts = !job || task->revision == service->service->revision;
+        /* One that was ending before a deploy began no rollout that would hold its slot back. */
+        const bool is_left_over =
+            task->desired == DESIRED_END && rollout_is_settled(service->service->rollout);
+        bool counts = (!job && !is_left_over) || task->revision == service->service->revision;
         if (counts && (task->run > 0 || task->state == TASK_RUNNING))
             return true;
     }

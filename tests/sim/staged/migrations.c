@@ -219,3 +219,15 @@ STAGED_RUN(a_newer_deploy_does_not_fill_the_slots_that_a_migration_has_left)
     expect(migrations[2] == 1 && migrations[3] == 2);
     expect(lines(succeeds(N1, "events app.migrate"), "assigned to") == 2 + 1 + 2);
 }
+
+STAGED_RUN(a_service_that_is_deployed_again_during_its_removal_waits_for_its_migration)
+{
+    form_cluster_of(1);
+    write_stack(1, AS_SERVICE, "", "deaf");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    succeeds(N1, "rm -d app");
+    pass_time(3000);
+    write_stack(2, AS_SERVICE, "", "");
+    succeeds(N1, "deploy -d -f app/compose.yaml");
+    expect_one_whole_run();
+}
