@@ -128,7 +128,7 @@ sql() { wherry exec shop.db psql -U postgres -Atc "$1"; }
 has_clients() { [ "$(sql "select count(*) from pg_stat_activity where query like 'select pg_sleep%'")" -ge 2 ]; }
 clean_starts() { # clean_starts N: and none with a recovery
     local log
-    log=$(wherry logs shop.db) && is "$(grep -c 'database system was shut down at' <<<"$log")" "$1" &&
+    log=$(wherry logs shop.db) && tail -25 <<<"$log" | tr '\n' '|' && is "$(grep -c 'database system was shut down at' <<<"$log")" "$1" &&
         is "$(grep -E 'interrupted|recovery' <<<"$log")" ""
 }
 start_database() {
@@ -152,8 +152,12 @@ services:
     restart: on-failure
     stop_grace_period: 2m
     healthcheck: {test: [CMD, pg_isready], start_period: 10m, start_interval: 5s}
-    post_start:
-      - command: [sh, -c, "(until psql -U postgres -c 'select pg_sleep(9999)'; do sleep 5; done) >/dev/null 2>&1 &"]
+  visitor: # it ignores its signal, and is still connected when the database stops
+    image: demo/postgres:1
+    environment: {PGHOST: db, PGUSER: postgres, PGPASSWORD: secret}
+    command: [sh, -c, "until pg_isready; do sleep 5; done; psql -c 'select pg_sleep(9999)'; exit 1"]
+    stop_signal: SIGUSR1
+    stop_grace_period: 3m
   app:
     image: demo/postgres:1
     environment: {PGHOST: db, PGUSER: postgres, PGPASSWORD: secret}
