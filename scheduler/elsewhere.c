@@ -71,6 +71,15 @@ static const struct task *pick(const struct planner *planner, const struct servi
     return found;
 }
 
+static bool is_shutting_down(const struct view *view, int64_t node_id)
+{
+    for (size_t i = 0; i < view->tasks_n; i++)
+        if (view->tasks[i].node_id == node_id && !task_is_terminal(view->tasks[i].state) &&
+            reason_parse(view->tasks[i].reason) == REASON_NODE_SHUTTING_DOWN)
+            return true;
+    return false;
+}
+
 /* Where the service did not fail lately and its task fits; the fewest of its own, then of all. */
 static const struct node_ledger *find(const struct planner *planner, const struct demand *demand,
                                       int64_t from_id)
@@ -78,7 +87,9 @@ static const struct node_ledger *find(const struct planner *planner, const struc
     const struct node_ledger *best = NULL;
     for (size_t i = 0; i < planner->ledger.n; i++) {
         const struct node_ledger *page = &planner->ledger.nodes[i];
-        if (page->node->id == from_id || page->failing || filter_node(demand, page) != REFUSED_MAX)
+        if (page->node->id == from_id || page->failing ||
+            filter_node(demand, page) != REFUSED_MAX ||
+            is_shutting_down(planner->view, page->node->id))
             continue;
         if (!best || page->own < best->own || (page->own == best->own && page->tasks < best->tasks))
             best = page;

@@ -107,6 +107,13 @@ static bool fits_beside(const struct view *view, const struct service *service)
            quota_fits_twice(view, service->id);
 }
 
+/* A Deployment has one strategy, for updates and for rollbacks. */
+static bool says_start_first(const struct service *service)
+{
+    return rollout_policy(service)->order == ORDER_START_FIRST ||
+           (service->spec.lifecycle.patient && service->spec.update.order == ORDER_START_FIRST);
+}
+
 /* Whether a task of @revision starts before @old stops. */
 static bool starts_first(const struct planner *planner, const struct service *service,
                          const struct task *old, int64_t revision, enum replace_cause cause)
@@ -118,7 +125,7 @@ static bool starts_first(const struct planner *planner, const struct service *se
     if (cause == REPLACE_MOVE &&
         (!task_is_healthy(old) || !quota_fits_twice(planner->view, service->id)))
         return false;
-    if (policy->order == ORDER_START_FIRST)
+    if (says_start_first(service))
         return true;
     if (revision != old->revision &&
         !(policy->prefers_start_first && fits_beside(planner->view, service)))

@@ -20,6 +20,7 @@
 #include "store/model.h"
 
 enum {
+    RESTART_WINDOW_MS = 10000,    /* the default of restart_policy.window_ms */
     RUN_ONCE_PATIENCE_MS = 60000, /* enough for a daemon to restart */
 };
 

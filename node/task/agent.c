@@ -36,7 +36,6 @@ enum {
     RETRY_MAX_MS = 30000,
     DELAY_DEFAULT_MS = 1000,
     DELAY_MAX_MS = 60000,
-    WINDOW_DEFAULT_MS = 10000,
     STORAGE_AGAIN_MS = 2000,
     GRACE_DEFAULT_MS = 10000,
     DRAIN_ASK_NODES = -1,    /* of drain_ms(): task_drain.h decides */
@@ -491,7 +490,7 @@ static bool is_crash(const struct agent *a, int64_t exit_code, int reason)
     if (reason == REASON_NODE_RESTARTED || reason == REASON_LEASE_EXPIRED ||
         reason == REASON_STOPPING)
         return false;
-    return exit_code != 0 || clock_boot_ms() - a->started_ms < WINDOW_DEFAULT_MS;
+    return exit_code != 0 || clock_boot_ms() - a->started_ms < RESTART_WINDOW_MS;
 }
 
 /* Keep the container, and start it again when the gates allow. */
@@ -544,7 +543,7 @@ static void follow_restart_policy(struct agent *a, const struct run_end *end)
 /* A run has ended or could not begin, and the task goes on. */
 static void on_run_ended(struct agent *a, struct run_end end)
 {
-    const int64_t window_ms = a->spec.restart.window_ms ?: WINDOW_DEFAULT_MS;
+    const int64_t window_ms = a->spec.restart.window_ms ?: RESTART_WINDOW_MS;
     /* What runs once may have finished before it got its signal. */
     const bool has_finished = a->phase == AGENT_DRAIN && a->stop.verdict == GATE_SUSPEND &&
                               !a->hooks && agent_runs_once(a);
@@ -1049,7 +1048,9 @@ static void step_work(struct agent *a, int64_t now)
         step_stop(a, now);
         break;
     case AGENT_REMOVE:
-        if (now >= a->due_ms)
+        if (waits_at(a, STAGE_REMOVE))
+            a->due_ms = now + STOP_POLL_MS;
+        else if (now >= a->due_ms)
             a->owner->remove(a);
         break;
     case AGENT_NETWORK:

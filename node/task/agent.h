@@ -10,9 +10,9 @@
  *                                      └─────────────────────────────┤ GATE_SUSPEND
  *                                                  GONE ◄── REMOVE ◄─┘ the task is to end
  *
- * Features are gates (gate.h), which are asked before FETCH, CREATE, START and DRAIN, and in RUN.
- * Only agent.c sets the phase. Every stop, whatever its cause, has the service's pre_stop hooks,
- * signal and grace period. A task that is to end leaves every other phase for REMOVE.
+ * Features are gates (gate.h), which are asked before FETCH, CREATE, START, DRAIN and REMOVE, and
+ * in RUN. Only agent.c sets the phase. Every stop, whatever its cause, has the service's pre_stop
+ * hooks, signal and grace period. A task that is to end leaves every other phase for REMOVE.
  *
  * agent_step() moves it; it is called whenever something may have changed and does at most what is
  * due. Blocking work runs as a job (agent_jobs.c), one at a time per agent; its result is handled

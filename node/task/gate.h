@@ -21,6 +21,7 @@ enum gate_stage {
     STAGE_START,  /* start a run */
     STAGE_RUN,    /* let a run go on; it may be stopping, or have just ended */
     STAGE_STOP,   /* begin to stop a run */
+    STAGE_REMOVE, /* remove the container, with its network and scratch directories */
 };
 
 /* A later one overrules an earlier one. */

@@ -10,6 +10,7 @@
 #include "node/task/agent.h"
 #include "runtime/container/attach.h"
 #include "runtime/container/exec.h"
+#include "runtime/container/freeze.h"
 
 #include <unistd.h>
 
@@ -34,6 +35,7 @@ struct start_job {
     struct runtime *runtime;
     char id[24];
     struct hook_spec hook;
+    bool resumes; /* a paused container, as its stop signal would */
     int fd;
     struct err err;
 };
@@ -60,7 +62,11 @@ static void work_start(void *arg)
                                        *str_or_empty(hook->working_dir) ? hook->working_dir : NULL,
                                    .privileged = hook->privileged};
     char name[EXEC_NAME_LEN + 1];
+    struct container_state state;
     exec_name_new(name);
+    if (job->resumes && container_state(job->runtime, job->id, &state, NULL) == 0 && state.paused &&
+        container_resume(job->runtime, job->id, &job->err) < 0)
+        return;
     if (exec_start(job->runtime, job->id, name, &spec, &job->err) == 0)
         exec_attach(job->runtime, job->id, name, 0, &job->fd, &job->err);
 }
@@ -83,6 +89,7 @@ static void start(struct agent *a, const struct hook_spec *hook)
     *job = (struct start_job){.agent = a, .runtime = a->daemon->runtime, .fd = -1};
     memcpy(job->id, a->id, sizeof(job->id));
     record_copy(&hook_spec_type, hook, &job->hook);
+    job->resumes = a->hooks->end_ms != 0;
     a->busy = true;
     daemon_job(a->daemon, POOL_GENERAL, work_start, done_start, job);
 }

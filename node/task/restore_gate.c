@@ -52,7 +52,7 @@ static char *find_purpose(const struct agent *a, enum restore_stage stage)
 
 static struct ruling check_restore(const struct agent *a, enum gate_stage stage)
 {
-    if (stage == STAGE_WANTED || stage == STAGE_STOP)
+    if (stage == STAGE_WANTED || stage >= STAGE_STOP)
         return RULING_GO;
     cleanup_free char *purpose = find_purpose(a, stage == STAGE_FETCH ? RESTORE_BEFORE_FETCH
                                                  : stage == STAGE_RUN ? RESTORE_WHILE_RUNNING

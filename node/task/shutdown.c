@@ -155,7 +155,7 @@ static struct ruling check_shutdown(const struct agent *a, enum gate_stage stage
 {
     if (stage == STAGE_STOP)
         return owes_note(a) ? RULING_WAIT : RULING_GO;
-    if (!shutdown_is_under_way(a->daemon) || stage == STAGE_WANTED)
+    if (!shutdown_is_under_way(a->daemon) || stage == STAGE_WANTED || stage == STAGE_REMOVE)
         return RULING_GO;
     struct ruling ruling = ruling_of(stage == STAGE_RUN ? GATE_SUSPEND : GATE_WAIT,
                                      REASON_NODE_SHUTTING_DOWN, "its node is shutting down");

@@ -33,7 +33,7 @@ static bool ends_with_host(const struct agent *sidecar)
 
 static bool needs_task(const struct agent *a, const struct agent *other)
 {
-    return (task_beside(&a->task) == other->task_id && sidecar_gate_place(a) == 0) ||
+    return (task_beside(&a->task) == other->task_id && !a->spec.sidecar) ||
            (spec_depends_on(&a->spec, other->task.service) &&
             str_equal(a->task.stack, other->task.stack));
 }
@@ -76,8 +76,22 @@ static bool waits_for_stop_of(const struct agent *last, const struct agent *firs
     return false;
 }
 
+/* True if a sidecar is still stopping that stops last, or that uses a scratch directory of @host.
+ */
+static bool has_stopping_sidecar(const struct agent *host)
+{
+    for (const struct agent *b = reconcile_agents(host->daemon->task->reconcile); b; b = b->next)
+        if (b->task.network_task == host->task_id && agent_is_running(b) &&
+            (b->spec.scratch_n > 0 || sidecar_gate_place(b) > 0) &&
+            (agent_should_end(b) || host->task.desired == DESIRED_END))
+            return true;
+    return false;
+}
+
 static struct ruling check_stop_order(const struct agent *a, enum gate_stage stage)
 {
+    if (stage == STAGE_REMOVE && has_stopping_sidecar(a))
+        return RULING_WAIT;
     if (stage != STAGE_STOP)
         return RULING_GO;
     /* Tasks of different revisions may need each other. Then neither waits. */

@@ -10,6 +10,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/level.h"
+#include "store/run_once.h"
 #include "store/spec_change.h"
 #include "store/task_serving.h"
 #include "store/task_standing.h"
@@ -142,6 +143,20 @@ static bool is_only_monitored(struct apply *apply, const struct service *service
     return serving > 0 && serving == wanted;
 }
 
+/* True if a task has run for longer than one that only sets something up (store/run_once.h). */
+static bool has_lasting_task(struct apply *apply, const struct service *service)
+{
+    struct task *tasks;
+    size_t n;
+    bool found = false;
+    store_list(apply->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
+    for (size_t i = 0; i < n; i++)
+        found |= tasks[i].state == TASK_RUNNING &&
+                 apply->now_ms - tasks[i].state_ms >= RESTART_WINDOW_MS;
+    record_free_list(&task_type, tasks, n);
+    return found;
+}
+
 static void begin_rollout(struct apply *apply, struct service *service, const char *cause)
 {
     if (rollout_is_settled(service->rollout))
@@ -200,6 +215,9 @@ bool service_revise_among(struct apply *apply, struct service *service, const st
         service->revision++;
         service->removed = false;
         set_spec(service, spec);
+        if (service->spec.restart.implicit && change == SPEC_REPLACE &&
+            !cause_rollback_target(cause))
+            service->spec.restart.implicit = !has_lasting_task(apply, service);
         apply_event(apply, "service", title, "updated to revision %" PRId64, service->revision);
         begin_rollout(apply, service, cause);
         if (change < SPEC_REPLACE)

@@ -84,7 +84,9 @@ static int roll_back(struct apply *apply, struct service *service, int64_t revis
     cleanup_free char *title = service_title(service);
     spec.replicas = service->spec.replicas;
     autoscale_keep_count(apply, service, &spec);
-    spec.restarts = service->spec.restarts + (renews && !spec_replaces(&service->spec, &spec));
+    /* The revision's own count replaces the newer tasks too, but keeps those that still run it. */
+    if (!renews || spec.restarts == service->spec.restarts)
+        spec.restarts = service->spec.restarts + (renews && !spec_replaces(&service->spec, &spec));
     while (spec.lifecycle.awaited_hooks_n > 0) /* they belong to a deploy that is over */
         free(spec.lifecycle.awaited_hooks[--spec.lifecycle.awaited_hooks_n]);
     /* Like the count, it says how the service is scaled now. */

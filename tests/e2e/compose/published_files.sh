@@ -249,6 +249,7 @@ YAML
 test_case "services with hooks deploy" w 1 deploy -f "$file"
 test_case "post_start has run by then, in order" [ "$(xargs <"$LAB_RUN/out/log")" = "first 7 second" ]
 wait_for 20 "its server" finds hook.good 127.0.0.1 good-1
+test_case "its container is paused" w 1 container pause hook.good.1
 test_case "a pre_stop that hangs does not prevent the stop" w 1 stop hook
 test_case "and is named" prints 'pre_stop: did not finish' w 1 events hook
 test_case "pre_stop runs while the program does" grep -q good-1 "$LAB_RUN/out/log"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Manifests behave over time as they do in Kubernetes and under Helm. */
 #include "stage.h"
+#include "tests/sim/system/shutdown.h"
 
 #define DEPLOY "deploy -f app/compose.yaml"
 #define READY  "readinessProbe: {exec: {command: [check]}}"
@@ -222,7 +223,7 @@ STAGED_RUN(manifests_run_no_hook_at_a_rollback)
     install_chart();
     write_chart(2, "migrate");
     exits(1, N1, DEPLOY);
-    pass_time(2 * CALM_MS);
+    pass_time(INT64_C(2) * CALM_MS);
     expect(started("backup:0 migrate:2 "));
     write_chart(2, "web");
     exits(1, N1, DEPLOY);
@@ -273,9 +274,36 @@ STAGED_RUN(manifests_keep_a_pod_until_all_containers_of_the_next_are_ready)
         pass_time(CALM_MS);
         expect(running("proxy") == 1 && serving_release("proxy", releases[i][1]) == 1);
     }
-    programs_on_change = NULL;
     succeeds(N1, "rollback app");
     within(30, serving_release("proxy", 2) == 1);
+}
+
+STAGED_RUN(manifests_keep_the_old_pod_when_a_failed_sidecar_is_rolled_back)
+{
+    form_cluster_of(1);
+    write_proxied(1, 1);
+    succeeds(N1, DEPLOY);
+    add_pod("Deployment", "web", "", "",
+            str_printf("%s, %s", CONTAINER("web", 1, .keys = READY),
+                       CONTAINER("proxy", 2, .does = "hang", .keys = READY)));
+    write_file();
+    exits(8, N1, DEPLOY " --timeout 20s");
+    expect(started("web:1 proxy:1 web:1 proxy:2 "));
+    succeeds(N1, "rollback app");
+    pass_time(CALM_MS);
+    expect(started("") && running("proxy") == 1);
+}
+
+STAGED_RUN(manifests_stop_the_containers_of_a_pod_together_at_a_shutdown)
+{
+    form_cluster_of(1);
+    add_pod("Deployment", "web", "", "",
+            str_printf("%s, %s", CONTAINER("web"), CONTAINER("proxy", .does = "deaf")));
+    write_file();
+    succeeds(N1, DEPLOY);
+    machine_begin_shutdown(N1);
+    within(5, running("web") == 0);
+    expect(running("proxy") == 1);
 }
 
 #define NATIVE "restartPolicy: Always, startupProbe: {exec: {command: [check]}}"
@@ -283,6 +311,9 @@ STAGED_RUN(manifests_keep_a_pod_until_all_containers_of_the_next_are_ready)
 static void expect_sidecars_around(void)
 {
     expect(running("web") <= running("proxy") && running("proxy") <= running("vpn"));
+    /* The network and the scratch directories are removed with the host's container. */
+    for (const struct box *b = NULL; (b = next_running("proxy", b));)
+        expect(box_find(b->machine, strrchr(b->netns, '/') + 1));
 }
 
 static void write_native(int release)

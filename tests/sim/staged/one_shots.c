@@ -53,3 +53,13 @@ STAGED_RUN(workers_servers_and_deployed_services_are_no_one_shots)
     expect_restarts(101, "restart: always"); /* as earlier releases stored it */
     expect_restarts(102, "");
 }
+
+STAGED_RUN(a_worker_does_not_become_a_one_shot_through_a_broken_release)
+{
+    form_cluster_of(1);
+    write_setup(3600000, "");
+    succeeds(N1, DEPLOY);
+    pass_time(CALM_MS);
+    write_setup(100, "");
+    exits(1, N1, DEPLOY);
+}

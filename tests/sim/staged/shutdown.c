@@ -97,3 +97,16 @@ STAGED_RUN(shutdown_does_not_fail_a_rollout)
     pass_time(10000);
     expect(running("site") == 2 && !lines(succeeds(N1, "ls site"), "paused"));
 }
+
+STAGED_RUN(shutdown_of_all_nodes_moves_no_task)
+{
+    form_cluster_of(3);
+    compose("app", "services:\n"
+                   "  site: {image: site, environment: {SERVICE: site}}\n"
+                   "  slow: {image: slow, environment: {DOES: deaf}, deploy: {mode: global}}\n");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    for (int machine = N1; machine <= N3; machine++)
+        machine_begin_shutdown(machine);
+    pass_time(5000);
+    expect(running("site") == 0 && lines(succeeds(N1, "ps app.site"), "^app.site.1 ") == 1);
+}
