@@ -266,8 +266,8 @@ struct update_policy {
     int64_t monitor_ms;           /* a task that fails so soon after it came up counts; 0: 5 s */
     int64_t max_failure_permille; /* more of the slots failing are a failed rollout */
     enum update_order order;
-    bool
-        prefers_start_first FIELD(.since = 11); /* its file has no order: see scheduler/replace.h */
+    /* Its file has no order: see scheduler/replace.h. */
+    bool prefers_start_first FIELD(.since = 11);
 } RECORD_AS(update_policy, "update");
 
 enum concurrency {

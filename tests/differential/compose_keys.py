@@ -47,6 +47,8 @@ TABLES = {
     "compose_include.c keys": "include",
     "compose_ingress.c keys": "x-wherry",
     "compose_ingress.c route_keys": "services.x-wherry.ingress",
+    "compose_lifecycle.c backoff_keys": "services.x-wherry.backoff",
+    "compose_lifecycle.c sidecar_keys": "services.x-wherry.start-after",
     "compose_limits.c ulimit_keys": "services.ulimits",
     "compose_logging.c logging_keys": "services.logging",
     "compose_logging.c option_keys": "services.logging.options",

@@ -15,12 +15,12 @@ static struct spec *spec_in(void *draft)
 
 void compose_read_backoff(struct reader *r, const struct yaml *value, void *object)
 {
-    static const struct compose_key keys[] = {
+    static const struct compose_key backoff_keys[] = {
         {"first", IN(struct restart_policy, delay_ms, VALUE_DURATION)},
         {"max", IN(struct restart_policy, max_delay_ms, VALUE_DURATION)},
     };
     struct restart_policy *policy = &spec_in(object)->restart;
-    compose_section(r, value, keys, ARRAY_SIZE(keys), policy);
+    compose_section(r, value, backoff_keys, ARRAY_SIZE(backoff_keys), policy);
     if (value->kind == YAML_MAP &&
         (policy->delay_ms == 0 || policy->max_delay_ms < policy->delay_ms))
         compose_error(r, value, "requires a 'first' above 0, and a 'max' that is at least as long");
@@ -42,7 +42,7 @@ void compose_read_deploy_hook(struct reader *r, const struct yaml *value, void *
 
 void compose_read_start_after(struct reader *r, const struct yaml *value, void *object)
 {
-    static const struct compose_key keys[] = {
+    static const struct compose_key sidecar_keys[] = {
         {"service", IN(struct early_sidecar, service, VALUE_TEXT)},
         {"after-steps", IN(struct early_sidecar, after_steps, VALUE_NUMBER), .min = 0,
          .max = PRE_START_MAX},
@@ -53,7 +53,7 @@ void compose_read_start_after(struct reader *r, const struct yaml *value, void *
     for (size_t i = 0; i < value->n && i <= LISTED_SIDECARS_MAX; i++) {
         struct early_sidecar early = {.after_steps = AFTER_ALL_STEPS};
         if (value->items[i]->kind == YAML_MAP)
-            compose_section(r, value->items[i], keys, ARRAY_SIZE(keys), &early);
+            compose_section(r, value->items[i], sidecar_keys, ARRAY_SIZE(sidecar_keys), &early);
         else
             early.service = compose_text(r, value->items[i]);
         LIST_ADD(life->early_sidecars) = early;
