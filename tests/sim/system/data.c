@@ -26,6 +26,7 @@ static struct dataset {
     int64_t backed_up, backing_up; /* next_row when a backup began */
     int64_t needed;                /* rows from this one on may be gone; NEVER: none may */
     int machine;                   /* of the last write */
+    int lost_disks;                /* since its last write */
     bool mirrored;
     bool is_foreign;      /* it was given another stack's volume, whatever its own file says */
     bool lacked_disk;     /* at its last start, the disk for volumes was missing */
@@ -185,6 +186,7 @@ void data_on_write(const struct box *b, bool mirrored)
     }
     d->machine = b->machine;
     d->mirrored = mirrored;
+    d->lost_disks = 0;
     d->next_row++;
 }
 
@@ -250,25 +252,41 @@ static bool is_on_server(const struct dataset *d)
     return kind_of(d->target) == SHARED && !d->is_foreign;
 }
 
+static bool has_copy_in(const struct dataset *d, const char *volumes)
+{
+    cleanup_free char *pattern =
+        str_printf("%s/.copies%s.*/image", volumes, str_or_empty(strrchr(d->source, '/')));
+    glob_t found = {0};
+    const bool has_copy = glob(pattern, 0, NULL, &found) == 0;
+    globfree(&found);
+    return has_copy;
+}
+
+/* True if the disk with the other copy of @d was lost before, and no new copy has been made. */
+static bool loses_both_copies(struct dataset *d, int machine)
+{
+    bool is_left = false;
+    for (int other = 0; other < NODES; other++) {
+        cleanup_free char *volumes = machine_path(other, DATA_DIR "/volumes");
+        is_left |= other != machine && has_copy_in(d, volumes);
+    }
+    return ++d->lost_disks > 1 && !is_left;
+}
+
 void data_on_lost_disk(int machine)
 {
     for (size_t i = orphans_n; i-- > 0;)
         if (orphans[i].machine == machine)
             orphans[i] = orphans[--orphans_n];
     for (struct dataset *d = NULL; (d = next_dataset(d));)
-        if (d->machine == machine && !d->mirrored && !is_on_server(d))
+        if (d->mirrored ? loses_both_copies(d, machine) : d->machine == machine && !is_on_server(d))
             allow_loss(d, 0);
 }
 
 void data_on_hidden(const char *volumes)
 {
-    for (struct dataset *d = NULL; (d = next_dataset(d));) {
-        cleanup_free char *pattern =
-            str_printf("%s/.copies%s.*/image", volumes, str_or_empty(strrchr(d->source, '/')));
-        glob_t found = {0};
-        d->has_hidden_copy |= glob(pattern, 0, NULL, &found) == 0;
-        globfree(&found);
-    }
+    for (struct dataset *d = NULL; (d = next_dataset(d));)
+        d->has_hidden_copy |= has_copy_in(d, volumes);
 }
 
 void data_on_lost_cluster(void)

@@ -23,6 +23,8 @@ static const struct known_violation {
     {"loses-writes-*", RESTORED_ON_NEW_DISKS, 50},
     /* A drain overrides 'failover: never' without asking. */
     {"*-pinned", FAULT | DRAINS, 238},
+    /* So does 'volume recover' while the task's node is away. */
+    {"two-writers-pinned", FAULT | RECOVERS, 20200},
     /* A node is known by its name, which a new machine can take. */
     {"recovers-nothing-*", RECOVERS | NEW_MACHINE, 3217},
     /* A primary copy counts as current after its disk has gone back to a snapshot. */
