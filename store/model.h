@@ -232,8 +232,9 @@ struct revision {
     int64_t created_index;
     int64_t modified_index;
     struct author author FIELD(.since = 10);
-    bool unfinished
-        FIELD(.since = 11); /* its rollout had failed or not ended when it was replaced */
+    /* How it stood when it was replaced: */
+    bool unfinished FIELD(.since = 11); /* its rollout had failed or not ended */
+    bool completed FIELD(.since = 11);  /* all of its tasks had completed */
 } RECORD(revision);
 
 enum job_state {

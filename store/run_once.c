@@ -27,6 +27,11 @@ bool spec_completes(const struct spec *spec, bool has_lasted)
            spec->ports_n + spec->routes_n + spec->service_ports_n + spec->exposed_n == 0;
 }
 
+bool spec_may_be_one_shot(const struct spec *spec)
+{
+    return spec_may_complete(spec) || spec_completes(spec, false);
+}
+
 bool service_is_migration(const struct service *service, const struct service *others, size_t n)
 {
     if (spec_is_hook(&service->spec))

@@ -32,6 +32,11 @@ bool spec_may_complete(const struct spec *spec);
  * restart window. Files for Docker Compose do not say which services only set something up. */
 bool spec_completes(const struct spec *spec, bool has_lasted);
 
+/* Return true if a task of @spec could complete. Whether it does shows only afterwards, in
+ * revision.completed. Neither a stack's rollback nor an automatic one returns to such a revision.
+ */
+bool spec_may_be_one_shot(const struct spec *spec);
+
 /* Return true if @service is a migration. The @n @others may be of any stack. */
 bool service_is_migration(const struct service *service, const struct service *others, size_t n);
 

@@ -367,7 +367,7 @@ static bool is_good(const struct rollout *r, const struct service_info *s, const
         return false;
     if (str_equal(s->state, "complete") || is_idle(s))
         return true; /* nobody waits for what is due later */
-    if (!str_equal(s->state, "running") || job)
+    if (!str_equal(s->state, "running") || job || (s->migration && s->running > 0))
         return false;
     if (r->patient && r->ends && is_rolling(s))
         return false;

@@ -144,7 +144,8 @@ int stack_rollback_choose(const struct history_reply *histories, size_t n,
         const struct history_reply *history = &histories[i];
         const struct revision_info *then = find_before(history, at_ms);
         ret_choices[i] = (struct rollback_choice){0};
-        if (service_runs_once(&services[i], &services[i].spec, services, n))
+        if (service_runs_once(&services[i], &services[i].spec, services, n) ||
+            (then && then->completed && spec_may_be_one_shot(&services[i].spec)))
             continue;
         if (last_deploy_ms(history, INT64_MAX) < at_ms ||
             (then && origin_of(history, then) == origin_of(history, newest_of(history)))) {

@@ -461,6 +461,7 @@ struct service_info {
     char *git_commit; /* that its stack last got from its git source */
     char *git_error;  /* the last error of that source */
     struct autoscale_state autoscale;
+    bool migration; /* another service or a deploy waits for it to complete */
 } RECORD(service_info);
 
 /* In a brief answer (struct call) specs have only `job`, `health` and `autoscale`. A caller of

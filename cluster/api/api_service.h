@@ -57,6 +57,7 @@ struct revision_info {
     char *commit;
     struct spec spec;
     bool unfinished; /* its rollout has not ended, or had not when it was replaced */
+    bool completed;  /* all of its tasks had completed when it was replaced */
 } RECORD(revision_info);
 
 /* The newest last. */

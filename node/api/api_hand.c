@@ -175,6 +175,7 @@ void api_service_history(struct api_call *c, const void *request)
         add_revision(&reply, rows[i].revision, rows[i].revision_ms, rows[i].cause, &rows[i].author,
                      &rows[i].spec);
         /* Earlier releases have recorded only the stable revision. */
+        reply.revisions[i].completed = rows[i].completed;
         reply.revisions[i].unfinished =
             rows[i].unfinished || (s.stable_revision > 0 && rows[i].revision > s.stable_revision);
     }

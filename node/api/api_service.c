@@ -13,6 +13,7 @@
 #include "node/status/task_condition.h"
 #include "node/task/sleep_status.h"
 #include "scheduler/filter.h"
+#include "store/run_once.h"
 #include "store/task_standing.h"
 #include "store/task_summary.h"
 
@@ -271,6 +272,7 @@ static void describe_service(const struct picture *p, const struct service *s, b
                                        : str_or_empty(message));
     describe_condition(p, s, info);
     describe_ports(&s->spec, info);
+    info->migration = service_is_migration(s, p->view.services, p->view.services_n);
     git_describe_service(p->store, p->view.now_ms, info);
     struct spec some = {
         .job = s->spec.job,

@@ -70,6 +70,20 @@ int revision_spec(struct apply *apply, const struct service *service, int64_t re
     return 0;
 }
 
+static bool has_completed(struct apply *apply, const struct service *service)
+{
+    struct task *tasks;
+    size_t n, wanted = 0, completed = 0;
+    store_list(apply->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
+    for (size_t i = 0; i < n; i++) {
+        const bool is_wanted = tasks[i].desired == DESIRED_RUN;
+        wanted += is_wanted;
+        completed += is_wanted && tasks[i].state == TASK_COMPLETE;
+    }
+    record_free_list(&task_type, tasks, n);
+    return completed > 0 && completed == wanted;
+}
+
 /* The spec that @service has now is about to be an older one. */
 static void keep_revision(struct apply *apply, const struct service *service)
 {
@@ -82,6 +96,8 @@ static void keep_revision(struct apply *apply, const struct service *service)
                                 .author = service->author};
     revision.unfinished =
         store_level(apply->store) >= UNFINISHED_LEVEL && !rollout_is_settled(service->rollout);
+    revision.completed = store_level(apply->store) >= UNFINISHED_LEVEL &&
+                         spec_may_be_one_shot(&service->spec) && has_completed(apply, service);
     apply_put(apply, TABLE_REVISION, &revision);
 }
 

@@ -63,3 +63,30 @@ STAGED_RUN(a_worker_does_not_become_a_one_shot_through_a_broken_release)
     write_setup(100, "");
     exits(1, N1, DEPLOY);
 }
+
+STAGED_RUN(a_one_shot_that_has_completed_is_not_repeated_by_a_rollback)
+{
+    static const char keys[] = "restart: 'no', deploy: {update_config: {failure_action: rollback}}";
+    form_cluster_of(1);
+    write_setup(100, keys);
+    succeeds(N1, DEPLOY);
+    failures = 2;
+    write_setup(101, keys);
+    exits(1, N1, DEPLOY);
+    pass_time(CALM_MS);
+    expect(lines(exits(3, N1, "rollback app"), "nothing to roll back") && runs == 2);
+}
+
+STAGED_RUN(a_deploy_waits_for_a_one_shot_whose_dependent_is_unchanged)
+{
+    form_cluster_of(1);
+    for (int fails = 0; fails <= 1; fails++) {
+        compose("app",
+                "services:\n"
+                "  setup: {image: setup, restart: 'no', environment: {STARTS_MS: 8000, DOES: %s}}\n"
+                "  web: {image: web,\n"
+                "    depends_on: {setup: {condition: service_completed_successfully}}}\n",
+                fails ? "once-fail" : "once");
+        exits(fails, N1, DEPLOY);
+    }
+}

@@ -167,6 +167,15 @@ static void judge_plan(const struct user_command *c)
     }
 }
 
+/* Nothing else tells a running migration from a server. */
+static bool awaits_migration(const struct stack_file *file)
+{
+    for (int role = 0; role < SERVICES; role++)
+        if (file->services[role].present && file->services[role].needs == MIGRATE)
+            return true;
+    return false;
+}
+
 static void judge_deploy(const struct user_command *c)
 {
     const struct step *step = c->step;
@@ -176,7 +185,7 @@ static void judge_deploy(const struct user_command *c)
     for (int role = 0; role < JOB && c->status == 0; role++) {
         const struct service_state *s = &stack->services[role];
         if (step->file.services[role].defect != WORKS && s->started[step->file.release] &&
-            !s->stopped)
+            !s->stopped && (role != MIGRATE || awaits_migration(&step->file)))
             violation(stack->overlapped ? "replaced-deploy-succeeds" : "deploy-hides-failure",
                       "a deploy succeeded, but release %d of %s.%s never worked",
                       step->file.release, stack_names[step->about.stack], service_names[role]);
