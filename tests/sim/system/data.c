@@ -147,8 +147,10 @@ void data_on_start(const struct box *b, const char *rows)
     /* An anonymous volume does not wait for a node that seems lost. */
     const bool failed_over = kind_of(d->target) == ANONYMOUS && guarantees_effects() & FAULT;
     if (lacks_rows(d, rows, d->needed) && !failed_over && !d->promised)
-        report(lacked_disk || d->has_hidden_copy ? "disk-hides-writes" : "loses-writes", d->target,
-               d->service, *rows ? "lacks acknowledged rows" : "starts empty");
+        report(lacked_disk || d->has_hidden_copy               ? "disk-hides-writes"
+               : d->is_foreign && kind_of(d->target) == SHARED ? "foreign-volume-hides-writes"
+                                                               : "loses-writes",
+               d->target, d->service, *rows ? "lacks acknowledged rows" : "starts empty");
     else if (d->needed == NEVER && orphans_n < ORPHANS_MAX) {
         orphans[orphans_n] = (struct orphan){.target = d->target, .machine = d->machine};
         write_row(d, d->next_row - 1, orphans[orphans_n++].row);

@@ -17,8 +17,9 @@ enum {
 struct outcome *outcome;
 
 struct service_state {
-    bool stopped;    /* a person may have stopped it */
-    bool said_mixed; /* the last rollback said that it is at another release than the rest */
+    bool stopped;         /* a person may have stopped it */
+    bool said_mixed;      /* the last rollback said that it is at another release than the rest */
+    bool has_backup_stop; /* in its file */
     bool may_stop_for_backup; /* once, because a new volume's first backup comes unasked */
     int64_t serving_release;  /* when the last round ended; 0: it did not serve */
     uint64_t with_storage[RELEASES_MAX]; /* for each release, the slots that ran it on writable
@@ -118,8 +119,15 @@ void guarantees_on_step(const struct step *step)
     stack->services[step->about.service].stopped |= (its & STOPS) != 0;
     has_backups |= step->action->group == BACKUPS;
     for (int role = 0; role < SERVICES && its & WITH_FILE; role++)
-        stack->services[role].may_stop_for_backup =
+        stack->services[role].may_stop_for_backup = stack->services[role].has_backup_stop =
             service_file_has(&step->file.services[role], "backup: {stop: true}");
+    /* A restored cluster has a target, and backs everything up for the first time. */
+    for (int i = 0; i < STACKS * SERVICES && its & (RESTORED_ON_NEW_DISKS | RESTORED_ON_OLD_DISKS);
+         i++) {
+        struct service_state *service = &stacks[i / SERVICES].services[i % SERVICES];
+        service->may_stop_for_backup = service->has_backup_stop;
+        has_backups = true;
+    }
     if (its & SETS_QUOTA)
         stack->quota = stack->tasks_max = 0;
     if (its & CHANGES) {
@@ -290,6 +298,15 @@ void guarantees_on_start(const struct box *b)
         judge_dependency(b, stack);
 }
 
+/* A stopped sleeper takes requests too: the first one starts it. */
+static bool has_stopped_sleeper(const char *service)
+{
+    for (const struct box *b = world->boxes; b < world->boxes + world->boxes_n; b++)
+        if (*b->id && b->asleep_run == b->run && str_equal(b->does.service, service))
+            return true;
+    return false;
+}
+
 static bool takes_backup_stop(struct service_state *service)
 {
     const bool may = has_backups && service->may_stop_for_backup;
@@ -312,7 +329,7 @@ void guarantees_on_exit(const struct box *b, int exit_code)
                   (long long)b->does.release, b->does.service);
     if (b->signal && b->serves && b->does.port && !b->asleep_run && !is_asked(stack) &&
         !(effects & (FAULT | DRAINS)) && !find_serving(b->does.service, b) &&
-        !takes_backup_stop(&stack->services[role]))
+        !has_stopped_sleeper(b->does.service) && !takes_backup_stop(&stack->services[role]))
         violation(data_lacked_disk(b) ? "disk-hides-writes-in-use" : "stops-last-task-unasked",
                   "%s on n%d is stopped, and no other task serves", b->does.service,
                   b->machine + 1);

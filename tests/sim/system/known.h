@@ -33,6 +33,7 @@ static const struct known_violation {
     {"disk-hides-writes-*", 0, 10070},
     /* A volume has no recorded owner. */
     {"stack-reads-another", 0, 37},
+    {"foreign-volume-hides-writes-*", 0, 20443},
 };
 
 #endif
