@@ -69,7 +69,7 @@ wait $!
 test_case "and still responds" grep "^v1" "$LAB_RUN/slow"
 
 in_host 1 bash -c "exec 3<>/dev/tcp/$PREFIX.1/8081; until [ -e $LAB_RUN/leave ]; do sleep 0.2; done" &
-test_case "a stop would break a client's connection, so it is frozen" explains app.cold "not stopped, because clients"
+test_case "a stop would break a client's connection, so it is frozen" explains app.cold "not stopped, because it has open connections"
 touch "$LAB_RUN/leave"
 wait $!
 test_case "it stops once the client has left" explains app.cold "sleeping +stopped"
