@@ -85,7 +85,7 @@ $(O)/tests/fault/rundriver: $(call obj,tests/fault/rundriver.c tests/fault/runfu
 
 $(O)/tests/unit/store/marks_test: $(O)/build/records/tests/unit/store/marks.o
 $(O)/tests/unit/runtime/restic_test: TEST_LDFLAGS = -Wl,--wrap=flock
-$(O)/tests/unit/runtime/conntrack_test: TEST_LDFLAGS = -Wl,--wrap=netlink_dump_run
+$(O)/tests/unit/runtime/conntrack_test: TEST_LDFLAGS = -Wl,--wrap=netlink_dump_run,--wrap=nftnl_expr_set_u32
 
 # What unit tests need when they run, but need not be linked again for.
 unit test quick-unit check-unsanitized $(if $(COVERAGE),coverage): | $(if $(CROSS),,$(O)/bin/wherry-shim $(O)/bin/wherry-image) $(if $(SAN),$(O)/libwherry.so)

@@ -62,14 +62,15 @@ static void on_link(const struct nlmsghdr *msg, void *arg)
     const struct ifinfomsg *info = mnl_nlmsg_get_payload(msg);
     if (msg->nlmsg_type != RTM_NEWLINK || mnl_nlmsg_get_payload_len(msg) < sizeof(*info))
         return;
-    const struct nlattr *attrs[IFLA_AF_SPEC + 1], *link[IFLA_INFO_DATA + 1];
-    netlink_attributes(msg, sizeof(*info), attrs, IFLA_AF_SPEC);
+    const struct nlattr *attrs[IFLA_GROUP + 1], *link[IFLA_INFO_DATA + 1];
+    netlink_attributes(msg, sizeof(*info), attrs, IFLA_GROUP);
     netlink_nested(attrs[IFLA_LINKINFO], link, IFLA_INFO_DATA);
     struct netdev dev = {.index = (uint32_t)info->ifi_index, .up = info->ifi_flags & IFF_UP};
     read_text(attrs[IFLA_IFNAME], dev.name, sizeof(dev.name));
     read_text(attrs[IFLA_IFALIAS], dev.alias, sizeof(dev.alias));
     read_text(link[IFLA_INFO_KIND], dev.kind, sizeof(dev.kind));
     dev.mtu = netlink_u32(attrs[IFLA_MTU]);
+    dev.group = netlink_u32(attrs[IFLA_GROUP]);
     dev.master = netlink_u32(attrs[IFLA_MASTER]);
     netlink_bytes(attrs[IFLA_ADDRESS], dev.mac, sizeof(dev.mac));
     dev.route_localnet = devconf(attrs[IFLA_AF_SPEC], IPV4_DEVCONF_ROUTE_LOCALNET);
@@ -335,6 +336,8 @@ void netdev_create_port(struct netlink *nl, const struct net_port *port, int net
 {
     struct nlmsghdr *msg = link_request(nl, NLM_F_CREATE | NLM_F_EXCL, false, port->name);
     mnl_attr_put(msg, IFLA_ADDRESS, NETNAME_MAC, netname_gateway_mac);
+    if (!port->predates_zones) /* else the rules, which are in place already, would change */
+        mnl_attr_put_u32(msg, IFLA_GROUP, NETNAME_PORT_GROUP);
     mnl_attr_put_u32(msg, IFLA_MTU, mtu);
     struct nlattr *link = mnl_attr_nest_start(msg, IFLA_LINKINFO);
     mnl_attr_put_strz(msg, IFLA_INFO_KIND, "veth");

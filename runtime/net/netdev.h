@@ -22,6 +22,7 @@ struct netdev {
     char kind[16];   /* "veth", "vxlan", "" */
     char alias[160]; /* "" if none */
     uint32_t mtu;
+    uint32_t group;
     uint8_t mac[NETNAME_MAC];
     bool up;
     bool route_localnet;

@@ -415,6 +415,8 @@ int netlink_batch(struct netlink *nl, const void *data, size_t len, uint32_t ack
             acked |= !body->error && h->nlmsg_seq == ack_seq;
         }
     }
+    if (error == EOPNOTSUPP)
+        return err_set(err, ERR_UNSUPPORTED, "nftables rejected the rules: %s", strerror(error));
     if (error)
         return err_errno(err, error, "nftables rejected the rules");
     if (!acked)

@@ -24,6 +24,7 @@ enum {
     NETNAME_MAC = 6,              /* ETH_ALEN */
     NETNAME_PROTOCOL = 87,        /* of our routes and rules */
     NETNAME_MESH_PROTOCOL = 88,   /* of the routes to mesh and relay addresses */
+    NETNAME_PORT_GROUP = 87,      /* link group of host ends, since they have conntrack zones */
     NETNAME_MESH_BITS = 16,       /* prefix length of both ranges */
     NETNAME_RULE_PRIORITY = 8700, /* of our rules */
     NETNAME_MARK = 0x57480000,    /* + node id: reply through this peer; also the table's number */
@@ -40,7 +41,7 @@ void netname_port_name(const char *id, char out[NETNAME_NAME]);
 /* True for names that netname_port_name makes. */
 bool netname_is_port_name(const char *name);
 
-/* The MAC of a member's VXLAN device. */
+/* The MAC of a member's VXLAN device. Its last two bytes are @id. */
 void netname_peer_mac(uint32_t id, uint8_t out[NETNAME_MAC]);
 
 /* The next hop that stands for a member; its VXLAN device has this address. */

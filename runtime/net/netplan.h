@@ -68,6 +68,7 @@ struct net_port {
     char name[NETNAME_NAME];
     uint8_t mac[NETNAME_MAC]; /* of the container's end */
     const struct network_endpoint *endpoint;
+    bool predates_zones; /* a release without conntrack zones created it; set by the caller */
 };
 
 struct netplan {
@@ -79,6 +80,7 @@ struct netplan {
     bool by_hop;             /* @source is our hop, because peers could not answer our address */
     struct net_link link;    /* dev "": not known */
     bool linked;             /* there are peers on it */
+    bool no_conntrack_zones; /* the kernel lacks them; set by the caller */
     struct network_prefix *networks;
     size_t networks_n;
     struct network_prefix *ranges; /* the pool, and networks outside of it */

@@ -44,6 +44,7 @@ struct network_memory {
     /* Kept open: closing it waits some 10 ms for the kernel to free old rules. */
     struct netlink *filter;
     uint32_t mtu;
+    bool no_conntrack_zones;    /* the kernel has rejected them */
     bool unpruned;              /* connections that were to be forgotten could not be */
     bool looked;                /* at rules of others … */
     uint32_t looked_generation; /* … when this was the last change to any … */
@@ -272,10 +273,28 @@ static int ensure_tunnel(struct apply *apply, struct err *err)
     return rc;
 }
 
+/* An open connection cannot change its conntrack zone, so a container that has run without zones
+ * stays without them. */
+static void find_old_ports(struct apply *apply)
+{
+    for (size_t i = 0; i < apply->plan.ports_n; i++) {
+        struct net_port *port = &apply->plan.ports[i];
+        const struct netdev *dev = netdevs_by_name(&apply->devs, port->name);
+        port->predates_zones = dev && dev->group != NETNAME_PORT_GROUP;
+    }
+}
+
 static int sync_rules(struct apply *apply, struct err *err)
 {
-    int rc =
-        ruleset_sync(apply->filter, &apply->plan, &apply->memory->rules, &apply->memory->last, err);
+    struct network_memory *memory = apply->memory;
+    find_old_ports(apply);
+    apply->plan.no_conntrack_zones = memory->no_conntrack_zones;
+    int rc = ruleset_sync(apply->filter, &apply->plan, &memory->rules, &memory->last, err);
+    if (rc == ERR_UNSUPPORTED && !memory->no_conntrack_zones) {
+        apply->plan.no_conntrack_zones = true;
+        rc = ruleset_sync(apply->filter, &apply->plan, &memory->rules, &memory->last, err);
+        memory->no_conntrack_zones = rc == 0;
+    }
     return rc < 0 ? err_wrap(err, "nftables table " RULESET_TABLE) : 0;
 }
 

@@ -36,7 +36,7 @@ struct nftnl_rule;
 struct nft_set;
 
 enum {
-    NFT_SETS_MAX = 32,
+    NFT_SETS_MAX = 40,
     NFT_KEY_MAX = 32,
     NFT_DATA_MAX = 32,
     NFT_PART_CHAIN = -1,
@@ -171,6 +171,10 @@ void nft_map(struct nftnl_rule *rule, const char *set, uint32_t reg, uint32_t to
 /* Set the packet's mark, or its connection's, from @reg. */
 void nft_set_mark(struct nftnl_rule *rule, uint32_t reg);
 void nft_set_ct_mark(struct nftnl_rule *rule, uint32_t reg);
+
+/* Track the packet in the conntrack zone in @reg (16 bits), which counts for the original direction
+ * only. It must come before conntrack. A kernel without zones rejects it with ERR_UNSUPPORTED. */
+void nft_set_original_zone(struct nftnl_rule *rule, uint32_t reg);
 
 /* Translate (NFT_NAT_DNAT, NFT_NAT_SNAT) packets of @family (NFPROTO_*) to the address in @reg;
  * @port_reg 0 keeps the port. */

@@ -160,6 +160,14 @@ void nft_set_ct_mark(struct nftnl_rule *rule, uint32_t reg)
     nftnl_expr_set_u32(expr, NFTNL_EXPR_CT_SREG, reg);
 }
 
+void nft_set_original_zone(struct nftnl_rule *rule, uint32_t reg)
+{
+    struct nftnl_expr *expr = add(rule, "ct");
+    nftnl_expr_set_u32(expr, NFTNL_EXPR_CT_KEY, NFT_CT_ZONE);
+    nftnl_expr_set_u8(expr, NFTNL_EXPR_CT_DIR, 0);
+    nftnl_expr_set_u32(expr, NFTNL_EXPR_CT_SREG, reg);
+}
+
 void nft_nat(struct nftnl_rule *rule, uint8_t family, uint32_t type, uint32_t reg,
              uint32_t port_reg)
 {

@@ -121,6 +121,24 @@ static void build_tunnel_sources(struct nft_batch *b, const struct netplan *plan
     }
 }
 
+/* A client may use one source port through two nodes, and both may pick the same task. With a zone
+ * for each node, conntrack sees two connections. Replies share the default zone, so NAT finds that
+ * they would clash, and gives the second connection another source port. */
+static void build_zones(struct nft_batch *b, const struct netplan *plan)
+{
+    const uint32_t node_id_offset = 10; /* the last two bytes of the source MAC */
+    for (size_t i = 0; i < families_n(plan); i++) {
+        struct nftnl_rule *rule = nft_rule(b, "raw");
+        match_from_tunnel(rule);
+        match_family(rule, families[i]);
+        match_source(rule, families[i], families[i]->ranges, true);
+        match_destination(rule, families[i], families[i]->zoned, false);
+        nft_payload(rule, NFT_PAYLOAD_LL_HEADER, node_id_offset, sizeof(uint16_t), NFT_REG_1);
+        nft_set_original_zone(rule, NFT_REG_1);
+        nft_rule_end(b, rule);
+    }
+}
+
 static void build_raw(struct nft_batch *b, const struct netplan *plan)
 {
     nft_base_chain(b, "raw", "filter", NF_INET_PRE_ROUTING, PRIORITY_RAW);
@@ -133,6 +151,8 @@ static void build_raw(struct nft_batch *b, const struct netplan *plan)
     }
     build_container_guard(b, plan);
     build_tunnel_sources(b, plan);
+    if (!plan->no_conntrack_zones)
+        build_zones(b, plan);
     if (plan->linked)
         build_link_guard(b, plan);
 }
@@ -142,7 +162,7 @@ static void build_mark(struct nft_batch *b, const struct netplan *plan)
     struct nftnl_rule *rule;
     nft_base_chain(b, "mark", "filter", NF_INET_PRE_ROUTING, PRIORITY_BEHIND_DSTNAT);
     ruleset_accept_mesh(b, plan, "mark");
-    /* Each packet, not only the first: a client of UDP may change to another member. */
+    /* Each packet, not only the first: without zones, a UDP client may change to another node. */
     for (size_t i = 0; i < families_n(plan); i++) {
         rule = nft_rule(b, "mark");
         match_from_tunnel(rule);

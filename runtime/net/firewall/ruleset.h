@@ -5,7 +5,8 @@
  * Chains on hooks, in the order a packet meets them:
  *
  *     raw          what comes from a container carries its own address; nothing from outside has
- *                  an address of 127.0.0.0/8 (which these devices may route, for localhost)
+ *                  an address of 127.0.0.0/8 (which these devices may route, for localhost);
+ *                  clients that come through another node get the conntrack zone of that node
  *     dnat, local  service addresses and published ports: to one healthy backend by chance;
  *                  DNS to NETWORK_DNS_PORT; `local` is for processes of this machine
  *     mark         a connection that a client made through another member is marked with that

@@ -143,6 +143,23 @@ static void build_itself(struct nft_batch *b, const struct netplan *plan,
     nft_set_end(b, set);
 }
 
+static void build_zoned(struct nft_batch *b, const struct netplan *plan,
+                        const struct match_family *family)
+{
+    struct nft_set *set = nft_set(b, family->zoned, family->type, family->len);
+    nft_set_loose(set);
+    for (size_t i = 0; i < plan->ports_n; i++) {
+        const struct net_port *port = &plan->ports[i];
+        for (size_t j = 0; !port->predates_zones && j < port->endpoint->addresses_n; j++) {
+            const struct in6_addr *address = &port->endpoint->addresses[j].address;
+            size_t len;
+            if (is_of(family, address))
+                nft_set_add(set, netip_bytes(address, &len), NULL, NULL);
+        }
+    }
+    nft_set_end(b, set);
+}
+
 /* The members' own addresses, and the mark of each by its MAC. */
 static void build_members(struct nft_batch *b, const struct netplan *plan)
 {
@@ -191,6 +208,7 @@ static void build_family(struct nft_batch *b, const struct netplan *plan,
     build_ranges(b, plan, family);
     add_ranges(b, family->internals, family, plan->state->internals, plan->state->internals_n);
     build_itself(b, plan, family);
+    build_zoned(b, plan, family);
     ruleset_build_backends(b, plan, family);
 }
 

@@ -6,6 +6,7 @@
  *     endpoints    (device, address) that a packet from a container may have
  *     pairs        (source, destination) inside one network, as prefixes
  *     itself       (source, destination) that are the same container here
+ *     zoned        addresses of the containers here whose clients get conntrack zones
  *     members      addresses of the other members
  *     marks        the mark of each member by the MAC of its tunnel device
  *

@@ -9,6 +9,8 @@
 
 #include <arpa/inet.h>
 #include <libmnl/libmnl.h>
+#include <libnftnl/expr.h>
+#include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
 #include <sched.h>
@@ -27,7 +29,8 @@ enum {
     CLIENT_PORT = 40000,
 };
 
-static bool reconnects;
+static bool reconnects, lacks_zones;
+static int zone_rules;
 
 static void put_tuple(struct nlmsghdr *msg, uint16_t direction, uint16_t client_port)
 {
@@ -162,11 +165,50 @@ static void connections_are_looked_at_when_something_goes(void **state)
     network_memory_free(memory);
 }
 
+/* To a kernel without zones, the zone is one more key that cannot be set, like the state. */
+void real_set(struct nftnl_expr *expr, uint16_t type,
+              uint32_t value) __asm__("__real_nftnl_expr_set_u32");
+void wrapped_set(struct nftnl_expr *expr, uint16_t type,
+                 uint32_t value) __asm__("__wrap_nftnl_expr_set_u32");
+
+void wrapped_set(struct nftnl_expr *expr, uint16_t type, uint32_t value)
+{
+    if (lacks_zones && type == NFTNL_EXPR_CT_KEY && value == NFT_CT_ZONE &&
+        str_equal(nftnl_expr_get_str(expr, NFTNL_EXPR_NAME), "ct")) {
+        value = NFT_CT_STATE;
+        zone_rules++;
+    }
+    real_set(expr, type, value);
+}
+
+static void a_kernel_without_zones_gets_the_other_rules(void **state)
+{
+    (void)state;
+    const struct network_state network = {.node_id = 1,
+                                          .underlay = {htonl(INADDR_LOOPBACK)},
+                                          .pool = {address("10.192.0.0"), NETIP_4_BITS + 10},
+                                          .vxlan_port = 4789,
+                                          .vxlan_id = 7401};
+    struct err err;
+    bool connected;
+    reconnects = false;
+    if (unshare(CLONE_NEWNET) < 0)
+        skip();
+    struct network_memory *memory = network_memory_new();
+    lacks_zones = true;
+    for (int i = 0; i < 2; i++)
+        assert_int_equal(network_apply_each(memory, &network, &connected, &err), 0);
+    lacks_zones = false;
+    assert_int_equal(zone_rules, 1); /* it is not asked again */
+    network_memory_free(memory);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_connection_from_the_same_port_is_kept),
         cmocka_unit_test(connections_are_looked_at_when_something_goes),
+        cmocka_unit_test(a_kernel_without_zones_gets_the_other_rules),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -434,8 +434,8 @@ static void the_table_is_a_function_of_the_plan(void **state)
     assert_int_equal(one.chains.len, two.chains.len);
     assert_memory_equal(one.chains.data, two.chains.data, one.chains.len);
     assert_string_equal(one.version, two.version);
-    /* endpoints, themselves, one port with two and one without backends, the pool and its end */
-    assert_int_equal(one.elements_n, 1000 + 1000 + 1 + 2 + 1 + 2);
+    /* endpoints, itself, zoned, one port with two and one without backends, the pool and its end */
+    assert_int_equal(one.elements_n, 3 * 1000 + 1 + 2 + 1 + 2);
     netplan_release(&plan);
 
     s.publishes_n = 1;
