@@ -5,6 +5,11 @@
 #include "base/reason.h"
 #include "store/lifecycle.h"
 
+int64_t spec_restart_window_ms(const struct spec *spec)
+{
+    return spec->restart.window_ms ?: RESTART_WINDOW_MS;
+}
+
 bool spec_may_complete(const struct spec *spec)
 {
     return mode_is_job(spec->mode) || spec->restart.condition != RESTART_ANY;

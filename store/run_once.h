@@ -24,6 +24,9 @@ enum {
     RUN_ONCE_PATIENCE_MS = 60000, /* enough for a daemon to restart */
 };
 
+/* Return how long a run of @spec must last to count as more than an attempt. */
+int64_t spec_restart_window_ms(const struct spec *spec);
+
 /* Return false if tasks of @spec are restarted whenever they exit, so that it is no migration. */
 bool spec_may_complete(const struct spec *spec);
 

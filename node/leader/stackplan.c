@@ -91,12 +91,12 @@ void spec_differences(const struct spec *a, const struct spec *b, struct buf *ou
     differences(&spec_type, a, b, out);
 }
 
-static bool is_named(const struct change_stack_deploy *deploy, const char *service)
+static const struct spec *given_spec(const struct change_stack_deploy *deploy, const char *service)
 {
     for (size_t i = 0; i < deploy->services_n; i++)
         if (str_equal(deploy->services[i].name, service))
-            return true;
-    return false;
+            return &deploy->services[i].spec;
+    return NULL;
 }
 
 /* Earlier releases did not store container_name, expose or a written-out stop-first, and an
@@ -130,18 +130,21 @@ static void compare_service(struct plan_reply *reply, const struct change_stack_
                             const struct plan_states *states)
 {
     char *object = str_printf("%s.%s", new->stack, new->name);
+    const struct spec *given = given_spec(deploy, new->name);
     char detail[64];
     if (!old || old->removed) {
         add(reply, "create", object, "", new->spec.image);
     } else if (new->removed) {
         add(reply, "remove", object, "", "");
-    } else if (!is_named(deploy, new->name)) {
+    } else if (!given) {
         add(reply, "leave", object, "", "not in the file; use --prune to remove it");
         return;
     } else if (new->revision != old->revision) {
         cleanup_buf struct buf changed = BUF_INIT;
         cleanup_buf struct buf causes = BUF_INIT;
         struct spec spec = new->spec; /* borrowed */
+        /* That it has turned out to be a worker is no change of its file. */
+        spec.restart.implicit = given->restart.implicit;
         if (spec.restarts != old->spec.restarts)
             storage_plan_restart_causes(states, old, deploy->renew_volumes, &causes);
         if (spec.restarts != old->spec.restarts && causes.len == 0 && spec_is_hook(&spec))

@@ -9,6 +9,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/apply/apply_worker.h"
 #include "store/level.h"
 #include "store/run_once.h"
 #include "store/spec_change.h"
@@ -70,22 +71,40 @@ int revision_spec(struct apply *apply, const struct service *service, int64_t re
     return 0;
 }
 
-static bool has_completed(struct apply *apply, const struct service *service)
+/* What the tasks of a service say about the spec that it is about to lose. */
+struct task_census {
+    size_t wanted, held;
+    size_t completed, serving; /* of the wanted ones */
+    bool any_lasted;           /* see apply_worker.h */
+    bool current_lasted;       /* the same, of the service's own revision */
+};
+
+static struct task_census take_census(struct apply *apply, const struct service *service)
 {
+    struct task_census census = {0};
     struct task *tasks;
-    size_t n, wanted = 0, completed = 0;
+    size_t n;
     store_list(apply->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
     for (size_t i = 0; i < n; i++) {
-        const bool is_wanted = tasks[i].desired == DESIRED_RUN;
-        wanted += is_wanted;
-        completed += is_wanted && tasks[i].state == TASK_COMPLETE;
+        const struct task *t = &tasks[i];
+        const bool has_lasted = worker_has_lasted(apply, &service->spec, t, apply->now_ms);
+        census.any_lasted |= has_lasted;
+        census.current_lasted |= has_lasted && t->revision == service->revision;
+        census.held += t->desired == DESIRED_READY;
+        if (t->desired != DESIRED_RUN)
+            continue;
+        census.wanted++;
+        census.completed += t->state == TASK_COMPLETE;
+        census.serving += !task_is_outdated(service, t) && task_may_serve(t) && t->run == 1 &&
+                          apply->now_ms >= task_steady_ms(t);
     }
     record_free_list(&task_type, tasks, n);
-    return completed > 0 && completed == wanted;
+    return census;
 }
 
 /* The spec that @service has now is about to be an older one. */
-static void keep_revision(struct apply *apply, const struct service *service)
+static void keep_revision(struct apply *apply, const struct service *service,
+                          const struct task_census *census)
 {
     struct revision revision = {.id = apply_next_id(apply),
                                 .service_id = service->id,
@@ -97,7 +116,9 @@ static void keep_revision(struct apply *apply, const struct service *service)
     revision.unfinished =
         store_level(apply->store) >= UNFINISHED_LEVEL && !rollout_is_settled(service->rollout);
     revision.completed = store_level(apply->store) >= UNFINISHED_LEVEL &&
-                         spec_may_be_one_shot(&service->spec) && has_completed(apply, service);
+                         spec_may_be_one_shot(&service->spec) && census->completed > 0 &&
+                         census->completed == census->wanted;
+    revision.spec.restart.implicit &= !census->current_lasted;
     apply_put(apply, TABLE_REVISION, &revision);
 }
 
@@ -141,36 +162,12 @@ static int64_t take_over(struct apply *apply, const struct service *service)
 
 /* True if only the default monitor time is left of the rollout. 'wherry deploy' does not wait for
  * that, and has told its user that this revision works. */
-static bool is_only_monitored(struct apply *apply, const struct service *service)
+static bool is_only_monitored(struct apply *apply, const struct service *service,
+                              const struct task_census *census)
 {
-    struct task *tasks;
-    size_t n, serving = 0, wanted = 0;
-    if (store_level(apply->store) < UNFINISHED_LEVEL || service->rollout != ROLLOUT_UPDATING ||
-        service->spec.update.monitor_ms != 0)
-        return false;
-    store_list(apply->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
-    for (size_t i = 0; i < n; i++) {
-        const struct task *t = &tasks[i];
-        wanted += t->desired != DESIRED_END;
-        serving += t->desired == DESIRED_RUN && !task_is_outdated(service, t) &&
-                   task_may_serve(t) && t->run == 1 && apply->now_ms >= task_steady_ms(t);
-    }
-    record_free_list(&task_type, tasks, n);
-    return serving > 0 && serving == wanted;
-}
-
-/* True if a task has run for longer than one that only sets something up (store/run_once.h). */
-static bool has_lasting_task(struct apply *apply, const struct service *service)
-{
-    struct task *tasks;
-    size_t n;
-    bool found = false;
-    store_list(apply->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
-    for (size_t i = 0; i < n; i++)
-        found |= tasks[i].state == TASK_RUNNING &&
-                 apply->now_ms - tasks[i].state_ms >= RESTART_WINDOW_MS;
-    record_free_list(&task_type, tasks, n);
-    return found;
+    return store_level(apply->store) >= UNFINISHED_LEVEL && service->rollout == ROLLOUT_UPDATING &&
+           service->spec.update.monitor_ms == 0 && census->serving > 0 &&
+           census->serving == census->wanted + census->held;
 }
 
 static void begin_rollout(struct apply *apply, struct service *service, const char *cause)
@@ -224,16 +221,16 @@ bool service_revise_among(struct apply *apply, struct service *service, const st
                         service->spec.replicas, spec->replicas);
         set_spec(service, spec);
     } else {
-        if (str_equal(cause, CAUSE_DEPLOYED) && is_only_monitored(apply, service))
+        const struct task_census census = take_census(apply, service);
+        if (str_equal(cause, CAUSE_DEPLOYED) && is_only_monitored(apply, service, &census))
             service->rollout = ROLLOUT_DONE;
-        keep_revision(apply, service);
+        keep_revision(apply, service, &census);
         files_times_revise(apply, service, spec, siblings, siblings_n);
         service->revision++;
         service->removed = false;
         set_spec(service, spec);
-        if (service->spec.restart.implicit && change == SPEC_REPLACE &&
-            !cause_rollback_target(cause))
-            service->spec.restart.implicit = !has_lasting_task(apply, service);
+        if (census.any_lasted && !cause_rollback_target(cause))
+            service->spec.restart.implicit = false;
         apply_event(apply, "service", title, "updated to revision %" PRId64, service->revision);
         begin_rollout(apply, service, cause);
         if (change < SPEC_REPLACE)

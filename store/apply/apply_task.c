@@ -4,6 +4,7 @@
 #include "store/apply/address6.h"
 #include "store/apply/apply.h"
 #include "store/apply/apply_host_path.h"
+#include "store/apply/apply_worker.h"
 
 #include "base/base.h"
 #include "base/reason.h"
@@ -222,6 +223,7 @@ static int place(struct apply *apply, const struct service *service, const struc
         apply_put(apply, TABLE_TASK, &task);
         apply_event(apply, "task", title, "assigned to %s", node->name);
         host_paths_on_placed(apply, service, node);
+        worker_on_placed(apply, service, task.slot);
         apply->made = task.id;
     }
     record_release(&task_type, &task);
@@ -268,6 +270,7 @@ int apply_task_end(struct apply *apply, const struct change_task_end *change, st
         return err->code;
     if (task.desired != DESIRED_END) {
         cleanup_free char *title = task_title(&task);
+        worker_note(apply, &task, apply->now_ms);
         task.desired = DESIRED_END;
         apply_put(apply, TABLE_TASK, &task);
         const char *reason = str_or_empty(change->reason);
@@ -310,6 +313,7 @@ static int remove_task(struct apply *apply, const struct task *task, bool lost, 
     if (!over && !node_is_lost(apply, task->node_id))
         return err_set(err, ERR_CONFLICT, "task %s is not lost: its node is up", title);
     apply->made = task->id;
+    worker_note(apply, task, apply->now_ms);
     task_delete(apply, task);
     apply_event_as(apply, over ? EVENT_INFO : EVENT_WARNING, "task", title, "%s",
                    over ? "removed" : "lost with its node");

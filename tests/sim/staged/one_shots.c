@@ -61,7 +61,7 @@ STAGED_RUN(a_worker_does_not_become_a_one_shot_through_a_broken_release)
     succeeds(N1, DEPLOY);
     pass_time(CALM_MS);
     write_setup(100, "");
-    exits(1, N1, DEPLOY);
+    expect(lines(exits(1, N1, DEPLOY), "^update +app.setup +environment$"));
 }
 
 STAGED_RUN(a_one_shot_that_has_completed_is_not_repeated_by_a_rollback)
@@ -89,4 +89,63 @@ STAGED_RUN(a_deploy_waits_for_a_one_shot_whose_dependent_is_unchanged)
                 fails ? "once-fail" : "once");
         exits(fails, N1, DEPLOY);
     }
+}
+
+static void exit_at_once(struct box *box)
+{
+    runs++;
+    box->does.runs_once = true;
+}
+
+/* Returns its machine. Each later task of it exits with 0 at once. */
+static int deploy_worker(void)
+{
+    form_cluster_of(3);
+    compose("app", "services: {worker: {image: worker, environment: {SERVICE: worker}}}");
+    succeeds(N1, DEPLOY);
+    pass_time(15000);
+    programs_on_start = exit_at_once;
+    return next_running("worker", NULL)->machine;
+}
+
+STAGED_RUN(a_worker_stays_one_after_a_move)
+{
+    succeeds(N1, "node drain -d n%d", deploy_worker() + 1);
+    within(30, runs >= 3);
+    expect(lines(succeeds(N1, DEPLOY " -d"), "Nothing to do"));
+}
+
+STAGED_RUN(a_worker_stays_one_after_a_failover)
+{
+    machine_cut_power(deploy_worker());
+    within(60, runs >= 3);
+}
+
+STAGED_RUN(a_worker_stays_one_after_a_stop)
+{
+    deploy_worker();
+    succeeds(N1, "stop app.worker");
+    succeeds(N1, "start -d app.worker");
+    within(30, runs >= 3);
+}
+
+STAGED_RUN(a_worker_stays_one_when_it_is_scaled_up)
+{
+    deploy_worker();
+    succeeds(N1, "scale -d app.worker=2");
+    within(30, runs >= 3);
+}
+
+STAGED_RUN(a_one_shot_stays_one_after_a_late_failover)
+{
+    form_cluster_of(3);
+    programs_on_start = count_runs;
+    compose("app", "services: {setup: {image: setup, x-wherry: {failover: 30s},"
+                   " environment: {SERVICE: setup, DOES: once, STARTS_MS: 3000}}}");
+    succeeds(N1, DEPLOY " -d");
+    within(10, running("setup") == 1);
+    pass_time(500);
+    machine_cut_power(next_running("setup", NULL)->machine);
+    pass_time(60000);
+    expect(runs == 2);
 }
