@@ -199,6 +199,34 @@ static void take_spec(struct agent *a, const struct task *task)
     a->spec = spec;
 }
 
+/* The row's attempts include failures before a start, so they never use up the restart policy. */
+static int64_t reported_attempts(const struct agent *a)
+{
+    const int64_t allowed = a->spec.restart.max_attempts;
+    const int64_t attempts = MIN(a->task.attempts, ADOPTED_ATTEMPTS_MAX);
+    return allowed > 0 ? MIN(attempts, allowed - 1) : attempts;
+}
+
+/* An earlier daemon may have reported runs that were not in the state from which this one started.
+ * The store ignores reports about those, so count on from there. Returns true if that was needed.
+ */
+static bool catch_up_with_runs(struct agent *a)
+{
+    const struct task *row = &a->task;
+    const bool is_in_run = a->state == TASK_STARTING || a->state == TASK_RUNNING;
+    /* A run that a client of 'docker run' has asked for keeps its number until it is started. */
+    const bool is_next_reserved = a->spec.solo.run > row->run;
+    const int64_t run = row->run + (is_in_run && row->state == TASK_WAITING && !is_next_reserved);
+    if (run <= a->run)
+        return false;
+    a->run = a->said_run = run;
+    a->attempts = MAX(a->attempts, reported_attempts(a));
+    /* Such a container was started meanwhile, and then went down with its node. */
+    if (a->spec.solo.run != 0 && !row->ready && a->spec.restart.condition != RESTART_NONE)
+        a->ready = false;
+    return true;
+}
+
 void agent_set_task(struct agent *a, const struct task *task)
 {
     a->row_gone = !task;
@@ -216,8 +244,8 @@ void agent_set_task(struct agent *a, const struct task *task)
     if (!task || task_is_terminal(task->state))
         return;
     /* What an earlier process of ours said arrived late: ours is the newer word. */
-    if (task->sequence > a->sequence) {
-        a->sequence = task->sequence;
+    if (catch_up_with_runs(a) || task->sequence > a->sequence) {
+        a->sequence = MAX(a->sequence, task->sequence);
         next_sequence(a);
     }
     /* Our word did not arrive, or arrived half-way: say it again. */
@@ -543,11 +571,8 @@ static void follow_restart_policy(struct agent *a, const struct run_end *end)
 /* A run has ended or could not begin, and the task goes on. */
 static void on_run_ended(struct agent *a, struct run_end end)
 {
-    const int64_t window_ms = a->spec.restart.window_ms ?: RESTART_WINDOW_MS;
-    /* What runs once may have finished before it got its signal. */
-    const bool has_finished = a->phase == AGENT_DRAIN && a->stop.verdict == GATE_SUSPEND &&
-                              !a->hooks && agent_runs_once(a);
-    const struct ruling stop = has_finished ? RULING_GO : a->stop;
+    const int64_t window_ms = spec_restart_window_ms(&a->spec);
+    const struct ruling stop = run_end_precedes_stop(a) ? RULING_GO : a->stop;
     /* A person's stop counts even if the run has ended by itself first. */
     const bool by_person = stop.by_person || gates_judge_run(a).by_person;
     /* What runs once cannot go on where it was stopped, so it has failed. */
@@ -992,12 +1017,7 @@ void agent_adopt(struct agent *a, const struct container_state *state)
     if (state->run > a->run)
         a->run = state->run;
     a->has_lasted = a->run > a->task.attempts + 1;
-    /* As told last, but never the last straw: failures of before the start are among them. */
-    a->attempts = a->task.attempts;
-    if (a->attempts > ADOPTED_ATTEMPTS_MAX)
-        a->attempts = ADOPTED_ATTEMPTS_MAX;
-    if (a->spec.restart.max_attempts > 0 && a->attempts >= a->spec.restart.max_attempts)
-        a->attempts = a->spec.restart.max_attempts - 1;
+    a->attempts = reported_attempts(a);
     if (task_is_terminal(a->state)) {
         a->phase = AGENT_DONE;
     } else if (sleep_adopt(a, state)) {

@@ -96,10 +96,17 @@ struct run_end run_end_of_failed_start(const struct err *err)
     return end;
 }
 
+bool run_end_precedes_stop(const struct agent *a)
+{
+    const bool has_heard = a->phase == AGENT_STOP && *a->signal.signal && !a->signal.unheard;
+    const bool is_untouched = a->stop.verdict == GATE_SUSPEND
+                                  ? a->phase == AGENT_DRAIN && !a->hooks
+                                  : a->stop.verdict == GATE_GO && !has_heard;
+    return is_untouched && agent_runs_once(a);
+}
+
 bool run_end_completes_work(const struct agent *a, const struct run_end *end)
 {
-    const bool was_stopped =
-        a->stop.verdict != GATE_GO || (*a->signal.signal && !a->signal.unheard);
-    return end->exit_code == 0 && a->step == 0 && !was_stopped && !spec_is_solo(&a->spec) &&
-           agent_runs_once(a);
+    return end->exit_code == 0 && a->step == 0 && !spec_is_solo(&a->spec) &&
+           run_end_precedes_stop(a);
 }

@@ -30,8 +30,11 @@ struct run_end run_end_of(const struct agent *a, const struct container_state *s
 /* Describe a run that could not start because of @err. */
 struct run_end run_end_of_failed_start(const struct err *err);
 
-/* Return true if @a runs once, and has done its work before a stop could reach it. A program may
- * answer its stop signal by exiting with 0, so that alone proves nothing. */
+/* Return true if @a runs once, and its run has ended before a stop could reach it. A program may
+ * answer its stop signal by exiting with 0, so its exit code proves nothing. */
+bool run_end_precedes_stop(const struct agent *a);
+
+/* Return true if @end is a success of that kind, which completes the task. */
 bool run_end_completes_work(const struct agent *a, const struct run_end *end);
 
 #endif

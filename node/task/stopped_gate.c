@@ -19,6 +19,10 @@ const struct gate stopped_gate = {.ask = check_stopped};
 
 static struct ruling check_turn(const struct agent *a, enum gate_stage stage)
 {
+    /* A node that has booted with an old state may have started a task that is over. */
+    if (task_is_terminal(a->task.state) && (stage == STAGE_WANTED || stage == STAGE_RUN))
+        return ruling_of(stage == STAGE_RUN ? GATE_SUSPEND : GATE_WAIT, REASON_STOPPING,
+                         "it has already ended");
     if (stage != STAGE_WANTED || a->task.desired != DESIRED_READY)
         return RULING_GO;
     return ruling_of(GATE_WAIT, REASON_READY, "ready; waiting for its turn");

@@ -18,7 +18,7 @@
 #include <unistd.h>
 
 enum {
-    RUNS_MAX = 256,
+    RUNS_MAX = 512,
     SEEDS = 2,
     TAIL_BYTES = 3000, /* of the transcript of a run that fails */
 };

@@ -1220,6 +1220,26 @@ static void row_says(struct play *p, int64_t sequence, enum task_state told)
     record_release(&task_type, &copy);
 }
 
+static void a_restart_by_docker_is_not_lost_when_the_row_has_later_runs(void **state)
+{
+    (void)state;
+    struct play *p = play_new((struct spec){.solo = {.name = "box", .run = 1}});
+    run_it(p);
+    struct task row = p->task;
+    row.run = 4;
+    row.state = TASK_WAITING;
+    p->agent->spec.solo.run = 5;
+    agent_set_task(p->agent, &row);
+    assert_int_equal(said.run, 4);
+    agent_step(p->agent);
+    ends(p, SIGNAL, 0);
+    looked(p, CONTAINER_EXITED, 143);
+    network(p, true);
+    ends(p, START, 0);
+    assert_int_equal(said.run, 5);
+    play_end(p);
+}
+
 static void a_word_that_did_not_arrive_is_said_again(void **state)
 {
     (void)state;
@@ -1434,6 +1454,7 @@ int main(void)
         cmocka_unit_test(what_was_only_made_goes_on),
         cmocka_unit_test(what_was_over_stays_over),
         cmocka_unit_test(many_runs_before_are_not_the_last_straw),
+        cmocka_unit_test(a_restart_by_docker_is_not_lost_when_the_row_has_later_runs),
         cmocka_unit_test(a_word_that_did_not_arrive_is_said_again),
         cmocka_unit_test(an_older_process_does_not_have_the_last_word),
         cmocka_unit_test(sequences_of_a_new_process_are_beyond_the_old_ones),
