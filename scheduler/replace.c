@@ -10,6 +10,7 @@
 #include "scheduler/quota_cap.h"
 #include "scheduler/replication.h"
 #include "scheduler/slot_home.h"
+#include "scheduler/stop_order.h"
 #include "scheduler/supervise.h"
 #include "store/run_once.h"
 #include "store/storage.h"
@@ -19,7 +20,8 @@
 #include <sys/param.h>
 
 enum {
-    MOVED_STEADY_MS = 1000, /* a revision that ran elsewhere has less to prove */
+    MOVED_STEADY_MS = 1000,      /* a revision that ran elsewhere has less to prove */
+    SCALE_DOWN_WAIT_MS = 120000, /* at most: the remaining tasks may never serve */
 };
 
 /* --- which revision --------------------------------------------------------------------------- */
@@ -151,9 +153,21 @@ bool replace_is_put_off(struct planner *planner, const struct service *service,
     if (!replace_must_finish(planner, service, task, cause))
         return false;
     struct unplaced *unplaced = planner_unplaced(planner, service, task->slot);
-    str_fill(unplaced->waits_for, sizeof(unplaced->waits_for),
-             "its running task to finish; 'wherry kill' ends that");
+    size_t place;
+    const bool leaves =
+        cause == REPLACE_MOVE && lookup_node(&planner->lookup, task->node_id, &place);
+    snprintf(unplaced->waits_for, sizeof(unplaced->waits_for),
+             "its running task to finish%s%.64s; 'wherry kill' ends that",
+             leaves ? " before it leaves " : "",
+             leaves ? str_or_empty(planner->view->nodes[place].name) : "");
     return true;
+}
+
+static bool is_on_live_node(const struct lookup *lookup, const struct task *task)
+{
+    size_t place;
+    return lookup_node(lookup, task->node_id, &place) &&
+           lookup->view->nodes[place].status == NODE_UP;
 }
 
 bool replace_is_unnoticed(const struct planner *planner, const struct service_tasks *service,
@@ -165,10 +179,8 @@ bool replace_is_unnoticed(const struct planner *planner, const struct service_ta
         return true;
     for (size_t i = 0; i < service->n; i++) {
         const struct task *other = service->tasks[i];
-        size_t place;
         if (other != task && other->desired == DESIRED_RUN && task_is_known_to_serve(other) &&
-            lookup_node(&planner->lookup, other->node_id, &place) &&
-            planner->view->nodes[place].status == NODE_UP)
+            is_on_live_node(&planner->lookup, other))
             return true;
     }
     return false;
@@ -224,6 +236,44 @@ bool replace_is_ready(struct slots *slots, const struct task *successor, const s
         return true;
     planner_wake(slots->planner, since_ms + steady_ms);
     return false;
+}
+
+/* True if none of the tasks that remain serves, and one is on its way. */
+static bool are_remaining_starting(const struct lookup *lookup, const struct service_tasks *service)
+{
+    bool is_coming = false;
+    for (size_t i = 0; i < service->n; i++) {
+        const struct task *task = service->tasks[i];
+        if (task->slot > service->service->spec.replicas || task->desired == DESIRED_END ||
+            task_is_terminal(task->state) || !is_on_live_node(lookup, task))
+            continue;
+        if (task_may_serve(task))
+            return false;
+        is_coming |= task->attempts == 0 && !task->stopped && task->health != HEALTH_UNHEALTHY;
+    }
+    return is_coming;
+}
+
+/* True if the surplus @task has to serve until one that remains does. */
+static bool serves_for_remaining(const struct slots *slots, const struct task *task)
+{
+    struct planner *planner = slots->planner;
+    const struct service_tasks *tasks = slots->service;
+    if (slots_are_nodes(slots))
+        return false;
+    if (tasks->service->spec.sidecar) { /* it stays as long as its host */
+        task = companion_host(planner, tasks->service, task->slot);
+        tasks = lookup_service(&planner->lookup, tasks->service, tasks->service->spec.network_of);
+    }
+    if (!task || !tasks || !task_is_known_to_serve(task) ||
+        !is_on_live_node(&planner->lookup, task))
+        return false;
+    const int64_t since_ms = tasks->service->updated_ms;
+    if (planner->view->now_ms - since_ms >= SCALE_DOWN_WAIT_MS ||
+        !are_remaining_starting(&planner->lookup, tasks))
+        return false;
+    planner_wake(planner, since_ms + SCALE_DOWN_WAIT_MS);
+    return true;
 }
 
 /* --- where ------------------------------------------------------------------------------------ */
@@ -412,8 +462,33 @@ static bool fill(struct slots *slots, struct slot *slot, enum replace_cause caus
     return true;
 }
 
+/* End the task of @slot, which gets no other. */
+static bool retire(struct slots *slots, const struct slot *slot)
+{
+    struct planner *planner = slots->planner;
+    const struct service *service = slots_service(slots);
+    const struct task *task = slot->task;
+    if (service->stopped) {
+        if (stop_order_holds(planner, service, task))
+            return false;
+        planner_end(planner, service, task, "service stopped");
+    } else if (ordered_holds_surplus(slots, task) || serves_for_remaining(slots, task)) {
+        return false;
+    } else if (!slots_are_nodes(slots) || task->slot != task->node_id) {
+        planner_end(planner, service, task, "scaled down");
+    } else {
+        planner_end(planner, service, task, "node %s %s", str_or_empty(slot->node->name),
+                    slot->node->availability == AVAILABLE_DRAIN
+                        ? "is draining"
+                        : "no longer meets the constraints");
+    }
+    return true;
+}
+
 bool replace_task(struct slots *slots, struct slot *slot, enum replace_cause cause)
 {
+    if (cause == REPLACE_SURPLUS)
+        return retire(slots, slot);
     const struct service *service = slots_service(slots);
     const int64_t revision = replace_revision(slots, slot);
     int64_t node_id = 0;

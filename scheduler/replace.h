@@ -14,6 +14,8 @@
  * storage or the policy says stop-first. Neither does if two tasks cannot run at once. With
  * prefers_start_first, an update is treated like a move, unless it has a device or a node's port.
  *
+ * Scaling down removes the highest slots, but their tasks serve until one that remains does.
+ *
  * Work that runs once (store/run_once.h) finishes first. That holds for the tasks of jobs too,
  * which jobs.h places because they belong to runs.
  *
@@ -26,13 +28,15 @@
 #include "scheduler/slots.h"
 
 enum replace_cause {
-    REPLACE_EMPTY,  /* the slot is new, or its task is over */
-    REPLACE_LOST,   /* the task's node is down */
-    REPLACE_MOVE,   /* a drain, a changed label, rebalancing, or a user's request */
-    REPLACE_UPDATE, /* an update or a rollback */
+    REPLACE_EMPTY,   /* the slot is new, or its task is over */
+    REPLACE_LOST,    /* the task's node is down */
+    REPLACE_MOVE,    /* a drain, a changed label, rebalancing, or a user's request */
+    REPLACE_UPDATE,  /* an update or a rollback */
+    REPLACE_SURPLUS, /* the slot goes away, as in scaling down */
 };
 
-/* Take the first step to give @slot its next task. Returns false if the slot has to wait. */
+/* Take the first step to give @slot its next task, or to empty a surplus one. Returns false if the
+ * slot has to wait. */
 bool replace_task(struct slots *slots, struct slot *slot, enum replace_cause cause);
 
 /* Call replace_task() for every slot that is MISSING or LOST. */

@@ -5,10 +5,8 @@
 #include "scheduler/patience.h"
 #include "scheduler/replace.h"
 #include "scheduler/replication.h"
-#include "scheduler/scale_down.h"
 #include "scheduler/single.h"
 #include "scheduler/slot_home.h"
-#include "scheduler/stop_order.h"
 #include "scheduler/supervise.h"
 
 #include "base/base.h"
@@ -160,24 +158,11 @@ static bool keeps_slot(const struct slots *slots, const struct task *a, const st
     return a->id < b->id;
 }
 
-/* Why the service does not want @task on @node. */
+/* The service does not want the slot of @task, so that is not in the list. */
 static void end_surplus(struct slots *slots, const struct task *task, const struct node *node)
 {
-    struct planner *planner = slots->planner;
-    if (slots_service(slots)->stopped && stop_order_holds(planner, slots_service(slots), task))
-        return;
-    if (ordered_holds_surplus(slots, task) || scale_down_holds(slots, task))
-        return;
-    if (slots_service(slots)->stopped)
-        planner_end(planner, slots_service(slots), task, "service stopped");
-    else if (!slots_are_nodes(slots) || task->slot != task->node_id)
-        planner_end(planner, slots_service(slots), task, "scaled down");
-    else if (node->availability == AVAILABLE_DRAIN)
-        planner_end(planner, slots_service(slots), task, "node %s is draining",
-                    str_or_empty(node->name));
-    else
-        planner_end(planner, slots_service(slots), task, "node %s no longer meets the constraints",
-                    str_or_empty(node->name));
+    struct slot surplus = {.id = task->slot, .task = task, .node = node};
+    replace_task(slots, &surplus, REPLACE_SURPLUS);
 }
 
 /* The slot has a task and here is another, on @node: true when one of them is to take over from the

@@ -2,7 +2,7 @@
 #include "scheduler/stop_order.h"
 
 #include "base/base.h"
-#include "store/depends_on.h"
+#include "store/stops_before.h"
 
 /* A node that is down would never report the end of its task. */
 static bool is_running(const struct lookup *lookup, const struct service_tasks *service)
@@ -16,20 +16,23 @@ static bool is_running(const struct lookup *lookup, const struct service_tasks *
     return false;
 }
 
+static bool service_stops_before(const void *items, size_t first, size_t then)
+{
+    const struct lookup *lookup = items;
+    const struct service *a = lookup->services[first].service, *b = lookup->services[then].service;
+    return (a->removed || a->stopped) && spec_stops_before(&a->spec, a->stack, b->stack, b->name) &&
+           is_running(lookup, &lookup->services[first]);
+}
+
 bool stop_order_holds(struct planner *planner, const struct service *service,
                       const struct task *task)
 {
     if (!service || task->desired != DESIRED_RUN || task->state != TASK_RUNNING ||
         planner->view->now_ms - service->updated_ms >= STOP_ORDER_WAIT_MS)
         return false;
-    for (size_t i = 0; i < planner->view->services_n; i++) {
-        const struct service_tasks *other = &planner->lookup.services[i];
-        const struct service *row = other->service;
-        if (row->stack_id == service->stack_id && (row->removed || row->stopped) &&
-            spec_depends_on(&row->spec, service->name) && is_running(&planner->lookup, other)) {
-            planner_wake(planner, service->updated_ms + STOP_ORDER_WAIT_MS);
-            return true;
-        }
-    }
-    return false;
+    const size_t own = (size_t)(service - planner->view->services);
+    if (!stop_must_wait(&planner->lookup, planner->view->services_n, own, service_stops_before))
+        return false;
+    planner_wake(planner, service->updated_ms + STOP_ORDER_WAIT_MS);
+    return true;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stop_order - services that are removed or stopped together stop in the reverse order of
- * depends_on, as in Compose: an application may need its database to shut down cleanly.
+ * stop_order - services that are removed or stopped together stop in the order of
+ * store/stops_before.h.
  */
 #ifndef WHERRY_SCHEDULER_STOP_ORDER_H
 #define WHERRY_SCHEDULER_STOP_ORDER_H
@@ -13,7 +13,7 @@ enum {
 };
 
 /* True when the running @task of @service, which is removed or stopped, must keep running for now.
- * Then the planner is woken when that ends at the latest. @service may be NULL. */
+ * Then the planner is woken when that ends at the latest. @service is the view's, or NULL. */
 bool stop_order_holds(struct planner *planner, const struct service *service,
                       const struct task *task);
 

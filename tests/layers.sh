@@ -70,7 +70,7 @@ node/call            | a call that is being answered, here or by another node   
 node/peers           | the addresses of other nodes, and calls to them           | node/common
 node/auth            | who may do what                                           |
 node/common          | the daemon's shared state, worker threads and timers      |
-scheduler            | what should run next, and where                           | store/model store/node_labels store/held_task store/depends_on store/lifecycle store/run_once store/task_serving store/task_standing store/task_summary store/pre_start store/replication store/replication_size store/slot_data store/storage store/host_path store/quota_room store/written_file base
+scheduler            | what should run next, and where                           | store/model store/node_labels store/held_task store/stops_before store/lifecycle store/run_once store/task_serving store/task_standing store/task_summary store/pre_start store/replication store/replication_size store/slot_data store/storage store/host_path store/quota_room store/written_file base
 cluster/api          | the API methods, with their requests and replies          | cluster
 cluster/raft         | consensus: the wrapper around libraft                     | cluster/log
 cluster/log          | raft's log on disk, and its messages                      |

@@ -12,17 +12,20 @@
 #include <time.h>
 
 enum {
-    TURN_MS = 1000, /* looked at again after this even when nothing changed */
-    PAUSE_MS = 100, /* at least, between two looks at a busy cluster */
-    AWAY_MS = 20000 /* so long may the called member be away */
+    TURN_MS = 1000,    /* looked at again after this even when nothing changed */
+    PAUSE_MS = 100,    /* at least, between two looks at a busy cluster */
+    EXPLAIN_MS = 3000, /* a shorter wait needs no explanation */
+    AWAY_MS = 20000    /* so long may the called member be away */
 };
 
 /* A task that was on the node at the beginning. */
 struct mover {
     char *name;
-    bool here;  /* still */
-    char *line; /* how it is with it */
-    bool waits; /* for a node */
+    bool here;             /* still */
+    char *line;            /* how it is with it */
+    bool waits;            /* for a node */
+    int64_t held_since_ms; /* since when it is here and waits; 0: it does not */
+    bool is_explained;
 };
 
 struct draining {
@@ -85,7 +88,7 @@ static char *describe(const struct task_info *t)
 static void look(struct draining *d, const struct task_list_reply *tasks)
 {
     for (size_t i = 0; i < d->n; i++)
-        d->movers[i].here = false;
+        d->movers[i].here = d->movers[i].waits = false;
     for (size_t i = 0; i < tasks->tasks_n; i++) {
         const struct task_info *t = &tasks->tasks[i];
         struct mover *m = mover_of(d, t->name);
@@ -128,6 +131,21 @@ static int look_at_slots(struct draining *d, struct err *err)
         m->here = true;
     }
     return 0;
+}
+
+/* Say once what keeps a task on the node, since that may never end by itself. */
+static void explain_waits(struct draining *d)
+{
+    const int64_t now = clock_boot_ms();
+    for (size_t i = 0; i < d->n; i++) {
+        struct mover *m = &d->movers[i];
+        m->held_since_ms = m->here && m->waits ? m->held_since_ms ?: now : 0;
+        if (m->is_explained || m->held_since_ms == 0 || now - m->held_since_ms < EXPLAIN_MS)
+            continue;
+        m->is_explained = true;
+        progress_clear(&d->progress);
+        cli_warn("%s", m->line);
+    }
 }
 
 static void show(struct draining *d)
@@ -178,6 +196,7 @@ static int turn(struct draining *d, bool *ret_looked, struct err *err)
     record_release(&task_list_reply_type, &tasks);
     if (d->left == 0 && look_at_slots(d, err) < 0)
         return on_call_failed(d, err);
+    explain_waits(d);
     show(d);
     *ret_looked = true;
     return 0;

@@ -217,7 +217,7 @@ static struct route_share share_of(struct daemon *d, const struct own_site *site
     store_list(d->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
     struct route_share all = {.service = service, .tasks = mem_alloc(n, sizeof(*all.tasks))};
     for (size_t i = 0; i < n; i++)
-        if (task_is_healthy(&tasks[i]) && !task_is_silent(&tasks[i]))
+        if (task_may_serve(&tasks[i]))
             add_task(d, &tasks[i], &all);
     if (all.tasks_n == 0) /* one of them may be listening by now */
         for (size_t i = 0; i < n; i++)

@@ -9,7 +9,7 @@
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 #include "node/task/sidecar_gate.h"
-#include "store/depends_on.h"
+#include "store/stops_before.h"
 
 /* True if @sidecar has started before @a, which is its host or another sidecar of that. */
 static bool is_earlier_sidecar(const struct agent *sidecar, const struct agent *a)
@@ -31,13 +31,6 @@ static bool ends_with_host(const struct agent *sidecar)
              (service.spec.mode == MODE_REPLICATED && host->task.slot > service.spec.replicas)));
 }
 
-static bool needs_task(const struct agent *a, const struct agent *other)
-{
-    return (task_beside(&a->task) == other->task_id && !a->spec.sidecar) ||
-           (spec_depends_on(&a->spec, other->task.service) &&
-            str_equal(a->task.stack, other->task.stack));
-}
-
 static bool are_suspended_together(const struct agent *a, const struct agent *b)
 {
     const struct ruling of_a = gates_judge_run(a), of_b = gates_judge_run(b);
@@ -45,35 +38,28 @@ static bool are_suspended_together(const struct agent *a, const struct agent *b)
            of_a.reason == of_b.reason;
 }
 
-/* True if @then must keep running until @first, which is being stopped, has exited. */
-static bool stops_before(const struct agent *first, const struct agent *then)
+static bool task_stops_before(const void *items, size_t first_at, size_t then_at)
 {
-    if (first == then || !agent_is_running(first))
+    const struct agent *const *agents = items;
+    const struct agent *first = agents[first_at], *then = agents[then_at];
+    if (!agent_is_running(first))
         return false;
     if (is_earlier_sidecar(then, first))
         return ends_with_host(then) || are_suspended_together(first, then);
-    return needs_task(first, then) && are_suspended_together(first, then);
+    return spec_stops_before(&first->spec, first->task.stack, then->task.stack,
+                             then->task.service) &&
+           are_suspended_together(first, then);
 }
 
-/* True if @last waits for @first, perhaps through others. */
-static bool waits_for_stop_of(const struct agent *last, const struct agent *first)
+static bool waits_for_other_stop(const struct agent *a)
 {
-    const struct agent *all = reconcile_agents(first->daemon->task->reconcile);
-    cleanup_free const struct agent **waiting = NULL;
+    cleanup_free const struct agent **agents = NULL;
     size_t n = 0;
-    ARRAY_ADD(waiting, n) = first;
-    for (size_t i = 0; i < n; i++) {
-        if (waiting[i] == last)
-            return true;
-        for (const struct agent *next = all; next; next = next->next) {
-            bool is_new = stops_before(waiting[i], next);
-            for (size_t k = 0; k < n && is_new; k++)
-                is_new = waiting[k] != next;
-            if (is_new)
-                ARRAY_ADD(waiting, n) = next;
-        }
-    }
-    return false;
+    ARRAY_ADD(agents, n) = a;
+    for (const struct agent *b = reconcile_agents(a->daemon->task->reconcile); b; b = b->next)
+        if (b != a)
+            ARRAY_ADD(agents, n) = b;
+    return stop_must_wait(agents, n, 0, task_stops_before);
 }
 
 /* True if a sidecar is still stopping that stops last, or that uses a scratch directory of @host.
@@ -92,13 +78,7 @@ static struct ruling check_stop_order(const struct agent *a, enum gate_stage sta
 {
     if (stage == STAGE_REMOVE && has_stopping_sidecar(a))
         return RULING_WAIT;
-    if (stage != STAGE_STOP)
-        return RULING_GO;
-    /* Tasks of different revisions may need each other. Then neither waits. */
-    for (const struct agent *b = reconcile_agents(a->daemon->task->reconcile); b; b = b->next)
-        if (stops_before(b, a) && !waits_for_stop_of(b, a))
-            return RULING_WAIT;
-    return RULING_GO;
+    return stage == STAGE_STOP && waits_for_other_stop(a) ? RULING_WAIT : RULING_GO;
 }
 
 const struct gate stop_order_gate = {.ask = check_stop_order};

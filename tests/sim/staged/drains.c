@@ -137,3 +137,18 @@ STAGED_RUN(a_job_that_completed_on_a_lost_node_has_succeeded_even_if_its_second_
     succeeds(N1, "kill app.job");
     within(10, has_succeeded());
 }
+
+STAGED_RUN(a_drain_and_the_status_say_how_to_end_an_endless_one_off_command)
+{
+    form_cluster_of(3);
+    succeeds(N1, "run -d --name endless -e SERVICE=job tool:1 x");
+    within(30, running("job") == 1);
+    const int node = next_running("job", NULL)->machine + 1;
+    struct user_command *drain = wherry_start(N1, "node drain n%d", node);
+    pass_time(5000);
+    expect(lines(succeeds(N1, "status"), "endless .*before it leaves n%d; 'wherry kill'", node));
+    succeeds(N1, "kill endless");
+    const struct user_command *drained = wherry_await(drain);
+    expect(drained->status == 0);
+    expect(lines(drained->output, "endless.* before it leaves n%d; 'wherry kill'", node) == 1);
+}

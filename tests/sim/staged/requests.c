@@ -49,3 +49,26 @@ STAGED_RUN(requests_do_not_hold_up_a_removal)
     wherry_start(N1, "rm app");
     within(15, running("web") == 0);
 }
+
+STAGED_RUN(requests_are_finished_before_the_stop_for_a_backup)
+{
+    form_cluster_of(1);
+    compose("app", "services: {web: {image: web, environment: {SERVICE: shop.db, PORT: 80},"
+                   " ports: ['8080:80'], volumes: ['data:/named'],"
+                   " x-wherry: {backup: {stop: true}}}}\n"
+                   "volumes: {data: {}}");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    pass_time(5000);
+    succeeds(N1, "backup target set /server/backups --key-out /server/key");
+    succeeds(N1, "backup now");
+    within(10, serving("shop.db") == 1);
+    const struct box *web = next_running("shop.db", NULL);
+    const int64_t run = web->run;
+    world->downloading = true;
+    struct user_command *backup = wherry_start(N1, "backup now");
+    pass_time(8000);
+    expect(serving("shop.db") == 1 && web->run == run);
+    world->downloading = false;
+    within(8, web->run == run + 1);
+    expect(wherry_await(backup)->status == 0);
+}

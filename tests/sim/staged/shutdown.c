@@ -110,3 +110,21 @@ STAGED_RUN(shutdown_of_all_nodes_moves_no_task)
     pass_time(5000);
     expect(running("site") == 0 && lines(succeeds(N1, "ps app.site"), "^app.site.1 ") == 1);
 }
+
+/* The old task of api stays, because its next revision fits on no node. */
+STAGED_RUN(shutdown_stops_tasks_of_different_revisions_that_need_each_other)
+{
+    form_cluster_of(1);
+    compose("app", "services:\n"
+                   "  db: {image: db, environment: {SERVICE: db}}\n"
+                   "  api: {image: api, environment: {SERVICE: api}, depends_on: [db]}\n");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    compose("app", "services:\n"
+                   "  db: {image: db, environment: {SERVICE: db}, depends_on: [api]}\n"
+                   "  api: {image: 'api:2', environment: {SERVICE: api}, " ON_N3 "}\n");
+    succeeds(N1, "deploy -d -f app/compose.yaml");
+    pass_time(5000);
+    expect(running("db") == 1 && running("api") == 1);
+    machine_begin_shutdown(N1);
+    within(10, running("db") == 0 && running("api") == 0);
+}

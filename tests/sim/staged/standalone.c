@@ -2,6 +2,8 @@
 /* Standalone containers follow the rules of the agent, also on a machine that is in no cluster. */
 #include "stage.h"
 
+#include "base/file.h"
+
 #include <signal.h>
 
 static int box_starts, published_starts;
@@ -106,4 +108,45 @@ STAGED_RUN(standalone_container_with_rm_survives_a_restart_but_not_a_power_cut)
     start_lone_machine();
     within(10, !lines(succeeds(N1, "container ls"), "box"));
     expect(box_starts == 2);
+}
+
+/* A file in the place of the records' directory makes each save fail. */
+static void block_records(bool blocked)
+{
+    cleanup_free char *records = machine_path(N1, DATA_DIR "/standalone");
+    cleanup_free char *aside = machine_path(N1, DATA_DIR "/standalone.aside");
+    if (blocked)
+        expect(rename(records, aside) == 0 && file_write(records, "", 0, 0600, NULL) == 0);
+    else
+        expect(remove(records) == 0 && rename(aside, records) == 0);
+}
+
+STAGED_RUN(standalone_start_that_cannot_be_saved_fails)
+{
+    start_lone_machine();
+    run_box("--restart always");
+    succeeds(N1, "container stop box");
+    block_records(true);
+    const struct user_command *start = wherry(N1, "container start box");
+    expect(start->status != 0 && lines(start->output, "/standalone"));
+    block_records(false);
+    pass_time(10000);
+    expect(box_starts == 1);
+    succeeds(N1, "container start box");
+    expect(box_starts == 2);
+}
+
+STAGED_RUN(standalone_stop_that_cannot_be_saved_goes_on_and_is_saved_later)
+{
+    start_lone_machine();
+    run_box("--restart always");
+    block_records(true);
+    succeeds(N1, "container stop box");
+    expect(running("box") == 0 && lines(transcript(), "save the desired state"));
+    block_records(false);
+    pass_time(5000);
+    machine_cut_power(N1);
+    start_lone_machine();
+    pass_time(10000);
+    expect(box_starts == 1);
 }

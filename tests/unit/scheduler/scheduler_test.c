@@ -363,6 +363,18 @@ static void test_a_stop_waits_for_no_dependent_that_stays_hangs_or_is_lost(void 
     world_free(w);
 }
 
+static void test_services_that_need_each_other_stop_at_once(void **state)
+{
+    (void)state;
+    struct world *w = world_with_dependent();
+    w->services[0].spec.depends_on = &(struct depends_spec){.service = "web"};
+    w->services[0].spec.depends_on_n = 1;
+    w->services[0].stopped = w->services[1].stopped = true;
+    assert_false(keeps_db(w));
+    assert_null(find_running(w, &w->services[1], 1));
+    world_free(w);
+}
+
 static void test_a_job_that_failed_is_named(void **state)
 {
     (void)state;
@@ -447,6 +459,7 @@ int main(void)
         cmocka_unit_test(test_dependencies_are_waited_for),
         cmocka_unit_test(test_a_service_stops_after_its_dependents),
         cmocka_unit_test(test_a_stop_waits_for_no_dependent_that_stays_hangs_or_is_lost),
+        cmocka_unit_test(test_services_that_need_each_other_stop_at_once),
         cmocka_unit_test(test_a_job_that_failed_is_named),
         cmocka_unit_test(test_replicas_share_the_home_of_their_volume),
         cmocka_unit_test(test_absurd_numbers_do_no_harm),
