@@ -53,7 +53,8 @@ static json_t *show_state(struct daemon *d, const struct docker_container *c)
                     : docker_text(failed ? message : ""),
         "StartedAt", docker_time(c->info.started_ms), "FinishedAt",
         docker_time(c->info.finished_ms));
-    swarm_put(state, "Health", docker_health_show(c, runs));
+    if (!str_equal(status, "created"))
+        swarm_put(state, "Health", docker_health_show(c, runs));
     return state;
 }
 

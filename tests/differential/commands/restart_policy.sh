@@ -17,6 +17,8 @@ observe_fields healthy sick State.Health.FailingStreak Config.Healthcheck.{Test,
 docker commit sick checked
 docker kill sick
 observe_fields "health after the exit" sick State.Health.Status
+docker create --name unstarted --health-cmd true "$B" true
+observe_output "health before the first start" docker inspect -f '{{json .State.Health}}' unstarted
 docker run -d --name unchecked --no-healthcheck checked
 observe_output "--no-healthcheck" docker inspect -f '{{json .State.Health}} {{.Config.Healthcheck.Test}}' unchecked
 docker rm -f unchecked && docker rmi checked
