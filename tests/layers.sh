@@ -101,6 +101,7 @@ base/dockerfile      | Dockerfiles, and what else an image is built from        
 base/container       | the options of a container                                | base
 base/offsite         | where off-site backups go, and their credentials          | base
 base/delta           | finds what two large files share                          | base
+base/tree            | reads and writes directory trees, for every copy of data  | base
 base/record          | records on disk and on the wire                           | base
 base                 | what every directory uses                                 |
 END

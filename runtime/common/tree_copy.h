@@ -1,42 +1,48 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * tree_copy - a folder with all that is in it.
+ * tree_copy - copy a directory on this node, with all that base/tree/tree_item.h keeps.
+ *
+ * Files share their blocks where the file system can do that. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_COMMON_TREE_COPY_H
 #define WHERRY_RUNTIME_COMMON_TREE_COPY_H
 
+#include "base/err.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 
-struct err;
-
-/* Copy all that is in folder @from into the empty folder @to, which nobody else reaches, with
- * owners, modes, times, links of both kinds, access lists and users' extended attributes, and the
- * folder's own owner and mode. Blocks of files are shared where the file system can. Sockets are
- * left out; links are not followed. Blocking; any thread. */
+/* Copy the contents and attributes of the directory @from to the directory @to, which nobody else
+ * writes to. Other entries of @to stay. */
 int tree_copy(int from, int to, struct err *err);
 
 /* What may end a copy early, with its error. It is asked before each entry, and with @writes before
- * each MiB that takes space of its own. Wherever it is a parameter, it may be NULL. */
+ * each block that takes space of its own. Wherever it is a parameter, it may be NULL. */
 struct tree_guard {
     int (*ask)(const void *arg, bool writes, struct err *err);
     const void *arg;
 };
 
-/* The files that tree_copy_ahead() has copied. The caller frees @files. */
+/* Do what tree_copy() does for two paths, durably. */
+int tree_copy_path(const char *from, const char *to, const struct tree_guard *guard,
+                   struct err *err);
+
+/* What tree_copy_ahead() has copied. Zeroed, that is nothing. */
 struct tree_ahead {
-    struct early_file *files;
-    size_t files_n;
+    struct tree_reader *reader;
+    struct tree_writer *writer;
+    struct err err;
 };
 
-/* Copy what it can of @from, which may be changing, so that tree_copy_rest() takes little time.
- * Only where blocks are shared: that flushes a file, so a later write through mmap(2) changes its
- * times again. */
-void tree_copy_ahead(int from, int to, const struct tree_guard *guard, struct tree_ahead *ret);
+/* Copy @from while it may be changing, so that tree_copy_rest() takes little time. Each further
+ * call copies the blocks that have changed. tree_copy_rest() reports a failure. */
+void tree_copy_ahead(int from, int to, const struct tree_guard *guard, struct tree_ahead *ahead);
 
-/* Give @to the content that tree_copy() would, after tree_copy_ahead(). With a NULL @ahead, @to
- * must be empty. */
-int tree_copy_rest(int from, int to, const struct tree_ahead *ahead, const struct tree_guard *guard,
+/* Give @to the contents that tree_copy() would. @ahead may be NULL. */
+int tree_copy_rest(int from, int to, struct tree_ahead *ahead, const struct tree_guard *guard,
                    struct err *err);
+
+/* Free what @ahead has, and zero it. */
+void tree_ahead_release(struct tree_ahead *ahead);
 
 #endif

@@ -101,11 +101,11 @@ static void copy_close(struct copy *copy)
         close(copy->from);
     if (copy->to >= 0)
         close(copy->to);
-    free(copy->ahead.files);
+    tree_ahead_release(&copy->ahead);
 }
 
 /* The stamps are read while nothing writes, or they would not describe the copy. */
-static int copy_finish(const struct copy *copy, const struct tree_ahead *ahead, struct err *err)
+static int copy_finish(const struct copy *copy, struct tree_ahead *ahead, struct err *err)
 {
     int64_t began_ms = clock_wall_ms();
     int rv = tree_copy_rest(copy->from, copy->to, ahead, &copy->guard, err);
@@ -154,7 +154,7 @@ static bool can_write(const struct runtime *rt, const struct container_spec *spe
 static int copy_rest(void *arg, struct err *err)
 {
     const struct copies *copies = arg;
-    for (const struct copy *c = copies->list; c && c < copies->list + copies->n; c++)
+    for (struct copy *c = copies->list; c && c < copies->list + copies->n; c++)
         if (copy_finish(c, &c->ahead, err) < 0)
             return err_wrap(err, "snapshot of volume %.100s", c->capture->volume);
     return 0;

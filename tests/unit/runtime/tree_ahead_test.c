@@ -22,7 +22,7 @@ static void shell(const char *script)
 static void the_second_pass_copies_exactly_what_has_changed(void **state)
 {
     char top[] = "/tmp/tree_ahead_XXXXXX";
-    struct tree_ahead ahead;
+    struct tree_ahead ahead = {0};
     struct stat before, after;
     struct err err;
     (void)state;
@@ -42,7 +42,7 @@ static void the_second_pass_copies_exactly_what_has_changed(void **state)
           "[ \"$(list from)\" = \"$(list to)\" ]");
     assert_int_equal(stat("to/same", &after), 0);
     assert_memory_equal(&before.st_ctim, &after.st_ctim, sizeof(before.st_ctim));
-    free(ahead.files);
+    tree_ahead_release(&ahead);
     assert_int_equal(file_remove_tree(top, &err), 0);
 }
 
