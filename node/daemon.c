@@ -5,10 +5,12 @@
 #include "node/images/daemon_parts.h"
 #include "node/join/daemon_parts.h"
 #include "node/member/daemon_parts.h"
+#include "node/member/propose.h"
 #include "node/peers/daemon_parts.h"
 #include "node/session/daemon_parts.h"
 #include "node/task/daemon_parts.h"
 #include "node/trust/daemon_parts.h"
+#include "store/level.h"
 
 #include "base/base.h"
 #include "base/fd_release.h"
@@ -143,6 +145,20 @@ static void on_cut_off(void *arg)
     daemon_stop(d, 0, NULL);
 }
 
+static void on_rollback_noted(void *arg, const struct change_result *result)
+{
+    (void)arg, (void)result; /* the log has it too */
+}
+
+static void on_rolled_back(void *arg, int64_t id)
+{
+    struct daemon *d = arg;
+    if (!d->stopping && store_level(d->store) >= change_kind_level(CHANGE_NODE_ROLLED_BACK))
+        propose_change(d->member->propose, CHANGE_NODE_ROLLED_BACK,
+                       &(struct change_node_rolled_back){id}, NULL, PROPOSE_TIMEOUT_MS,
+                       on_rollback_noted, NULL);
+}
+
 static void on_bus_message(void *arg, int64_t from, enum bus_kind kind, const void *data,
                            size_t len)
 {
@@ -264,6 +280,7 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
                                       .send = on_raft_send,
                                       .on_leader = on_leader,
                                       .on_cut_off = on_cut_off,
+                                      .on_rolled_back = on_rolled_back,
                                       .on_fatal = on_raft_fatal,
                                       .now_ms = on_raft_stamp,
                                       .snapshot_threshold = d->options.snapshot_entries,

@@ -192,7 +192,7 @@ static enum handover next_handover(const struct subject *s, const struct node *t
         return HANDOVER_NONE;
     if (r->handover == HANDOVER_RELEASED)
         return HANDOVER_RELEASED;
-    if (!is_up(s->home))
+    if (!is_up(s->home) || (replication_doubts_primary(r) && !r->primary.failed))
         return may_fail_over(s) ? HANDOVER_FAILOVER : HANDOVER_NONE;
     bool ready = to == s->second && (r->primary.failed || group_is_on(s, to->id, false));
     return ready ? HANDOVER_PLANNED : HANDOVER_NONE;
@@ -369,6 +369,10 @@ static void plan_volume(const struct subject *s)
     enum handover handover = next_handover(s, to);
     if (handover != r->handover)
         propose(s, COPY_OP_HANDOVER, handover);
+    else if (handover == HANDOVER_NONE && replication_doubts_primary(r) && is_up(s->home) &&
+             !r->primary.failed)
+        propose_for_primary(
+            s, (struct change_copy){.operation = COPY_OP_ALONE, .report.stamp = r->primary.stamp});
     else if (*str_or_empty(r->handover_error) && has_waited(s, r->handover_error_ms, COPY_RETRY_MS))
         propose(s, COPY_OP_MOVED, 1);
     else if (is_move_over(s))

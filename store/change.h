@@ -56,6 +56,7 @@
     X(CA_FINISH, 22, ca_finish)                                                                    \
     X(LEVEL_RAISE, 25, level_raise)                                                                \
     X(RECOVERED, 26, recovered)                                                                    \
+    X(NODE_ROLLED_BACK, 180, node_rolled_back)                                                     \
     X(NODE_RENEW, 30, node_renew)                                                                  \
     X(TOKEN_CREATE, 35, token_create)                                                              \
     X(TOKEN_ROTATE, 36, token_rotate)                                                              \
@@ -182,6 +183,11 @@ struct change_node_status {
     bool planned_stop FIELD(.since = 10);
     bool unreachable FIELD(.since = 11);
 } RECORD(change_node_status);
+
+/* A node has come back with a shorter log than it had acknowledged. This only adds an event. */
+struct change_node_rolled_back {
+    int64_t node_id;
+} RECORD(change_node_rolled_back);
 
 /* A member is taken out; its tasks are removed with it. Refused while it is up, unless forced. */
 struct change_node_remove {

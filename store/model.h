@@ -470,7 +470,8 @@ struct volume {
     int64_t copies FIELD(.since = 10); /* that it is to have; 0: one */
     bool copies_given FIELD(.since = 10); /* by its Compose file, not by the cluster's default */
     struct replication replication FIELD(.since = 10);
-    char *backup FIELD(.since = 10); /* its schedule, as backup_spec.schedule */
+    char *backup FIELD(.since = 10);      /* its schedule, as backup_spec.schedule */
+    int64_t min_bytes FIELD(.since = 11); /* the least size of each of two copies */
 } RECORD(volume);
 
 enum token_kind {
@@ -564,8 +565,9 @@ struct deploy_volume {
     char *home FIELD(.since = 9);      /* name of the member that has @folder */
     char *checkout FIELD(.since = 10); /* these two as in struct volume */
     char *source FIELD(.since = 10);
-    int64_t copies FIELD(.since = 10); /* 0: not given */
-    char *backup FIELD(.since = 10);   /* as in struct volume */
+    int64_t copies FIELD(.since = 10);    /* 0: not given */
+    char *backup FIELD(.since = 10);      /* as in struct volume */
+    int64_t min_bytes FIELD(.since = 11); /* likewise */
 } RECORD(deploy_volume);
 
 enum content_kind {

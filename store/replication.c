@@ -22,6 +22,11 @@ bool replication_has_data(const struct replication *r)
     return r->phase == REPLICATION_ACTIVE || r->phase == REPLICATION_EMPTYING;
 }
 
+bool replication_doubts_primary(const struct replication *r)
+{
+    return r->unverified != 0 && r->second_state == COPY_CURRENT;
+}
+
 const char *replication_holds_tasks(const struct volume *volume)
 {
     const struct replication *r = &volume->replication;
@@ -103,6 +108,8 @@ static void set_second(struct replication *r, int64_t node_id, int64_t id)
     r->second_state = COPY_BEHIND;
     r->behind_ms = 0;
     r->resync_percent = 0;
+    r->unverified = r->verified_ms = 0;
+    r->differs = r->rebuild = r->repaired = false;
 }
 
 void replication_lose_home(struct volume *volume, int64_t now_ms)
@@ -199,7 +206,8 @@ static bool change_by_primary(struct volume *volume, const struct change_copy *c
     bool fresh = c->generation == r->generation;
     if (c->operation == COPY_OP_ALONE)
         fall_behind(r, now_ms);
-    else if (c->operation == COPY_OP_CAUGHT_UP && fresh && r->second_state == COPY_SYNCED)
+    else if (c->operation == COPY_OP_CAUGHT_UP && fresh && r->second_state == COPY_SYNCED &&
+             !r->unverified)
         r->second_state = COPY_CURRENT;
     else if (c->operation == COPY_OP_RELEASE && fresh && r->handover == HANDOVER_PLANNED)
         r->handover = HANDOVER_RELEASED;
@@ -214,10 +222,39 @@ static bool change_by_primary(struct volume *volume, const struct change_copy *c
     else
         return c->operation == COPY_OP_GROW && grow(r, c->number);
     if (r->second_state == COPY_CURRENT) {
-        r->forced = false;
+        r->forced = r->rebuild = false;
         r->failover_ms = 0;
         r->resync_percent = 0;
     }
+    return true;
+}
+
+static bool judge_second(struct replication *r, const struct change_copy *c, int64_t now_ms)
+{
+    if (c->generation != r->generation)
+        return false;
+    if (c->operation == COPY_OP_VERIFIED) {
+        r->unverified = 0;
+        r->verified_ms = now_ms;
+        r->repaired = r->differs;
+        r->differs = false;
+        return true;
+    }
+    fall_behind(r, now_ms);
+    r->unverified = r->unverified ? r->unverified : r->generation;
+    r->differs |= c->operation == COPY_OP_DIFFERS;
+    r->rebuild |= c->operation == COPY_OP_REBUILD;
+    return true;
+}
+
+static bool note_unclean(struct replication *r, struct volume_copy *copy,
+                         const struct change_copy *c, int64_t now_ms)
+{
+    if (c->generation != r->generation)
+        return false;
+    if (copy == &r->second)
+        fall_behind(r, now_ms);
+    r->unverified = r->generation;
     return true;
 }
 
@@ -258,6 +295,11 @@ static bool change_by_second(struct volume *volume, const struct change_copy *c,
         return false;
     if (c->operation == COPY_OP_STALE && c->number != 0)
         r->behind_ms = 0;
+    /* An empty copy gets every block, so there is nothing to compare. */
+    if (c->operation == COPY_OP_STALE && c->number != 0 && fresh) {
+        r->unverified = 0;
+        r->differs = r->rebuild = r->second.rolled_back = false;
+    }
     return true;
 }
 
@@ -308,9 +350,12 @@ static bool force(struct volume *volume, const struct change_copy *c)
 {
     struct replication *r = &volume->replication;
     bool is_second = c->node_id == r->second_node_id && c->copy_id == r->second.id;
+    bool is_old_primary =
+        c->node_id == volume->home_node_id && c->copy_id == r->primary.id && r->primary.rolled_back;
     bool orphaned = replication_has_data(r) && volume->home_node_id == 0;
     if (c->generation != r->generation ||
-        !(r->phase == REPLICATION_UNDECIDED || (replication_has_data(r) && is_second) ||
+        !(r->phase == REPLICATION_UNDECIDED ||
+          (replication_has_data(r) && (is_second || is_old_primary)) ||
           (orphaned && c->copy_id == 0)))
         return false;
     set_home(volume, c->node_id);
@@ -349,6 +394,9 @@ static void take_report(struct replication *r, struct volume_copy *copy,
     copy->error = str_printf("%.*s", REPLICATION_ERROR_MAX, str_or_empty(c->report.error));
     copy->reserved_bytes = c->report.reserved_bytes;
     copy->failed = c->report.failed;
+    copy->mounted = c->report.mounted;
+    copy->incomplete = c->report.incomplete;
+    copy->rolled_back = c->report.rolled_back;
     if (copy == &r->primary && r->second_state != COPY_CURRENT)
         r->resync_percent = c->number;
 }
@@ -361,6 +409,12 @@ static struct volume_copy *copy_of_sender(struct volume *volume, const struct ch
     if (c->copy_id != 0 && c->node_id == r->second_node_id && c->copy_id == r->second.id)
         return &r->second;
     return NULL;
+}
+
+/* A machine that was resumed from a snapshot with its memory acts on an old row. */
+static bool is_from_the_past(const struct volume_copy *copy, const struct change_copy *c)
+{
+    return c->operation == COPY_OP_ALONE && c->report.stamp < copy->stamp;
 }
 
 int replication_change(struct volume *volume, const struct change_copy *change, int64_t now_ms,
@@ -378,7 +432,8 @@ int replication_change(struct volume *volume, const struct change_copy *change, 
     case COPY_OP_COPIED:
     case COPY_OP_GIVE_UP:
     case COPY_OP_STAY:
-        done = copy == &r->primary && change_by_primary(volume, change, now_ms);
+        done = copy == &r->primary && !is_from_the_past(copy, change) &&
+               change_by_primary(volume, change, now_ms);
         break;
     case COPY_OP_STALE:
     case COPY_OP_SYNCED:
@@ -390,6 +445,19 @@ int replication_change(struct volume *volume, const struct change_copy *change, 
             break;
         take_report(r, copy, change);
         return 0;
+    case COPY_OP_STAMP:
+        if (!copy || change->report.stamp < copy->stamp || change->report.stamp == INT64_MAX)
+            break;
+        copy->stamp = change->report.stamp;
+        return 0;
+    case COPY_OP_UNCLEAN:
+        done = copy && note_unclean(r, copy, change, now_ms);
+        break;
+    case COPY_OP_DIFFERS:
+    case COPY_OP_VERIFIED:
+    case COPY_OP_REBUILD:
+        done = copy == &r->primary && judge_second(r, change, now_ms);
+        break;
     case COPY_OP_DROPPED:
         done = copy && drop(r, copy);
         break;

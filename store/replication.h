@@ -18,6 +18,15 @@
  *  6. A copy can be damaged without DRBD's knowing. So a node becomes the primary disconnected, and
  *     connects only while it has the file system mounted. Until then no resync overwrites the other
  *     copy. If the mount fails, the volume waits, and a user may FORCE it back to that copy.
+ *  7. A disk can go back to a snapshot, with DRBD's records. So a node raises a STAMP, on the disk
+ *     and then in the row, before it attaches a copy and now and then while that is written. A copy
+ *     with a lower stamp than the row's is not used. A second one is erased only at the word of a
+ *     primary that is mounted (REBUILD).
+ *  8. A snapshot that has the last stamp looks like a crash. So a node commits UNCLEAN before it
+ *     attaches a copy that no shutdown has sealed. The second copy then cannot become current until
+ *     the primary has compared every block (VERIFIED). An unclean primary first leaves it to the
+ *     leader to hand over to a second copy that is still current. Only if that cannot be done are
+ *     the writes since the last stamp at risk.
  *
  * node/volume/copy_steps.h is the nodes' side, and tests/sim/volumes_test.c checks each step.
  * Pure functions; any thread.
@@ -34,6 +43,7 @@ struct err;
 
 enum {
     REPLICATION_LEVEL = 10,
+    REPLICATION_STAMP_LEVEL = 11, /* of steps 7 and 8 */
     REPLICATION_COPIES = 2,
     REPLICATION_VOLUMES_MAX = 256,
     REPLICATION_PORT_BASE = 17400, /* plus the minor */
@@ -70,6 +80,9 @@ bool replication_uses_directory(const struct volume *volume);
 
 /* True while its data is in the copies. */
 bool replication_has_data(const struct replication *r);
+
+/* True while an unclean primary waits for the leader: step 8. */
+bool replication_doubts_primary(const struct replication *r);
 
 /* Why no task may use @volume now, as words that follow "volume NAME to"; NULL: tasks may. */
 const char *replication_holds_tasks(const struct volume *volume);

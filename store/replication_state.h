@@ -45,6 +45,10 @@ struct volume_copy {
     int64_t reserved_bytes; /* on its node's disk */
     char *error;            /* what went wrong there last; "": nothing */
     bool failed;            /* it cannot be used at all */
+    bool mounted FIELD(.since = 11);
+    bool incomplete FIELD(.since = 11);  /* it is in the middle of a resync */
+    bool rolled_back FIELD(.since = 11); /* its disk has a lower stamp than this row */
+    int64_t stamp FIELD(.since = 11);    /* a counter that is raised on its disk first */
 } RECORD(volume_copy);
 
 struct replication {
@@ -67,6 +71,12 @@ struct replication {
     char *conversion_error; /* why the last one was given up; the next deploy tries again */
     char *handover_error;   /* why the last planned one was given up, for a while */
     int64_t handover_error_ms;
+    /* The generation since which the copies may differ without DRBD's knowing; 0: they do not. */
+    int64_t unverified FIELD(.since = 11);
+    bool differs FIELD(.since = 11); /* the comparison that is under way has found a difference */
+    bool rebuild FIELD(.since = 11); /* the second copy is to be erased and sent again */
+    int64_t verified_ms FIELD(.since = 11); /* when the last comparison ended; 0: none has */
+    bool repaired FIELD(.since = 11);       /* that one had found a difference */
 } RECORD(replication);
 
 enum copy_operation {
@@ -93,12 +103,19 @@ enum copy_operation {
     COPY_OP_MOVED, /* @number is 1 to clear handover_error too */
     /* For a user: copy @copy_id, of @number bytes, becomes the primary. 0: the directory does. */
     COPY_OP_FORCE,
+    /* By either. */
+    COPY_OP_STAMP,   /* @report.stamp is on its disk */
+    COPY_OP_UNCLEAN, /* the copy was not shut down cleanly */
+    /* By the primary's node. */
+    COPY_OP_DIFFERS,
+    COPY_OP_VERIFIED,
+    COPY_OP_REBUILD,
 } WORDS(copy_operation);
 
 /* ERR_CONFLICT when the volume is not as the sender saw it. */
 struct change_copy {
     int64_t volume_id;
-    enum copy_operation operation;
+    enum copy_operation operation FIELD(.newer = COPY_OP_STAMP, .newer_since = 11);
     int64_t node_id; /* whose copy it is about */
     int64_t copy_id;
     int64_t generation;

@@ -93,6 +93,9 @@ struct program {
     /* Leave nothing of a daemon on this machine, but perhaps its volumes. */
     int (*uninstall)(const char *data_dir, const char *run_dir, const char *cgroup_parent,
                      bool keep_volumes, struct err *err);
+    /* Wait until the machine shuts down, and release its copies of replicated volumes. */
+    int (*release_copies)(const char *data_dir, const char *run_dir, const char *cgroup_parent,
+                          struct err *err);
     struct bytes source; /* for deploy_request.source, when `wherry pasted` runs the command */
     struct stored_update *update; /* … or what it deploys instead of the files that are here */
 };

@@ -112,9 +112,11 @@ struct copies_info {
     int64_t percent;        /* of a resync under way */
     int64_t reserved_bytes; /* on each of the two nodes */
     char *error;
-    bool moving; /* a user's move is under way, of it or of the volumes that go with it */
-    bool held;   /* the last one was given up, as @error says */
-    bool failed; /* the primary copy cannot be used */
+    bool moving;         /* a user's move is under way, of it or of the volumes that go with it */
+    bool held;           /* the last one was given up, as @error says */
+    bool failed;         /* the primary copy cannot be used */
+    bool mounting;       /* its node has yet to mount it */
+    int64_t verified_ms; /* when the copies were last compared; 0: never */
 } RECORD(copies_info);
 
 /* Values of volume_info.status. */

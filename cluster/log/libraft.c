@@ -90,6 +90,12 @@ void libraft_forget_change(struct raft *r, const struct raft_change *req)
         r->legacy.change = NULL;
 }
 
+bool libraft_forget_match(struct raft *r, raft_id id)
+{
+    (void)r, (void)id;
+    return false;
+}
+
 unsigned libraft_pre_vote(const struct raft_request_vote_result *result)
 {
     return result->pre_vote ? 1 : 2;
@@ -138,6 +144,16 @@ void libraft_forget_change(struct raft *r, const struct raft_change *req)
 {
     if (r->state == RAFT_LEADER && r->leader_state.change == req)
         r->leader_state.change = NULL;
+}
+
+bool libraft_forget_match(struct raft *r, raft_id id)
+{
+    /* As after an election: it probes backwards from the end of our log. */
+    for (unsigned i = 0; i < r->configuration.n; i++)
+        if (r->configuration.servers[i].id == id)
+            r->leader_state.progress[i] =
+                (struct raft_progress){.next_index = raft_last_index(r) + 1, .recent_recv = true};
+    return true;
 }
 
 unsigned libraft_pre_vote(const struct raft_request_vote_result *result)

@@ -70,6 +70,10 @@ void libraft_set_change_index(struct raft *raft, raft_index index);
 /* A change of membership was refused: it may have kept the request. */
 void libraft_forget_change(struct raft *raft, const struct raft_change *req);
 
+/* As the leader, forget how far the log of server @id matches ours. Returns false with 0.22, which
+ * keeps that private. */
+bool libraft_forget_match(struct raft *raft, raft_id id);
+
 /* The field pre_vote of a vote, as it travels: 0 not said, 1 yes, 2 no. */
 unsigned libraft_pre_vote(const struct raft_request_vote_result *result);
 void libraft_set_pre_vote(struct raft_request_vote_result *result, unsigned value);

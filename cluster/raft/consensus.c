@@ -195,6 +195,14 @@ static void tell_leader(struct consensus *c)
         c->config.on_leader(c->config.arg, leader, ready);
 }
 
+static void tell_rollback(struct consensus *c)
+{
+    const int64_t id = c->rolled_back;
+    c->rolled_back = 0;
+    if (id > 0 && c->config.on_rolled_back)
+        c->config.on_rolled_back(c->config.arg, id);
+}
+
 static void tell_failure(struct consensus *c)
 {
     if (!c->failed || c->failure_told)
@@ -325,6 +333,7 @@ void consensus_turn(struct consensus *c)
     if (c->phase < STOPPING) {
         tell_leader(c);
         tell_failure(c);
+        tell_rollback(c);
         gate_deliver(c);
     }
     c->turning = false;

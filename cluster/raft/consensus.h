@@ -24,6 +24,7 @@
  * had not reached it leaves the cluster without a leader for good;
  *  - the folder is examined by our own reader first (log_dir.h): damage, a lost vote, or less than
  *    was acknowledged is refused, and what a power cut may leave is put in order;
+ *  - a leader sends entries again to a member whose disk went back to a snapshot;
  *  - an id is never used twice (apply sees to that).
  *
  * Reads are confirmed without a write: see consensus_read(). While nothing changes, raft's own
@@ -107,6 +108,8 @@ struct consensus_config {
     /* The cluster was recovered without us: our log contradicts it, and nothing comes or goes any
      * more. Told once, also after a later start from the same folder. May be NULL. */
     void (*on_cut_off)(void *arg);
+    /* While we led, member @id came back with less than it had acknowledged. May be NULL. */
+    void (*on_rolled_back)(void *arg, int64_t id);
     /* The log, a snapshot or apply failed: nothing more may be done here. The process should say
      * @err and end; its supervisor starts it again. */
     void (*on_fatal)(void *arg, const struct err *err);

@@ -84,6 +84,7 @@ struct peer {
     raft_index sent_end;                /* last index that was sent to it */
     raft_index rest;                    /* first entry that was left out of a message, 0: none */
     raft_index matched;                 /* what it has on disk for sure, as it says */
+    bool reconnected;                   /* and has not confirmed that again */
     raft_index told_committed;          /* the commit index that it was sent last */
     uint64_t read_round;                /* the newest round in which it confirmed our term */
     raft_time heard_at;                 /* while we lead; 0: never */
@@ -273,6 +274,7 @@ struct consensus {
     struct write *failed_writes;
     struct peer *peers;
     size_t peers_n;
+    int64_t rolled_back; /* the node that on_rolled_back is yet to be called for; 0: none */
     struct buf message;
     raft_time complained_at;
     unsigned long complaints;

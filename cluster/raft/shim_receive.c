@@ -173,6 +173,24 @@ static bool check_snapshot(struct consensus *c, const struct raft_message *m)
     return true;
 }
 
+/* Raft assumes that a log never loses what it has acknowledged, so libraft would take this refusal
+ * for a late one. A member that is writing a snapshot reports an empty log. */
+static void notice_shorter_log(struct consensus *c, struct peer *peer,
+                               struct raft_append_entries_result *p)
+{
+    if (p->last_log_index >= peer->matched)
+        peer->reconnected = false;
+    if (!peer->reconnected || !p->rejected || p->last_log_index == 0)
+        return;
+    c->rolled_back = ids_node(c, peer->id);
+    log_warn("raft", "the log of node %" PRId64 " ends at %llu, but it had acknowledged %llu",
+             c->rolled_back, p->last_log_index, peer->matched);
+    *peer = (struct peer){.id = peer->id, .heard_at = peer->heard_at};
+    if (!libraft_forget_match(&c->raft, (raft_id)peer->id))
+        p->term++; /* we step down, and the next leader starts without that knowledge */
+    consensus_wake(c);
+}
+
 static void check_result(struct consensus *c, struct raft_message *m)
 {
     struct raft *r = &c->raft;
@@ -180,6 +198,7 @@ static void check_result(struct consensus *c, struct raft_message *m)
     if (r->state != RAFT_LEADER || p->term != r->current_term)
         return;
     struct peer *peer = shim_peer(c, (int64_t)m->server_id);
+    notice_shorter_log(c, peer, p);
     /* On a slow link, refusals of earlier heartbeats keep coming for a round trip. */
     bool stale = p->rejected > peer->large_prev && pace_slack(c, m->server_id) > 0;
     if (p->rejected ? !stale : p->last_log_index >= peer->large_end)

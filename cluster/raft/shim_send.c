@@ -44,9 +44,10 @@ void shim_reset_peers(struct consensus *c)
 
 void shim_on_reconnect(struct consensus *c, int64_t id)
 {
+    struct peer *peer = shim_peer(c, id);
+    peer->reconnected = true;
     if (pace_slack(c, (raft_id)id) == 0)
         return; /* these deadlines are near anyway */
-    struct peer *peer = shim_peer(c, id);
     peer->large_end = peer->snapshot_index = peer->sent_end = 0;
 }
 

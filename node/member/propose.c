@@ -513,7 +513,7 @@ static int check_sender(struct store *store, const struct change *change, int64_
     const struct change_copy *copy = change->body;
     if (change->kind == CHANGE_COPY &&
         (copy->node_id != from ||
-         (copy->operation >= COPY_OP_ASSIGN && copy->operation != COPY_OP_FORCE)))
+         (copy->operation >= COPY_OP_ASSIGN && copy->operation <= COPY_OP_MOVED)))
         return err_set(err, ERR_DENIED, "n%lld can only change its own copy of a volume",
                        (long long)from);
     const struct change_node_update *update = change->body;

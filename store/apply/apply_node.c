@@ -459,6 +459,18 @@ int apply_node_status(struct apply *apply, const struct change_node_status *chan
     return 0;
 }
 
+int apply_node_rolled_back(struct apply *apply, const struct change_node_rolled_back *change,
+                           struct err *err)
+{
+    cleanup_of(node) struct node node = {0};
+    if (apply_get(apply, TABLE_NODE, change->node_id, &node, err) < 0)
+        return err->code;
+    apply_event_as(
+        apply, EVENT_WARNING, "node", node.name,
+        "came back with an older disk, such as a snapshot: check the data of its volumes");
+    return 0;
+}
+
 int apply_node_renew(struct apply *apply, const struct change_node_renew *change, struct err *err)
 {
     cleanup_of(node) struct node node = {0};

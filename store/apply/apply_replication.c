@@ -8,6 +8,8 @@
 #include "store/offsite_restores.h"
 #include "store/replication_check.h"
 
+#define MIN_SIZE_MAX ((int64_t)1 << 50) /* the limit of DRBD */
+
 int replication_set_default(struct apply *apply, struct cluster *cluster, int64_t copies,
                             struct err *err)
 {
@@ -110,13 +112,21 @@ static int check_replicated(struct apply *apply, const struct volume *volume, st
     return volume_is_replicated(volume) ? replication_check_volume(apply->store, volume, err) : 0;
 }
 
-static int deploy_volume(struct apply *apply, const char *name, int64_t given, int64_t stack_id,
+static int deploy_volume(struct apply *apply, const struct deploy_volume *wanted, int64_t stack_id,
                          int64_t first_new_id, struct err *err)
 {
+    const char *name = wanted->name;
+    const int64_t given = wanted->copies;
     cleanup_of(volume) struct volume volume = {0};
     int rv = 0;
     if (store_find(apply->store, TABLE_VOLUME, str_or_empty(name), &volume) < 0)
         return 0;
+    if (wanted->min_bytes < 0 || wanted->min_bytes > MIN_SIZE_MAX)
+        return err_set(err, ERR_INVALID, "volume %.60s: min-size is out of range", name);
+    if (volume.stack_id == stack_id && volume.min_bytes != wanted->min_bytes) {
+        volume.min_bytes = wanted->min_bytes;
+        apply_put(apply, TABLE_VOLUME, &volume);
+    }
     if (volume.stack_id == stack_id)
         rv = set_copies(apply, &volume, given, volume.id >= first_new_id, err);
     else if (given != 0 && (given == REPLICATION_COPIES) != (volume.copies == REPLICATION_COPIES))
@@ -147,10 +157,10 @@ int replication_deploy(struct apply *apply, const struct change_stack_deploy *ch
     if (store_level(apply->store) < REPLICATION_LEVEL)
         return 0;
     for (size_t i = 0; i < change->volumes_n && rv == 0; i++)
-        rv = deploy_volume(apply, change->volumes[i], 0, stack_id, first_new_id, err);
+        rv = deploy_volume(apply, &(struct deploy_volume){.name = change->volumes[i]}, stack_id,
+                           first_new_id, err);
     for (size_t i = 0; i < change->own_volumes_n && rv == 0; i++)
-        rv = deploy_volume(apply, change->own_volumes[i].name, change->own_volumes[i].copies,
-                           stack_id, first_new_id, err);
+        rv = deploy_volume(apply, &change->own_volumes[i], stack_id, first_new_id, err);
     for (size_t i = 0; i < change->services_n && rv == 0; i++)
         rv = check_mounts(apply, &change->services[i].spec, err);
     return rv;
@@ -248,6 +258,17 @@ static void add_events(struct apply *apply, const struct volume *old, const stru
         apply_event_as(apply, was->handover == HANDOVER_FAILOVER ? EVENT_WARNING : EVENT_INFO,
                        "volume", new->name, "%s to %s",
                        was->handover == HANDOVER_FAILOVER ? "failed over" : "switched", on);
+    else if (is->primary.rolled_back > was->primary.rolled_back ||
+             is->second.rolled_back > was->second.rolled_back)
+        apply_event_as(apply, EVENT_WARNING, "volume", new->name,
+                       "its copy on %s is not used, because that disk went back in time",
+                       change->node_id == home.id ? on : other);
+    else if (change->operation == COPY_OP_DIFFERS)
+        apply_event_as(apply, EVENT_WARNING, "volume", new->name,
+                       "its copy on %s differs from the primary on %s", other, on);
+    else if (change->operation == COPY_OP_VERIFIED)
+        apply_event(apply, "volume", new->name, "its copy on %s %s the primary", other,
+                    is->repaired ? "was repaired from" : "matches");
     else if (change->operation == COPY_OP_GROWN)
         apply_event(apply, "volume", new->name, "grows to %" PRId64 " MiB", is->size_bytes >> 20);
     else if (change->operation == COPY_OP_ASSIGN && second.id)
@@ -275,6 +296,11 @@ int apply_copy(struct apply *apply, const struct change_copy *change, struct err
     record_copy(&volume_type, &volume, &old);
     if (replication_change(&volume, change, apply->now_ms, err) < 0)
         return err->code;
+    /* Stamps are frequent and concern nobody else, so they wake no watcher of the table. */
+    if (change->operation == COPY_OP_STAMP) {
+        row_put(apply->store, TABLE_VOLUME, &volume);
+        return 0;
+    }
     const struct replication *r = &volume.replication;
     if (r->phase == REPLICATION_REMOVING && r->primary.id == 0 && r->second.id == 0) {
         storage_marks_delete(apply, volume.name);
