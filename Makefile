@@ -20,7 +20,7 @@ PACKAGES = build-essential pkg-config \
   ca-certificates tzdata haproxy
 TEST_PACKAGES = chromium dpkg-dev clang clang-format clang-tidy lld libclang-rt-dev libcmocka-dev xz-utils attr libcap2-bin bind9-dnsutils dnsmasq-base pebble unbound \
   buildah slirp4netns openssh-client git python3-grpcio python3-websockets python3-aiosmtpd \
-  restic docker-registry e2fsprogs xfsprogs drbd-utils postgresql-client iptables ufw socat strace faketime qemu-system-x86 cpio kmod debootstrap gpg gpg-agent gpgv eatmydata tmux zsh fish python3 python3-yaml skopeo umoci openssl wrk
+  restic sqlite3 docker-registry e2fsprogs xfsprogs drbd-utils postgresql-client iptables ufw socat strace faketime qemu-system-x86 cpio kmod debootstrap gpg gpg-agent gpgv eatmydata tmux zsh fish python3 python3-yaml skopeo umoci openssl wrk
 # Debian 13 has the client in a package of its own. A Docker that is installed already is used as it is.
 TEST_PACKAGES += $(if $(wildcard /usr/bin/dockerd),,docker.io docker-compose $$(apt-cache pkgnames docker-cli | grep -x docker-cli))
 # Debian 12 has it in QEMU's package.

@@ -9,6 +9,7 @@
 #include "node/node.h"
 #include "node/status/hostcheck.h"
 #include "node/uninstall.h"
+#include "runtime/database/sqlite_helper.h"
 
 #define X(name) &command_##name,
 static const struct command *const commands[] = {COMMANDS(X) NULL};
@@ -78,6 +79,8 @@ static int uninstall_machine(const char *data_dir, const char *run_dir, const ch
 
 int main(int argc, char **argv)
 {
+    if (argc == 2 && str_equal(argv[0], SQLITE_HELPER))
+        sqlite_helper_main(argv[1]);
     return cli_main(&(struct program){.version = WHERRY_VERSION,
                                       .commands = commands,
                                       .help = help,

@@ -23,6 +23,9 @@ enum {
     OFFSITE_JOBS_MAX = 50000,
     OFFSITE_REJECTED_MAX = 1000,
     OFFSITE_DAMAGE_LEVEL = 11,
+    OFFSITE_APPEND_LEVEL = 11, /* for REST servers and append-only targets */
+    OFFSITE_DRILLS_LEVEL = 11, /* for the drills of databases */
+    OFFSITE_MOUNTS_MAX = 64,
     OFFSITE_AFFECTED_MAX = 200,
     OFFSITE_RESTORES_MAX = 20000,
     OFFSITE_ERROR_MAX = 1000,
@@ -45,7 +48,9 @@ struct offsite_settings {
     char *schedule; /* base/cron.h, of whatever has none of its own; OFFSITE_OFF: only on request */
     char *zone;     /* of all schedules; "": UTC */
     struct offsite_retention keep;
-    int64_t limit_bytes; /* per second, for each node; 0: none */
+    int64_t limit_bytes;                 /* per second, for each node; 0: none */
+    bool host_paths FIELD(.since = 11);  /* it also gets the host paths that have a home */
+    bool append_only FIELD(.since = 11); /* the nodes' credentials cannot delete backups */
 } RECORD(offsite_settings);
 
 /* A cluster that this one was restored from. Its snapshots up to @until_ms count as this one's. */
@@ -148,6 +153,15 @@ struct offsite_run {
     char *note;   /* for people: what a drill restored, or a warning */
     char *reason; /* of a failure (base/reason.h) */
     char *error;  /* "": it succeeded */
+    /* Of a backup. */
+    int64_t sqlite_files FIELD(.since = 11); /* the SQLite databases in it */
+    int64_t paused_ms FIELD(.since = 11);    /* for which its writers were frozen */
+    char *live_database FIELD(.since = 11);  /* the kind of one that changed while it was read */
+    char **mounts FIELD(.since = 11);        /* inside its directory, as relative paths */
+    size_t mounts_n;
+    int64_t order_ms FIELD(.since = 11); /* its snapshot's tag "order" (offsite_choice.h), or 0 */
+    /* Of a database's drill: why it could not be tested; "": it was. */
+    char *untested FIELD(.since = 11);
 } RECORD(offsite_run);
 
 /* A row exists from the first request or run. */
@@ -156,10 +170,10 @@ struct offsite_job {
     char *name; /* offsite_job_name() */
     char *target;
     enum offsite_kind kind;
-    char *item;                          /* "" for the state, a prune and a drill */
+    char *item;                          /* "" for the state, a prune and the target's drill */
     int64_t requested_index;             /* a user waits for a run that begins after this */
     bool read_all;                       /* … a drill that reads all data */
-    bool accept_loss FIELD(.since = 11); /* … a drill that gives up missing snapshots */
+    bool accept_loss FIELD(.since = 11); /* … a run that gives up missing snapshots or disks */
     struct offsite_run running;
     struct offsite_run good;   /* the last that succeeded */
     struct offsite_run failed; /* the last, if it failed */

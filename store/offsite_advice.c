@@ -91,5 +91,6 @@ char *offsite_advice(struct store *store, const struct offsite_item *item)
         chosen = writer;
     }
     cleanup_free char *line = offsite_advice_line(item->database, &chosen.spec);
-    return str_printf("add to service %s: %s", str_or_empty(chosen.name), line);
+    return str_printf("add to service %s: %s%s", str_or_empty(chosen.name), line,
+                      str_equal(item->database, "redis") ? ", or {backup: false} for a cache" : "");
 }

@@ -38,6 +38,10 @@ static const struct database {
      {"/usr/share/elasticsearch/data", "/usr/share/opensearch/data"},
      {NULL}},
     {"influxdb", {"influxdb"}, {"/var/lib/influxdb", "/var/lib/influxdb2"}, {NULL}},
+    {"redis",
+     {"redis", "valkey", "keydb", "dragonfly", "redis-stack", "redis-stack-server"},
+     {"/var/lib/redis", "/bitnami/redis", "/bitnami/valkey"},
+     {NULL}},
 };
 
 static bool is_in(const char *path, const char *dir)
@@ -114,10 +118,19 @@ enum data_rank offsite_data_rank(const struct spec *spec, const char *target)
     return is_in(target, "/docker-entrypoint-initdb.d") ? DATA_RANK_UNLIKELY : DATA_RANK_POSSIBLE;
 }
 
+/* Then Redis appends each change to a file, instead of saving up to an hour later. */
+static bool has_append_only_file(const struct spec *spec)
+{
+    cleanup_buf struct buf line = BUF_INIT;
+    for (size_t i = 0; i < spec->command_n; i++)
+        buf_printf(&line, "%s ", str_or_empty(spec->command[i]));
+    return strstr(str_or_empty(line.data), "--appendonly yes");
+}
+
 const char *offsite_database_at(const struct spec *spec, const char *target, bool is_main)
 {
     const struct database *db = find_by_path(spec, target);
     if (!db && is_main && offsite_data_rank(spec, target) == DATA_RANK_POSSIBLE)
         db = find_by_spec(spec);
-    return db ? db->name : "";
+    return db && !has_append_only_file(spec) ? db->name : "";
 }

@@ -20,8 +20,8 @@ enum data_rank {
 enum data_rank offsite_data_rank(const struct spec *spec, const char *target);
 
 /* The database that @spec seems to keep at @target: "postgres", "mysql", "mariadb", "mongo",
- * "mssql", "clickhouse", "elasticsearch", "influxdb" or "". @is_main: no other mount of it has a
- * higher rank. The result is static. */
+ * "mssql", "clickhouse", "elasticsearch", "influxdb", "redis" or "". @is_main: no other mount of it
+ * has a higher rank. The result is static. */
 const char *offsite_database_at(const struct spec *spec, const char *target, bool is_main);
 
 #endif

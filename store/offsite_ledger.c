@@ -85,4 +85,5 @@ void offsite_ledger_apply(struct offsite_ledger *ledger, const struct offsite_le
 {
     short_ids_update(&ledger->own, &update->added.own, &update->removed.own);
     short_ids_update(&ledger->inherited, &update->added.inherited, &update->removed.inherited);
+    short_ids_update(&ledger->expired, &update->added.expired, &update->removed.expired);
 }

@@ -24,6 +24,7 @@ enum {
 struct offsite_ledger {
     struct bytes own;
     struct bytes inherited; /* of the clusters that this one was restored from */
+    struct bytes expired;   /* at an append-only target: a user may delete these at any time */
 } RECORD(offsite_ledger);
 
 struct offsite_ledger_update {

@@ -82,6 +82,7 @@ runtime/cri          | the binary that runs the pods of a Kubernetes node       
 runtime              | containers, images, volumes and networks of one node      | runtime base
 runtime/builder      | images from Dockerfiles: buildah in a sandbox             | runtime
 runtime/files        | files of containers: copied, compared and saved           | runtime
+runtime/database     | databases in volumes: found, copied and tested            | runtime
 runtime/restic       | a repository of off-site backups: restic in a sandbox     | runtime
 runtime/replica      | a copy of a replicated volume: its image, DRBD and XFS    | runtime
 runtime/volume       | volumes and their snapshots                               | runtime/container runtime/bundle runtime/image runtime/common
@@ -153,7 +154,7 @@ while IFS=: read -r file line text; do
     layer_of "$target"
     [ "$layer" = "$folder" ] && continue
     # cli/main.c alone starts the daemon.
-    [[ $file == cli/main.c && $target =~ ^node/(node|disk/recover|uninstall|status/hostcheck).h$ ]] && continue
+    [[ $file == cli/main.c && $target =~ ^(node/(node|disk/recover|uninstall|status/hostcheck)|runtime/database/sqlite_helper).h$ ]] && continue
     for prefix in ${may[$folder]} ${may[$top]#*"$top"}; do
         case $target in "$prefix"/* | "$prefix".h) ok=1 ;; esac
     done

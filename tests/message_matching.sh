@@ -25,6 +25,8 @@ runtime/builder/build_output.c        | *                 | output of buildah
 runtime/restic/restic_damage.c         | *                 | output of restic
 runtime/restic/restic_errors.c        | *                 | output of restic and ssh
 runtime/restic/restic_backup.c        | no such file      | output of restic
+runtime/database/sqlite_helper.c      | malformed         | output of SQLite
+store/offsite_database.c              | appendonly        | an option of Redis
 node/acme/lego.c                      | said              | output of lego
 node/restore/dump_load.c              | *                 | output of psql
 node/backup/offsite_state.c           | wherry key        | a file format

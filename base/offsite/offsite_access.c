@@ -82,6 +82,28 @@ int offsite_access_check(const struct offsite_access *access, struct err *err)
     return url.protocol == OFFSITE_SFTP ? check_sftp(access, err) : 0;
 }
 
+static void put_escaped(struct buf *out, const char *text)
+{
+    for (const char *c = str_or_empty(text); *c; c++)
+        buf_printf(out, "%%%02X", (unsigned char)*c);
+}
+
+/* Only restic 0.16.1 and later read the user and password from variables of their own. */
+char *offsite_access_location(const struct offsite_access *access)
+{
+    struct buf location = BUF_INIT;
+    const char *host = strstr(access->url, "://");
+    if (!host || !str_starts(access->url, "rest:") || !is_set(access->access_key_id))
+        return str_copy(access->url);
+    host += strlen("://");
+    buf_append(&location, access->url, (size_t)(host - access->url));
+    put_escaped(&location, access->access_key_id);
+    buf_putc(&location, ':');
+    put_escaped(&location, access->secret_access_key);
+    buf_printf(&location, "@%s", host);
+    return buf_take(&location);
+}
+
 static void wipe(char *text)
 {
     if (text)

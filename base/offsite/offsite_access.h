@@ -19,13 +19,14 @@ enum {
 
 struct offsite_access {
     /* As restic writes it, without secrets: "s3:https://HOST/BUCKET[/PREFIX]",
-     * "sftp:USER@HOST:PATH", "sftp://USER@HOST[:PORT]//PATH" or "/PATH". */
+     * "rest:https://HOST[/PATH]", "sftp:USER@HOST:PATH", "sftp://USER@HOST[:PORT]//PATH" or
+     * "/PATH". */
     char *url;
     char *recovery_key FIELD(.secret = true);
-    char *access_key_id; /* S3 */
+    char *access_key_id; /* of S3; for a REST server, these two are the user and password */
     char *secret_access_key FIELD(.secret = true);
     char *region;
-    char *ca;                            /* PEM of certificates to trust for S3 */
+    char *ca;                            /* PEM of certificates to trust for HTTPS */
     char *ssh_key FIELD(.secret = true); /* SFTP: a private key without a passphrase */
     char *ssh_known_hosts;               /* … and the server's public keys */
 } RECORD(offsite_access);
@@ -34,6 +35,7 @@ enum offsite_protocol {
     OFFSITE_S3,
     OFFSITE_SFTP,
     OFFSITE_DIRECTORY,
+    OFFSITE_REST,
 } WORDS(offsite_protocol);
 
 /* The parts of a URL. */
@@ -52,6 +54,10 @@ int offsite_url_parse(const char *text, struct offsite_url *ret, struct err *err
 /* ERR_INVALID or ERR_TOOBIG unless @access has a valid URL, a recovery key and the credentials that
  * its protocol needs. */
 int offsite_access_check(const struct offsite_access *access, struct err *err);
+
+/* Return the URL of @access, which must be valid, as restic takes it. That of a REST server has the
+ * password in it. The caller wipes and frees it. */
+char *offsite_access_location(const struct offsite_access *access);
 
 /* Overwrite the secrets with zeros, and release the record. */
 void offsite_access_wipe(struct offsite_access *access);

@@ -315,7 +315,11 @@ static int run_jobs(struct cli *cli, const struct run_options *o,
 
 static int run_now(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
-    struct offsite_run_request request = {.names = words, .names_n = (size_t)words_n};
+    const struct run_options *o = options;
+    struct offsite_run_request request = {
+        .names = words, .names_n = (size_t)words_n, .accept_loss = o->accept_loss};
+    if (o->accept_loss && words_n == 0)
+        return err_set(err, ERR_INVALID, "--accept-loss requires the name of a volume or stack");
     return run_jobs(cli, options, &request, err);
 }
 
@@ -330,7 +334,13 @@ const struct command command_backup_now = {
                "backups go on.",
     .examples = "  wherry backup now\n"
                 "  wherry backup now shop && wherry deploy\n",
-    .options = (const struct arg_option[]){RUN_OPTIONS, ARG_END},
+    .options =
+        (const struct arg_option[]){
+            ARG_OPTION(struct run_options, ARG_FLAG, accept_loss, 0, "accept-loss", NULL,
+                       "go on without a disk that was mounted inside a volume"),
+            RUN_OPTIONS,
+            ARG_END,
+        },
     .options_size = sizeof(struct run_options),
     .words_max = -1,
     .json = true,

@@ -41,8 +41,9 @@ struct offsite_set_request {
     struct offsite_number weekly;
     struct offsite_number monthly;
     struct offsite_number limit_bytes;
-    bool replace; /* the target may get another URL or repository */
-    bool force;   /* also if some nodes cannot use it */
+    struct offsite_number host_paths; /* 0 or 1 */
+    bool replace;                     /* the target may get another URL or repository */
+    bool force;                       /* also if some nodes cannot use it */
 } RECORD(offsite_set_request);
 
 struct offsite_set_reply {
@@ -117,6 +118,8 @@ struct offsite_job_info {
     int64_t bytes;
     int64_t added_bytes;
     char *note;
+    int64_t paused_ms;   /* for which its writers were frozen */
+    char *untested;      /* why a drill could not test its database; "": it could */
     char *live_database; /* "postgres", if that run copied one while it was being written */
     char *live_advice;   /* what to add to the Compose file; "": it was added since */
     /* Of the last run, if it failed. */
@@ -129,10 +132,13 @@ struct offsite_target_info {
     char *name;
     char *url; /* only for admins */
     struct offsite_settings settings;
+    char *repository_id;
     bool has_credentials;
     bool damaged;
     struct offsite_damage damage; /* with only the backups that the caller may see */
     char *rescue_of;              /* the target whose rescue target this is; "": none */
+    char **expired; /* for admins: the short IDs that an append-only target need not keep */
+    size_t expired_n;
     int64_t created_ms;
     struct offsite_summary summary;
 } RECORD(offsite_target_info);

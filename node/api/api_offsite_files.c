@@ -2,6 +2,7 @@
 /* offsite.files, offsite.download and offsite.read: the files in a backup. */
 #include "base/base.h"
 #include "base/reason.h"
+#include "base/utf8.h"
 #include "node/api/api.h"
 #include "node/api/restore_call.h"
 #include "node/common/daemon.h"
@@ -51,12 +52,28 @@ static int reply_files(struct listing *l)
     return 0;
 }
 
+/* restic lists U+FFFD in place of each byte that is not UTF-8. */
+static char *name_as_listed(const char *name)
+{
+    struct buf listed = BUF_INIT;
+    while (*name) {
+        const size_t len = utf8_len((const unsigned char *)name);
+        if (len > 0)
+            buf_append(&listed, name, len);
+        else
+            buf_puts(&listed, "\xef\xbf\xbd");
+        name += len > 0 ? len : 1;
+    }
+    return buf_take(&listed);
+}
+
 static int start_download(struct listing *l)
 {
     cleanup_of(backup_download_reply) struct backup_download_reply reply = {0};
     const char *name = last_component(l->entry);
+    cleanup_free char *listed = name_as_listed(name);
     size_t i = 0;
-    while (i < l->entries_n && !str_equal(l->entries[i].name, name))
+    while (i < l->entries_n && !str_equal(l->entries[i].name, listed))
         i++;
     if (i == l->entries_n)
         return err_set(&l->err, ERR_NOTFOUND, "backup %.8s has no %.150s", l->search.found->id,

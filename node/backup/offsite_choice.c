@@ -21,6 +21,28 @@ static void set_none(const struct offsite_choice *choice, const struct restic_sn
                    "no backup of %.90s%s (see 'wherry backup ls')", item, detail);
 }
 
+static int64_t order_of(const struct restic_snapshot *snapshot)
+{
+    const int64_t order_ms = strtoll(restic_snapshot_tag(snapshot, "order"), NULL, 10);
+    return order_ms > 0 ? order_ms : snapshot->time_ms;
+}
+
+bool offsite_is_made_after(const struct restic_snapshot *a, const struct restic_snapshot *b)
+{
+    return order_of(a) >= order_of(b);
+}
+
+/* A cluster has made its own backups after those of the clusters that it was restored from. */
+static bool is_better_choice(const struct offsite_choice *choice, const struct restic_snapshot *s,
+                             const struct restic_snapshot *best)
+{
+    const bool is_own = str_equal(s->cluster, choice->cluster);
+    if (choice->at_ms != 0)
+        return s->time_ms >= best->time_ms;
+    return is_own != str_equal(best->cluster, choice->cluster) ? is_own
+                                                               : offsite_is_made_after(s, best);
+}
+
 const struct restic_snapshot *offsite_choose(const struct offsite_choice *choice,
                                              const struct restic_snapshot *snapshots, size_t n,
                                              struct err *err)
@@ -38,7 +60,7 @@ const struct restic_snapshot *offsite_choose(const struct offsite_choice *choice
         /* Users see times in whole seconds. */
         bool fits = *id ? str_starts(s->id, id)
                         : choice->at_ms == 0 || s->time_ms / 1000 <= choice->at_ms / 1000;
-        if (fits && (!best || s->time_ms >= best->time_ms))
+        if (fits && (!best || is_better_choice(choice, s, best)))
             best = s;
     }
     if (!best)

@@ -14,8 +14,12 @@ struct offsite_choice {
     const char *cluster;                 /* the uuid of the cluster whose snapshots count */
     const char *path;                    /* offsite_path() */
     const char *id;                      /* a snapshot's ID or its start; NULL or "": by time */
-    int64_t at_ms;                       /* the newest one that is not later; 0: the newest */
+    int64_t at_ms;                       /* the newest one that is not later; 0: the last made */
 };
+
+/* True when @a was made after @b, or at the same time. Both are of one item and one cluster. After
+ * a clock was wrong, a backup has the tag "order", which then counts in place of its time. */
+bool offsite_is_made_after(const struct restic_snapshot *a, const struct restic_snapshot *b);
 
 /* The snapshot among @snapshots that @choice means; borrowed. Only those count for which
  * offsite_snapshot_counts() holds. NULL with ERR_NOTFOUND and REASON_NO_SUCH_BACKUP if there is

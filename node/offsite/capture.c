@@ -2,13 +2,21 @@
 #include "node/offsite/capture.h"
 
 #include "base/base.h"
+#include "base/file.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"
 #include "node/offsite/dump.h"
+#include "node/offsite/inner_mounts.h"
+#include "node/offsite/saved_databases.h"
+#include "runtime/container/sleep.h"
 #include "runtime/volume/volume_capture.h"
 #include "store/replication.h"
 
+#include <poll.h>
+
 enum {
+    WAKE_MS = 3000, /* that a sleeper gets to write what its timers have put off */
+    WAKE_STEP_MS = 250,
     NOTED_FREEZE_MS = 1000,
 };
 
@@ -59,12 +67,42 @@ static int check_target(const struct claim *claim, struct err *err)
                           claim->target.name);
 }
 
+static int open_source(const struct claim *claim, struct capture *c, struct err *err)
+{
+    const struct offsite_job *row = &c->job->row;
+    struct offsite_run *run = &c->job->end.run;
+    if (item_source_open(claim->daemon->runtime, &c->source, err) < 0 ||
+        (c->source.path && inner_mounts_read(c->source.path, run, err) < 0))
+        return err->code;
+    const bool is_same_place = row->good.node_id == c->job->item.node_id &&
+                               row->good.index > c->source.volume.created_index;
+    return is_same_place && !row->accept_loss ? inner_mounts_check(row->item, &row->good, run, err)
+                                              : 0;
+}
+
+static int verify_source(const struct capture *c, struct err *err)
+{
+    cleanup_of(offsite_run) struct offsite_run now = {0};
+    if (item_source_verify(&c->source, err) < 0 || inner_mounts_read(c->source.path, &now, err) < 0)
+        return err->code;
+    return inner_mounts_check(c->job->item.item, &c->job->end.run, &now, err);
+}
+
+void capture_wake(struct claim *claim, char *const *sleepers, size_t n)
+{
+    for (int ms = 0; n > 0 && ms < WAKE_MS && !claim->repository->cancel; ms += WAKE_STEP_MS) {
+        for (size_t i = 0; i < n; i++)
+            container_use(claim->daemon->runtime, sleepers[i], &(struct err){0});
+        poll(NULL, 0, WAKE_STEP_MS);
+    }
+}
+
 int capture_inspect(struct claim *claim, struct capture *captures, size_t n, struct err *err)
 {
     int64_t room_bytes = volume_capture_room(claim->dir, claim->reserve_bytes);
     bool disturbs = false;
     for (struct capture *c = captures; c < captures + n; c++) {
-        if (c->err.code != 0 || item_source_open(claim->daemon->runtime, &c->source, &c->err) < 0)
+        if (c->err.code != 0 || open_source(claim, c, &c->err) < 0)
             continue;
         choose_method(claim, c, &room_bytes);
         /* The check takes a good part of a second, so a freeze or dump is risked once. */
@@ -118,7 +156,7 @@ void capture_copy(struct claim *claim, struct capture *captures, size_t n)
         if (c->method == OFFSITE_SNAPSHOT)
             ARRAY_ADD(frozen, frozen_n) = copy;
         else if (volume_capture_copy(&copy, &c->err) == 0)
-            item_source_verify(&c->source, &c->err);
+            verify_source(c, &c->err);
     }
     if (frozen_n > 0)
         volume_capture_frozen(claim->daemon->runtime, frozen, frozen_n, &frozen_ms, &err);
@@ -127,15 +165,22 @@ void capture_copy(struct claim *claim, struct capture *captures, size_t n)
             continue;
         c->err = err;
         c->time_ms = claim_now_ms(claim) - frozen_ms;
+        c->job->end.run.paused_ms = frozen_ms;
         if (frozen_ms >= NOTED_FREEZE_MS)
             c->job->end.run.note =
                 str_printf("its containers were frozen for %" PRId64 " s", frozen_ms / 1000);
         if (err.code == 0)
-            item_source_verify(&c->source, &c->err);
+            verify_source(c, &c->err);
     }
 }
 
-int capture_upload(struct claim *claim, struct capture *c, struct err *err)
+static bool is_read_live(const struct capture *c)
+{
+    return !c->copy && !c->needs_hold;
+}
+
+static int save_snapshot(const struct capture *c, const struct saved_databases *databases,
+                         struct err *err)
 {
     const struct offsite_item *item = &c->job->item;
     cleanup_free char *path = offsite_path(item->kind, item->item);
@@ -154,20 +199,40 @@ int capture_upload(struct claim *claim, struct capture *c, struct err *err)
         tags[n++] = dump;
     if (item->kind == OFFSITE_FILE)
         tags[n++] = version;
-    const struct restic_source sources[] = {{"data", c->copy ? c->copy : c->source.path},
-                                            {"dump", c->dump}};
-    const struct restic_backup backup = {.path = path,
-                                         .tags = tags,
-                                         .sources = sources,
-                                         .sources_n = c->dump ? 2 : 1,
-                                         .time_ms = c->time_ms ? c->time_ms : claim_now_ms(claim),
-                                         .originals = c->copy ? &c->originals : NULL,
-                                         .is_live = c->method == OFFSITE_LIVE ||
-                                                    c->method == OFFSITE_DUMP ||
-                                                    (c->method == OFFSITE_STOP && !c->needs_hold)};
-    if (claim_save(c->job, &backup, err) < 0)
+    struct restic_source sources[3] = {{"data", c->copy ? c->copy : c->source.path}};
+    struct restic_backup backup = {.path = path,
+                                   .tags = tags,
+                                   .sources = sources,
+                                   .sources_n = 1,
+                                   .overrides = databases->overrides,
+                                   .overrides_n = databases->overrides_n,
+                                   .time_ms = c->time_ms,
+                                   .originals = c->copy ? &c->originals : NULL,
+                                   .is_live = is_read_live(c)};
+    if (c->dump)
+        sources[backup.sources_n++] = (struct restic_source){"dump", c->dump};
+    if (databases->list)
+        sources[backup.sources_n++] = (struct restic_source){SQLITE_LIST_ENTRY, databases->list};
+    return claim_save(c->job, &backup, err);
+}
+
+int capture_upload(struct claim *claim, struct capture *c, struct err *err)
+{
+    cleanup_free char *dir = path_for(claim, c, "databases");
+    cleanup_saved_databases struct saved_databases databases = {0};
+    const struct volume_capture files = {.volume = c->job->item.storage,
+                                         .from = c->copy ? c->copy : c->source.path,
+                                         .to = dir,
+                                         .reserve_bytes = claim->reserve_bytes,
+                                         .cancel = &claim->repository->cancel};
+    c->time_ms = c->time_ms ? c->time_ms : claim_now_ms(claim);
+    if (file_remove_tree(dir, err) < 0 || /* of a try that met a stale lock */
+        saved_databases_prepare(claim->daemon->runtime, &files, is_read_live(c), &databases, err) <
+            0 ||
+        save_snapshot(c, &databases, err) < 0 || (!c->copy && verify_source(c, err) < 0))
         return err->code;
-    return c->copy ? 0 : item_source_verify(&c->source, err);
+    saved_databases_report(&databases, &files, c->method == OFFSITE_LIVE, &c->job->end.run);
+    return file_remove_tree(dir, err);
 }
 
 void capture_release(struct capture *capture)

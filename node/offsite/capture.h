@@ -3,7 +3,8 @@
  * capture - the blocking steps of a backup of volumes. save_volumes.c says when each runs.
  *
  * The method of each volume is the first that applies: a reflink snapshot, its service's dump, a
- * stop of its writers, or its live files.
+ * stop of its writers, or its live files. Among live files, copies take the place of SQLite
+ * databases (saved_databases.h).
  */
 #ifndef WHERRY_NODE_OFFSITE_CAPTURE_H
 #define WHERRY_NODE_OFFSITE_CAPTURE_H
@@ -31,6 +32,10 @@ struct capture {
     struct file_stamps originals; /* of the files in @copy */
     char *dump;                   /* the file; NULL: it has none */
 };
+
+/* Wake the frozen containers @sleepers, and give them a few seconds. A program that saves by a
+ * timer, as Redis does, has not saved since it fell asleep. */
+void capture_wake(struct claim *claim, char *const *sleepers, size_t n);
 
 /* Open the sources, and choose their methods. It fails if that would stop a service although the
  * target does not answer. Other failures are in the captures. */

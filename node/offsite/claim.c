@@ -14,9 +14,12 @@
 #include "runtime/volume/volume_capture.h"
 #include "store/level.h"
 
+#include <sys/param.h>
+
 enum {
     WAITING_POLL_MS = 100, /* while the kind waits for tasks */
     POLL_MS = 1000,
+    LOCK_RACES_MAX = 5,
 };
 
 static bool is_mounted(const void *arg, const struct volume *volume)
@@ -114,6 +117,16 @@ void claim_end(struct claim_job *job, const struct err *err)
 
 /* --- work ------------------------------------------------------------------------------------- */
 
+/* The tag that places a backup from @time_ms after the last one, if their times do not; or NULL. */
+static char *order_tag(struct claim_job *job, int64_t time_ms)
+{
+    const int64_t last_ms = MAX(job->row.good.ended_ms, job->row.good.order_ms);
+    if (time_ms > last_ms)
+        return NULL;
+    job->end.run.order_ms = last_ms + 1;
+    return str_printf("order=%" PRId64, job->end.run.order_ms);
+}
+
 int claim_save(struct claim_job *job, const struct restic_backup *backup, struct err *err)
 {
     struct claim *claim = job->claim;
@@ -121,11 +134,14 @@ int claim_save(struct claim_job *job, const struct restic_backup *backup, struct
     struct restic_backup full = *backup;
     struct restic_saved saved = {0};
     cleanup_free char *node = str_printf("node=%s", claim->daemon->name);
+    cleanup_free char *order = order_tag(job, backup->time_ms);
     cleanup_free const char **tags = NULL;
     size_t n = 0;
     for (size_t i = 0; backup->tags && backup->tags[i]; i++)
         ARRAY_ADD(tags, n) = backup->tags[i];
     ARRAY_ADD(tags, n) = node;
+    if (order)
+        ARRAY_ADD(tags, n) = order;
     ARRAY_ADD(tags, n) = NULL;
     full.tags = tags;
     full.cluster = claim->repository->cluster;
@@ -157,6 +173,9 @@ static void do_work(void *arg)
     struct err *err = &claim->result, ignored;
     int rv = file_mkdirs(claim->dir, 0700, err);
     if (rv == 0)
+        rv = claim->work(claim, err);
+    for (int i = 0; i < LOCK_RACES_MAX && rv == ERR_CONFLICT && err->reason == REASON_TARGET_LOCKED;
+         i++)
         rv = claim->work(claim, err);
     if (rv < 0 && err->reason == REASON_TARGET_LOCKED && !claim->unlocked) {
         claim->unlocked = true;

@@ -18,7 +18,7 @@
 
 struct claim;
 
-/* Blocking work. It is called once more if the repository had a stale lock. */
+/* Blocking work. It is called again if the repository had a stale lock, or one that vanished. */
 typedef int (*claim_work_cb)(struct claim *claim, struct err *err);
 
 struct claim_ops {

@@ -171,10 +171,10 @@ static int64_t scheduled_ms(const struct survey *s, const struct offsite_item *i
     const struct offsite_target *target = s->q->target;
     const struct offsite_run *last = job->failures > 0 ? &job->failed : &job->good;
     int64_t due_ms = offsite_due_ms(target, item, past(s, last->started_ms));
+    if (job->failures > 0 && !str_equal(item->schedule, OFFSITE_OFF))
+        return MIN(due_ms, retry_ms(s, job));
     if (due_ms == NEVER)
         return NEVER;
-    if (job->failures > 0)
-        return MIN(due_ms, retry_ms(s, job));
     if (job->good.index < offsite_resave_index(target) || has_first_data(s, item, job))
         return 0;
     if (item->kind == OFFSITE_STATE && s->q->state_changed_ms != 0)

@@ -38,6 +38,8 @@ struct saving {
     int64_t waiting_ms;       /* since when it has waited for a task; 0: it does not */
     struct volume_hold *hold;
     int64_t held_ms;
+    char **sleepers; /* the containers of writers that are frozen */
+    size_t sleepers_n;
 };
 
 /* --- the tasks of a dump's service ------------------------------------------------------------ */
@@ -82,6 +84,7 @@ static const struct agent *find_dump_task(const struct daemon *d, const struct o
 static int do_inspect(struct claim *claim, struct err *err)
 {
     struct saving *s = claim->data;
+    capture_wake(claim, s->sleepers, s->sleepers_n);
     return capture_inspect(claim, s->captures, claim->jobs_n, err);
 }
 
@@ -175,6 +178,14 @@ static void take_result(struct claim *claim, struct saving *s, const struct err 
 
 /* --- stages ----------------------------------------------------------------------------------- */
 
+static void find_sleepers(const struct daemon *d, const struct offsite_item *item, struct saving *s)
+{
+    for (const struct agent *a = reconcile_agents(d->task->reconcile); a; a = a->next)
+        if (sleep_is_resting(a) && !sleep_is_stopped(a) &&
+            volume_hold_applies(a, item->storage, true))
+            LIST_ADD(s->sleepers) = str_copy(a->id);
+}
+
 static void inspect(struct claim *claim)
 {
     struct daemon *d = claim->daemon;
@@ -190,6 +201,8 @@ static void inspect(struct claim *claim)
         if (item_source_read(d, &c->job->item, &c->job->row.good, &c->source, &err) < 0 ||
             due_jobs_check(&query, &c->job->item, &err) < 0)
             end(s, c, &err);
+        else
+            find_sleepers(d, &c->job->item, s);
     }
     if (claim_is_canceled(claim, &err))
         end_all(claim, &err);
@@ -366,6 +379,9 @@ static void release(struct claim *claim)
     volume_hold_release(s->hold);
     for (size_t i = 0; i < claim->jobs_n; i++)
         capture_release(&s->captures[i]);
+    for (size_t i = 0; i < s->sleepers_n; i++)
+        free(s->sleepers[i]);
+    free(s->sleepers);
     free(s->captures);
     free(s);
 }

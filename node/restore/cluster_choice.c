@@ -121,6 +121,9 @@ const struct restic_snapshot *cluster_choice_state(const struct cluster_choice *
             newest = s;
             first_ms = life_of(c, s->cluster).first_ms;
         }
+        if (c->at_ms == 0 && str_equal(s->cluster, newest->cluster) &&
+            !offsite_is_made_after(newest, s))
+            newest = s;
         if (str_equal(s->cluster, newest->cluster) || str_equal(s->cluster, checked))
             continue;
         checked = s->cluster;

@@ -41,6 +41,7 @@ static void copy_runs(const struct offsite_job *job, struct offsite_job_info *in
     info->bytes = good->bytes;
     info->added_bytes = good->added_bytes;
     info->note = str_copy(good->note);
+    info->paused_ms = good->paused_ms;
     info->error = str_copy(job->failed.error);
     info->reason = str_copy(job->failed.reason);
     info->failures = job->failures;
@@ -139,9 +140,10 @@ static struct offsite_job_info describe(const struct reporting *r, const struct 
     info.due_ms = due_ms == INT64_MAX ? 0 : due_ms;
     info.running = job.running.index != 0 && !info.blocked;
     info.state = state_of(r, item, &job, &info);
-    if (info.state != BACKUP_OFF && info.method == OFFSITE_LIVE && *str_or_empty(item->database) &&
-        item->writers_n > 0) {
-        info.live_database = str_copy(item->database);
+    const char *database = *str_or_empty(item->database) ? item->database : job.good.live_database;
+    if (info.state != BACKUP_OFF && info.method == OFFSITE_LIVE && *str_or_empty(database) &&
+        item->writers_n > 0 && info.files > 0) {
+        info.live_database = str_copy(database);
         if (!item->stop && !*str_or_empty(item->dump_service))
             info.live_advice = offsite_advice(r->store, item);
     }

@@ -8,7 +8,7 @@
  * Every snapshot has one directory, whose path says what was backed up:
  *
  *     /state            cluster.backup, cluster.key
- *     /volumes/NAME     data/, and dump if there is one
+ *     /volumes/NAME     data/, and perhaps dump and sqlite, which lists its SQLite databases
  *     /files/NAME       data
  *     /images/HEX       image/, in the OCI image layout
  *
@@ -19,7 +19,8 @@
  * Errors have a reason where restic tells one: TARGET_UNREACHABLE, TARGET_DENIED, TARGET_FULL,
  * TARGET_LOCKED, NO_REPOSITORY, WRONG_RECOVERY_KEY, BACKUP_DAMAGED or RESTIC_MISSING. Their
  * messages say what to do, and contain no secret. A call that makes no progress ends with
- * ERR_TIMEOUT and TARGET_UNREACHABLE.
+ * ERR_TIMEOUT and TARGET_UNREACHABLE. After ERR_CONFLICT with TARGET_LOCKED, it can be repeated at
+ * once.
  *
  * Blocking; any thread.
  */
@@ -71,14 +72,22 @@ struct restic_source {
     const char *path; /* a directory or file on this machine */
 };
 
+/* A file of a source that is not saved as it is. That ends if the file is replaced meanwhile. */
+struct restic_override {
+    char *entry; /* "data/app.db" */
+    int fd;      /* the file that is saved in its place; -1: it is left out */
+};
+
 struct restic_backup {
     const char *path;        /* of the snapshot's directory */
     const char *cluster;     /* the snapshot's host name */
     const char *const *tags; /* NULL-terminated, without commas; may be NULL */
     const struct restic_source *sources;
     size_t sources_n;
+    const struct restic_override *overrides;
+    size_t overrides_n;
     int64_t time_ms; /* the moment that the files are from */
-    /* If the only source is a copy: the stamps of its original, which may spare reading unchanged
+    /* If the data is a copy: the stamps of its original, which may spare reading unchanged
      * files. With NULL, a file counts as unchanged only if it has kept its inode and change time.
      */
     const struct file_stamps *originals;

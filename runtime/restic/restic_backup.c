@@ -164,6 +164,19 @@ static void add_arguments(struct restic_run *run, const struct restic_backup *ba
     restic_run_add(run, "%s", backup->path);
 }
 
+static void add_overrides(struct restic_run *run, const struct restic_backup *backup)
+{
+    for (size_t i = 0; i < backup->overrides_n; i++) {
+        const struct restic_override *override = &backup->overrides[i];
+        cleanup_free char *path = str_printf("%s/%s", backup->path, override->entry);
+        cleanup_free char *pattern = restic_layout_pattern(path);
+        if (override->fd < 0)
+            restic_run_add(run, "--exclude=%s", pattern);
+        else
+            restic_sandbox_cover(&run->box, override->fd, path);
+    }
+}
+
 static int save(const struct restic *r, struct saving *s, const char *marker_path,
                 const char *marker, struct err *err)
 {
@@ -177,6 +190,7 @@ static int save(const struct restic *r, struct saving *s, const char *marker_pat
         cleanup_free char *path = str_printf("%s/%s", backup->path, backup->sources[i].name);
         restic_sandbox_mount(&run.box, backup->sources[i].path, path, RESTIC_MOUNT_READ);
     }
+    add_overrides(&run, backup);
     /* Not CAP_DAC_READ_SEARCH: that opens any file of a source's file system by its handle. */
     run.box.capabilities = 1U << CAP_DAC_OVERRIDE;
     run.on_output = on_summary;

@@ -107,6 +107,8 @@ static const struct {
                                   NULL},
     [RESTIC_FAULT_DENIED] = {ERR_DENIED, REASON_TARGET_DENIED,
                              "denied access; check the credentials and their permissions", NULL},
+    [RESTIC_FAULT_LOCK_GONE] = {ERR_CONFLICT, REASON_TARGET_LOCKED,
+                                "lists a lock that cannot be read", NULL},
     [RESTIC_FAULT_HOST_KEY] =
         {ERR_DENIED, REASON_TARGET_DENIED, "has an unknown SSH host key",
          "if it was changed on purpose, set the target again with --known-hosts"},
@@ -163,6 +165,8 @@ void restic_errors_add(struct restic_errors *errors, const char *line)
         errors->retry_ms = parse_wait_ms(retry + strlen(retry_mark)) + 1;
         if (fault == RESTIC_FAULT_DAMAGED && str_starts(line, "Load(<data/"))
             errors->retry_ms = INT64_MAX; /* 0.14 waits a minute for each missing pack */
+        if (!fault && str_starts(line, "Load(<lock/"))
+            fault = RESTIC_FAULT_LOCK_GONE; /* 0.14 would wait a minute for it to come back */
         errors->retried = fault ? fault : RESTIC_FAULT_UNREACHABLE;
         keep_detail(errors->retried_detail, sizeof(errors->retried_detail),
                     cause ? cause + 2 : line);

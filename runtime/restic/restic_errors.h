@@ -25,6 +25,7 @@ enum restic_fault {
     RESTIC_FAULT_LOCKED,
     RESTIC_FAULT_UNREACHABLE,
     RESTIC_FAULT_DENIED,
+    RESTIC_FAULT_LOCK_GONE, /* another restic removed its lock after this one had listed it */
     RESTIC_FAULT_HOST_KEY,
     RESTIC_FAULT_CERTIFICATE,
     RESTIC_FAULT_CLOCK,

@@ -41,3 +41,14 @@ int restic_layout_no_entry(const char *entry, struct err *err)
     entry += str_starts(entry, "data/") ? strlen("data/") : 0;
     return err_set(err, ERR_NOTFOUND, "no such file in the backup: %.180s", entry);
 }
+
+char *restic_layout_pattern(const char *path)
+{
+    struct buf pattern = BUF_INIT;
+    for (const char *c = path; *c; c++) {
+        if (strchr("\\[]*?", *c))
+            buf_putc(&pattern, '\\');
+        buf_putc(&pattern, *c);
+    }
+    return buf_take(&pattern);
+}

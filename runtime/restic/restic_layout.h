@@ -23,4 +23,7 @@ char *restic_layout_path(const struct restic_snapshot *snapshot, const char *ent
 /* Set @err to ERR_NOTFOUND for a missing @entry, and return that. */
 int restic_layout_no_entry(const char *entry, struct err *err);
 
+/* Return the pattern for --include or --exclude that matches only @path, as a new string. */
+char *restic_layout_pattern(const char *path);
+
 #endif

@@ -15,17 +15,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static char *escape_pattern(const char *path)
-{
-    struct buf pattern = BUF_INIT;
-    for (const char *c = path; *c; c++) {
-        if (strchr("\\[]*?", *c))
-            buf_putc(&pattern, '\\');
-        buf_putc(&pattern, *c);
-    }
-    return buf_take(&pattern);
-}
-
 static bool on_output(void *arg, const char *line)
 {
     (void)arg;
@@ -36,7 +25,7 @@ static bool on_output(void *arg, const char *line)
 static int fetch(const struct restic *r, const char *id, const char *path, const char *part,
                  struct err *err)
 {
-    cleanup_free char *pattern = escape_pattern(path);
+    cleanup_free char *pattern = restic_layout_pattern(path);
     cleanup_restic_run struct restic_run run;
     restic_run_init(&run, r, RESTIC_READS | RESTIC_COPIES, "restore", id, "--json", "--verify",
                     "--target=/restore", "--include", pattern, NULL);

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>
+#include <linux/openat2.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
@@ -29,6 +30,7 @@ enum {
 struct restic_mount {
     int fd; /* a detached copy of its source */
     char *path;
+    bool is_cover;
 };
 
 static const char *const libraries[] = {"/lib", "/lib64", "/usr/lib", "/usr/lib64"};
@@ -45,12 +47,14 @@ static void fail(struct restic_sandbox *box, const char *verb, const char *path)
         err_errno(&box->failure, errno, "%s %s for restic", verb, path);
 }
 
-static void make_parents(const struct restic_sandbox *box, const char *path)
+static void make_parents(struct restic_sandbox *box, const char *path)
 {
     cleanup_free char *copy = str_copy(path + 1);
     for (char *slash = copy; (slash = strchr(slash, '/')); *slash++ = '/') {
         *slash = '\0';
-        mkdirat(box->root_fd, copy, 0700);
+        /* An unprivileged program must get through, whatever the umask is. */
+        if (mkdirat(box->root_fd, copy, 0700) == 0 && fchmodat(box->root_fd, copy, 0711, 0) < 0)
+            fail(box, "create", path);
     }
 }
 
@@ -63,8 +67,8 @@ void restic_sandbox_write(struct restic_sandbox *box, const char *path, const ch
         fail(box, "write", path);
 }
 
-void restic_sandbox_mount(struct restic_sandbox *box, const char *source, const char *path,
-                          enum restic_mount_mode mode)
+/* Returns a detached mount, or -1 with errno set. */
+static int clone_mount(int dir_fd, const char *source, enum restic_mount_mode mode)
 {
     static const uint64_t restrictions[] = {
         [RESTIC_MOUNT_READ] = MOUNT_ATTR_RDONLY | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC,
@@ -74,11 +78,29 @@ void restic_sandbox_mount(struct restic_sandbox *box, const char *source, const 
     };
     struct mount_attr attr = {.attr_set = restrictions[mode] | MOUNT_ATTR_NOSUID,
                               .propagation = MS_PRIVATE};
-    struct stat st;
+    const unsigned flags = OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE;
     cleanup_close int fd =
-        open_tree(AT_FDCWD, source, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE);
-    if (fd < 0 || fstat(fd, &st) < 0 ||
-        mount_setattr(fd, "", AT_EMPTY_PATH | AT_RECURSIVE, &attr, sizeof(attr)) < 0) {
+        open_tree(dir_fd, source, dir_fd == AT_FDCWD ? flags : flags | AT_EMPTY_PATH);
+    if (fd < 0 || mount_setattr(fd, "", AT_EMPTY_PATH | AT_RECURSIVE, &attr, sizeof(attr)) < 0)
+        return -1;
+    return steal_fd(&fd);
+}
+
+void restic_sandbox_cover(struct restic_sandbox *box, int fd, const char *path)
+{
+    const int mount_fd = clone_mount(fd, "", RESTIC_MOUNT_READ);
+    if (mount_fd < 0)
+        fail(box, "mount", path);
+    else
+        LIST_ADD(box->mounts) = (struct restic_mount){mount_fd, str_copy(path + 1), true};
+}
+
+void restic_sandbox_mount(struct restic_sandbox *box, const char *source, const char *path,
+                          enum restic_mount_mode mode)
+{
+    struct stat st;
+    cleanup_close int fd = clone_mount(AT_FDCWD, source, mode);
+    if (fd < 0 || fstat(fd, &st) < 0) {
         fail(box, "mount", source);
         return;
     }
@@ -87,7 +109,7 @@ void restic_sandbox_mount(struct restic_sandbox *box, const char *source, const 
         restic_sandbox_write(box, path, "");
     else if (mkdirat(box->root_fd, path + 1, 0700) < 0)
         fail(box, "create", path);
-    LIST_ADD(box->mounts) = (struct restic_mount){steal_fd(&fd), str_copy(path + 1)};
+    LIST_ADD(box->mounts) = (struct restic_mount){steal_fd(&fd), str_copy(path + 1), false};
 }
 
 void restic_sandbox_use_resolver(struct restic_sandbox *box, const char *address)
@@ -179,6 +201,17 @@ static int make_read_only(int mount_fd)
     }
 }
 
+static void attach_mount(const struct restic_mount *m)
+{
+    const struct open_how how = {.flags = O_PATH, .resolve = RESOLVE_NO_SYMLINKS};
+    const int at = (int)syscall(SYS_openat2, AT_FDCWD, m->path, &how, sizeof(how));
+    if (at < 0 && m->is_cover && (errno == ENOENT || errno == ENOTDIR || errno == ELOOP))
+        return;
+    must(at, m->path);
+    must(move_mount(m->fd, "", at, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH), m->path);
+    close(at);
+}
+
 static void change_root(const struct restic_sandbox *box)
 {
     must(mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL), "make mounts private");
@@ -187,9 +220,7 @@ static void change_root(const struct restic_sandbox *box)
          "mount the root");
     must(fchdir(box->root_fd), "enter the root");
     for (size_t i = 0; i < box->mounts_n; i++)
-        must(move_mount(box->mounts[i].fd, "", AT_FDCWD, box->mounts[i].path,
-                        MOVE_MOUNT_F_EMPTY_PATH),
-             box->mounts[i].path);
+        attach_mount(&box->mounts[i]);
     must(make_read_only(box->root_fd), "make the root read-only");
     must(syscall(SYS_pivot_root, ".", "."), "pivot_root");
     must(umount2(".", MNT_DETACH), "unmount the old root");
@@ -208,6 +239,14 @@ static void drop_capabilities(uint64_t keep)
         if (!(keep >> cap & 1))
             must(prctl(PR_CAPBSET_DROP, cap, 0, 0, 0), "drop capabilities");
     must(prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0), "no_new_privs");
+}
+
+static void become_nobody(void)
+{
+    const uid_t id = RESTIC_SANDBOX_NOBODY;
+    must(syscall(SYS_setgroups, 0, NULL), "setgroups");
+    must(syscall(SYS_setresgid, id, id, id), "setresgid");
+    must(syscall(SYS_setresuid, id, id, id), "setresuid");
 }
 
 /* The daemon's descriptors are closed first: a starved child would keep its sockets and locks. */
@@ -248,6 +287,8 @@ _Noreturn static void confine_and_exec(const struct restic_sandbox *box, const c
     change_root(box);
     lower_priority(group_fds, groups_n);
     drop_capabilities(box->capabilities);
+    if (box->unprivileged)
+        become_nobody();
     must(prctl(PR_SET_PDEATHSIG, SIGKILL), "prctl");
     if (poll(&reader, 1, 0) > 0) /* the parent died before that */
         _exit(RESTIC_SANDBOX_FAILED);
@@ -278,7 +319,8 @@ static size_t open_group(const struct runtime *rt, int ret_fds[CGROUP_MOUNTS_MAX
 pid_t restic_sandbox_start(struct restic_sandbox *box, const struct runtime *rt, const char *host,
                            char *const *argv, const int stdio[3], struct err *err)
 {
-    const long namespaces = CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWIPC | CLONE_NEWUTS;
+    const long namespaces = CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWIPC | CLONE_NEWUTS |
+                            (box->unprivileged ? CLONE_NEWNET : 0);
     int group_fds[CGROUP_MOUNTS_MAX];
     if (box->failure.code < 0)
         return err_set_from(err, &box->failure, box->failure.code, "%s", box->failure.msg);

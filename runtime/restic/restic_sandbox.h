@@ -22,6 +22,7 @@ struct runtime;
 
 enum {
     RESTIC_SANDBOX_FAILED = 125, /* the exit status when it cannot be entered */
+    RESTIC_SANDBOX_NOBODY = 65534,
 };
 
 enum restic_mount_mode {
@@ -33,6 +34,7 @@ enum restic_mount_mode {
 
 struct restic_sandbox {
     uint64_t capabilities; /* bits to keep */
+    bool unprivileged;     /* it runs as RESTIC_SANDBOX_NOBODY, and has no network */
     int root_fd;
     struct restic_mount *mounts;
     size_t mounts_n;
@@ -57,6 +59,10 @@ void restic_sandbox_use_resolver(struct restic_sandbox *box, const char *address
  */
 void restic_sandbox_mount(struct restic_sandbox *box, const char *source, const char *path,
                           enum restic_mount_mode mode);
+
+/* Show the open file @fd read-only in place of the file at @path, which is inside an earlier mount.
+ * Nothing happens if that file is gone by the start, or if its path has a link in it. */
+void restic_sandbox_cover(struct restic_sandbox *box, int fd, const char *path);
 
 /* Set an environment variable, unless @value is NULL or empty. */
 void restic_sandbox_setenv(struct restic_sandbox *box, const char *name, const char *value);

@@ -70,15 +70,19 @@ struct copy {
     struct tree_guard guard;
 };
 
-/* Even a reflink takes space for what another file system has mounted inside the volume. */
-static int check_progress(const void *arg, bool writes, struct err *err)
+int volume_capture_check(const struct volume_capture *capture, bool writes, struct err *err)
 {
-    const struct volume_capture *capture = arg;
     if (*capture->cancel)
         return err_set(err, ERR_CANCELED, "canceled");
     if (writes && volume_capture_room(capture->to, capture->reserve_bytes) < 0)
         return err_set(err, ERR_NOSPACE, "the copy would fill this node's disk: free some space");
     return 0;
+}
+
+/* Even a reflink takes space for what another file system has mounted inside the volume. */
+static int check_progress(const void *capture, bool writes, struct err *err)
+{
+    return volume_capture_check(capture, writes, err);
 }
 
 static int copy_open(const struct volume_capture *capture, struct copy *ret, struct err *err)
@@ -134,34 +138,27 @@ static bool is_in(const char *path, const char *dir)
     return str_starts(path, dir) && (path[strlen(dir)] == '\0' || path[strlen(dir)] == '/');
 }
 
-/* A volume that binds a directory is mounted by its own path, and others may mount that directory.
- */
+/* A volume that binds a directory is mounted by its own path, and others may mount that directory
+ * or one around it. */
 static bool can_write(const struct runtime *rt, const struct container_spec *spec,
-                      const struct copies *copies)
+                      const struct volume_capture *captures, size_t n)
 {
-    for (size_t i = 0; i < copies->n; i++) {
-        const struct volume_capture *capture = copies->list[i].capture;
-        cleanup_free char *own = volume_folder(rt, capture->volume);
+    for (size_t i = 0; i < n; i++) {
+        const char *from = captures[i].from;
+        cleanup_free char *own = volume_folder(rt, captures[i].volume);
         for (size_t k = 0; k < spec->mounts_n; k++) {
             const char *source = spec->mounts[k].source;
-            if (!spec->mounts[k].read_only && (is_in(source, own) || is_in(source, capture->from)))
+            if (!spec->mounts[k].read_only &&
+                (is_in(source, own) || is_in(source, from) || is_in(from, source)))
                 return true;
         }
     }
     return false;
 }
 
-static int copy_rest(void *arg, struct err *err)
-{
-    const struct copies *copies = arg;
-    for (struct copy *c = copies->list; c && c < copies->list + copies->n; c++)
-        if (copy_finish(c, &c->ahead, err) < 0)
-            return err_wrap(err, "snapshot of volume %.100s", c->capture->volume);
-    return 0;
-}
-
-static int copy_frozen(struct runtime *rt, struct copies *copies, int64_t *ret_frozen_ms,
-                       struct err *err)
+int volume_capture_while_frozen(struct runtime *rt, const struct volume_capture *captures, size_t n,
+                                int (*copy)(void *arg, struct err *err), void *arg,
+                                int64_t *ret_frozen_ms, struct err *err)
 {
     cleanup_free char **writers = NULL;
     size_t writers_n = 0;
@@ -174,13 +171,21 @@ static int copy_frozen(struct runtime *rt, struct copies *copies, int64_t *ret_f
         struct err why;
         int loaded = container_record_load(rt, *id, &record, &why);
         /* One whose record is unreadable may be a writer. */
-        if (loaded == 0 ? can_write(rt, &record.spec, copies) : loaded != ERR_NOTFOUND)
+        if (loaded == 0 ? can_write(rt, &record.spec, captures, n) : loaded != ERR_NOTFOUND)
             ARRAY_ADD(writers, writers_n) = *id;
     }
-    rv =
-        volume_snapshot_while_frozen(rt, writers, writers_n, copy_rest, copies, ret_frozen_ms, err);
+    rv = volume_snapshot_while_frozen(rt, writers, writers_n, copy, arg, ret_frozen_ms, err);
     image_strings_free(ids);
     return rv;
+}
+
+static int copy_rest(void *arg, struct err *err)
+{
+    const struct copies *copies = arg;
+    for (struct copy *c = copies->list; c && c < copies->list + copies->n; c++)
+        if (copy_finish(c, &c->ahead, err) < 0)
+            return err_wrap(err, "snapshot of volume %.100s", c->capture->volume);
+    return 0;
 }
 
 int volume_capture_frozen(struct runtime *rt, const struct volume_capture *captures, size_t n,
@@ -195,7 +200,7 @@ int volume_capture_frozen(struct runtime *rt, const struct volume_capture *captu
             tree_copy_ahead(copy->from, copy->to, &copy->guard, &copy->ahead);
     }
     if (rv == 0)
-        rv = copy_frozen(rt, &copies, ret_frozen_ms, err);
+        rv = volume_capture_while_frozen(rt, captures, n, copy_rest, &copies, ret_frozen_ms, err);
     for (size_t i = 0; i < copies.n; i++)
         copy_close(&copies.list[i]);
     free(copies.list);

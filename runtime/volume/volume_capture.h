@@ -39,6 +39,15 @@ struct volume_capture {
     struct file_stamps *ret_stamps; /* gets those of @from as it was copied; may be NULL */
 };
 
+/* Fail if @capture is canceled, or if it @writes although the disk has no more room for it. */
+int volume_capture_check(const struct volume_capture *capture, bool writes, struct err *err);
+
+/* Call @copy while the containers that can write to @captures are frozen, which they are for
+ * *@ret_frozen_ms. Returns its result, or the error of freezing them. */
+int volume_capture_while_frozen(struct runtime *rt, const struct volume_capture *captures, size_t n,
+                                int (*copy)(void *arg, struct err *err), void *arg,
+                                int64_t *ret_frozen_ms, struct err *err);
+
 /* Copy one volume that nothing writes to. */
 int volume_capture_copy(const struct volume_capture *capture, struct err *err);
 

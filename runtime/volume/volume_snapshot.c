@@ -12,6 +12,7 @@
 #include "runtime/container/container.h"
 #include "runtime/container/freeze.h"
 #include "runtime/volume/identity.h"
+#include "runtime/volume/thaw_guard.h"
 #include "runtime/volume/volume.h"
 
 #include <dirent.h>
@@ -119,7 +120,7 @@ static void thaw(struct runtime *rt, char *ids)
 /* Freeze what runs of @users and is not paused already; their ids to @frozen, which thaw() takes.
  */
 static int freeze(struct runtime *rt, char *const *users, size_t n, struct buf *frozen,
-                  struct err *err)
+                  struct thaw_guard *guard, struct err *err)
 {
     cleanup_free char *path = frozen_file(rt);
     cleanup_buf struct buf running = BUF_INIT;
@@ -132,6 +133,8 @@ static int freeze(struct runtime *rt, char *const *users, size_t n, struct buf *
     }
     if (running.len == 0)
         return 0;
+    if (thaw_guard_start(rt, running.data, path, guard, err) < 0)
+        return err->code;
     int rv = file_write_fast(path, running.data, running.len, 0600, err);
     buf_append(frozen, running.data, running.len);
     buf_putc(frozen, '\0');
@@ -162,15 +165,17 @@ int volume_snapshot_while_frozen(struct runtime *rt, char *const *ids, size_t n,
 {
     static pthread_mutex_t one = PTHREAD_MUTEX_INITIALIZER; /* freezes at a time */
     cleanup_buf struct buf frozen = BUF_INIT;
-    int64_t since = clock_boot_ms();
+    struct thaw_guard guard = {0};
     check(pthread_mutex_lock(&one) == 0);
-    int rv = freeze(rt, ids, n, &frozen, err);
+    int64_t since = clock_boot_ms();
+    int rv = freeze(rt, ids, n, &frozen, &guard, err);
     if (rv == 0)
         rv = copy(arg, err);
     if (frozen.len > 0)
         thaw(rt, frozen.data);
     check(pthread_mutex_unlock(&one) == 0);
     *ret_frozen_ms = frozen.len > 0 ? clock_boot_ms() - since : 0;
+    thaw_guard_stop(&guard);
     return rv;
 }
 

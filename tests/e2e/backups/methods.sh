@@ -53,6 +53,16 @@ saves_hidden_change() { # saves_hidden_change VOLUME
     equal "$(saved "$1" data/same)" new
 }
 test_case "a copy's file that changes but keeps its size and time is saved again" saves_hidden_change app_cache
+
+gets_odd_name() {
+    echo latin >"$volumes/app_files/"$'caf\xe9' && w 1 backup now app_files && prints latin w 1 backup get app_files $'caf\xe9' -o -
+}
+mkdir "$volumes/app_files/photos" && mount -t tmpfs disk "$volumes/app_files/photos" || exit 1
+test_case "a file whose name is not UTF-8 can be downloaded" gets_odd_name
+umount "$volumes/app_files/photos"
+test_case "a disk that is missing inside a volume fails its backup" says "photos is no longer mounted" w 1 backup now app_files
+test_case "--accept-loss goes on without it" w 1 backup now --accept-loss app_files
+
 snapshots() { find "$(offsite_dir $kind)/snapshots" -type f | wc -l; }
 before=$(snapshots)
 

@@ -46,4 +46,19 @@ done
 w 1 deploy -f "$(sed /healthcheck/d "$LAB_RUN/projects/shop/compose.yaml" | compose bare)" shop --adopt >/dev/null 2>&1
 test_case "without a health check, a stopped one takes its first query too" eval 'task_of shop.db ".health == \"none\"" && sleeps shop.db && sql "SELECT 1"'
 test_case "the database has no problem" eval 'w 1 ls shop.db --json | jq -e ".[0].condition == \"running\""'
+
+redis_saves_first() {
+    load redis 1 && w 1 deploy -f "$(compose cache <<END
+services:
+  redis:
+    image: demo/redis:1
+    entrypoint: [redis-server, --dir, /data, --save, "20", "1"]
+    volumes: [data:/data]
+    x-wherry: {sleep: {after: 1s, mode: freeze}}
+volumes: {data: {}}
+END
+    )" 2>&1 | grep 'has a redis database' && w 1 exec cache.redis redis-cli set key unsaved && sleeps cache.redis && sleep 21 &&
+        w 1 backup now -q cache_data && w 1 backup get cache_data dump.rdb -o - | grep -a unsaved
+}
+test_case "a frozen Redis does its overdue save before its backup" redis_saves_first
 finish

@@ -21,3 +21,40 @@ STAGED_RUN(a_slot_that_started_empty_is_backed_up_once_that_is_accepted)
     succeeds(asked, "volume recover --dismiss app.db");
     succeeds(asked, "backup now");
 }
+
+static void deploy_with_target(const char *keys)
+{
+    form_cluster_of(1);
+    compose("app",
+            "{services: {db: {image: db, environment: {SERVICE: "
+            "shop.db}, volumes: ['data:/named'], %s}},"
+            " volumes: {data: {}}}",
+            keys);
+    succeeds(N1, "deploy -f app/compose.yaml");
+    succeeds(N1, "backup target set /server/backups --key-out /server/key --schedule off");
+    pass_time(5000);
+}
+
+STAGED_RUN(the_latest_backup_is_the_last_one_although_a_clock_was_ahead)
+{
+    deploy_with_target("");
+    world->machines[N1].skew_ms = 30LL * 24 * 3600000;
+    pass_time(5000);
+    succeeds(N1, "backup now app_data");
+    world->machines[N1].skew_ms = 0;
+    for (int i = 0; i < 2; i++) {
+        pass_time(5000);
+        const char *said = strstr(succeeds(N1, "backup now app_data"), " as ");
+        cleanup_free char *id = str_printf("%.8s", said ? said + strlen(" as ") : "none");
+        expect(lines(succeeds(N1, "volume restore app_data --at latest --json"), "%s", id));
+    }
+}
+
+STAGED_RUN(a_failed_backup_is_retried_without_a_schedule)
+{
+    deploy_with_target("");
+    world->target_away = true;
+    exits(1, N1, "backup now app_data");
+    world->target_away = false;
+    within(30, lines(succeeds(N1, "backup ls"), "^app_data .* ok$"));
+}

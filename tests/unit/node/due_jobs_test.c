@@ -86,7 +86,7 @@ static void a_request_comes_first_and_needs_no_schedule(void **state)
     set_schedule(w, OFFSITE_OFF);
     assert_string_equal(due(w, 2), "volume/app_c");
     run_job(w, 2, OFFSITE_VOLUME, "app_c", "no luck");
-    assert_string_equal(due(w, 2), "never");
+    assert_string_equal(due(w, 2), "+10000");
     request(w, (struct offsite_job_key){OFFSITE_VOLUME, "removed"});
     assert_string_equal(due(w, 1), "volume/removed");
 }

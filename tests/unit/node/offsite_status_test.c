@@ -64,7 +64,7 @@ static void run_job(enum offsite_kind kind, char *item, struct offsite_run run)
 static void save(char *volume, enum offsite_method method)
 {
     run_job(*volume ? OFFSITE_VOLUME : OFFSITE_STATE, volume,
-            (struct offsite_run){.snapshot = "5a", .method = method, .bytes = 100});
+            (struct offsite_run){.snapshot = "5a", .method = method, .files = 1, .bytes = 100});
 }
 
 static void fail_job(enum offsite_kind kind, char *item, char *reason)
@@ -310,6 +310,15 @@ static void a_database_that_was_copied_live_is_reported_until_it_is_dumped(void 
     assert_findings(0, "");
 }
 
+static void an_empty_volume_is_no_live_database(void **state)
+{
+    (void)state;
+    DEPLOY("app", POSTGRES());
+    run_job(OFFSITE_VOLUME, "app_a",
+            (struct offsite_run){.snapshot = "ab", .method = OFFSITE_LIVE});
+    assert_findings(0, "");
+}
+
 static void the_summary_has_the_oldest_good_backup_and_counts_the_missing(void **state)
 {
     cleanup_of(offsite_list_reply) struct offsite_list_reply report = {0};
@@ -535,6 +544,7 @@ int main(void)
         TEST(a_restore_is_reported_while_it_fails_or_is_stuck_but_not_once_canceled),
         TEST(a_limited_token_sees_and_requests_only_the_backups_of_its_stacks),
         TEST(a_plan_warns_of_a_live_database_unless_it_has_a_snapshot_or_dump),
+        TEST(an_empty_volume_is_no_live_database),
         TEST(a_plan_names_what_is_not_backed_up_or_cannot_be_restored),
         TEST(every_advised_dump_can_be_loaded_and_shows_no_password),
         TEST(the_state_refuses_an_invalid_backup_setting),

@@ -122,6 +122,18 @@ static void test_retries_end_when_they_wait_long_or_cannot_succeed(void **state)
     assert_int_equal(reason_of(&errors), REASON_TARGET_FULL);
 }
 
+static void test_a_lock_that_vanishes_ends_the_run_for_another_try(void **state)
+{
+    struct restic_errors errors = {0};
+    struct err err;
+    (void)state;
+    restic_errors_add(&errors, "Load(<lock/1a>, 0, 0) returned error, retrying after 552ms: open "
+                               "/repository/locks/1a: no such file or directory");
+    assert_true(restic_errors_are_final(&errors, 8000));
+    assert_int_equal(restic_errors_explain(&errors, "/mnt", &err), ERR_CONFLICT);
+    assert_int_equal(err.reason, REASON_TARGET_LOCKED);
+}
+
 static void test_a_long_message_keeps_its_cause(void **state)
 {
     cleanup_free char *url = str_printf("/%0*d", 500, 0);
@@ -214,6 +226,7 @@ int main(void)
         cmocka_unit_test(test_a_retry_does_not_hide_damage),
         cmocka_unit_test(test_retries_end_when_they_wait_long_or_cannot_succeed),
         cmocka_unit_test(test_a_long_message_keeps_its_cause),
+        cmocka_unit_test(test_a_lock_that_vanishes_ends_the_run_for_another_try),
         cmocka_unit_test(test_a_cache_is_not_dropped_while_it_is_being_created),
         cmocka_unit_test(test_a_cache_goes_when_it_is_too_large_or_unwanted_but_not_while_in_use),
     };

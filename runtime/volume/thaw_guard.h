@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * thaw_guard - a process that thaws containers if the daemon dies while it has them frozen.
+ *
+ * Blocking; any thread.
+ */
+#ifndef WHERRY_RUNTIME_VOLUME_THAW_GUARD_H
+#define WHERRY_RUNTIME_VOLUME_THAW_GUARD_H
+
+#include <sys/types.h>
+
+struct err;
+struct runtime;
+
+struct thaw_guard {
+    pid_t pid; /* 0: there is none */
+    int fd;
+};
+
+/* Guard the containers @ids, one a line. After thawing them, the guard deletes the file @note. */
+int thaw_guard_start(const struct runtime *rt, const char *ids, const char *note,
+                     struct thaw_guard *ret, struct err *err);
+
+/* End the guard without thawing anything. A zeroed one is fine. */
+void thaw_guard_stop(struct thaw_guard *guard);
+
+#endif
