@@ -217,12 +217,26 @@ static int wait_for_jobs(struct waiting *w, int64_t timeout_ms, struct err *err)
 
 /* --- the result ------------------------------------------------------------------------------- */
 
-static void put_outcome(const struct offsite_job_info *info, struct buf *out)
+static bool is_all_verified(const struct waiting *w, const char *target)
+{
+    for (const struct awaited *job = w->jobs; job < w->jobs + w->jobs_n; job++)
+        if (str_equal(job->info.target, target) &&
+            (!job->ended || *str_or_empty(job->info.error) || *str_or_empty(job->info.untested)))
+            return false;
+    return true;
+}
+
+static void put_outcome(const struct waiting *w, const struct offsite_job_info *info,
+                        struct buf *out)
 {
     char size[UNITS_TEXT], added[UNITS_TEXT];
-    if (info->kind == OFFSITE_DRILL || info->kind == OFFSITE_PRUNE)
+    if (info->kind == OFFSITE_DRILL && *str_or_empty(info->storage))
+        buf_printf(out, "%s: verified at %s", info->storage, info->target);
+    else if (info->kind == OFFSITE_DRILL)
         buf_printf(out, "%s: %s", info->target,
-                   info->kind == OFFSITE_DRILL ? "verified" : "pruned");
+                   is_all_verified(w, info->target) ? "verified" : "the repository is intact");
+    else if (info->kind == OFFSITE_PRUNE)
+        buf_printf(out, "%s: pruned", info->target);
     else if (!*str_or_empty(info->snapshot))
         buf_printf(out, "%s: nothing to save", info->name);
     else
@@ -234,16 +248,21 @@ static void put_outcome(const struct offsite_job_info *info, struct buf *out)
         buf_printf(out, "; %s", info->note);
 }
 
-static void print_outcome(const struct cli *cli, const struct offsite_job_info *info)
+static void print_outcome(const struct waiting *w, const struct offsite_job_info *info)
 {
     cleanup_buf struct buf line = BUF_INIT, clean = BUF_INIT;
     if (*str_or_empty(info->error)) {
         cli_warn("%s failed for target %s: %s", info->name, info->target, info->error);
         return;
     }
-    put_outcome(info, &line);
+    if (*str_or_empty(info->untested)) {
+        cli_warn("warning: %s was not tested at %s: %s", info->storage, info->target,
+                 info->untested);
+        return;
+    }
+    put_outcome(w, info, &line);
     text_clean(line.data, &clean);
-    if (!cli->json && !cli->quiet)
+    if (!w->cli->json && !w->cli->quiet)
         puts(clean.data);
     if (*str_or_empty(info->live_advice))
         cli_warn("warning: %s has a %s database, which was copied live and may not restore; %s",
@@ -268,7 +287,7 @@ static void conclude(const struct waiting *w, bool detached)
     for (size_t i = 0; i < w->jobs_n; i++) {
         if (!w->jobs[i].ended)
             continue;
-        print_outcome(w->cli, &w->jobs[i].info);
+        print_outcome(w, &w->jobs[i].info);
         if (*str_or_empty(w->jobs[i].info.error))
             w->cli->exit_status = err_exit_status(ERR_FAILED);
     }
@@ -367,7 +386,8 @@ const struct command command_backup_verify = {
     .usage = "[OPTIONS]",
     .summary = "test that the off-site backups can be restored",
     .details = "Run the weekly drill now: check each repository, read a part of its data, and\n"
-               "restore one volume to a temporary directory. Nothing that runs is touched.\n"
+               "restore one volume to a temporary directory. Also check each SQLite database, and\n"
+               "load each dump into a scratch container. Nothing that runs is touched.\n"
                "The exit status is 1 if a drill failed.\n\n"
                "Damage is reported, and never repaired. A damaged target is not pruned until a\n"
                "drill passes, which reads at least the data that the failed one read.",

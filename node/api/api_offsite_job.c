@@ -12,6 +12,7 @@
 #include "node/offsite/offsite.h"
 #include "node/offsite/offsite_repository.h"
 #include "node/status/offsite_report.h"
+#include "store/offsite_drills.h"
 #include "store/offsite_items.h"
 
 enum {
@@ -114,15 +115,26 @@ static int add_named(struct requesting *q, const char *name, struct err *err)
                           name);
 }
 
-static int choose_jobs(struct requesting *q, const struct offsite_run_request *r, struct err *err)
+static void add_drills(struct requesting *q, const struct offsite_target *target)
+{
+    const size_t first = q->items_n;
+    offsite_drills_add(q->call->daemon->store, target, &q->items, &q->items_n);
+    for (size_t i = first; i < q->items_n; i++)
+        add_job(&q->reply, OFFSITE_DRILL, q->items[i].item);
+}
+
+static int choose_jobs(struct requesting *q, const struct offsite_target *target,
+                       const struct offsite_run_request *r, struct err *err)
 {
     if (r->action != OFFSITE_ACTION_BACKUP && r->names_n > 0)
         return err_set(err, ERR_INVALID, "only a backup can be limited to stacks or volumes");
+    offsite_items_list(q->call->daemon->store, &q->items, &q->items_n);
     if (r->action != OFFSITE_ACTION_BACKUP) {
         add_job(&q->reply, r->action == OFFSITE_ACTION_PRUNE ? OFFSITE_PRUNE : OFFSITE_DRILL, "");
+        if (r->action == OFFSITE_ACTION_VERIFY)
+            add_drills(q, target);
         return 0;
     }
-    offsite_items_list(q->call->daemon->store, &q->items, &q->items_n);
     for (size_t i = 0; i < r->names_n; i++)
         if (add_named(q, str_or_empty(r->names[i]), err) < 0)
             return err->code;
@@ -151,7 +163,7 @@ void api_offsite_request(struct api_call *c, const void *request)
     struct err err = {0};
     q->call = c;
     if (find_target(c->daemon->store, r->target, &target, &err) < 0 ||
-        choose_jobs(q, r, &err) < 0 || q->reply.jobs_n == 0) {
+        choose_jobs(q, &target, r, &err) < 0 || q->reply.jobs_n == 0) {
         requesting_end(q, &err);
         return;
     }
@@ -177,8 +189,7 @@ void api_offsite_progress(struct api_call *c, const void *request)
     offsite_report(c->daemon->store, &c->caller, daemon_now_ms(c->daemon), &report);
     for (size_t i = 0; i < report.jobs_n; i++) {
         const struct offsite_job_info *job = &report.jobs[i];
-        const char *item =
-            job->kind == OFFSITE_VOLUME || job->kind == OFFSITE_FILE ? job->name : "";
+        const char *item = *str_or_empty(job->storage) ? job->name : "";
         struct offsite_progress progress;
         if (offsite_progress_get(c->daemon, job->target, job->kind, item, &progress))
             LIST_ADD(reply.steps) = (struct offsite_step){.target = str_copy(job->target),

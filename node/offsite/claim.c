@@ -13,6 +13,7 @@
 #include "node/task/volume_gate.h"
 #include "runtime/volume/volume_capture.h"
 #include "store/level.h"
+#include "store/offsite_drills.h"
 
 #include <sys/param.h>
 
@@ -280,8 +281,10 @@ int64_t claim_poll(struct claim *claim)
 
 /* --- the beginning ---------------------------------------------------------------------------- */
 
-static const struct claim_ops *ops_of(enum offsite_kind kind)
+static const struct claim_ops *ops_of(enum offsite_kind kind, const char *item)
 {
+    if (offsite_drill_volume(kind, item))
+        return &database_drill_ops;
     return kind == OFFSITE_STATE   ? &save_state_ops
            : kind == OFFSITE_PRUNE ? &prune_ops
            : kind == OFFSITE_DRILL ? &drill_ops
@@ -331,7 +334,7 @@ static struct claim *claim_new(struct daemon *d, const struct offsite_target *ta
 {
     struct claim *claim = mem_alloc(1, sizeof(*claim));
     claim->daemon = d;
-    claim->ops = ops_of(items[0].kind);
+    claim->ops = ops_of(items[0].kind, items[0].item);
     claim->started_ms = daemon_now_ms(d);
     claim->clock_offset_ms = claim->started_ms - clock_boot_ms();
     record_copy(&offsite_target_type, target, &claim->target);

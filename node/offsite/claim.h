@@ -33,6 +33,7 @@ struct claim_ops {
 };
 
 extern const struct claim_ops save_volumes_ops, save_state_ops, prune_ops, drill_ops;
+extern const struct claim_ops database_drill_ops; /* in node/restore, since it rehearses one */
 
 struct claim_job {
     struct offsite_item item;

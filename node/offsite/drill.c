@@ -19,29 +19,37 @@ enum {
 struct drill {
     struct offsite_job *jobs; /* those of the target that have a good snapshot */
     size_t jobs_n;
+    struct offsite_item *items;
+    size_t items_n;
     bool may_rescue;                /* damage that it finds is confirmed by that */
     char rescue_id[RESTIC_ID_SIZE]; /* of the repository that it has created; "": none */
 };
 
-static bool is_candidate(const struct claim *claim, const struct offsite_job *job, bool away,
-                         int64_t room_bytes)
+/* A volume that is in use comes first, and then one of another node. */
+static int rank_of(const struct claim *claim, const struct offsite_job *job)
 {
-    return job->kind == OFFSITE_VOLUME && (job->good.node_id != claim->daemon->id) == away &&
-           job->good.bytes + job->good.files * FILE_BYTES <= room_bytes;
+    const struct drill *drill = claim->data;
+    bool in_use = false;
+    for (size_t i = 0; i < drill->items_n && !in_use; i++)
+        in_use = drill->items[i].writers_n > 0 && str_equal(drill->items[i].item, job->item);
+    return 2 * in_use + (job->good.node_id != claim->daemon->id);
 }
 
-/* A volume of another node if one fits here, else one of this node. NULL: none fits. */
+/* NULL: none fits on this node. */
 static const struct offsite_job *choose_volume(const struct claim *claim)
 {
     const struct drill *drill = claim->data;
     int64_t room_bytes = volume_capture_room(claim->dir, claim->reserve_bytes);
-    for (int away = 1; away >= 0; away--)
-        for (size_t i = 0; i < drill->jobs_n; i++) {
-            size_t turn = ((size_t)claim->jobs->row.successes + i) % drill->jobs_n;
-            if (is_candidate(claim, &drill->jobs[turn], away, room_bytes))
-                return &drill->jobs[turn];
-        }
-    return NULL;
+    const struct offsite_job *best = NULL;
+    for (size_t i = 0; i < drill->jobs_n; i++) {
+        const struct offsite_job *job =
+            &drill->jobs[((size_t)claim->jobs->row.successes + i) % drill->jobs_n];
+        if (job->kind == OFFSITE_VOLUME &&
+            job->good.bytes + job->good.files * FILE_BYTES <= room_bytes &&
+            (!best || rank_of(claim, job) > rank_of(claim, best)))
+            best = job;
+    }
+    return best;
 }
 
 static int restore(struct claim *claim, const struct restic_snapshot *snapshot, const char *entry,
@@ -181,6 +189,7 @@ static void step(struct claim *claim, const struct err *result)
                         reason_parse(claim->jobs->row.failed.reason) == REASON_BACKUP_DAMAGED &&
                         rescue_is_possible(claim);
     store_each(claim->daemon->store, TABLE_OFFSITE_JOB, add_job, claim);
+    offsite_items_list(claim->daemon->store, &drill->items, &drill->items_n);
     claim_run(claim, work);
 }
 
@@ -188,6 +197,7 @@ static void release(struct claim *claim)
 {
     struct drill *drill = claim->data;
     record_free_list(&offsite_job_type, drill->jobs, drill->jobs_n);
+    record_free_list(&offsite_item_type, drill->items, drill->items_n);
     free(drill);
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/offsite_drills.h"
 #include "store/offsite_restores.h"
 #include "store/replication.h"
 #include "store/site.h"
@@ -182,6 +183,22 @@ static int64_t scheduled_ms(const struct survey *s, const struct offsite_item *i
     return due_ms;
 }
 
+/* Loading a dump is costly, and one that did not load will not in a minute. */
+static int64_t database_drill_due_ms(const struct survey *s, const struct offsite_item *item,
+                                     const struct offsite_job *job)
+{
+    cleanup_free char *name = str_copy(offsite_drill_volume(item->kind, item->item));
+    const struct offsite_item volume = {.kind = OFFSITE_VOLUME, .item = name};
+    if (s->q->target->damaged)
+        return NEVER;
+    if (reason_parse(job->failed.reason) == REASON_DRILL_FAILED)
+        return past(s, job->failed.ended_ms) + DAY_MS;
+    if (job->failures > 0)
+        return retry_ms(s, job);
+    return job->good.index != 0 ? past(s, job->good.started_ms) + WEEK_MS
+                                : past(s, job_of(s, &volume)->created_ms) + DUE_FIRST_DRILL_MS;
+}
+
 /* The coordinator answers requests for what no node has. */
 static int64_t backup_due_ms(const struct survey *s, const struct offsite_item *item)
 {
@@ -192,6 +209,8 @@ static int64_t backup_due_ms(const struct survey *s, const struct offsite_item *
         return NEVER;
     if (offsite_job_is_requested(job))
         return REQUESTED;
+    if (item->kind == OFFSITE_DRILL)
+        return database_drill_due_ms(s, item, job);
     int64_t due_ms = item->node_id ? scheduled_ms(s, item, job) : NEVER;
     if (due_ms > s->q->now_ms)
         return due_ms;
@@ -297,7 +316,8 @@ static void add_job(void *arg, const void *row)
 static void add_requested_items(struct survey *s)
 {
     for (const struct offsite_job *job = s->jobs; job && job < s->jobs + s->jobs_n; job++) {
-        bool known = !offsite_job_is_requested(job) || job->kind >= OFFSITE_IMAGE;
+        bool known = !offsite_job_is_requested(job) ||
+                     (job->kind >= OFFSITE_IMAGE && !offsite_drill_volume(job->kind, job->item));
         for (size_t i = 0; i < s->items_n && !known; i++)
             known = job_of(s, &s->items[i]) == job;
         if (!known)
@@ -357,6 +377,7 @@ void due_jobs_find(const struct due_query *query, struct due_jobs *ret)
     struct survey s = {.q = query, .coordinator = offsite_coordinator(query->store)};
     *ret = (struct due_jobs){.wake_ms = NEVER};
     offsite_items_list(query->store, &s.items, &s.items_n);
+    offsite_drills_add(query->store, query->target, &s.items, &s.items_n);
     store_each(query->store, TABLE_OFFSITE_JOB, add_job, &s);
     if (s.jobs_n > 0)
         qsort(s.jobs, s.jobs_n, sizeof(*s.jobs), compare_jobs);

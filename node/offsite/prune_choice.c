@@ -2,6 +2,7 @@
 #include "node/offsite/prune_choice.h"
 
 #include "base/base.h"
+#include "store/offsite_drills.h"
 
 #define IMAGES "/images/"
 
@@ -54,8 +55,10 @@ bool prune_is_obsolete(const struct prune_view *view, const struct offsite_job *
 {
     cleanup_free char *path = offsite_path(job->kind, str_or_empty(job->item));
     const char *id = str_or_empty(job->good.snapshot);
+    const char *drilled = offsite_drill_volume(job->kind, job->item);
+    cleanup_free char *volume = drilled ? offsite_path(OFFSITE_VOLUME, drilled) : NULL;
     if (job->kind == OFFSITE_PRUNE || job->kind == OFFSITE_DRILL)
-        return false;
+        return volume && !find_item(view, volume);
     if (!find_item(view, path))
         return true;
     for (size_t i = 0; i < view->snapshots_n; i++)

@@ -13,6 +13,7 @@
 #include "base/reason.h"
 #include "node/common/daemon.h"
 #include "node/offsite/capture.h"
+#include "node/offsite/item_tasks.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 #include "node/task/sleep.h"
@@ -41,43 +42,6 @@ struct saving {
     char **sleepers; /* the containers of writers that are frozen */
     size_t sleepers_n;
 };
-
-/* --- the tasks of a dump's service ------------------------------------------------------------ */
-
-static bool is_dump_task(const struct agent *a, const struct offsite_item *item)
-{
-    cleanup_free char *service = str_printf("%s.%s", a->task.stack, a->task.service);
-    return str_equal(service, item->dump_service) && volume_hold_applies(a, item->storage, true);
-}
-
-static bool is_resting(const struct agent *a)
-{
-    bool never_again = a->phase == AGENT_DONE || a->phase == AGENT_GONE;
-    return never_again || (!agent_may_run(a) && a->ready && a->task.desired == DESIRED_RUN &&
-                           (a->task.stopped || spec_is_solo(&a->spec)));
-}
-
-static bool is_idle(const struct daemon *d, const struct offsite_item *item)
-{
-    if (!*str_or_empty(item->dump_service) || !reconcile_has_read(d->task->reconcile))
-        return false;
-    for (const struct agent *a = reconcile_agents(d->task->reconcile); a; a = a->next)
-        if (is_dump_task(a, item) && !is_resting(a))
-            return false;
-    return true;
-}
-
-/* With @any, also one that has not passed its health check. */
-static const struct agent *find_dump_task(const struct daemon *d, const struct offsite_item *item,
-                                          bool any)
-{
-    for (const struct agent *a = reconcile_agents(d->task->reconcile); a; a = a->next)
-        if ((a->phase == AGENT_RUN || sleep_is_stopped(a)) && a->step == 0 &&
-            a->task.desired == DESIRED_RUN && (any || a->health != HEALTH_STARTING) &&
-            is_dump_task(a, item))
-            return a;
-    return NULL;
-}
 
 /* --- work ------------------------------------------------------------------------------------- */
 
@@ -197,7 +161,7 @@ static void inspect(struct claim *claim)
         struct capture *c = &s->captures[i];
         c->job = &claim->jobs[i];
         c->job->step = "checking";
-        c->is_idle = is_idle(d, &c->job->item);
+        c->is_idle = item_tasks_are_idle(d, &c->job->item);
         if (item_source_read(d, &c->job->item, &c->job->row.good, &c->source, &err) < 0 ||
             due_jobs_check(&query, &c->job->item, &err) < 0)
             end(s, c, &err);
@@ -236,9 +200,9 @@ static bool dump(struct claim *claim, struct saving *s)
             continue;
         s->waiting_ms = s->waiting_ms ? s->waiting_ms : clock_boot_ms();
         bool overdue = clock_boot_ms() - s->waiting_ms >= TASK_WAIT_MS;
-        const struct agent *a = find_dump_task(claim->daemon, &c->job->item, overdue);
+        const struct agent *a = item_tasks_find_dumper(claim->daemon, &c->job->item, overdue);
         c->job->step = a ? "dumping" : "waiting for a running task";
-        if (!a && !overdue && !is_idle(claim->daemon, &c->job->item))
+        if (!a && !overdue && !item_tasks_are_idle(claim->daemon, &c->job->item))
             return false;
         s->waiting_ms = 0;
         if (prepare_dump(claim->daemon, c, a, &err) < 0) {
@@ -354,7 +318,8 @@ static int check_capture(const struct claim *claim, const struct capture *c, str
         err->reason = REASON_BACKUP_INTERRUPTED;
         return err_wrap(err, "canceled because of volume %.100s", item->item);
     }
-    if (uploading && c->method == OFFSITE_STOP && !c->needs_hold && !is_idle(claim->daemon, item))
+    if (uploading && c->method == OFFSITE_STOP && !c->needs_hold &&
+        !item_tasks_are_idle(claim->daemon, item))
         return err_set_reason(err, ERR_CANCELED, REASON_BACKUP_INTERRUPTED, item->item,
                               "%s was started during the backup of its files", item->dump_service);
     return 0;

@@ -7,6 +7,7 @@
 #include "node/status/diagnose.h"
 #include "node/status/diagnose_restores.h"
 #include "node/status/offsite_report.h"
+#include "store/offsite_drills.h"
 
 enum {
     NAMES_MAX = 3,
@@ -212,11 +213,32 @@ static void judge_live_database(const struct subject *s, const struct offsite_jo
     set_stack(s, job);
 }
 
+static void judge_database_drill(const struct subject *s, const struct offsite_job_info *job)
+{
+    const char *volume = offsite_drill_volume(job->kind, job->name);
+    cleanup_free char *advice =
+        str_printf("fix that, and run 'wherry backup now %s' and 'wherry backup verify'", volume);
+    if (job->state == BACKUP_FAILED)
+        diagnose_add(s->to, REASON_DRILL_FAILED, FINDING_WARNING, "backup", job->name, advice,
+                     "the backup of %s at %s did not restore in its drill: %s", volume,
+                     s->target->name, job->error);
+    else if (*str_or_empty(job->untested))
+        diagnose_add(s->to, REASON_DRILL_FAILED, FINDING_NOTE, "backup", job->name,
+                     "try it yourself with 'wherry backup restore STACK --as NAME'",
+                     "the backup of %s at %s is not verified: %s", volume, s->target->name,
+                     job->untested);
+    else
+        return;
+    set_stack(s, job);
+}
+
 static void judge_job(struct subject *s, size_t at)
 {
     const struct offsite_job_info *job = s->jobs[at];
     bool is_damage = s->target->damaged && reason_parse(job->reason) == REASON_BACKUP_DAMAGED;
-    if (job->state == BACKUP_FAILED && !is_damage)
+    if (offsite_drill_volume(job->kind, job->name) && !is_damage)
+        judge_database_drill(s, job);
+    else if (job->state == BACKUP_FAILED && !is_damage)
         judge_failure(s, job);
     else if (is_overdue_backup(job))
         judge_overdue(s, at);

@@ -5,6 +5,7 @@
 #include "base/list.h"
 #include "node/auth/rights.h"
 #include "store/offsite_advice.h"
+#include "store/offsite_drills.h"
 
 enum {
     HOUR_MS = 3600 * 1000,
@@ -42,6 +43,7 @@ static void copy_runs(const struct offsite_job *job, struct offsite_job_info *in
     info->added_bytes = good->added_bytes;
     info->note = str_copy(good->note);
     info->paused_ms = good->paused_ms;
+    info->untested = str_copy(good->untested);
     info->error = str_copy(job->failed.error);
     info->reason = str_copy(job->failed.reason);
     info->failures = job->failures;
@@ -51,7 +53,7 @@ static void find_node(const struct reporting *r, const struct offsite_item *item
                       const struct offsite_job *job, struct offsite_job_info *info)
 {
     cleanup_of(node) struct node node = {0};
-    bool has_home = item->kind == OFFSITE_VOLUME || item->kind == OFFSITE_FILE;
+    bool has_home = *str_or_empty(item->item);
     if (job->running.index != 0)
         store_get(r->store, TABLE_NODE, job->running.node_id, &node);
     if (node.id == 0 || node.status != NODE_UP) {
@@ -89,7 +91,8 @@ static bool is_first_overdue(const struct reporting *r, const struct offsite_ite
 static bool is_overdue(const struct reporting *r, const struct offsite_item *item,
                        const struct offsite_job *job, const struct offsite_job_info *info)
 {
-    if (str_equal(info->schedule, OFFSITE_OFF) || item->kind == OFFSITE_PRUNE)
+    if (str_equal(info->schedule, OFFSITE_OFF) || item->kind == OFFSITE_PRUNE ||
+        offsite_drill_volume(item->kind, item->item))
         return false;
     if (item->kind == OFFSITE_DRILL)
         return r->now_ms - (info->at_ms ? info->at_ms : r->target->created_ms) > DRILL_MS + DAY_MS;
@@ -154,7 +157,7 @@ static void summarize(const struct offsite_job_info *job, struct offsite_summary
 {
     summary->failed += job->state == BACKUP_FAILED;
     summary->overdue += job->state == BACKUP_OVERDUE;
-    if (job->kind == OFFSITE_DRILL)
+    if (job->kind == OFFSITE_DRILL && !offsite_drill_volume(job->kind, job->name))
         summary->drill_ms = job->at_ms;
     if (!is_backup(job->kind) || job->state == BACKUP_EMPTY)
         return;
@@ -232,7 +235,11 @@ void offsite_report(struct store *store, const struct caller *caller, int64_t no
     for (size_t i = 0; i < targets_n; i++) {
         struct reporting r = {
             .store = store, .now_ms = now_ms, .target = &targets[i], .coordinator = coordinator};
-        report_target(&r, caller, items, items_n, ret);
+        size_t n = items_n;
+        offsite_drills_add(store, &targets[i], &items, &n);
+        report_target(&r, caller, items, n, ret);
+        while (n > items_n)
+            record_release(&offsite_item_type, &items[--n]);
         for (size_t k = 0; k < targets_n && !ret->targets[i].rescue_of; k++)
             if (offsite_is_rescue_of(&targets[i], &targets[k]))
                 ret->targets[i].rescue_of = str_copy(targets[k].name);

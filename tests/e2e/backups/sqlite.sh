@@ -26,4 +26,13 @@ test_case "it keeps its owner and mode, and has no WAL" keeps_attributes
 touch "$volumes/wal_data/PG_VERSION"
 test_case "another database that is being written gets a warning" prints 'postgres database.*stop: true' eval 'w 1 backup now wal_data 2>&1'
 rm "$volumes/wal_data/PG_VERSION"
+
+w 1 stop wal >/dev/null
+test_case "the drill checks the database" prints '^wal_data: verified.* 1 SQLite database intact' w 1 backup verify
+finds_corruption() {
+    sqlite3 "$volumes/wal_data/bad.db" "CREATE TABLE t (a, b); CREATE INDEX i ON t (a); INSERT INTO t VALUES (1, 2);
+        PRAGMA writable_schema = 1; UPDATE sqlite_schema SET sql = 'CREATE INDEX i ON t (b)' WHERE name = 'i'" &&
+        w 1 backup now wal_data && says 'bad.db: row 1 missing from index' w 1 backup verify && says 'did not restore' w 1 status
+}
+test_case "a corrupt database fails the drill" finds_corruption
 finish

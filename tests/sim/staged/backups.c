@@ -50,6 +50,15 @@ STAGED_RUN(the_latest_backup_is_the_last_one_although_a_clock_was_ahead)
     }
 }
 
+STAGED_RUN(a_backup_with_a_dump_gets_its_drill_unasked)
+{
+    deploy_with_target("x-wherry: {backup: {dump: [dump]}}");
+    succeeds(N1, "backup now");
+    world->machines[N1].skew_ms = 2LL * 24 * 3600000;
+    succeeds(N1, "backup now");
+    within(30, lines(succeeds(N1, "status"), "app_data .* is not verified: .* no 'restore'"));
+}
+
 STAGED_RUN(a_failed_backup_is_retried_without_a_schedule)
 {
     deploy_with_target("");

@@ -11,6 +11,7 @@
 #include "runtime/container/container.h"
 #include "runtime/container/exec.h"
 #include "runtime/container/processes.h"
+#include "runtime/database/scratch_container.h"
 #include "runtime/shim/message.h"
 
 #include <poll.h>
@@ -55,6 +56,13 @@ int container_processes(struct runtime *rt, const char *id, struct container_pro
                     sizeof(**ret));
     *ret_n = 1;
     return 0;
+}
+
+/* The guarantees would count a twin as another task of its service. */
+int scratch_container_start(const struct scratch_container *scratch, struct err *err)
+{
+    (void)scratch;
+    return err_set(err, ERR_UNSUPPORTED, "the simulation has no scratch containers");
 }
 
 int exec_start(struct runtime *rt, const char *id, const char *name, const struct exec_spec *spec,

@@ -79,7 +79,7 @@ function Item({ job }) {
           {job.name}
         </a>
       ) : (
-        <b>{JOB_TITLES[job.kind] ?? job.name}</b>
+        <b>{job.storage ? job.name : JOB_TITLES[job.kind] ?? job.name}</b>
       )}
       <small>
         <Words text={job.error || job.blocked || job.note} />
