@@ -231,6 +231,7 @@ struct err;
     X(OFFSITE_BACKUP_OVERDUE, "offsite_backup_overdue")                                            \
     X(BACKUP_INTERRUPTED, "backup_interrupted")                                                    \
     X(BACKUP_INCONSISTENT, "backup_inconsistent")                                                  \
+    X(BACKUP_LEFT_OUT, "backup_left_out")                                                          \
     X(BACKUP_DAMAGED, "backup_damaged")                                                            \
     X(DUMP_FAILED, "dump_failed")                                                                  \
     X(DRILL_FAILED, "drill_failed")                                                                \

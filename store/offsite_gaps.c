@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/list.h"
 #include "store/host_path.h"
+#include "store/offsite_items.h"
 #include "store/storage.h"
 #include "store/store.h"
 
@@ -26,12 +27,17 @@ static char *describe(struct store *store, const struct mount_spec *mount)
     return path && host_path_kind(path) == PATH_KIND_DATA ? str_printf("host path %s", path) : NULL;
 }
 
-static bool is_listed(const struct search *s, const char *what)
+static struct offsite_gap *find_or_add_gap(struct search *s, const struct service *service,
+                                           const char *what)
 {
     for (size_t i = 0; i < s->gaps_n; i++)
-        if (str_equal(s->gaps[i].what, what))
-            return true;
-    return false;
+        if (str_equal(s->gaps[i].what, what) && str_equal(s->gaps[i].stack, service->stack))
+            return &s->gaps[i];
+    LIST_ADD(s->gaps) =
+        (struct offsite_gap){.service = str_printf("%s.%s", service->stack, service->name),
+                             .what = str_copy(what),
+                             .stack = str_copy(service->stack)};
+    return &s->gaps[s->gaps_n - 1];
 }
 
 static void on_service(void *arg, const void *row)
@@ -42,10 +48,10 @@ static void on_service(void *arg, const void *row)
         return;
     for (size_t i = 0; i < service->spec.mounts_n; i++) {
         cleanup_free char *what = describe(s->store, &service->spec.mounts[i]);
-        if (what && !is_listed(s, what))
-            LIST_ADD(s->gaps) =
-                (struct offsite_gap){.service = str_printf("%s.%s", service->stack, service->name),
-                                     .what = steal(&what)};
+        if (what)
+            find_or_add_gap(s, service, what)->is_written |=
+                !service->spec.mounts[i].read_only &&
+                !str_equal(service->spec.backup.schedule, OFFSITE_OFF);
     }
 }
 

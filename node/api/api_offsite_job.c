@@ -13,6 +13,7 @@
 #include "node/offsite/offsite_repository.h"
 #include "node/status/offsite_report.h"
 #include "store/offsite_drills.h"
+#include "store/offsite_gaps.h"
 #include "store/offsite_items.h"
 
 enum {
@@ -90,6 +91,19 @@ static bool is_data_of(const struct caller *caller, const struct offsite_item *i
            caller_sees(caller, str_or_empty(item->stack));
 }
 
+/* With a NULL @stack, those of all stacks. */
+static void add_gaps(struct requesting *q, const char *stack)
+{
+    struct offsite_gap *gaps;
+    size_t n;
+    offsite_gaps_list(q->call->daemon->store, stack, &gaps, &n);
+    for (size_t i = 0; i < n; i++)
+        if (gaps[i].is_written && caller_sees(&q->call->caller, gaps[i].stack))
+            LIST_ADD(q->reply.skipped) =
+                str_printf("%s of %s is not backed up", gaps[i].what, gaps[i].service);
+    record_free_list(&offsite_gap_type, gaps, n);
+}
+
 /* A stack's services, secrets and images are in the state. */
 static int add_named(struct requesting *q, const char *name, struct err *err)
 {
@@ -99,6 +113,7 @@ static int add_named(struct requesting *q, const char *name, struct err *err)
     bool found = (sees_state && str_equal(name, OFFSITE_STATE_NAME)) ||
                  (caller_sees(caller, name) &&
                   store_find(q->call->daemon->store, TABLE_STACK, name, &stack) == 0);
+    add_gaps(q, name);
     if (found && sees_state)
         add_job(&q->reply, OFFSITE_STATE, "");
     for (size_t i = 0; i < q->items_n; i++) {
@@ -140,6 +155,7 @@ static int choose_jobs(struct requesting *q, const struct offsite_target *target
             return err->code;
     if (r->names_n > 0)
         return 0;
+    add_gaps(q, NULL);
     if (caller_sees(&q->call->caller, ""))
         add_job(&q->reply, OFFSITE_STATE, "");
     for (size_t i = 0; i < q->items_n; i++)

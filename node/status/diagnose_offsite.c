@@ -4,10 +4,12 @@
 #include "base/base.h"
 #include "base/list.h"
 #include "base/reason.h"
+#include "node/auth/rights.h"
 #include "node/status/diagnose.h"
 #include "node/status/diagnose_restores.h"
 #include "node/status/offsite_report.h"
 #include "store/offsite_drills.h"
+#include "store/offsite_gaps.h"
 
 enum {
     NAMES_MAX = 3,
@@ -318,11 +320,31 @@ static void judge_report(const struct offsite_list_reply *report, int64_t now_ms
     }
 }
 
+static void judge_gaps(struct store *store, const struct caller *caller, struct health_reply *to)
+{
+    cleanup_group struct group g = {0};
+    struct offsite_gap *gaps;
+    size_t n;
+    offsite_gaps_list(store, NULL, &gaps, &n);
+    for (size_t i = 0; i < n; i++) {
+        cleanup_free char *name = str_printf("%s of %s", gaps[i].what, gaps[i].service);
+        if (gaps[i].is_written && caller_sees(caller, gaps[i].stack))
+            group_add(&g, &(struct offsite_job_info){.name = name});
+    }
+    record_free_list(&offsite_gap_type, gaps, n);
+    if (g.n > 0)
+        diagnose_add(to, REASON_BACKUP_LEFT_OUT, FINDING_NOTE, "backup", "backups",
+                     "to include a directory, mount it as a volume that binds it",
+                     "not backed up: %s", group_names(&g));
+}
+
 void diagnose_offsite(struct store *store, const struct caller *caller, int64_t now_ms,
                       struct health_reply *to)
 {
     cleanup_of(offsite_list_reply) struct offsite_list_reply report = {0};
     offsite_report(store, caller, now_ms, &report);
     judge_report(&report, now_ms, to);
+    if (report.targets_n > 0)
+        judge_gaps(store, caller, to);
     diagnose_restores(store, caller, now_ms, to);
 }

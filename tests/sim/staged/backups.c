@@ -59,6 +59,19 @@ STAGED_RUN(a_backup_with_a_dump_gets_its_drill_unasked)
     within(30, lines(succeeds(N1, "status"), "app_data .* is not verified: .* no 'restore'"));
 }
 
+STAGED_RUN(a_backup_and_the_status_name_a_host_path_that_is_left_out)
+{
+    deploy_with_target("");
+    compose("files",
+            "services: {web: {image: web, environment: {SERVICE: web}, volumes: ['/srv/a:/a'],"
+            " deploy: {placement: {constraints: [node.hostname == n1]}}}}");
+    succeeds(N1, "deploy -f files/compose.yaml");
+    expect(lines(succeeds(N1, "backup now files"), "skipped: host path /srv/a of files.web"));
+    expect(lines(succeeds(N1, "backup now"), "skipped: host path /srv/a of files.web"));
+    expect(!lines(succeeds(N1, "backup now app"), "skipped"));
+    expect(lines(succeeds(N1, "status"), "not backed up: host path /srv/a of files.web"));
+}
+
 STAGED_RUN(a_failed_backup_is_retried_without_a_schedule)
 {
     deploy_with_target("");
