@@ -37,6 +37,18 @@ static int check_s3(const struct offsite_access *a, struct err *err)
     return 0;
 }
 
+static int check_rest(const struct offsite_access *a, struct err *err)
+{
+    if (is_set(a->access_key_id) != is_set(a->secret_access_key))
+        return err_set(err, ERR_INVALID,
+                       "a REST server requires both a user and a password, or neither");
+    if (strpbrk(str_or_empty(a->access_key_id), ":\r\n") ||
+        strpbrk(str_or_empty(a->secret_access_key), "\r\n"))
+        return err_set(err, ERR_INVALID,
+                       "invalid user or password: look for a colon in the user, or a line break");
+    return 0;
+}
+
 /* PEM says so in words. OpenSSH's format starts with "openssh-key-v1" and the cipher, "none". */
 static bool has_passphrase(const char *key)
 {
@@ -79,6 +91,8 @@ int offsite_access_check(const struct offsite_access *access, struct err *err)
         return err_set(err, ERR_INVALID, "the recovery key is empty");
     if (url.protocol == OFFSITE_S3)
         return check_s3(access, err);
+    if (url.protocol == OFFSITE_REST)
+        return check_rest(access, err);
     return url.protocol == OFFSITE_SFTP ? check_sftp(access, err) : 0;
 }
 

@@ -8,6 +8,7 @@
 
 #define ALNUM     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 #define S3_FORM   "s3:https://HOST/BUCKET"
+#define REST_FORM "rest:https://HOST/PATH"
 #define SFTP_FORM "sftp:USER@HOST:PATH"
 
 static bool is_word(const char *text, const char *allowed)
@@ -73,6 +74,25 @@ static int parse_s3(char *text, struct offsite_url *url, struct err *err)
     return parse_host(host, url, err);
 }
 
+static int parse_rest(char *text, struct offsite_url *url, struct err *err)
+{
+    url->protocol = OFFSITE_REST;
+    url->plain_http = str_starts(text, "http://");
+    if (strchr(text, '@'))
+        return invalid(err, "a password does not belong in the URL; set RESTIC_REST_USERNAME and "
+                            "RESTIC_REST_PASSWORD");
+    if (!url->plain_http && !str_starts(text, "https://"))
+        return invalid(err, "write " REST_FORM);
+    text = strchr(text, '/') + 2;
+    if (strstr(text, "//") || has_dots(text))
+        return invalid(err, "its path must not contain '//', '.' or '..'");
+    char *host = strsep(&text, "/");
+    if (*str_or_empty(text) && !is_word(text, ALNUM "._-/"))
+        return invalid(err, "its path may contain only letters, digits, '.', '_', '-' and slashes");
+    url->path = str_copy(str_or_empty(text));
+    return parse_host(host, url, err);
+}
+
 static int parse_sftp(char *text, struct offsite_url *url, struct err *err)
 {
     bool is_url = str_starts(text, "//");
@@ -116,6 +136,8 @@ static int parse(char *text, struct offsite_url *url, struct err *err)
             return invalid(err, "it contains a control character");
     if (str_starts(text, "s3:"))
         return parse_s3(text + strlen("s3:"), url, err);
+    if (str_starts(text, "rest:"))
+        return parse_rest(text + strlen("rest:"), url, err);
     if (str_starts(text, "sftp:"))
         return parse_sftp(text + strlen("sftp:"), url, err);
     if (*text == '/')
@@ -127,7 +149,8 @@ static int parse(char *text, struct offsite_url *url, struct err *err)
     if (*text && !strchr(text, ':'))
         return invalid(err,
                        "a directory needs its absolute path on the nodes, such as /mnt/backup");
-    return invalid(err, "write " S3_FORM ", " SFTP_FORM " or the absolute path of a directory");
+    return invalid(err, "write " S3_FORM ", " REST_FORM ", " SFTP_FORM
+                        " or the absolute path of a directory");
 }
 
 int offsite_url_parse(const char *text, struct offsite_url *ret, struct err *err)

@@ -93,6 +93,8 @@ const char *access_options_given(const struct access_options *options)
 {
     if (options->key_file)
         return "--key-file";
+    if (options->rest_ca)
+        return "--rest-ca";
     return first_of_s3(options) ? first_of_s3(options) : first_of_sftp(options);
 }
 
@@ -120,6 +122,15 @@ static int read_environment(struct offsite_access *access, struct err *err)
     return 0;
 }
 
+static int read_rest_login(struct offsite_access *access, struct err *err)
+{
+    access->access_key_id = str_copy(variable("RESTIC_REST_USERNAME"));
+    access->secret_access_key = str_copy(variable("RESTIC_REST_PASSWORD"));
+    if (!access->access_key_id != !access->secret_access_key)
+        return err_set(err, ERR_INVALID, "set both RESTIC_REST_USERNAME and RESTIC_REST_PASSWORD");
+    return 0;
+}
+
 static int find_protocol(const char *url, enum offsite_protocol *ret, struct err *err)
 {
     struct offsite_url parts;
@@ -137,6 +148,8 @@ int access_options_check(const struct access_options *options, const char *url, 
         return err->code;
     if (protocol != OFFSITE_S3 && first_of_s3(options))
         return err_set(err, ERR_INVALID, "%s applies only to S3 targets", first_of_s3(options));
+    if (protocol != OFFSITE_REST && options->rest_ca)
+        return err_set(err, ERR_INVALID, "--rest-ca applies only to REST servers");
     if (protocol != OFFSITE_SFTP && first_of_sftp(options))
         return err_set(err, ERR_INVALID, "%s applies only to SFTP targets", first_of_sftp(options));
     return 0;
@@ -145,8 +158,8 @@ int access_options_check(const struct access_options *options, const char *url, 
 static int read_files(const struct access_options *o, struct offsite_access *access,
                       struct err *err)
 {
-    const char *paths[] = {o->key_file, o->s3_secret_file, o->s3_ca, o->sftp_key,
-                           o->sftp_known_hosts};
+    const char *paths[] = {o->key_file, o->s3_secret_file, o->s3_ca,
+                           o->rest_ca,  o->sftp_key,       o->sftp_known_hosts};
     int from_stdin = 0;
     for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
         from_stdin += str_equal(paths[i], "-");
@@ -155,6 +168,8 @@ static int read_files(const struct access_options *o, struct offsite_access *acc
     if (read_line("--key-file", o->key_file, &access->recovery_key, err) < 0 ||
         read_line("--s3-secret-file", o->s3_secret_file, &access->secret_access_key, err) < 0 ||
         read_lines("--s3-ca", o->s3_ca, OFFSITE_ACCESS_MAX, "BEGIN CERTIFICATE",
+                   "a certificate in PEM format", &access->ca, err) < 0 ||
+        read_lines("--rest-ca", o->rest_ca, OFFSITE_ACCESS_MAX, "BEGIN CERTIFICATE",
                    "a certificate in PEM format", &access->ca, err) < 0 ||
         read_lines("--ssh-key", o->sftp_key, OFFSITE_ACCESS_MAX, "PRIVATE KEY", "a private key",
                    &access->ssh_key, err) < 0 ||
@@ -173,6 +188,7 @@ int access_options_read(const struct access_options *options, const char *url,
                                                    .access_key_id = str_copy(options->s3_key_id),
                                                    .region = str_copy(options->s3_region)};
     if (read_files(options, &access, err) < 0 ||
+        (url && str_starts(url, "rest:") && read_rest_login(&access, err) < 0) ||
         (url && str_starts(url, "s3:") && read_environment(&access, err) < 0))
         return err->code;
     char **fields[] = {

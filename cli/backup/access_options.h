@@ -19,6 +19,7 @@ struct access_options {
     const char *s3_secret_file;
     const char *s3_region;
     const char *s3_ca;
+    const char *rest_ca;
     const char *sftp_key;
     const char *sftp_known_hosts;
 };
@@ -35,6 +36,8 @@ struct access_options {
                    "S3 region (env: AWS_DEFAULT_REGION)"),                                         \
         ARG_OPTION(s, ARG_TEXT, access.s3_ca, 0, "s3-ca", "FILE",                                  \
                    "trust the certificates in FILE for S3"),                                       \
+        ARG_OPTION(s, ARG_TEXT, access.rest_ca, 0, "rest-ca", "FILE",                              \
+                   "trust the certificates in FILE for a REST server"),                            \
         ARG_OPTION(s, ARG_TEXT, access.sftp_key, 0, "ssh-key", "FILE",                             \
                    "private key for the SFTP server, without a passphrase"),                       \
         ARG_OPTION(s, ARG_TEXT, access.sftp_known_hosts, 0, "known-hosts", "FILE",                 \
@@ -47,8 +50,8 @@ const char *access_options_given(const struct access_options *options);
 int access_options_check(const struct access_options *options, const char *url, struct err *err);
 
 /* Fill @ret with @url and what the options say; what they leave out is "". The environment counts
- * only for an S3 @url. With @url NULL, nothing is checked against a protocol. ERR_INVALID for a bad
- * URL, an unusable file, or an option of another protocol. The caller wipes @ret. */
+ * only for an S3 or REST @url. With @url NULL, nothing is checked against a protocol. ERR_INVALID
+ * for a bad URL, an unusable file, or an option of another protocol. The caller wipes @ret. */
 int access_options_read(const struct access_options *options, const char *url,
                         struct offsite_access *ret, struct err *err);
 

@@ -5,7 +5,9 @@
 #include "base/list.h"
 #include "base/plural.h"
 #include "base/reason.h"
+#include "cli/backup/access_options.h"
 #include "cli/backup/backup_commands.h"
+#include "cli/backup/local_prune.h"
 #include "cli/backup/target_list.h"
 #include "cli/common/cli.h"
 #include "cli/text/progress.h"
@@ -15,6 +17,8 @@
 #include <unistd.h>
 
 enum {
+    KEEP_DAYS = 30,
+    KEEP_DAYS_MAX = 36500,
     POLL_MS = 1000,
     PAUSE_MS = 100,     /* at least, between two polls of a busy cluster */
     PROGRESS_MS = 3000, /* for a node to say how far it is */
@@ -27,6 +31,10 @@ struct run_options {
     bool read_all;
     bool accept_loss;
     int64_t timeout_ms;
+    const char *repo;
+    const char *ca_file;
+    struct arg_number keep_days;
+    struct access_options access;
 };
 
 struct awaited {
@@ -236,7 +244,7 @@ static void put_outcome(const struct waiting *w, const struct offsite_job_info *
         buf_printf(out, "%s: %s", info->target,
                    is_all_verified(w, info->target) ? "verified" : "the repository is intact");
     else if (info->kind == OFFSITE_PRUNE)
-        buf_printf(out, "%s: pruned", info->target);
+        buf_printf(out, "%s: %s", info->target, *str_or_empty(info->note) ? "checked" : "pruned");
     else if (!*str_or_empty(info->snapshot))
         buf_printf(out, "%s: nothing to save", info->name);
     else
@@ -409,12 +417,62 @@ const struct command command_backup_verify = {
     .run = run_verify,
 };
 
+static int delete_expired(struct cli *cli, const struct local_prune *prune, const char *target,
+                          struct err *err)
+{
+    cleanup_of(offsite_list_reply) struct offsite_list_reply list = {0};
+    if (target_list_require(cli, target, &list, err) < 0)
+        return err->code;
+    const int deleted = local_prune_run(prune, list.targets, err);
+    if (deleted >= 0 && !cli->quiet && !cli->json)
+        printf("%s: pruned; deleted %d of %zu expired backups%s\n", target, deleted,
+               list.targets->expired_n,
+               (size_t)deleted < list.targets->expired_n ? ", because of --keep-days" : "");
+    return deleted < 0 ? deleted : 0;
+}
+
+/* The cluster's own prune comes first, since it checks the repository. */
+static int prune_from_here(struct cli *cli, struct run_options o,
+                           struct offsite_run_request *request, struct err *err)
+{
+    cleanup_access struct offsite_access access = {0};
+    cleanup_of(offsite_list_reply) struct offsite_list_reply list = {0};
+    const int64_t days = o.keep_days.given ? o.keep_days.value : KEEP_DAYS;
+    const bool quiet = cli->quiet;
+    if (o.detach)
+        return err_set(err, ERR_INVALID, "--repo cannot be combined with --detach");
+    if (days < 0 || days > KEEP_DAYS_MAX)
+        return err_set(err, ERR_INVALID, "--keep-days must be 0 to %d", KEEP_DAYS_MAX);
+    if (!o.access.key_file)
+        return err_set(err, ERR_INVALID, "--repo requires --key-file, with the recovery key");
+    /* For SFTP, restic logs in as the user's own ssh would. */
+    if (access_options_read(&o.access, o.repo, &access, err) < 0 ||
+        (!str_starts(o.repo, "sftp:") && offsite_access_check(&access, err) < 0) ||
+        target_list_require(cli, o.target, &list, err) < 0)
+        return err->code;
+    const struct local_prune prune = {
+        .access = &access, .ca_file = o.ca_file, .keep_within_ms = days * 24 * 3600 * 1000};
+    const struct offsite_target_info *target = local_prune_find_target(&prune, &list, err);
+    if (!target)
+        return err->code;
+    o.target = target->name;
+    cli->quiet = true;
+    const int rv = run_jobs(cli, &o, request, err);
+    cli->quiet = quiet;
+    return rv < 0 || cli->exit_status != 0 ? rv : delete_expired(cli, &prune, o.target, err);
+}
+
 static int run_prune(struct cli *cli, const void *options, int words_n, char **words,
                      struct err *err)
 {
     struct offsite_run_request request = {.action = OFFSITE_ACTION_PRUNE};
+    const struct run_options *o = options;
     (void)words_n;
     (void)words;
+    if (o->repo)
+        return prune_from_here(cli, *o, &request, err);
+    if (o->access.key_file || o->ca_file || o->keep_days.given)
+        return err_set(err, ERR_INVALID, "--key-file, --ca and --keep-days require --repo");
     return run_jobs(cli, options, &request, err);
 }
 
@@ -424,9 +482,27 @@ const struct command command_backup_prune = {
     .summary = "delete off-site backups that are past their retention",
     .details = "Delete the backups that the target's --keep options do not cover, and free their\n"
                "space. This also happens automatically. It waits for running backups first.\n"
-               "A target that is damaged is not pruned.",
-    .examples = "  wherry backup prune\n",
-    .options = (const struct arg_option[]){RUN_OPTIONS, ARG_END},
+               "A target that is damaged is not pruned.\n\n"
+               "At an append-only target, the nodes only mark backups as expired. --repo deletes\n"
+               "them with this machine's restic. URL is any way to the same repository that can\n"
+               "delete. Its credentials come from the environment, as for 'wherry backup target\n"
+               "set', or from your SSH configuration. No node gets them.",
+    .examples =
+        "  wherry backup prune\n"
+        "  wherry backup prune --key-file recovery.key --repo sftp:me@nas:/srv/restic/home\n",
+    .options =
+        (const struct arg_option[]){
+            ARG_OPTION(struct run_options, ARG_TEXT, repo, 0, "repo", "URL",
+                       "prune an append-only target from this machine"),
+            ARG_OPTION(struct run_options, ARG_TEXT, access.key_file, 0, "key-file", "FILE",
+                       "with --repo, read the recovery key from FILE"),
+            ARG_OPTION(struct run_options, ARG_TEXT, ca_file, 0, "ca", "FILE",
+                       "with --repo, trust the certificates in FILE"),
+            ARG_OPTION(struct run_options, ARG_NUMBER, keep_days, 0, "keep-days", "N",
+                       "with --repo, delete nothing of the last N days (default 30)"),
+            RUN_OPTIONS,
+            ARG_END,
+        },
     .options_size = sizeof(struct run_options),
     .json = true,
     .quiet = true,

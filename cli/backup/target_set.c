@@ -208,6 +208,9 @@ static void print_settings(const struct offsite_settings *s)
     if (s->limit_bytes > 0)
         printf(" Limit: %s/s for each node.", units_memory(s->limit_bytes, size));
     putchar('\n');
+    if (s->append_only)
+        puts("It is append-only, so no node can delete backups. To free space, run 'wherry backup "
+             "prune --repo'.");
 }
 
 static void print_text(const struct offsite_set_reply *r, const char *key, const char *key_out)
@@ -333,6 +336,8 @@ const struct command command_backup_target_set = {
         "to URL, daily by default. URL is s3:https://HOST/BUCKET[/PREFIX],\n"
         "sftp:USER@HOST:PATH, sftp://USER@HOST:PORT//PATH, or a directory that all nodes\n"
         "mount. Every node must be able to reach it, and needs the package restic.\n\n"
+        "restic's REST server is rest:https://HOST[/PATH], with RESTIC_REST_USERNAME and\n"
+        "RESTIC_REST_PASSWORD. It and S3 may be append-only: see 'wherry help backup prune'.\n\n"
         "The command prints the recovery key, which encrypts everything. Keep it outside\n"
         "the cluster. To use an existing repository, pass its key with --key-file.\n\n"
         "For SFTP without --ssh-key, it prints a key to add to the server's authorized_keys.\n"

@@ -240,6 +240,8 @@ static void on_probed_here(void *arg, const struct err *failed, const struct off
         s->reply.host_key = offsite_ssh_fingerprint(probed->known_hosts);
     }
     s->reply.created = probed->created;
+    s->reply.settings.append_only =
+        probed->append_only && store_level(s->call->daemon->store) >= OFFSITE_APPEND_LEVEL;
     s->reply.measured = true;
     count_probe(s, s->call->daemon->name, &probed->reply);
     probe_others(s);
@@ -384,6 +386,10 @@ static int read_request(struct setting *s, const struct offsite_set_request *r, 
     s->reply.name = str_copy(*str_or_empty(r->name) ? r->name : OFFSITE_DEFAULT_NAME);
     if (check_level(d->store, err) < 0 || keys_current(d->trust->keys, &key, err) < 0)
         return err->code;
+    if (str_starts(str_or_empty(r->access.url), "rest:") &&
+        store_level(d->store) < OFFSITE_APPEND_LEVEL)
+        return err_set(err, ERR_UNSUPPORTED,
+                       "a REST server requires version 0.11 on all nodes: run 'wherry upgrade'");
     if (!name_is_valid(s->reply.name))
         return err_set(err, ERR_INVALID,
                        "invalid name '%.64s': use lowercase letters, digits and '-'",

@@ -4,12 +4,14 @@
 #include "base/base.h"
 #include "base/list.h"
 #include "base/offsite/offsite_ssh.h"
+#include "base/reason.h"
 #include "cluster/pki/seal.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/offsite/offsite_repository.h"
 #include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
+#include "runtime/restic/restic_files.h"
 #include "runtime/volume/volume.h"
 #include "store/offsite_items.h"
 #include "store/storage.h"
@@ -96,6 +98,17 @@ static int learn_host_keys(struct probe *p)
     return 0;
 }
 
+static int learn_rights(struct probe *p, const struct restic *restic)
+{
+    const enum restic_deletion deletion = restic_files_probe_deletion(restic);
+    p->probed.append_only = deletion == RESTIC_DELETES_LOCKS;
+    if (deletion != RESTIC_DELETES_NOTHING)
+        return 0;
+    return err_set_reason(&p->err, ERR_DENIED, REASON_TARGET_DENIED, NULL,
+                          "these credentials cannot remove restic's locks: allow them to delete "
+                          "the repository's locks/*, which has no backups");
+}
+
 static void work_probe(void *arg)
 {
     struct probe *p = arg;
@@ -103,7 +116,7 @@ static void work_probe(void *arg)
     char id[RESTIC_ID_SIZE];
     restic.access = &p->access;
     if (restic_check_installed(p->access.url, &p->err) < 0 || learn_host_keys(p) < 0 ||
-        offsite_access_check(&p->access, &p->err) < 0 ||
+        offsite_access_check(&p->access, &p->err) < 0 || learn_rights(p, &restic) < 0 ||
         restic_open(&restic, id, p->create ? &p->probed.created : NULL, &p->err) < 0)
         return;
     p->probed.reply.repository_id = str_copy(id);

@@ -15,6 +15,7 @@ struct daemon;
 struct offsite_probed {
     struct offsite_probe_reply reply;
     bool created;
+    bool append_only;  /* only of this node */
     char *known_hosts; /* that an SFTP server has shown, if the access had none */
 };
 

@@ -97,6 +97,8 @@ static void list_unlisted(const struct damage_view *view, const struct bytes *ex
     char id[SHORT_ID_SIZE];
     for (size_t i = 0; i < view->snapshots_n; i++)
         short_ids_add(&listed, view->snapshots[i].id);
+    for (size_t i = 0; short_ids_get(&view->target->ledger.expired, i, id); i++)
+        short_ids_add(&listed, id);
     short_ids_subtract(expected, &listed, &unlisted);
     for (size_t i = 0; short_ids_get(&unlisted, i, id); i++)
         if (!is_affected(affected, id))

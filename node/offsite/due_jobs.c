@@ -246,7 +246,7 @@ static int64_t prune_due_ms(const struct survey *s, const struct offsite_job *jo
         return NEVER;
     if (job->failures > 0)
         return retry_ms(s, job);
-    if (target->rejected_n > 0)
+    if (target->rejected_n > 0 && !target->settings.append_only)
         return last_ms + MINUTE_MS;
     return is_saved_since(s, job->good.index) ? last_ms + DAY_MS : NEVER;
 }

@@ -6,10 +6,12 @@
  *     choose() ──► announce() ──► delete_chosen()
  *
  * The chosen snapshots leave the ledger before they are forgotten, so a prune that is cut short
- * leaves none that looks missing.
+ * leaves none that looks missing. At an append-only target, they are only marked as expired, and a
+ * user deletes them (cli/backup/local_prune.h).
  */
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/plural.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"
 #include "node/member/daemon_parts.h"
@@ -134,6 +136,18 @@ static void choose_unused_images(struct claim *claim)
     take_chosen(claim->data, unused, n);
 }
 
+static void mark_expired(struct claim *claim)
+{
+    const struct pruning *p = claim->data;
+    const struct bytes *before = &claim->target.ledger.expired;
+    struct offsite_ledger_update *update = &claim->jobs->end.ledger;
+    cleanup_of(offsite_ledger) struct offsite_ledger now = {0};
+    for (size_t i = 0; i < p->chosen_n && claim->target.settings.append_only; i++)
+        short_ids_add(&now.expired, p->chosen[i].id);
+    short_ids_subtract(&now.expired, before, &update->added.expired);
+    short_ids_subtract(before, &now.expired, &update->removed.expired);
+}
+
 static int choose(struct claim *claim, struct err *err)
 {
     if (check_intact(claim, err) < 0)
@@ -152,6 +166,7 @@ static int choose(struct claim *claim, struct err *err)
     choose_unused_images(claim);
     view = damage_view_of(claim);
     damage_ledger_update(&view, &claim->jobs->end.ledger);
+    mark_expired(claim);
     return 0;
 }
 
@@ -224,6 +239,21 @@ static int delete_chosen(struct claim *claim, struct err *err)
     return restic_prune(r, err);
 }
 
+/* A rejected snapshot must stay so for as long as it exists. */
+static void leave_chosen(struct claim *claim)
+{
+    const struct pruning *p = claim->data;
+    const struct damage_view chosen = {.snapshots = p->chosen, .snapshots_n = p->chosen_n};
+    struct change_offsite_end *end = &claim->jobs->end;
+    for (size_t i = 0; i < claim->target.rejected_n; i++)
+        if (!damage_find_snapshot(&chosen, claim->target.rejected[i]))
+            LIST_ADD(end->forgotten) = str_copy(claim->target.rejected[i]);
+    end->run.note = str_printf("it is append-only, and has %zu expired backup%s for 'wherry backup "
+                               "prune --repo' to delete",
+                               p->chosen_n, plural((int64_t)p->chosen_n));
+    claim_end(claim->jobs, &(struct err){0});
+}
+
 static void step(struct claim *claim, const struct err *result)
 {
     struct store *store = claim->daemon->store;
@@ -240,6 +270,8 @@ static void step(struct claim *claim, const struct err *result)
         claim_run(claim, choose);
     } else if (p->stage == PRUNING_CHOOSING) {
         announce(claim);
+    } else if (claim->target.settings.append_only) {
+        leave_chosen(claim);
     } else {
         p->stage = PRUNING_DELETING;
         claim_run(claim, delete_chosen);

@@ -205,6 +205,11 @@ static void report_target(struct reporting *r, const struct caller *caller,
                                        .created_ms = t->created_ms,
                                        .summary = {.target = str_copy(t->name)}};
     record_copy(&offsite_settings_type, &t->settings, &info.settings);
+    info.repository_id = str_copy(t->repository_id);
+    char id[SHORT_ID_SIZE];
+    for (size_t i = 0; is_admin && i < RECORD_LIST_MAX && short_ids_get(&t->ledger.expired, i, id);
+         i++)
+        LIST_ADD(info.expired) = str_copy(id);
     copy_damage(&t->damage, caller, &info.damage);
     store_each(r->store, TABLE_OFFSITE_JOB, note_activity, r);
     for (size_t i = 0; i < n; i++) {

@@ -16,6 +16,20 @@ static bool on_finding(void *damage, const char *line)
     return false;
 }
 
+/* A prune from another machine deletes files that the check has just listed. */
+static bool is_being_pruned(const struct restic *r, struct err *err)
+{
+    cleanup_buf struct buf locks = BUF_INIT;
+    cleanup_restic_run struct restic_run run;
+    struct err why;
+    restic_run_init(&run, r, RESTIC_WRITES | RESTIC_BRIEF, "cat", "config", NULL);
+    if (restic_list_files(r, "locks", &locks, &why) < 0 || locks.len == 0 ||
+        restic_run(&run, &why) != ERR_BUSY)
+        return false;
+    *err = why;
+    return true;
+}
+
 int restic_check(const struct restic *r, int64_t part, int64_t parts,
                  struct restic_affected *ret_affected, struct err *err)
 {
@@ -31,7 +45,7 @@ int restic_check(const struct restic *r, int64_t part, int64_t parts,
     run.on_error = on_finding;
     run.arg = &damage;
     int rv = restic_run(&run, err);
-    if (rv < 0 && err->reason == REASON_BACKUP_DAMAGED)
+    if (rv < 0 && err->reason == REASON_BACKUP_DAMAGED && !is_being_pruned(r, err))
         restic_damage_trace(r, &damage, ret_affected);
-    return rv;
+    return rv < 0 ? err->code : 0;
 }

@@ -113,7 +113,7 @@ static const struct {
         {ERR_DENIED, REASON_TARGET_DENIED, "has an unknown SSH host key",
          "if it was changed on purpose, set the target again with --known-hosts"},
     [RESTIC_FAULT_CERTIFICATE] = {ERR_DENIED, REASON_TARGET_DENIED,
-                                  "has an untrusted certificate (see --s3-ca)", NULL},
+                                  "has an untrusted certificate (see --s3-ca or --rest-ca)", NULL},
     [RESTIC_FAULT_CLOCK] = {ERR_DENIED, REASON_TARGET_DENIED, "refuses this node's time",
                             "correct the clock"},
     [RESTIC_FAULT_FULL] = {ERR_NOSPACE, REASON_TARGET_FULL, "is full",

@@ -11,7 +11,13 @@
 #include <errno.h>
 #include <unistd.h>
 
-#define UPLOAD "upload" /* in the sandbox's working directory */
+#define UPLOAD    "upload" /* in the sandbox's working directory */
+#define UNUSED_ID "0000000000000000000000000000000000000000000000000000000000000000"
+
+enum {
+    STATUS_FORBIDDEN = 403,
+    STATUS_NOT_FOUND = 404,
+};
 
 void restic_file_id(const struct buf *content, char ret[RESTIC_ID_SIZE])
 {
@@ -77,23 +83,31 @@ static char *guess_region(const struct restic *r, const char *host)
     return str_printf("%.*s", (int)strcspn(label, "."), label);
 }
 
-static int change_s3(const struct restic *r, const struct offsite_url *url, const char *name,
-                     const struct buf *content, struct err *err)
+static void add_signature(struct restic_run *run, const char *host, const struct buf *content)
 {
-    const char *location = r->access->url + strlen("s3:");
-    cleanup_free char *region = guess_region(r, url->host);
-    cleanup_free char *user =
-        str_printf("%s:%s", r->access->access_key_id, r->access->secret_access_key);
-    cleanup_buf struct buf config = BUF_INIT;
-    cleanup_restic_run struct restic_run run;
+    cleanup_free char *region = guess_region(run->r, host);
     char hex[RESTIC_ID_SIZE];
     restic_file_id(content ? content : &(struct buf)BUF_INIT, hex);
-    restic_run_init(&run, r, RESTIC_WRITES, "--disable", "--silent", "--show-error", "--fail",
-                    "--globoff", "--config", "/secrets/curl", "--request",
-                    content ? "PUT" : "DELETE", "--aws-sigv4", NULL);
+    restic_run_add(run, "--aws-sigv4");
+    restic_run_add(run, "aws:amz:%s:s3", region);
+    restic_run_add(run, "-Hx-amz-content-sha256: %s", hex);
+}
+
+/* Returns the HTTP status, or an error. */
+static int request_file(const struct restic *r, const struct offsite_url *url, const char *method,
+                        const char *name, const struct buf *content, struct err *err)
+{
+    const char *location = strchr(r->access->url, ':') + 1;
+    cleanup_free char *user = str_printf("%s:%s", str_or_empty(r->access->access_key_id),
+                                         str_or_empty(r->access->secret_access_key));
+    cleanup_buf struct buf config = BUF_INIT;
+    cleanup_restic_run struct restic_run run;
+    restic_run_init(&run, r, RESTIC_WRITES, "--disable", "--silent", "--show-error", "--globoff",
+                    "--max-time", "15", "--output", "/dev/null", "--write-out", "%{http_code}",
+                    "--config", "/secrets/curl", "--request", method, NULL);
     run.program = "curl";
-    restic_run_add(&run, "aws:amz:%s:s3", region);
-    restic_run_add(&run, "-Hx-amz-content-sha256: %s", hex);
+    if (url->protocol == OFFSITE_S3)
+        add_signature(&run, url->host, content);
     /* Not -T: before 8.0, curl signs such an upload as if it were empty. */
     if (content) {
         restic_run_add(&run, "-HContent-Type: application/octet-stream");
@@ -108,7 +122,20 @@ static int change_s3(const struct restic *r, const struct offsite_url *url, cons
     restic_sandbox_write(&run.box, "/secrets/curl", config.data);
     explicit_bzero(user, strlen(user));
     explicit_bzero(config.data, config.len);
-    return restic_run(&run, err);
+    return restic_run(&run, err) < 0 ? err->code
+                                     : (int)strtol(str_or_empty(run.out.data), NULL, 10);
+}
+
+static int change_http(const struct restic *r, const struct offsite_url *url, const char *name,
+                       const struct buf *content, struct err *err)
+{
+    const char *upload = url->protocol == OFFSITE_S3 ? "PUT" : "POST";
+    const int status = request_file(r, url, content ? upload : "DELETE", name, content, err);
+    if (status < 0)
+        return status;
+    return status / 100 == 2
+               ? 0
+               : err_set(err, ERR_FAILED, "the server answered with status %d", status);
 }
 
 static int change(const struct restic *r, const char *name, const struct buf *content,
@@ -127,7 +154,8 @@ static int change(const struct restic *r, const char *name, const struct buf *co
     if (content)
         rv = file_write_fast(upload, content->data, content->len, 0600, err);
     if (rv == 0)
-        rv = (url.protocol == OFFSITE_SFTP ? change_sftp : change_s3)(r, &url, name, content, err);
+        rv =
+            (url.protocol == OFFSITE_SFTP ? change_sftp : change_http)(r, &url, name, content, err);
     restic_cache_close(r->rt, r->access->url, cache_fd);
     return rv;
 }
@@ -141,4 +169,20 @@ int restic_file_put(const struct restic *r, const char *name, const struct buf *
 int restic_file_delete(const struct restic *r, const char *name, struct err *err)
 {
     return change(r, name, NULL, err);
+}
+
+/* A server also refuses wrong credentials, so one request must get past that. */
+enum restic_deletion restic_files_probe_deletion(const struct restic *r)
+{
+    cleanup_of(offsite_url) struct offsite_url url = {0};
+    struct err err;
+    if (offsite_url_parse(r->access->url, &url, &err) < 0 ||
+        (url.protocol != OFFSITE_S3 && url.protocol != OFFSITE_REST) ||
+        request_file(r, &url, "DELETE", "snapshots/" UNUSED_ID, NULL, &err) != STATUS_FORBIDDEN)
+        return RESTIC_DELETES_ALL;
+    if (request_file(r, &url, "DELETE", "locks/" UNUSED_ID, NULL, &err) != STATUS_FORBIDDEN)
+        return RESTIC_DELETES_LOCKS;
+    return request_file(r, &url, "GET", "locks/" UNUSED_ID, NULL, &err) == STATUS_NOT_FOUND
+               ? RESTIC_DELETES_NOTHING
+               : RESTIC_DELETES_ALL;
 }

@@ -20,4 +20,14 @@ int restic_file_put(const struct restic *r, const char *name, const struct buf *
 /* Delete the file @name. */
 int restic_file_delete(const struct restic *r, const char *name, struct err *err);
 
+enum restic_deletion {
+    RESTIC_DELETES_ALL,   /* or it is not known */
+    RESTIC_DELETES_LOCKS, /* the target is append-only */
+    RESTIC_DELETES_NOTHING,
+};
+
+/* Find out what an S3 or REST server lets these credentials delete, by asking it to delete files
+ * that cannot exist. The repository need not exist either. */
+enum restic_deletion restic_files_probe_deletion(const struct restic *r);
+
 #endif

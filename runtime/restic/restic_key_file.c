@@ -85,7 +85,7 @@ void restic_key_file_set_cost(const struct restic *r)
     char id[RESTIC_ID_SIZE], old_id[RESTIC_ID_SIZE];
     struct err ignored;
     const bool generated = fnmatch(GENERATED_KEY, r->access->recovery_key, 0) == 0;
-    if (!find_only_key(r, old_id) ||
+    if (restic_files_probe_deletion(r) != RESTIC_DELETES_ALL || !find_only_key(r, old_id) ||
         !make_key_file(r, generated ? generated_cost : password_cost, &file))
         return;
     restic_file_id(&file, id);

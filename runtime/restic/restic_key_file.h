@@ -13,8 +13,8 @@
 struct restic;
 
 /* Replace the key file of the repository, which must be new, by one with a fixed scrypt cost: low
- * for a generated recovery key, high for any other. After a failure, or if there are several, the
- * old one stays. */
+ * for a generated recovery key, high for any other. After a failure, at an append-only target, or
+ * if there are several, the old one stays. */
 void restic_key_file_set_cost(const struct restic *r);
 
 #endif

@@ -21,11 +21,13 @@ enum {
     SSH_PORT = 22,
 };
 
-static void attach_s3(const struct offsite_access *access, struct restic_sandbox *box)
+static void attach_http(const struct offsite_access *access, struct restic_sandbox *box)
 {
     static const char *const proxies[] = {"HTTPS_PROXY", "https_proxy", "HTTP_PROXY",
                                           "http_proxy",  "NO_PROXY",    "no_proxy"};
-    restic_sandbox_setenv(box, "RESTIC_REPOSITORY", access->url);
+    cleanup_free char *location = offsite_access_location(access);
+    restic_sandbox_setenv(box, "RESTIC_REPOSITORY", location);
+    explicit_bzero(location, strlen(location));
     restic_sandbox_setenv(box, "AWS_ACCESS_KEY_ID", access->access_key_id);
     restic_sandbox_setenv(box, "AWS_SECRET_ACCESS_KEY", access->secret_access_key);
     restic_sandbox_setenv(box, "AWS_DEFAULT_REGION", access->region);
@@ -158,8 +160,8 @@ int restic_target_attach(const struct restic *r, const struct offsite_url *url, 
     restic_sandbox_setenv(box, "RESTIC_PASSWORD_FILE", "/secrets/recovery_key");
     if (url->protocol == OFFSITE_SFTP)
         return attach_sftp(r->access, url, box, err);
-    if (url->protocol == OFFSITE_S3) {
-        attach_s3(r->access, box);
+    if (url->protocol == OFFSITE_S3 || url->protocol == OFFSITE_REST) {
+        attach_http(r->access, box);
         return 0;
     }
     int rv = check_directory(r->rt, url->path, creates, err);

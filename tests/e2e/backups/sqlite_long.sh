@@ -26,7 +26,7 @@ try_mode() {
     [ "$2" = journal ] || w 1 stop "$2" >/dev/null
 }
 try_mode "$ROUNDS" wal 75000 'PRAGMA journal_mode = WAL'
-GAP_US=0 try_mode 5 memory 2000 'PRAGMA journal_mode = MEMORY'
+GAP_US=200000 try_mode 5 memory 2000 'PRAGMA journal_mode = MEMORY'
 GAP_US=0 try_mode 5 locked 2000 'PRAGMA locking_mode = EXCLUSIVE'
 try_mode "$ROUNDS" journal 75000 'PRAGMA journal_mode = DELETE'
 

@@ -74,7 +74,10 @@ static void test_an_invalid_url_gets_advice_without_its_password(void **state)
         {"/", "must not be"},
         {"/mnt/../etc", "must not be"},
         {"rclone:remote:path", "s3:https://HOST/BUCKET"},
-        {"rest:https://me:hunter2@host/", "s3:https://HOST/BUCKET"},
+        {"rest:https://me:hunter2@host/", "RESTIC_REST_PASSWORD"},
+        {"rest:host/backups", "rest:https://HOST/PATH"},
+        {"rest:https://host/a/../b", "'..'"},
+        {"rest:https://host/a?b", "only letters"},
     };
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
