@@ -28,7 +28,7 @@ runtime/restic/restic_backup.c        | no such file      | output of restic
 runtime/database/sqlite_helper.c      | malformed         | output of SQLite
 store/offsite_database.c              | appendonly        | an option of Redis
 node/acme/lego.c                      | said              | output of lego
-node/restore/dump_load.c              | *                 | output of psql
+node/offsite/dump_load.c              | *                 | output of psql
 node/backup/offsite_state.c           | wherry key        | a file format
 runtime/container/shim_answer.c       | output            | output of crun and runc
 runtime/image_helper/registry/http.c  | wrong version     | output of OpenSSL

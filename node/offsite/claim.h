@@ -32,8 +32,8 @@ struct claim_ops {
     void (*release)(struct claim *claim);
 };
 
-extern const struct claim_ops save_volumes_ops, save_state_ops, prune_ops, drill_ops;
-extern const struct claim_ops database_drill_ops; /* in node/restore, since it rehearses one */
+extern const struct claim_ops save_volumes_ops, save_state_ops, prune_ops, drill_ops,
+    database_drill_ops;
 
 struct claim_job {
     struct offsite_item item;

@@ -32,10 +32,11 @@ static const char *path_after(const char *path, const char *dir)
 }
 
 /* The directory is in use, so a copy that fails halfway has to do. */
-static int make_stand_in(const struct scratch_container *s, char *from, const struct stat *st,
+static int make_stand_in(const struct scratch_container *s, const char *from, const struct stat *st,
                          const char *to, struct err *err)
 {
-    struct volume_state size = {.path = from};
+    cleanup_free char *path = str_copy(from);
+    struct volume_state size = {.path = path};
     struct volume_capture copy = s->data;
     copy.from = from;
     copy.to = to;

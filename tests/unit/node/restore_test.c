@@ -4,8 +4,8 @@
 #include "base/file.h"
 #include "base/reason.h"
 #include "node/backup/offsite_choice.h"
+#include "node/offsite/dump_load.h"
 #include "node/restore/backup_search.h"
-#include "node/restore/dump_load.h"
 #include "node/restore/restore_run.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/restore/dump_load.h"
+#include "node/offsite/dump_load.h"
 
 #include "base/base.h"
 #include "base/clock.h"
