@@ -9,6 +9,7 @@
 #include "node/node.h"
 #include "node/status/hostcheck.h"
 #include "node/uninstall.h"
+#include "node/volume/copies.h"
 #include "runtime/database/sqlite_helper.h"
 
 #define X(name) &command_##name,
@@ -87,6 +88,7 @@ int main(int argc, char **argv)
                                       .run_daemon = run_daemon,
                                       .recover = recover,
                                       .check_host = hostcheck,
+                                      .release_copies = copies_guard,
                                       .uninstall = uninstall_machine},
                     argc, argv);
 }

@@ -14,6 +14,7 @@
 #include "runtime/replica/drbd.h"
 #include "runtime/replica/drbd_status.h"
 #include "runtime/replica/replica_fs.h"
+#include "runtime/replica/replica_guard.h"
 #include "runtime/runtime.h"
 #include "runtime/swap/swap_file.h"
 
@@ -88,6 +89,9 @@ static void remove_containers_and_replicas(struct undoing *u, struct runtime *rt
     for (size_t i = 0; i < n; i++)
         if (drbd_remove(rt, replicas[i].minor, &err) < 0)
             note(u, &err);
+    cleanup_free char *devices = str_printf("%s/drbd", u->run_dir);
+    if (file_exists(devices))
+        replica_guard_stop();
 }
 
 static bool is_below(const char *path, const char *folder)

@@ -370,7 +370,7 @@ static void plan_volume(const struct subject *s)
     if (handover != r->handover)
         propose(s, COPY_OP_HANDOVER, handover);
     else if (handover == HANDOVER_NONE && replication_doubts_primary(r) && is_up(s->home) &&
-             !r->primary.failed)
+             !r->primary.rolled_back)
         propose_for_primary(
             s, (struct change_copy){.operation = COPY_OP_ALONE, .report.stamp = r->primary.stamp});
     else if (*str_or_empty(r->handover_error) && has_waited(s, r->handover_error_ms, COPY_RETRY_MS))

@@ -27,6 +27,11 @@ bool replication_doubts_primary(const struct replication *r)
     return r->unverified != 0 && r->second_state == COPY_CURRENT;
 }
 
+bool replication_is_comparing(const struct replication *r)
+{
+    return r->unverified != 0 && r->second_state == COPY_SYNCED;
+}
+
 const char *replication_holds_tasks(const struct volume *volume)
 {
     const struct replication *r = &volume->replication;

@@ -84,6 +84,9 @@ bool replication_has_data(const struct replication *r);
 /* True while an unclean primary waits for the leader: step 8. */
 bool replication_doubts_primary(const struct replication *r);
 
+/* True while the second copy only waits for the end of a comparison to become current. */
+bool replication_is_comparing(const struct replication *r);
+
 /* Why no task may use @volume now, as words that follow "volume NAME to"; NULL: tasks may. */
 const char *replication_holds_tasks(const struct volume *volume);
 

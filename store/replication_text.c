@@ -50,9 +50,16 @@ void replication_put_time(int64_t ms, struct buf *out)
 
 void replication_put_lag(const struct replication *r, struct buf *out)
 {
-    buf_puts(out, r->behind_ms > 0 ? "behind since " : "not complete yet");
-    if (r->behind_ms > 0)
+    const bool is_whole = r->behind_ms > 0 && (!r->second.incomplete || r->resync_percent > 0);
+    if (r->second.rolled_back) {
+        buf_puts(out, "outdated, because its disk went back in time");
+        return;
+    }
+    buf_puts(out, is_whole ? "behind since " : "not complete yet");
+    if (is_whole)
         replication_put_time(r->behind_ms, out);
     if (r->resync_percent > 0)
-        buf_printf(out, ", and catching up (%" PRId64 "%%)", r->resync_percent);
+        buf_printf(out, ", and %s (%" PRId64 "%%)",
+                   replication_is_comparing(r) ? "being compared with the primary" : "catching up",
+                   r->resync_percent);
 }

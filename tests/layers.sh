@@ -154,7 +154,7 @@ while IFS=: read -r file line text; do
     layer_of "$target"
     [ "$layer" = "$folder" ] && continue
     # cli/main.c alone starts the daemon.
-    [[ $file == cli/main.c && $target =~ ^(node/(node|disk/recover|uninstall|status/hostcheck)|runtime/database/sqlite_helper).h$ ]] && continue
+    [[ $file == cli/main.c && $target =~ ^(node/(node|disk/recover|uninstall|volume/copies|status/hostcheck)|runtime/database/sqlite_helper).h$ ]] && continue
     for prefix in ${may[$folder]} ${may[$top]#*"$top"}; do
         case $target in "$prefix"/* | "$prefix".h) ok=1 ;; esac
     done

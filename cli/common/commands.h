@@ -34,7 +34,7 @@ struct command;
     X(cluster) X(backup) X(restore) X(recover) X(support) \
     HEADING("Other commands") \
     X(version) X(completion) X(manual) X(help) X(pasted) X(git_job) \
-    X(debug)
+    X(release_copies) X(debug)
 /* clang-format on */
 
 #define COMMAND_IGNORE(x)

@@ -139,8 +139,9 @@ static void settle_volumes(struct reader *r)
         char *name = volume_name(r, used[i]);
         if (def && !def->external)
             report(r, &def->refusal);
-        bool plain = !def || (def->volume.options_n == 0 && def->volume.labels_n == 0 &&
-                              def->volume.copies == 0 && !def->volume.backup);
+        bool plain =
+            !def || (def->volume.options_n == 0 && def->volume.labels_n == 0 &&
+                     def->volume.copies == 0 && def->volume.min_bytes == 0 && !def->volume.backup);
         if (plain && !(def && def->external)) {
             compose_strings_add(&p->volumes, &p->volumes_n, steal(&name));
         } else if (!plain && !def->external && !def->source) {

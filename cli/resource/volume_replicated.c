@@ -56,13 +56,18 @@ int volume_switch(struct cli *cli, const struct volume_info *volume, char *node,
         cleanup_buf struct buf state = BUF_INIT;
         nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
         volume_locate(cli, volume->name, &now);
-        if (str_equal(now.node, node) && !now.copies.moving && !now.copies.held) {
+        const bool arrived = str_equal(now.node, node) && !now.copies.moving && !now.copies.held;
+        if (arrived && now.copies.failed)
+            return err_set(err, ERR_UNAVAILABLE,
+                           "volume %.50s cannot be used on %.30s: %.100s; see 'wherry status'",
+                           volume->name, node, str_or_empty(now.copies.error));
+        if (arrived && !now.copies.mounting) {
             printf("Volume %s is now on %s.\n", volume->name, node);
             fflush(stdout);
             await_old_primary(cli, volume->name);
             return 0;
         }
-        if (!now.copies.moving && *str_or_empty(now.copies.error))
+        if (!arrived && !now.copies.moving && *str_or_empty(now.copies.error))
             return err_set(err, ERR_BUSY, "volume %.60s stays on %.40s: %.140s", volume->name,
                            volume->node, now.copies.error);
         now.copies.behind_ms = 0; /* a growing age is no progress */
@@ -150,4 +155,23 @@ const struct command command_volume_promote = {
     .words_min = 2,
     .words_max = 2,
     .run = run_promote,
+};
+
+/* --- release-copies --------------------------------------------------------------------------- */
+
+static int run_release_copies(struct cli *cli, const void *options, int words_n, char **words,
+                              struct err *err)
+{
+    (void)options, (void)words_n;
+    return cli->program->release_copies(words[0], words[1], words[2], err);
+}
+
+const struct command command_release_copies = {
+    .name = "release-copies",
+    .usage = "DATA-DIR RUN-DIR CGROUP",
+    .details = "systemd runs this to detach replicated volumes when the machine shuts down.",
+    .words_min = 3,
+    .words_max = 3,
+    .local = true,
+    .run = run_release_copies,
 };

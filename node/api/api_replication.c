@@ -12,6 +12,7 @@
 #include "node/member/propose.h"
 #include "node/task/volume_gate.h"
 #include "runtime/replica/replica_fs.h"
+#include "store/level.h"
 #include "store/replication_text.h"
 #include "store/volume_users.h"
 
@@ -60,6 +61,9 @@ void api_describe_copies(struct store *store, const struct volume *volume, struc
                                 .error = str_copy(held ? held : error),
                                 .moving = r->move_to != 0,
                                 .held = held != NULL,
+                                .mounting = store_level(store) >= REPLICATION_STAMP_LEVEL &&
+                                            !r->primary.mounted,
+                                .verified_ms = r->verified_ms,
                                 .failed = r->primary.failed};
 }
 
@@ -221,6 +225,14 @@ static void on_promoted(void *arg, const struct change_result *result)
     finish(p, &result->err);
 }
 
+/* The copy that a user may promote on this node, besides those of an undecided volume. */
+static const struct volume_copy *candidate(const struct promotion *p)
+{
+    const struct replication *r = &p->volume.replication;
+    return p->volume.home_node_id == p->call->daemon->id && r->primary.rolled_back ? &r->primary
+                                                                                   : &r->second;
+}
+
 static void work_find(void *arg)
 {
     struct promotion *p = arg;
@@ -231,7 +243,7 @@ static void work_find(void *arg)
     replica_list(d->runtime, &all, &n);
     for (size_t i = 0; i < n; i++)
         if (str_equal(all[i].volume, p->volume.name) && all[i].id > p->replica.id &&
-            (r->phase == REPLICATION_UNDECIDED || all[i].id == r->second.id))
+            (r->phase == REPLICATION_UNDECIDED || all[i].id == candidate(p)->id))
             p->replica = all[i];
     if (p->replica.id != 0)
         p->info = replica_inspect(d->runtime, &p->replica);
@@ -247,9 +259,11 @@ static void done_find(void *arg)
     const struct replication *r = &p->volume.replication;
     /* A directory is there only if the volume was restored, or its conversion did not finish. */
     bool restored = p->has_directory && is_orphaned(&p->volume);
-    bool filled = r->phase == REPLICATION_UNDECIDED || r->behind_ms > 0;
+    bool filled =
+        r->phase == REPLICATION_UNDECIDED || r->behind_ms > 0 || candidate(p)->rolled_back;
+    bool row_knows_age = r->behind_ms > 0 && !candidate(p)->rolled_back;
     struct err err = {0};
-    p->reply.written_ms = restored ? 0 : r->behind_ms > 0 ? r->behind_ms : p->info.written_ms;
+    p->reply.written_ms = restored ? 0 : row_knows_age ? r->behind_ms : p->info.written_ms;
     if (d->stopping)
         err_set(&err, ERR_UNAVAILABLE, "%s is shutting down", d->name);
     else if (restored && p->usable)

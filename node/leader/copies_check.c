@@ -6,7 +6,7 @@
 #include "node/leader/leader.h"
 #include "scheduler/copy_room.h"
 #include "scheduler/volume_groups.h"
-#include "store/options.h"
+#include "store/quota_cover.h"
 #include "store/replication_check.h"
 #include "store/storage.h"
 
@@ -50,6 +50,7 @@ bool copies_check_is_needed(struct store *store, const struct deploy_request *re
         needed = may_get_copies(store, request->volumes[i], 0);
     for (size_t i = 0; i < request->own_volumes_n && !needed; i++)
         needed =
+            request->own_volumes[i].min_bytes > 0 ||
             may_get_copies(store, request->own_volumes[i].name, request->own_volumes[i].copies);
     return needed;
 }
@@ -149,10 +150,9 @@ static int check_services(const struct trial *t, size_t group, struct err *err)
 
 /* Take the room for volume number @at from its two nodes. Where the trial has not chosen them, as
  * for a service that waits, assume the best. */
-static int reserve(struct trial *t, size_t at, struct err *err)
+static int reserve_bytes(struct trial *t, size_t at, int64_t bytes, struct err *err)
 {
     const struct volume *volume = &t->view.volumes[at];
-    int64_t bytes = copy_planned_size(volume);
     size_t places[REPLICATION_COPIES];
     if (!lookup_node(&t->lookup, volume->home_node_id, &places[0])) {
         if (check_services(t, t->groups.of_volume[at], err) < 0)
@@ -170,12 +170,27 @@ static int reserve(struct trial *t, size_t at, struct err *err)
         if (left < bytes)
             return err_set(err, ERR_NOSPACE,
                            "not enough disk space: each copy needs %" PRId64 " MiB, but %.40s has "
-                           "%" PRId64 " MiB left for it; free some space, or set a smaller size "
-                           "in driver_opts",
-                           bytes / MIB, t->view.nodes[places[i]].name, left > 0 ? left / MIB : 0);
+                           "%" PRId64 " MiB left for it; free some space, or set a smaller %s",
+                           bytes / MIB, t->view.nodes[places[i]].name, left > 0 ? left / MIB : 0,
+                           volume->min_bytes >= bytes ? "min-size" : "size in driver_opts");
         t->left[places[i]] -= bytes;
     }
     return 0;
+}
+
+static int reserve(struct trial *t, size_t at, struct err *err)
+{
+    return reserve_bytes(t, at, copy_planned_size(&t->view.volumes[at]), err);
+}
+
+/* A volume never gives up a size that it has asked for, so a raised min-size has to fit. */
+static int reserve_growth(struct trial *t, size_t at, struct err *err)
+{
+    const struct volume *volume = &t->view.volumes[at];
+    const int64_t bytes = copy_planned_size(volume);
+    const int64_t more = copy_next_size(bytes, INT64_MAX, copy_bounds_of(volume)) - bytes;
+    const bool grows = volume->stack_id == t->stack_id && volume_is_replicated(volume) && more > 0;
+    return grows ? reserve_bytes(t, at, more, err) : 0;
 }
 
 static bool is_default_of(const struct trial *t, size_t at, size_t group)
@@ -227,12 +242,31 @@ static void find_new(struct trial *t)
     }
 }
 
+/* A copy takes its space at once, before a quota could stop any task. */
+static int check_quota(const struct trial *t, const char *stack, struct err *err)
+{
+    cleanup_of(quota_cover) struct quota_cover cover = {0};
+    int64_t bytes = 0;
+    for (size_t i = 0; i < t->view.volumes_n; i++)
+        if (t->view.volumes[i].stack_id == t->stack_id && volume_is_replicated(&t->view.volumes[i]))
+            bytes += REPLICATION_COPIES * t->view.volumes[i].min_bytes;
+    quota_cover_get(t->after, stack, &cover);
+    for (size_t i = 0; i < cover.quotas_n; i++)
+        if (cover.quotas[i].limits.disk_bytes > 0 && bytes > cover.quotas[i].limits.disk_bytes)
+            return err_set(err, ERR_NOSPACE,
+                           "min-size reserves %" PRId64 " MiB for both copies, which is over the "
+                           "disk quota: see 'wherry quota ls'",
+                           bytes / MIB);
+    return 0;
+}
+
 static int check_volumes(struct trial *t, struct err *err)
 {
     const struct volume *volumes = t->view.volumes;
     find_new(t);
     for (size_t i = 0; i < t->view.volumes_n; i++)
-        if (t->is_new[i] && volumes[i].copies_given && reserve(t, i, err) < 0)
+        if ((t->is_new[i] && volumes[i].copies_given && reserve(t, i, err) < 0) ||
+            reserve_growth(t, i, err) < 0)
             return err_wrap(err, "volume %.60s", volumes[i].name);
     for (size_t i = 0; i < t->view.volumes_n; i++) {
         if (t->groups.of_volume[i] == i)
@@ -257,8 +291,7 @@ static void set_size(struct trial *t, const struct surveyed_volume *surveyed, in
         .operation = COPY_OP_GROW,
         .node_id = node_id,
         .copy_id = volume.replication.primary.id,
-        .number =
-            copy_first_size(surveyed->used_bytes, volume_size(volume.options, volume.options_n))};
+        .number = copy_first_size(surveyed->used_bytes, copy_bounds_of(&volume))};
     foresee_apply(t->after, store_time_ms(t->after), CHANGE_COPY, &grow, &ignored);
 }
 
@@ -280,7 +313,7 @@ static int run_trial(struct trial *t, const char *name, struct err *err)
     volume_groups_init(&t->groups, &t->lookup);
     t->is_new = mem_alloc(t->view.volumes_n, sizeof(*t->is_new));
     t->left = mem_alloc(t->view.nodes_n, sizeof(*t->left));
-    int rv = check_volumes(t, err);
+    int rv = check_quota(t, name, err) < 0 ? err->code : check_volumes(t, err);
     free(t->left);
     free(t->is_new);
     volume_groups_release(&t->groups);

@@ -7,6 +7,7 @@
 #include "scheduler/affinity_explain.h"
 #include "scheduler/device_fit.h"
 #include "store/replication.h"
+#include "store/replication_size.h"
 
 static void add(struct plan_reply *reply, const char *action, const char *object, const char *node,
                 const char *detail)
@@ -226,9 +227,16 @@ static void describe_copies(struct plan_reply *reply, const struct lookup *looku
     const char *second = placed ? lookup->view->nodes[place].name : "";
     if (phase == old->replication.phase && !*str_or_empty(old->replication.conversion_error))
         return;
-    if (phase == REPLICATION_CREATING || phase == REPLICATION_PREPARING)
-        add(reply, "copies", volume->name, second,
-            placed ? "its second copy is created on this node" : "it gets a second copy");
+    if (phase != REPLICATION_CREATING && phase != REPLICATION_PREPARING)
+        return;
+    const int64_t limit = copy_bounds_of(volume).limit_bytes;
+    const bool grows = volume->min_bytes == 0 && (limit == 0 || limit > copy_planned_size(volume));
+    cleanup_free char *text = str_printf(
+        "%s%s", placed ? "its second copy is created on this node" : "it gets a second copy",
+        grows ? "; it grows as it fills, so programs may see only 1 GiB free unless you set "
+                "x-wherry.min-size"
+              : "");
+    add(reply, "copies", volume->name, second, text);
 }
 
 static void describe_volumes(struct plan_reply *reply, struct store *before,

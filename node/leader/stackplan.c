@@ -259,6 +259,8 @@ static void compare_volume(struct plan_reply *reply, const struct volume *old,
         add(reply, "convert", str_copy(new->name), "", describe_conversion(new));
     if (volume_size(old->options, old->options_n) != volume_size(new->options, new->options_n))
         add(reply, "resize", str_copy(new->name), "", "its size limit changes");
+    if (old->min_bytes != new->min_bytes)
+        add(reply, "resize", str_copy(new->name), "", "its min-size changes");
     if (!str_equal(str_or_empty(old->backup), str_or_empty(new->backup)))
         add(reply, "update", str_copy(new->name), "", "backup schedule");
     reply->changes |= reply->items_n > before;

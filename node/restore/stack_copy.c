@@ -90,6 +90,7 @@ static void copy_volume(struct copying *c, const struct volume *volume)
         .checkout = volume->checkout,
         .source = c->is_renamed ? NULL : volume->source,
         .copies = volume->copies_given && !c->is_renamed ? volume->copies : 0,
+        .min_bytes = volume->min_bytes,
         .backup = volume->backup};
     record_copy(&deploy_volume_type, &given, &LIST_ADD(c->out->deploy.own_volumes));
 }

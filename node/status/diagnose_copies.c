@@ -33,9 +33,24 @@ char *diagnose_copies_way_out(const struct volume *volume, const struct node *se
     if (is_up(second) && r->second_state == COPY_CURRENT)
         return str_printf(", or run 'wherry volume move %s %s' if it does not fail over",
                           volume->name, second->name);
-    if (second && r->second_state != COPY_CURRENT && r->behind_ms > 0)
+    if (second && r->second_state != COPY_CURRENT && r->behind_ms > 0 && !r->second.incomplete &&
+        !r->second.failed)
         return str_printf("; to go on without the newer data, run 'wherry volume promote %s %s'",
                           volume->name, second->name);
+    return NULL;
+}
+
+const struct volume *diagnose_copies_find_failed(const struct view *view, const struct spec *spec)
+{
+    for (size_t i = 0; i < view->volumes_n; i++) {
+        const struct volume *volume = &view->volumes[i];
+        if (!volume->replication.primary.failed || replication_uses_directory(volume))
+            continue;
+        for (size_t k = 0; k < spec->mounts_n; k++)
+            if (spec->mounts[k].kind == MOUNT_VOLUME &&
+                str_equal(spec->mounts[k].source, volume->name))
+                return volume;
+    }
     return NULL;
 }
 
@@ -51,7 +66,17 @@ static void judge_lost_primary(const struct subject *s)
         buf_printf(&text, "its primary copy is on %s, which is down", s->home->name);
     cleanup_free char *way_out =
         diagnose_copies_way_out(&s->groups->lookup->view->volumes[s->at], s->second);
-    if (is_up(s->home) && way_out && r->second_state != COPY_CURRENT)
+    if (is_up(s->home) && r->primary.rolled_back && r->second_state != COPY_CURRENT)
+        buf_printf(&advice,
+                   "put the newer disk back, or run 'wherry volume promote %s %s' to see how old "
+                   "its data is%s",
+                   s->name, s->home->name,
+                   way_out ? "; do the same for the other copy, and choose the newer one" : "");
+    else if (is_up(s->home) && !way_out && r->second_state == COPY_CURRENT && s->second)
+        buf_printf(&advice, "start %s, whose copy is current", s->second->name);
+    else if (is_up(s->home) && !way_out)
+        buf_printf(&advice, "fix that on %s; no other copy can take over", s->home->name);
+    else if (is_up(s->home) && r->second_state != COPY_CURRENT)
         buf_printf(&advice,
                    "fix that on %s, or go back to the other copy with 'wherry volume promote %s "
                    "%s'; neither copy is overwritten meanwhile",
@@ -95,7 +120,8 @@ static void judge_behind(const struct subject *s)
     if (!is_up(s->second)) {
         buf_printf(&advice, "start %s; after %d minutes, any other node with DRBD gets a new copy",
                    s->second->name, COPY_REPLACE_MS / 60000);
-    } else if (r->resync_percent == 0 && !*str_or_empty(r->second.error)) {
+    } else if (r->resync_percent == 0 && !r->second.rolled_back &&
+               !*str_or_empty(r->second.error)) {
         buf_printf(&advice, "if this lasts, check that %" PRId64 "/tcp is open between %s and %s",
                    REPLICATION_PORT_BASE + r->minor, s->home->name, s->second->name);
     }
@@ -127,6 +153,16 @@ static void judge_error(const struct subject *s, const struct volume_copy *copy,
                      "its copy on %s: %s", node->name, copy->error);
 }
 
+static void judge_repaired(const struct subject *s)
+{
+    cleanup_buf struct buf when = BUF_INIT;
+    replication_put_time(s->r->verified_ms, &when);
+    diagnose_add(s->to, REASON_COPY_FAILED, FINDING_NOTE, "volume", s->name,
+                 "unless a node had crashed, check both disks and the application's data",
+                 "its copies on %s and %s differed, and were made equal at %s", s->home->name,
+                 s->second->name, str_or_empty(when.data));
+}
+
 static void judge(const struct subject *s)
 {
     const struct replication *r = s->r;
@@ -155,6 +191,8 @@ static void judge(const struct subject *s)
     judge_error(s, &r->second, s->second);
     if (!s->home || r->phase == REPLICATION_CLEANUP || r->phase == REPLICATION_REMOVING)
         return;
+    if (s->second && r->repaired)
+        judge_repaired(s);
     if (!s->second)
         judge_no_second(s);
     else if (r->second_state != COPY_CURRENT)

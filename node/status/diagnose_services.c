@@ -226,6 +226,20 @@ static void say_waits(const struct looked *l, struct health_reply *to)
     set_condition(l, "waiting", to);
 }
 
+/* Returns true if the service waits for a replicated volume that has failed. */
+static bool say_volume_failed(const struct looked *l, struct health_reply *to)
+{
+    const struct volume *volume =
+        l->well < l->wanted ? diagnose_copies_find_failed(l->view, &l->service->spec) : NULL;
+    if (!volume)
+        return false;
+    diagnose_add(to, REASON_VOLUME_UNAVAILABLE, level_of_outage(l), "service", l->name,
+                 "it starts once the volume is mounted", "its volume %s cannot be used: %s",
+                 volume->name, str_or_empty(volume->replication.primary.error));
+    set_condition(l, "waiting", to);
+    return true;
+}
+
 static bool is_paused(const struct service *s)
 {
     return s->rollout == ROLLOUT_PAUSED || s->rollout == ROLLOUT_ROLLBACK_PAUSED;
@@ -447,6 +461,8 @@ void diagnose_service(const struct view *view, const struct plan *plan, const st
     say_stopped_tasks(&l, to);
     bool job = mode_is_job(s->spec.mode);
     bool job_failed = job && diagnose_job_result(view, s, to);
+    if (say_volume_failed(&l, to))
+        return;
     if (l.waits)
         say_waits(&l, to);
     else if (l.down && spec_is_solo(&s->spec))

@@ -9,6 +9,7 @@
 #include "node/task/daemon_parts.h"
 #include "node/volume/local_copy.h"
 #include "node/volume/standby_images.h"
+#include "runtime/replica/replica_guard.h"
 
 #include <link.h>
 #include <sys/mman.h>
@@ -21,6 +22,7 @@ struct copies {
     struct daemon *daemon;
     struct controller *controller;
     struct local_copy *list;
+    int64_t list_n;
     struct standby_images *images;
     bool scanned, dirty, acting;
     struct replica *found; /* by the scan */
@@ -57,6 +59,7 @@ static void add(struct copies *copies, const struct replica *replica)
     struct local_copy *copy = local_copy_new(copies->daemon, replica);
     copy->next = copies->list;
     copies->list = copy;
+    copies->list_n++;
 }
 
 static void on_volume(void *arg, const void *row)
@@ -88,12 +91,14 @@ static void step(void *self)
     for (struct local_copy **link = &copies->list; *link;) {
         struct local_copy *copy = *link;
         copy->acting = copies->acting;
+        copy->copies_here = copies->list_n;
         if (dirty)
             local_copy_step(copy);
         else
             local_copy_poll(copy, str_or_empty(proc.data));
         if (copies->acting && local_copy_is_gone(copy)) {
             *link = copy->next;
+            copies->list_n--;
             local_copy_free(copy);
         } else {
             link = &copy->next;
@@ -191,4 +196,11 @@ void copies_start(struct daemon *d)
     copies->controller = controller_new(d, &ops, copies);
     d->task->copy_is_mounted = is_mounted;
     controller_job(copies->controller, POOL_GENERAL, work_scan, done_scan, copies);
+}
+
+int copies_guard(const char *data_dir, const char *run_dir, const char *cgroup_parent,
+                 struct err *err)
+{
+    log_open(LOG_FORMAT_TEXT);
+    return replica_guard_run(data_dir, run_dir, cgroup_parent, err);
 }

@@ -15,8 +15,13 @@
 
 struct copies;
 struct daemon;
+struct err;
 
 /* Manage the copies on @d's node. @d must outlive the result. */
 void copies_start(struct daemon *d);
+
+/* Run as the process that releases them at a shutdown: see runtime/replica/replica_guard.h. */
+int copies_guard(const char *data_dir, const char *run_dir, const char *cgroup_parent,
+                 struct err *err);
 
 #endif

@@ -1,6 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/volume/copy_steps.h"
 
+#include <sys/param.h>
+
+enum {
+    SLICE_BYTES = 128 << 20,
+    URGENT_SLICES = 20, /* at most, since DRBD begins each one slowly */
+};
+
 static bool is_ending(const struct replication *r)
 {
     return r->phase == REPLICATION_CLEANUP || r->phase == REPLICATION_REMOVING;
@@ -21,6 +28,33 @@ static enum copy_step end_copy(const struct copy_facts *f)
     return f->has_image ? COPY_STEP_DELETE : COPY_STEP_DROPPED;
 }
 
+/* --- stamps: steps 7 and 8 of the safety argument --------------------------------------------- */
+
+const struct volume_copy *copy_own_row(const struct replication *r, const struct copy_facts *facts)
+{
+    return facts->role == COPY_ROLE_PRIMARY ? &r->primary : &r->second;
+}
+
+bool copy_is_rolled_back(const struct replication *r, const struct copy_facts *facts)
+{
+    bool has_files = replication_has_data(r) ||
+                     (r->phase == REPLICATION_CLEANUP && r->second_state == COPY_CURRENT);
+    return has_files && facts->has_image && facts->stamp.number < copy_own_row(r, facts)->stamp;
+}
+
+static enum copy_step attach(const struct replication *r, const struct copy_facts *f)
+{
+    const int64_t committed = copy_own_row(r, f)->stamp;
+    if (!f->uses_stamps)
+        return COPY_STEP_ATTACH;
+    if (f->memory.opened && !f->stamp.sealed)
+        return f->stamp.number > committed ? COPY_STEP_STAMP : COPY_STEP_ATTACH;
+    bool is_clean = f->stamp.sealed && f->stamp.number >= committed;
+    return is_clean || f->memory.unclean ? COPY_STEP_WRITE_STAMP : COPY_STEP_UNCLEAN;
+}
+
+/* --- either copy ------------------------------------------------------------------------------ */
+
 /* Until the disk is attached and of the row's size. */
 static enum copy_step set_up(const struct replication *r, const struct copy_facts *f)
 {
@@ -30,11 +64,15 @@ static enum copy_step set_up(const struct replication *r, const struct copy_fact
         return COPY_STEP_CREATE;
     if (f->image_bytes < r->size_bytes)
         return COPY_STEP_EXTEND;
-    return f->attached ? COPY_STEP_NONE : COPY_STEP_ATTACH;
+    return f->attached ? COPY_STEP_NONE : attach(r, f);
 }
 
-static enum copy_step reserve(const struct replication *r, const struct copy_facts *f)
+static enum copy_step maintain(const struct replication *r, const struct copy_facts *f)
 {
+    if (f->uses_stamps && f->stamp.number > copy_own_row(r, f)->stamp)
+        return COPY_STEP_STAMP;
+    if (f->uses_stamps && f->stamp_due)
+        return COPY_STEP_WRITE_STAMP;
     return f->reserved_bytes < r->wanted_bytes ? COPY_STEP_RESERVE : COPY_STEP_NONE;
 }
 
@@ -59,8 +97,10 @@ static enum copy_step take_over(const struct replication *r, const struct copy_f
         return COPY_STEP_RELEASE;
     if (r->handover == HANDOVER_RELEASED || r->size_bytes == 0)
         return COPY_STEP_NONE;
-    if (!f->has_image && replication_has_data(r))
+    if ((!f->has_image && replication_has_data(r)) || copy_is_rolled_back(r, f))
         return COPY_STEP_FAIL;
+    if (replication_doubts_primary(r))
+        return COPY_STEP_NONE;
     enum copy_step step = set_up(r, f);
     if (step != COPY_STEP_NONE || f->drbd.disk == DRBD_UNKNOWN)
         return step;
@@ -87,15 +127,31 @@ static bool may_connect(const struct replication *r, const struct copy_facts *f)
     return f->has_peer && (replication_has_data(r) ? f->mounted : f->peer_up);
 }
 
+static enum copy_step compare(const struct replication *r, const struct copy_facts *f)
+{
+    if (!f->uses_stamps || r->second_state == COPY_BEHIND || !is_in_sync(&f->drbd) ||
+        f->drbd.verifying)
+        return COPY_STEP_NONE;
+    if (f->memory.comparison.done_bytes >= r->size_bytes)
+        return COPY_STEP_VERIFIED;
+    return r->unverified || f->slice_due ? COPY_STEP_VERIFY : COPY_STEP_NONE;
+}
+
 static enum copy_step keep_second(const struct replication *r, const struct copy_facts *f)
 {
     const struct drbd_status *drbd = &f->drbd;
     bool linked = drbd->link >= DRBD_RESYNCING;
-    /* Blocks that a resync failed to write are only tried again at the next connection. */
-    bool incomplete = is_in_sync(drbd) && drbd->out_of_sync_kib > 0;
-    if (r->second_state == COPY_CURRENT && !is_in_sync(drbd))
+    /* Blocks that differ, or that a resync failed to write, are sent at the next connection. */
+    bool incomplete = is_in_sync(drbd) && drbd->out_of_sync_kib > 0 && !drbd->verifying;
+    bool delays_growth = drbd->verifying && drbd->bytes < r->size_bytes;
+    if ((r->second_state == COPY_CURRENT && !is_in_sync(drbd)) ||
+        (r->second_state == COPY_SYNCED && !linked))
         return COPY_STEP_ALONE;
-    if (drbd->link != DRBD_STANDALONE && (!f->peer_matches || incomplete))
+    if (f->memory.comparison.differs)
+        return COPY_STEP_DIFFERS;
+    if (r->second.rolled_back && !r->rebuild && f->mounted && !linked)
+        return COPY_STEP_REBUILD;
+    if (drbd->link != DRBD_STANDALONE && (!f->peer_matches || incomplete || delays_growth))
         return with_permit(COPY_STEP_DISCONNECT, f);
     if (drbd->link == DRBD_STANDALONE && may_connect(r, f))
         return with_permit(COPY_STEP_CONNECT, f);
@@ -106,18 +162,21 @@ static enum copy_step keep_second(const struct replication *r, const struct copy
         return COPY_STEP_RESIZE;
     if (drbd->bytes < r->size_bytes && !linked)
         return with_permit(COPY_STEP_RESIZE, f);
-    if (synced)
+    if (synced && !r->unverified)
         return f->permit ? COPY_STEP_REVOKE : COPY_STEP_CAUGHT_UP;
     if (r->phase == REPLICATION_PREPARING && r->second_state == COPY_CURRENT &&
         !(r->conversion_error && *r->conversion_error))
         return COPY_STEP_BEGIN_FILL;
-    return reserve(r, f);
+    enum copy_step step = compare(r, f);
+    return step != COPY_STEP_NONE ? step : maintain(r, f);
 }
 
 static enum copy_step next_of_primary(const struct replication *r, const struct copy_facts *f)
 {
+    if (f->attached && copy_is_rolled_back(r, f))
+        return COPY_STEP_TEAR_DOWN;
     if (is_ending(r))
-        return end_copy(f);
+        return copy_is_rolled_back(r, f) ? COPY_STEP_FAIL : end_copy(f);
     if (!f->drbd.primary)
         return take_over(r, f);
     bool sound = f->drbd.disk == DRBD_UP_TO_DATE && f->has_image;
@@ -154,7 +213,7 @@ static enum copy_step join_primary(const struct replication *r, const struct cop
 
 static enum copy_step next_of_second(const struct replication *r, const struct copy_facts *f)
 {
-    if (f->drbd.primary)
+    if (f->drbd.primary || (f->attached && copy_is_rolled_back(r, f)))
         return COPY_STEP_TEAR_DOWN;
     if (f->permit)
         return COPY_STEP_REVOKE;
@@ -164,8 +223,11 @@ static enum copy_step next_of_second(const struct replication *r, const struct c
     if (r->size_bytes == 0)
         return COPY_STEP_NONE;
     bool up_to_date = f->has_image && f->drbd.disk == DRBD_UP_TO_DATE;
-    if ((r->second_state != COPY_BEHIND && !up_to_date) || (!f->has_image && r->behind_ms > 0))
+    if ((r->second_state != COPY_BEHIND && !up_to_date) ||
+        (!f->has_image && (r->behind_ms > 0 || r->unverified)))
         return COPY_STEP_STALE;
+    if (copy_is_rolled_back(r, f))
+        return r->rebuild && f->peer_up && !r->primary.failed ? COPY_STEP_DELETE : COPY_STEP_NONE;
     if (r->handover == HANDOVER_FAILOVER || r->handover == HANDOVER_RELEASED)
         return answer_handover(r, f);
     enum copy_step step = join_primary(r, f);
@@ -173,7 +235,7 @@ static enum copy_step next_of_second(const struct replication *r, const struct c
         return f->memory.stale ? step : COPY_STEP_STALE;
     if (r->second_state == COPY_BEHIND && is_in_sync(&f->drbd) && f->peer_matches)
         return COPY_STEP_SYNCED;
-    return reserve(r, f);
+    return maintain(r, f);
 }
 
 /* --- the file system -------------------------------------------------------------------------- */
@@ -226,6 +288,27 @@ enum copy_step copy_step_next(enum copy_lane lane, const struct replication *r,
 
 /* --- before and after a step ------------------------------------------------------------------ */
 
+void copy_step_observe(const struct replication *r, struct copy_facts *facts)
+{
+    const struct drbd_status *drbd = &facts->drbd;
+    struct copy_comparison *c = &facts->memory.comparison;
+    facts->memory.opened |= facts->attached;
+    if (c->unverified != r->unverified || c->verified_ms != r->verified_ms ||
+        c->second_id != r->second.id)
+        *c = (struct copy_comparison){
+            .unverified = r->unverified, .verified_ms = r->verified_ms, .second_id = r->second.id};
+    /* A slice may also have ended while no daemon ran. */
+    bool was_compared = c->running || drbd->verifying || r->second_state == COPY_CURRENT;
+    c->differs |= was_compared && is_in_sync(drbd) && drbd->out_of_sync_kib > 0;
+    c->differs &= facts->uses_stamps && !r->differs;
+    if (!c->running || drbd->verifying)
+        return;
+    /* DRBD does not say whether it got to the end, and may have reconnected between two polls. */
+    if (is_in_sync(drbd) && (drbd->read_kib - c->read_kib) * 1024 >= c->slice_end - c->done_bytes)
+        c->done_bytes = c->slice_end;
+    c->running = false;
+}
+
 bool copy_step_change(enum copy_step step, const struct replication *r,
                       const struct copy_facts *facts, struct change_copy *ret)
 {
@@ -235,10 +318,14 @@ bool copy_step_change(enum copy_step step, const struct replication *r,
         [COPY_STEP_BEGIN_FILL] = COPY_OP_BEGIN_FILL, [COPY_STEP_COPIED] = COPY_OP_COPIED,
         [COPY_STEP_GIVE_UP] = COPY_OP_GIVE_UP,       [COPY_STEP_STALE] = COPY_OP_STALE,
         [COPY_STEP_SYNCED] = COPY_OP_SYNCED,         [COPY_STEP_PROMOTE] = COPY_OP_PROMOTE,
-        [COPY_STEP_DROPPED] = COPY_OP_DROPPED,       [COPY_STEP_STAY] = COPY_OP_STAY};
+        [COPY_STEP_DROPPED] = COPY_OP_DROPPED,       [COPY_STEP_STAY] = COPY_OP_STAY,
+        [COPY_STEP_STAMP] = COPY_OP_STAMP,           [COPY_STEP_UNCLEAN] = COPY_OP_UNCLEAN,
+        [COPY_STEP_DIFFERS] = COPY_OP_DIFFERS,       [COPY_STEP_VERIFIED] = COPY_OP_VERIFIED,
+        [COPY_STEP_REBUILD] = COPY_OP_REBUILD};
     if (step < COPY_STEP_ALONE || step > COPY_STEP_DROPPED)
         return false;
     ret->operation = operations[step];
+    ret->report.stamp = facts->uses_stamps ? facts->stamp.number : 0;
     bool of_phase = step == COPY_STEP_COPIED || step == COPY_STEP_GIVE_UP;
     ret->generation = of_phase ? r->phase_generation : r->generation;
     ret->number =
@@ -262,10 +349,16 @@ const char *copy_step_name(enum copy_step step)
         [COPY_STEP_STALE] = "marking this copy as behind",
         [COPY_STEP_SYNCED] = "this copy has caught up",
         [COPY_STEP_PROMOTE] = "asking to become the primary",
+        [COPY_STEP_STAMP] = "reporting its stamp",
+        [COPY_STEP_UNCLEAN] = "this copy was not shut down cleanly",
+        [COPY_STEP_DIFFERS] = "the copies differ",
+        [COPY_STEP_VERIFIED] = "the copies are equal",
+        [COPY_STEP_REBUILD] = "asking to rebuild the second copy",
         [COPY_STEP_DROPPED] = "the copy is deleted",
         [COPY_STEP_CREATE] = "creating the copy",
         [COPY_STEP_RESERVE] = "reserving space",
         [COPY_STEP_EXTEND] = "extending the copy",
+        [COPY_STEP_WRITE_STAMP] = "raising its stamp",
         [COPY_STEP_ATTACH] = "attaching the copy",
         [COPY_STEP_CONNECT] = "connecting to the other copy",
         [COPY_STEP_DISCONNECT] = "disconnecting from the other copy",
@@ -275,6 +368,7 @@ const char *copy_step_name(enum copy_step step)
         [COPY_STEP_SECONDARY] = "becoming the second copy",
         [COPY_STEP_RESUME] = "resuming writes",
         [COPY_STEP_RESIZE] = "resizing the device",
+        [COPY_STEP_VERIFY] = "comparing the copies",
         [COPY_STEP_FLUSH] = "flushing the copy",
         [COPY_STEP_TEAR_DOWN] = "removing the device",
         [COPY_STEP_DELETE] = "deleting the copy",
@@ -289,10 +383,16 @@ const char *copy_step_name(enum copy_step step)
     return names[step];
 }
 
-void copy_step_begin(enum copy_step step, struct copy_memory *memory)
+void copy_step_begin(enum copy_step step, struct copy_facts *facts)
 {
+    struct copy_comparison *c = &facts->memory.comparison;
     if (step == COPY_STEP_SYNCED)
-        memory->stale = false;
+        facts->memory.stale = false;
+    if (step != COPY_STEP_VERIFY)
+        return;
+    int64_t slices = c->unverified ? facts->drbd.bytes / SLICE_BYTES / URGENT_SLICES + 2 : 1;
+    c->slice_end = MIN(c->done_bytes + slices * SLICE_BYTES, facts->drbd.bytes);
+    c->read_kib = facts->drbd.read_kib;
 }
 
 bool copy_step_succeeded(enum copy_step step, const struct replication *r,
@@ -300,6 +400,12 @@ bool copy_step_succeeded(enum copy_step step, const struct replication *r,
 {
     if (step == COPY_STEP_STALE)
         memory->stale = true;
+    else if (step == COPY_STEP_UNCLEAN)
+        memory->unclean = true;
+    else if (step == COPY_STEP_WRITE_STAMP || step == COPY_STEP_CREATE)
+        memory->opened = true;
+    else if (step == COPY_STEP_VERIFY)
+        memory->comparison.running = true;
     else if (step == COPY_STEP_FLUSH)
         memory->flushed_generation = r->generation;
     else if (step == COPY_STEP_FILL || step == COPY_STEP_COPY_OUT)

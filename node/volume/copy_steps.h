@@ -15,6 +15,7 @@
 #define WHERRY_NODE_VOLUME_COPY_STEPS_H
 
 #include "runtime/replica/drbd_status.h"
+#include "runtime/replica/replica_stamp.h"
 #include "store/replication.h"
 
 enum copy_role {
@@ -44,11 +45,17 @@ enum copy_step {
     COPY_STEP_STALE,
     COPY_STEP_SYNCED,
     COPY_STEP_PROMOTE,
+    COPY_STEP_STAMP,
+    COPY_STEP_UNCLEAN,
+    COPY_STEP_DIFFERS,
+    COPY_STEP_VERIFIED,
+    COPY_STEP_REBUILD,
     COPY_STEP_DROPPED,
     /* Work on the device. */
     COPY_STEP_CREATE,
     COPY_STEP_RESERVE,
     COPY_STEP_EXTEND,
+    COPY_STEP_WRITE_STAMP,
     COPY_STEP_ATTACH,
     COPY_STEP_CONNECT,
     COPY_STEP_DISCONNECT,
@@ -58,6 +65,7 @@ enum copy_step {
     COPY_STEP_SECONDARY,
     COPY_STEP_RESUME,
     COPY_STEP_RESIZE,
+    COPY_STEP_VERIFY,
     COPY_STEP_FLUSH,
     COPY_STEP_TEAR_DOWN,
     COPY_STEP_DELETE,
@@ -71,11 +79,24 @@ enum copy_step {
     COPY_STEP_SURVEY,
 };
 
+/* The primary compares the copies in slices, so that it can pause, and go on after a repair. */
+struct copy_comparison {
+    int64_t unverified, verified_ms, second_id; /* of the row that it began with */
+    int64_t done_bytes;
+    int64_t slice_end; /* of the slice that was begun last */
+    int64_t read_kib;  /* DRBD's counter before that */
+    bool running;      /* DRBD has taken that slice on */
+    bool differs;      /* and the row does not say so yet */
+};
+
 /* What earlier steps have achieved. A daemon that restarts loses it, and takes them again. */
 struct copy_memory {
     bool stale;                 /* STALE is committed, and SYNCED was not proposed since */
     int64_t flushed_generation; /* of the row that FLUSH began with */
     int64_t copied_generation;  /* of the phase whose FILL or COPY_OUT is done */
+    bool unclean;               /* UNCLEAN is committed */
+    bool opened;                /* this daemon has stamped the copy, or has seen it attached */
+    struct copy_comparison comparison;
 };
 
 struct copy_facts {
@@ -96,15 +117,28 @@ struct copy_facts {
     bool peer_up;
     bool peer_matches; /* DRBD was told that node's address */
     bool peer_overdue; /* it has been down for longer than its daemon needs to restart */
+    bool uses_stamps;  /* the cluster's feature level has them, and comparisons */
+    struct replica_stamp stamp;
+    bool stamp_due;
+    bool slice_due; /* of the weekly comparison */
     struct copy_memory memory;
 };
+
+/* Return the part of @r that is about this node's copy. */
+const struct volume_copy *copy_own_row(const struct replication *r, const struct copy_facts *facts);
+
+/* Return true if the copy is older than the row says. */
+bool copy_is_rolled_back(const struct replication *r, const struct copy_facts *facts);
+
+/* Update facts->memory from what was just read. Call this before copy_step_next(). */
+void copy_step_observe(const struct replication *r, struct copy_facts *facts);
 
 /* The next step in @lane. */
 enum copy_step copy_step_next(enum copy_lane lane, const struct replication *r,
                               const struct copy_facts *facts);
 
-/* True when @step is a change of the row. Its operation, generation and number are then in *@ret.
- */
+/* True when @step is a change of the row. Its operation, generation, number and stamp are then
+ * in *@ret. */
 bool copy_step_change(enum copy_step step, const struct replication *r,
                       const struct copy_facts *facts, struct change_copy *ret);
 
@@ -112,7 +146,7 @@ bool copy_step_change(enum copy_step step, const struct replication *r,
 const char *copy_step_name(enum copy_step step);
 
 /* Note that @step begins. */
-void copy_step_begin(enum copy_step step, struct copy_memory *memory);
+void copy_step_begin(enum copy_step step, struct copy_facts *facts);
 
 /* Note that @step, which began with the row @r, succeeded. Returns true when the device is to get
  * the permit to write alone. */

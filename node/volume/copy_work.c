@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/volume/copy_work.h"
 
+#include "base/log.h"
 #include "runtime/replica/replica_fs.h"
 #include "runtime/replica/replica_holder.h"
 #include "runtime/volume/identity.h"
-#include "store/replication_size.h"
+
+#include <sys/param.h>
 
 enum {
     FULL_BYTES = 32 << 20, /* of free space; more than a segment of PostgreSQL's WAL */
@@ -40,12 +42,19 @@ static int delete_copy(struct copy_work *w, struct err *err)
     return rv < 0 ? rv : replica_delete(w->runtime, &w->replica, err);
 }
 
+static int raise_stamp(const struct copy_work *w, struct err *err)
+{
+    const struct replica_stamp next = {
+        .number = MAX(w->facts.stamp.number, copy_own_row(&w->row, &w->facts)->stamp) + 1};
+    return w->facts.uses_stamps ? replica_stamp_write(w->runtime, &w->replica, next, err) : 0;
+}
+
 static int measure(struct copy_work *w, struct err *err)
 {
     int64_t used = w->row.phase == REPLICATION_CREATING
                        ? 0
                        : replica_fs_measure_source(w->runtime, &w->replica);
-    int64_t bytes = copy_first_size(used, w->limit_bytes);
+    int64_t bytes = copy_first_size(used, w->bounds);
     if (used > 0 && used + REPLICATION_MIN_BYTES / 4 > bytes)
         return err_set(err, ERR_NOSPACE, "its files leave no room within its size: raise that");
     w->needed_bytes = bytes;
@@ -57,7 +66,7 @@ static int survey(struct copy_work *w, struct err *err)
     struct replica_usage usage;
     if (replica_fs_survey(w->runtime, &w->replica, w->facts.drbd.bytes, &usage, err) < 0)
         return err->code;
-    w->needed_bytes = copy_next_size(w->facts.drbd.bytes, usage.free_bytes, w->limit_bytes);
+    w->needed_bytes = copy_next_size(w->facts.drbd.bytes, usage.free_bytes, w->bounds);
     if (w->needed_bytes <= w->facts.drbd.bytes && usage.free_bytes < FULL_BYTES)
         return err_set(err, ERR_NOSPACE,
                        "it is full: delete files, or raise its size in driver_opts and deploy");
@@ -77,7 +86,13 @@ static int run(struct copy_work *w, struct err *err)
         return err->code;
     switch (w->step) {
     case COPY_STEP_CREATE:
-        return replica_create(rt, replica, w->row.size_bytes, err);
+        return replica_create(rt, replica, w->row.size_bytes, err) < 0 ? err->code
+                                                                       : raise_stamp(w, err);
+    case COPY_STEP_WRITE_STAMP:
+        return raise_stamp(w, err);
+    case COPY_STEP_VERIFY:
+        return drbd_verify(rt, minor, w->facts.memory.comparison.done_bytes,
+                           w->facts.memory.comparison.slice_end, err);
     case COPY_STEP_RESERVE:
         return replica_reserve(rt, replica, w->row.wanted_bytes, err);
     case COPY_STEP_EXTEND:
@@ -135,6 +150,11 @@ static int run(struct copy_work *w, struct err *err)
     case COPY_STEP_STALE:
     case COPY_STEP_SYNCED:
     case COPY_STEP_PROMOTE:
+    case COPY_STEP_STAMP:
+    case COPY_STEP_UNCLEAN:
+    case COPY_STEP_DIFFERS:
+    case COPY_STEP_VERIFIED:
+    case COPY_STEP_REBUILD:
     case COPY_STEP_DROPPED:
         break;
     }
@@ -145,6 +165,11 @@ void copy_work_run(struct copy_work *work)
 {
     if (work->err.code == 0 && run(work, &work->err) == 0)
         work->err = (struct err){0};
+    struct err err;
+    if (work->step < COPY_STEP_MEASURE && work->facts.drbd.link != DRBD_STANDALONE &&
+        drbd_restore_firewall(work->runtime, work->replica.minor, &err) < 0)
+        log_warn("volume", "%s: %s", work->replica.volume, err.msg);
+    work->stamp = replica_stamp_read(work->runtime, &work->replica);
     work->info = replica_inspect(work->runtime, &work->replica);
     work->mounted = replica_fs_is_mounted(work->runtime, &work->replica);
 }

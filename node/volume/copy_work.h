@@ -8,6 +8,7 @@
 #include "base/err.h"
 #include "node/volume/copy_steps.h"
 #include "runtime/replica/drbd.h"
+#include "store/replication_size.h"
 
 struct copy_work {
     struct runtime *runtime;
@@ -16,11 +17,12 @@ struct copy_work {
     struct replication row; /* without its strings */
     struct copy_facts facts;
     struct drbd_peer peer;
-    int64_t limit_bytes;
+    struct copy_bounds bounds;
     /* Results. */
     struct err err;
     int64_t needed_bytes; /* of MEASURE and SURVEY */
     struct replica_info info;
+    struct replica_stamp stamp;
     bool mounted;
 };
 

@@ -14,9 +14,10 @@
 #include "node/task/reconcile.h"
 #include "node/task/volume_gate.h"
 #include "runtime/net/netname.h"
-#include "store/options.h"
+#include "store/level.h"
 
 #include <arpa/inet.h>
+#include <sys/param.h>
 
 enum {
     REPEAT_MS = 1000,
@@ -28,6 +29,11 @@ enum {
     FAILURES_HELD = 5,         /* about 4 s, in which a task's last processes have exited */
     DAEMON_RESTART_MS = 30000, /* see copy_facts.peer_overdue */
     REPORT_MS = 2000,
+    STAMP_MS = 10000,
+    SLICE_MS = 20000,        /* between two slices of the weekly comparison, */
+    SLICE_REST = 9,          /* or this many times as long as the last one took */
+    COPIES_AT_FULL_RATE = 5, /* with more on a node, those intervals grow */
+    VERIFY_MS = 7 * 24 * 3600 * 1000,
     PROPOSE_MS = 5000, /* so that a step which a newer row has made pointless ends soon */
 };
 
@@ -99,7 +105,9 @@ static bool read_peer(const struct local_copy *copy, struct node *ret_node, stru
         return false;
     const char *address = str_or_empty(ret_node->address);
     cleanup_free char *host = str_printf("%.*s", (int)strcspn(address, ":"), address);
-    *ret = (struct drbd_peer){.local = d->ip, .port = REPLICATION_PORT_BASE + copy->replica.minor};
+    *ret = (struct drbd_peer){.local = d->ip,
+                              .port = REPLICATION_PORT_BASE + copy->replica.minor,
+                              .can_verify = copy->facts.uses_stamps};
     if (!mesh_view(d->mesh, id).encrypted)
         return d->ip.s_addr != 0 && inet_pton(AF_INET, host, &ret->remote) == 1;
     ret->local = netname_mesh_address((uint32_t)d->id);
@@ -117,6 +125,28 @@ static struct lane *held_lane(struct local_copy *copy)
     return NULL;
 }
 
+static int64_t next_turn_ms(const struct local_copy *copy, int64_t interval_ms)
+{
+    return clock_boot_ms() +
+           MAX(interval_ms, interval_ms * copy->copies_here / COPIES_AT_FULL_RATE);
+}
+
+/* A volume that nobody writes to adds nothing to the Raft log. */
+static void read_schedule(struct local_copy *copy)
+{
+    const struct replication *r = &copy->row.replication;
+    struct copy_facts *f = &copy->facts;
+    f->stamp_due = clock_boot_ms() >= copy->stamp_ms && (f->drbd.written_kib != copy->stamped_kib ||
+                                                         r->generation != copy->stamped_generation);
+    if (f->memory.comparison.running)
+        copy->slice_ms = next_turn_ms(
+            copy, MAX(SLICE_MS, SLICE_REST * (clock_boot_ms() - copy->slice_began_ms)));
+    else
+        copy->slice_began_ms = clock_boot_ms();
+    f->slice_due = clock_boot_ms() >= copy->slice_ms &&
+                   daemon_now_ms(copy->daemon) - MAX(r->verified_ms, r->second.id) >= VERIFY_MS;
+}
+
 /* False while its device still belongs to an earlier copy. */
 static bool read_facts(struct local_copy *copy)
 {
@@ -132,6 +162,7 @@ static bool read_facts(struct local_copy *copy)
         owned && owner.id == copy->replica.id && str_equal(owner.volume, copy->replica.volume);
     f->permit = f->attached && drbd_has_permit(d->runtime, minor);
     f->drbd = f->attached ? drbd_status_get(minor) : (struct drbd_status){.disk = DRBD_DISKLESS};
+    f->uses_stamps = store_level(d->store) >= REPLICATION_STAMP_LEVEL;
     f->has_peer = read_peer(copy, &node, &peer);
     f->peer_up = f->has_peer && node.status == NODE_UP;
     f->peer_matches = f->has_peer && f->attached && drbd_has_peer(d->runtime, minor, &peer);
@@ -141,6 +172,8 @@ static bool read_facts(struct local_copy *copy)
     f->held = held_lane(copy) != NULL;
     f->copying_fails = files->failures >= FAILURES_REPORTED &&
                        (files->failed == COPY_STEP_FILL || files->failed == COPY_STEP_COPY_OUT);
+    read_schedule(copy);
+    copy_step_observe(&copy->row.replication, f);
     return f->attached || !owned || f->role == COPY_ROLE_NONE;
 }
 
@@ -186,6 +219,24 @@ static void finish(struct pending *p, bool succeeded)
     release(copy);
 }
 
+/* A stamp that cannot be read counts as a crash. An attached image does not go back in time,
+ * whatever happens to the files around it. */
+static void take_stamp(struct local_copy *copy, const struct copy_work *w)
+{
+    struct copy_facts *f = &copy->facts;
+    if (w->step == COPY_STEP_WRITE_STAMP && w->err.code != 0)
+        return; /* what was read may not be durable */
+    if (w->stamp.number < 0)
+        f->stamp = (struct replica_stamp){.number = copy_own_row(&copy->row.replication, f)->stamp};
+    else if (!f->attached || w->stamp.number >= f->stamp.number)
+        f->stamp = w->stamp;
+    if (w->step != COPY_STEP_WRITE_STAMP)
+        return;
+    copy->stamp_ms = next_turn_ms(copy, STAMP_MS);
+    copy->stamped_kib = w->facts.drbd.written_kib;
+    copy->stamped_generation = w->row.generation;
+}
+
 /* The lanes overlap, so each result counts only for what its own step could change. */
 static void take_results(struct local_copy *copy, const struct pending *p)
 {
@@ -199,6 +250,7 @@ static void take_results(struct local_copy *copy, const struct pending *p)
         copy->inspect_ms = clock_boot_ms() + INSPECT_MS;
         if (f->has_image && !w->info.exists && w->step == COPY_STEP_NONE)
             log_warn("volume", "%s: the image of this node's copy was deleted", w->replica.volume);
+        take_stamp(copy, w);
         f->has_image = w->info.exists;
         f->image_bytes = w->info.bytes;
         f->reserved_bytes =
@@ -248,21 +300,28 @@ static void prepare_peer(struct local_copy *copy, struct copy_work *work)
                 &work->err);
 }
 
+static bool is_routine(const struct local_copy *copy, enum copy_step step)
+{
+    return step == COPY_STEP_NONE || step == COPY_STEP_SURVEY || step == COPY_STEP_STAMP ||
+           step == COPY_STEP_WRITE_STAMP ||
+           (step == COPY_STEP_VERIFY && copy->facts.memory.comparison.done_bytes > 0);
+}
+
 static void begin(struct local_copy *copy, struct lane *lane, enum copy_step step)
 {
     struct daemon *d = copy->daemon;
     struct pending *p = mem_alloc(1, sizeof(*p));
     struct change_copy change = {
         .volume_id = copy->row.id, .node_id = d->id, .copy_id = copy->replica.id};
-    *p = (struct pending){
-        .copy = copy,
-        .lane = lane,
-        .work = {.runtime = d->runtime,
-                 .replica = copy->replica,
-                 .step = step,
-                 .row = copy->row.replication,
-                 .facts = copy->facts,
-                 .limit_bytes = volume_size(copy->row.options, copy->row.options_n)}};
+    copy_step_begin(step, &copy->facts);
+    *p = (struct pending){.copy = copy,
+                          .lane = lane,
+                          .work = {.runtime = d->runtime,
+                                   .replica = copy->replica,
+                                   .step = step,
+                                   .row = copy->row.replication,
+                                   .facts = copy->facts,
+                                   .bounds = copy_bounds_of(&copy->row)}};
     p->work.row.primary.error = p->work.row.second.error = NULL;
     p->work.row.conversion_error = p->work.row.handover_error = NULL;
     if (step == COPY_STEP_GIVE_UP)
@@ -270,12 +329,11 @@ static void begin(struct local_copy *copy, struct lane *lane, enum copy_step ste
     if (step == COPY_STEP_STAY)
         change.report.error = held_lane(copy)->error;
     lane->busy = true;
-    if (step != lane->last && step != COPY_STEP_NONE && step != COPY_STEP_SURVEY)
+    if (step != lane->last && !is_routine(copy, step))
         log_info("volume", "%s: %s", copy->replica.volume, copy_step_name(step));
     lane->last = step;
     lane->repeat_ms = clock_boot_ms() + (step == COPY_STEP_SURVEY ? SURVEY_MS : REPEAT_MS);
     copy->references++;
-    copy_step_begin(step, &copy->facts.memory);
     if (copy_step_change(step, &copy->row.replication, &copy->facts, &change)) {
         propose_change(d->member->propose, CHANGE_COPY, &change, NULL, PROPOSE_MS, on_proposed, p);
         return;
@@ -285,8 +343,11 @@ static void begin(struct local_copy *copy, struct lane *lane, enum copy_step ste
     daemon_job(d, POOL_VOLUMES, on_work, on_worked, p);
 }
 
-static const char *describe_loss(const struct copy_facts *f)
+static const char *describe_loss(const struct local_copy *copy)
 {
+    const struct copy_facts *f = &copy->facts;
+    if (copy_is_rolled_back(&copy->row.replication, f))
+        return "its disk went back in time, for example to a snapshot";
     return !f->has_image                   ? "the copy is missing from the disk"
            : f->drbd.disk == DRBD_DISKLESS ? "the disk reported an I/O error"
                                            : "the copy is incomplete";
@@ -305,7 +366,7 @@ static bool step_lane(struct local_copy *copy, enum copy_lane which)
         if (which == COPY_LANE_DEVICE && copy->facts.attached && now >= copy->inspect_ms)
             begin(copy, lane, COPY_STEP_NONE);
     } else if (step == COPY_STEP_FAIL) {
-        note_failure(copy, lane, step, describe_loss(&copy->facts));
+        note_failure(copy, lane, step, describe_loss(copy));
         if (now >= lane->repeat_ms)
             begin(copy, lane, COPY_STEP_NONE); /* its disk may be back */
     } else if ((step != lane->last || now >= lane->repeat_ms) &&
@@ -337,6 +398,7 @@ static struct volume_copy make_report(struct local_copy *copy)
         report.error = lane->error;
         report.failed = lane->failed == COPY_STEP_FAIL || lane->failed == COPY_STEP_CREATE ||
                         lane->failed == COPY_STEP_ATTACH || lane->failed == COPY_STEP_MOUNT ||
+                        (lane->failed == COPY_STEP_WRITE_STAMP && !copy->facts.attached) ||
                         (lane->failed == COPY_STEP_EXTEND && !copy->facts.drbd.primary);
     }
     /* Only a mount shows that a failed primary works again. A restart has just lost the count. */
@@ -345,6 +407,13 @@ static struct volume_copy make_report(struct local_copy *copy)
         report.failed = true;
         report.error = report.error ? report.error : r->primary.error;
     }
+    if (!copy->facts.uses_stamps)
+        return report;
+    report.mounted = copy->facts.mounted;
+    report.rolled_back = copy_is_rolled_back(r, &copy->facts);
+    report.incomplete = copy->facts.drbd.disk > DRBD_DISKLESS
+                            ? copy->facts.drbd.disk == DRBD_INCONSISTENT
+                            : copy_own_row(r, &copy->facts)->incomplete;
     return report;
 }
 
@@ -354,17 +423,19 @@ static int64_t resync_percent(const struct local_copy *copy)
     const struct drbd_status *drbd = &copy->facts.drbd;
     if (copy->facts.role != COPY_ROLE_PRIMARY || copy->row.replication.second_state == COPY_CURRENT)
         return copy->row.replication.resync_percent;
-    if (drbd->link != DRBD_RESYNCING)
+    int64_t percent = drbd->resync_percent;
+    if (replication_is_comparing(&copy->row.replication))
+        percent = copy->facts.memory.comparison.done_bytes * 100 / MAX(drbd->bytes, 1);
+    else if (drbd->link != DRBD_RESYNCING)
         return 0;
-    return drbd->resync_percent < 5 ? 1 : drbd->resync_percent / 5 * 5;
+    return percent < 5 ? 1 : percent / 5 * 5;
 }
 
 static void report(struct local_copy *copy)
 {
     struct daemon *d = copy->daemon;
     const struct replication *r = &copy->row.replication;
-    const struct volume_copy *said =
-        copy->facts.role == COPY_ROLE_PRIMARY ? &r->primary : &r->second;
+    const struct volume_copy *said = copy_own_row(r, &copy->facts);
     const struct change_copy change = {.volume_id = copy->row.id,
                                        .operation = COPY_OP_REPORT,
                                        .node_id = d->id,
@@ -374,7 +445,9 @@ static void report(struct local_copy *copy)
     if (copy->facts.role == COPY_ROLE_NONE || copy->reporting || clock_boot_ms() < copy->report_ms)
         return;
     if (str_equal(str_or_empty(said->error), str_or_empty(change.report.error)) &&
-        said->failed == change.report.failed && r->resync_percent == change.number &&
+        said->failed == change.report.failed && said->mounted == change.report.mounted &&
+        said->incomplete == change.report.incomplete &&
+        said->rolled_back == change.report.rolled_back && r->resync_percent == change.number &&
         (said->reserved_bytes >= r->wanted_bytes) ==
             (change.report.reserved_bytes >= r->wanted_bytes))
         return;
@@ -411,7 +484,8 @@ void local_copy_poll(struct local_copy *copy, const char *proc)
     const struct drbd_status now = drbd_status_parse(proc, copy->replica.minor);
     const struct drbd_status *was = &copy->facts.drbd;
     bool same = now.primary == was->primary && now.frozen == was->frozen && now.link == was->link &&
-                now.disk == was->disk && now.peer_disk == was->peer_disk;
+                now.verifying == was->verifying && now.disk == was->disk &&
+                now.peer_disk == was->peer_disk;
     if (!copy->at_rest || !same || clock_boot_ms() >= copy->due_ms)
         local_copy_step(copy);
 }

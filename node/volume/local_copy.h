@@ -28,13 +28,17 @@ struct local_copy {
     struct replica replica; /* its minor is -1 while unknown */
     int references;
     bool stopped;
-    bool acting; /* false: it only looks at the disk */
+    bool acting;         /* false: it only looks at the disk */
+    int64_t copies_here; /* on this node, which share the rate of stamps and comparisons */
 
     struct volume row; /* zeroed: the volume has none */
     bool inspected;
     int64_t inspect_ms; /* boot time at which its image is looked for again */
     struct copy_facts facts;
     struct lane lanes[COPY_LANES];
+    int64_t stamp_ms, slice_ms; /* boot times before which neither is due again */
+    int64_t slice_began_ms;
+    int64_t stamped_kib, stamped_generation; /* what was written, and the row, at the last stamp */
     bool at_rest;
     int64_t due_ms; /* boot time of the next step while at rest */
     bool reporting;

@@ -4,28 +4,34 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/process.h"
 #include "runtime/common/internal.h"
+#include "runtime/net/firewall/nft_table.h"
 #include "runtime/replica/drbd_status.h"
+#include "runtime/replica/replica_guard.h"
 #include "runtime/replica/tool.h"
 #include "runtime/shim/fence.h"
 
 #include <arpa/inet.h>
+#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <pthread.h>
 #include <sys/file.h>
 #include <sys/utsname.h>
 #include <time.h>
 #include <unistd.h>
 
 #define HELPER_PARAMETER "/sys/module/drbd/parameters/usermode_helper"
-#define FIREWALL_TABLE   "ip wherry_copies"
+#define FIREWALL_TABLE   "wherry_copies"
 
 enum {
     HELPER_PATH_MAX = 79, /* the kernel's limit */
     RECORD_MAX = 256,
     DETACH_MS = 30000,
+    MODINFO_MS = 2000,
 };
 
 /* One device, locked. */
@@ -115,15 +121,41 @@ static bool is_used_by_others(const char *run_dir)
     return others;
 }
 
+/* That of the module which modprobe would load; "": unknown. */
+static char installed_version[32];
+
+static void read_installed_version(void)
+{
+    cleanup_buf struct buf out = BUF_INIT;
+    int status;
+    if (tool_exists("drbdsetup") &&
+        process_run(TOOL("modinfo", "-F", "version", "drbd"), NULL, MODINFO_MS, RECORD_MAX, &out,
+                    &status, &(struct err){0}) == 0 &&
+        status == 0 && out.len > 0 && isdigit((unsigned char)*out.data))
+        snprintf(installed_version, sizeof(installed_version), "%.30s", out.data);
+}
+
+static int check_version(const char *version, struct err *err)
+{
+    if (str_starts(version, "8.4."))
+        return 0;
+    return err_set(
+        err, ERR_UNSUPPORTED,
+        "the kernel's DRBD is version %.*s, but only 8.4 is supported: remove drbd-dkms, "
+        "or boot a kernel that has 8.4",
+        (int)strspn(version, "0123456789."), version);
+}
+
 static int check_module(struct err *err)
 {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
     cleanup_buf struct buf text = BUF_INIT;
     struct utsname uts;
-    if (drbd_status_read(&text) && !str_starts(text.data, "version: 8.4."))
-        return err_set(err, ERR_UNSUPPORTED,
-                       "the loaded DRBD module is not version 8.4, which comes with Linux");
-    if (text.len > 0)
-        return 0;
+    if (drbd_status_read(&text))
+        return check_version(text.data + strcspn(text.data, "0123456789"), err);
+    pthread_once(&once, read_installed_version);
+    if (*installed_version)
+        return check_version(installed_version, err);
     uname(&uts);
     cleanup_free char *module =
         str_printf("/lib/modules/%s/kernel/drivers/block/drbd", uts.release);
@@ -161,11 +193,12 @@ int drbd_prepare(const struct runtime *rt, struct err *err)
         return err->code;
     /* minor_count only sizes a memory pool: the default costs 26 MiB more. */
     if (!file_exists(HELPER_PARAMETER) &&
-        tool_run(TOOL("modprobe", "drbd", "minor_count=8"), -1, err) < 0)
+        (tool_run(TOOL("modprobe", "drbd", "minor_count=8"), -1, err) < 0 || check_module(err) < 0))
         return err->code;
     /* The kernel would load it in the middle of a failover. If this fails, the mount says why. */
     if (!file_exists("/sys/fs/xfs"))
         tool_run(TOOL("modprobe", "xfs"), -1, &(struct err){0});
+    replica_guard_start(rt);
     unlink(new);
     if (symlink(shim, new) < 0 || rename(new, helper) < 0)
         return err_errno(err, errno, "create %s", helper);
@@ -216,41 +249,44 @@ int drbd_attach(const struct runtime *rt, const struct replica *replica, const c
         run(&d, TOOL("drbdsetup", "new-minor", d.resource, d.number, "0"), err) < 0 ||
         run(&d, TOOL("drbdmeta", d.number, "v08", meta, "flex-external", "apply-al"), err) < 0)
         return err->code;
-    /* The activity log bounds what is sent again after a crash: 127 extents of 4 MiB. */
+    /* The activity log bounds what is sent again after a crash: 127 extents of 4 MiB. Writes
+     * queue behind a resync, so that starts slowly, and keeps in flight what takes 0.1 s. */
     return run(&d,
                TOOL("drbdsetup", "attach", d.number, data, meta, "flexible",
                     "--fencing=resource-and-stonith", "--on-io-error=detach", "--al-extents=127",
-                    "--c-plan-ahead=10", "--c-fill-target=2M", "--c-max-rate=100M",
-                    "--c-min-rate=10M", "--resync-rate=50M"),
+                    "--c-plan-ahead=5", "--c-fill-target=0", "--c-delay-target=1",
+                    "--c-max-rate=100M", "--c-min-rate=10M", "--resync-rate=2M"),
                err);
 }
 
 /* --- the peer --------------------------------------------------------------------------------- */
 
-/* "ipv4:LOCAL:PORT ipv4:REMOTE:PORT" */
+/* "ipv4:LOCAL:PORT ipv4:REMOTE:PORT", perhaps followed by " verify". */
 static char *format_peer(const struct drbd_peer *peer)
 {
     char local[INET_ADDRSTRLEN], remote[INET_ADDRSTRLEN];
     inet_ntop(AF_INET, &peer->local, local, sizeof(local));
     inet_ntop(AF_INET, &peer->remote, remote, sizeof(remote));
-    return str_printf("ipv4:%s:%d ipv4:%s:%d", local, peer->port, remote, peer->port);
+    return str_printf("ipv4:%s:%d ipv4:%s:%d%s", local, peer->port, remote, peer->port,
+                      peer->can_verify ? " verify" : "");
 }
 
-/* Cut @text at its space, and return the second half. */
+/* Cut @text into words, and return the second. */
 static const char *split(char *text)
 {
     strsep(&text, " ");
-    return str_or_empty(text);
+    return str_or_empty(strsep(&text, " "));
 }
 
 /* With @peer NULL, remove the rule. */
 static int set_firewall(const struct device *d, const struct drbd_peer *peer, struct err *err)
 {
     cleanup_buf struct buf rules = BUF_INIT;
-    cleanup_free char *chain = str_printf(FIREWALL_TABLE " device%d", d->minor);
+    cleanup_free char *chain = str_printf("ip " FIREWALL_TABLE " device%d", d->minor);
     char remote[INET_ADDRSTRLEN];
     buf_printf(&rules,
-               "add table " FIREWALL_TABLE "; add chain %s { type filter hook input priority -5; };"
+               "add table ip " FIREWALL_TABLE
+               "; add chain %s { type filter hook input priority -5; };"
                "flush chain %s;",
                chain, chain);
     if (peer)
@@ -259,6 +295,22 @@ static int set_firewall(const struct device *d, const struct drbd_peer *peer, st
     else
         buf_printf(&rules, "delete chain %s", chain);
     return run(d, TOOL("nft", rules.data), err);
+}
+
+int drbd_restore_firewall(const struct runtime *rt, int minor, struct err *err)
+{
+    cleanup_free char *chain = str_printf("device%d", minor);
+    if (nft_chain_has_rules(FIREWALL_TABLE, chain))
+        return 0;
+    cleanup_device struct device d = device_open(rt, minor, err);
+    cleanup_free char *record = read_record(rt->run_dir, minor, ".peer");
+    struct drbd_peer peer = {0};
+    char host[INET_ADDRSTRLEN], port[6];
+    if (!record || sscanf(split(record), "ipv4:%15[^:]:%5s", host, port) != 2 ||
+        inet_pton(AF_INET, host, &peer.remote) != 1)
+        return 0;
+    peer.port = (int)strtol(port, NULL, 10);
+    return set_firewall(&d, &peer, err);
 }
 
 /* Timeouts are in tenths of a second and intervals in seconds: a lost peer is noticed within 3 s.
@@ -271,12 +323,15 @@ int drbd_connect(const struct runtime *rt, int minor, const struct drbd_peer *pe
     cleanup_free char *secret = str_printf("--shared-secret=%s", peer->secret);
     if (write_record(&d, ".peer", local, err) < 0 || set_firewall(&d, peer, err) < 0)
         return err->code;
+    /* The thread that computes these checksums also sends the writes, so they must be cheap. */
+    const char *verify = peer->can_verify ? "--verify-alg=crc32c" : NULL;
     const char *remote = split(local);
     return run(&d,
                TOOL("drbdsetup", "connect", d.resource, local, remote, "--protocol=C",
                     "--ping-int=1", "--ping-timeout=20", "--connect-int=2",
                     "--socket-check-timeout=2", "--timeout=60", "--ko-count=5",
-                    "--cram-hmac-alg=sha256", secret, yield ? "--discard-my-data" : NULL),
+                    "--cram-hmac-alg=sha256", secret, yield ? "--discard-my-data" : verify,
+                    yield ? verify : NULL),
                err);
 }
 
@@ -306,6 +361,14 @@ int drbd_skip_first_sync(const struct runtime *rt, int minor, struct err *err)
 {
     cleanup_device struct device d = device_open(rt, minor, err);
     return run(&d, TOOL("drbdsetup", "new-current-uuid", d.number, "--clear-bitmap"), err);
+}
+
+int drbd_verify(const struct runtime *rt, int minor, int64_t from, int64_t to, struct err *err)
+{
+    cleanup_device struct device d = device_open(rt, minor, err);
+    cleanup_free char *start = str_printf("--start=%" PRId64 "s", from / 512);
+    cleanup_free char *stop = str_printf("--stop=%" PRId64 "s", to / 512);
+    return run(&d, TOOL("drbdsetup", "verify", d.number, start, stop), err);
 }
 
 /* --- writing ---------------------------------------------------------------------------------- */

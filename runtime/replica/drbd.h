@@ -20,13 +20,14 @@ struct drbd_peer {
     struct in_addr local, remote;
     int port;
     char secret[64];
+    bool can_verify; /* DRBD refuses a peer that has this set otherwise */
 };
 
 /* 0 when this machine can hold copies; otherwise ERR_UNSUPPORTED says what is missing. @run_dir
- * tells our devices from others'. It changes nothing, and does not block. */
+ * tells our devices from others'. It changes nothing. Only the first call may run a program. */
 int drbd_check(const char *run_dir, struct err *err);
 
-/* Load the modules, and make wherry-shim its helper. */
+/* Load the modules, make wherry-shim its helper, and start the guard (replica_guard.h). */
 int drbd_prepare(const struct runtime *rt, struct err *err);
 
 /* True when device @minor was set up for a copy, which is then in *@ret. Does not block. */
@@ -46,6 +47,13 @@ int drbd_attach(const struct runtime *rt, const struct replica *replica, const c
  * copy is overwritten if both have changed. */
 int drbd_connect(const struct runtime *rt, int minor, const struct drbd_peer *peer, bool yield,
                  struct err *err);
+
+/* Put that firewall rule back if somebody has removed it. */
+int drbd_restore_firewall(const struct runtime *rt, int minor, struct err *err);
+
+/* Begin to compare the bytes from @from up to @to with the peer's. Blocks that differ count as out
+ * of sync, and are sent at the next connection. */
+int drbd_verify(const struct runtime *rt, int minor, int64_t from, int64_t to, struct err *err);
 
 /* True when the last drbd_connect() was to @peer. Does not block. */
 bool drbd_has_peer(const struct runtime *rt, int minor, const struct drbd_peer *peer);

@@ -57,10 +57,10 @@ static const char *after(const char *text, const char *key)
 static enum drbd_link link_of(const char *word)
 {
     static const char *const resyncing[] = {"StartingSync", "WFBitMap", "WFSyncUUID", "Sync",
-                                            "PausedSync",   "Verify",   "Ahead",      "Behind"};
+                                            "PausedSync",   "Ahead",    "Behind"};
     if (str_starts(word, "StandAlone") || str_starts(word, "Unconfigured"))
         return DRBD_STANDALONE;
-    if (str_starts(word, "Connected"))
+    if (str_starts(word, "Connected") || str_starts(word, "Verify"))
         return DRBD_CONNECTED;
     for (size_t i = 0; i < ARRAY_SIZE(resyncing); i++)
         if (str_starts(word, resyncing[i]))
@@ -95,10 +95,13 @@ struct drbd_status drbd_status_parse(const char *text, int minor)
     return (struct drbd_status){.exists = true,
                                 .primary = str_starts(after(section, " ro:"), "Primary"),
                                 .frozen = *flags == 's',
+                                .verifying = str_starts(section, "Verify"),
                                 .link = link_of(section),
                                 .disk = disk_of(disks),
                                 .peer_disk = disk_of(after(disks, "/")),
                                 .out_of_sync_kib = strtoll(after(section, " oos:"), NULL, 10),
+                                .read_kib = strtoll(after(section, " dr:"), NULL, 10),
+                                .written_kib = strtoll(after(section, " dw:"), NULL, 10),
                                 .resync_percent =
                                     (int)strtol(after(section, "sync'ed:"), NULL, 10)};
 }

@@ -37,9 +37,11 @@ struct drbd_status {
     bool exists;
     bool primary;
     bool frozen;
+    bool verifying; /* it is connected, and compares its blocks with the peer's */
     enum drbd_link link;
     enum drbd_disk disk, peer_disk;
     int64_t out_of_sync_kib;
+    int64_t read_kib, written_kib; /* counters of its own disk, which may wrap */
     int resync_percent;
     int64_t bytes; /* only drbd_status_get() sets it */
 };

@@ -7,6 +7,7 @@
 #include "runtime/replica/drbd.h"
 #include "runtime/replica/drbd_status.h"
 #include "runtime/replica/replica_fs.h"
+#include "runtime/replica/replica_stamp.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -61,26 +62,28 @@ static void remove_device(const struct release *r)
     struct err err;
     if (r->started)
         pthread_join(r->thread, NULL);
-    /* Something else has it open. Failing its I/O is better than a shutdown that hangs. */
-    if (drbd_remove(r->runtime, r->replica.minor, &err) < 0 &&
-        (replica_fs_kill_users(r->runtime, &r->replica, &err) < 0 ||
-         drbd_abandon(r->runtime, r->replica.minor, &err) < 0))
+    int rv = drbd_remove(r->runtime, r->replica.minor, &err);
+    /* If something else has it open, failing its I/O is better than a shutdown that hangs. */
+    if (rv == 0)
+        rv = replica_stamp_seal(r->runtime, &r->replica, &err);
+    else if (replica_fs_kill_users(r->runtime, &r->replica, &err) == 0)
+        rv = drbd_abandon(r->runtime, r->replica.minor, &err);
+    if (rv < 0)
         log_warn("volume", "%s: %s", r->replica.volume, err.msg);
 }
 
 void replica_release_at_shutdown(struct runtime *rt)
 {
     cleanup_free struct replica *replicas = NULL;
-    size_t found, n = 0;
-    drbd_list(rt, &replicas, &found);
-    cleanup_free struct release *releases = mem_alloc(found + 1, sizeof(*releases));
-    for (size_t i = 0; i < found; i++)
-        if (drbd_status_get(replicas[i].minor).primary)
-            releases[n++] = (struct release){.runtime = rt, .replica = replicas[i]};
+    size_t n;
+    drbd_list(rt, &replicas, &n);
+    cleanup_free struct release *releases = mem_alloc(n + 1, sizeof(*releases));
     for (size_t i = 0; i < n; i++) {
-        log_info("volume", "%s: unmounting, since the machine is shutting down",
-                 releases[i].replica.volume);
-        releases[i].started = pthread_create(&releases[i].thread, NULL, unmount, &releases[i]) == 0;
+        struct release *r = &releases[i];
+        *r = (struct release){.runtime = rt, .replica = replicas[i]};
+        log_info("volume", "%s: detaching, since the machine is shutting down", r->replica.volume);
+        r->started = drbd_status_get(r->replica.minor).primary &&
+                     pthread_create(&r->thread, NULL, unmount, r) == 0;
     }
     for (size_t done = 0; done < n; pause_briefly()) {
         done = 0;

@@ -18,7 +18,7 @@ hand_create() {
 hand_attach() {
     drbdsetup new-resource hand && drbdsetup new-minor hand $minor 0 && drbdmeta $minor v08 "$meta_loop" flex-external apply-al &&
         drbdsetup attach $minor "$data_loop" "$meta_loop" flexible --fencing=resource-and-stonith --on-io-error=detach \
-            --al-extents=127 --c-plan-ahead=10 --c-fill-target=2M --c-max-rate=100M --c-min-rate=10M --resync-rate=50M
+            --al-extents=127 --c-plan-ahead=5 --c-fill-target=0 --c-delay-target=1 --c-max-rate=100M --c-min-rate=10M --resync-rate=2M
 }
 
 # shellcheck disable=SC2154 # see the top

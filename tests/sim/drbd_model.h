@@ -6,7 +6,8 @@
  * asking: after a link to an inconsistent peer breaks, and when a rebooted peer connects to a
  * frozen one. Each side notices a broken link in its own time. A write that the peer has
  * acknowledged may still be in its disk's cache. A copy can be damaged so that its file system does
- * not mount. DRBD does not notice that, and a resync passes the damage on.
+ * not mount. DRBD does not notice that, and a resync passes the damage on. Nor does it notice
+ * that a disk has gone back to a snapshot. Only a comparison finds either.
  */
 #ifndef WHERRY_TESTS_SIM_DRBD_MODEL_H
 #define WHERRY_TESTS_SIM_DRBD_MODEL_H
@@ -31,7 +32,10 @@ struct device {
     struct writes durable;
     bool inconsistent;
     bool unmountable;
-    bool diverged; /* it has a data generation that the peer has not seen */
+    bool diverged;        /* it has a data generation that the peer has not seen */
+    struct writes missed; /* lost with a snapshot, so no resync sends them */
+    bool repairs;         /* a comparison has marked the blocks that differ */
+    int64_t slice_kib;    /* of the comparison under way */
 };
 
 struct pair_of_devices {
@@ -46,6 +50,12 @@ static inline void writes_add(struct writes *to, const struct writes *from)
 {
     for (int i = 0; i < 4; i++)
         to->bits[i] |= from->bits[i];
+}
+
+static inline void writes_remove(struct writes *from, const struct writes *some)
+{
+    for (int i = 0; i < 4; i++)
+        from->bits[i] &= ~some->bits[i];
 }
 
 static inline bool writes_contain(const struct writes *all, const struct writes *some)
@@ -99,6 +109,7 @@ static inline void model_unlink(struct pair_of_devices *p, int side, enum drbd_l
     struct device *d = &p->devices[side];
     bool was_linked = model_is_linked(d);
     d->status.link = link;
+    d->status.verifying = false;
     if (!was_linked)
         return;
     p->session = false;
@@ -203,14 +214,44 @@ static inline void model_finish_resync(struct pair_of_devices *p, int side)
     if (!p->session || d->status.link != DRBD_RESYNCING || peer->inconsistent)
         return;
     if (d->inconsistent) {
-        d->data = d->durable = peer->data;
+        if (d->repairs) {
+            d->missed = peer->missed = (struct writes){0};
+            d->unmountable = d->repairs = false;
+        }
+        d->data = peer->data;
+        writes_remove(&d->data, &d->missed);
+        d->durable = d->data;
         d->unmountable |= peer->unmountable; /* only the blocks that have changed are sent */
         d->inconsistent = d->diverged = false;
     } else {
         d->diverged = false;
     }
     d->status.link = DRBD_CONNECTED;
+    d->status.out_of_sync_kib = 0;
     d->status.disk = d->status.peer_disk = DRBD_UP_TO_DATE;
+}
+
+/* Returns false if DRBD refuses to compare @bytes now. */
+static inline bool model_begin_verify(struct device *d, int64_t bytes)
+{
+    if (d->status.link != DRBD_CONNECTED || d->status.verifying)
+        return false;
+    d->status.verifying = true;
+    d->slice_kib = bytes / 1024;
+    return true;
+}
+
+static inline void model_finish_verify(struct pair_of_devices *p, int side)
+{
+    struct device *d = &p->devices[side], *peer = &p->devices[!side];
+    if (!p->session || !d->status.verifying)
+        return;
+    d->status.verifying = false;
+    d->status.read_kib += d->slice_kib;
+    if (peer->unmountable == d->unmountable && writes_contain(&d->missed, &peer->missed))
+        return;
+    d->status.out_of_sync_kib = 4;
+    peer->repairs = true;
 }
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A replicated volume under power cuts, killed daemons, partitions, late messages and a copy that
- * does not mount: no acknowledged write is lost.
+ * A replicated volume under power cuts, killed daemons, partitions, late messages, a disk that
+ * goes back to a snapshot and a copy that does not mount: no acknowledged write is lost.
  *
  * Real are the row's rules (store/replication.h) and the nodes' steps (node/volume/copy_steps.h).
  * DRBD is a model. Raft is one row that takes changes in any order and after any delay, and that
@@ -15,17 +15,18 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <sys/param.h>
 
 #include <cmocka.h>
 
 enum {
     RUNS = 1000,
     RUNS_TO_FAIL = 200000,
-    EVENTS = 4000,
+    EVENTS = 6000,
     WAITING_EVENTS = 2000,
     HEALING_EVENTS = 20000,
     MESSAGES_MAX = 16,
-    BYTES = 1 << 30,
+    BYTES = 256 << 20,
 };
 
 enum precaution {
@@ -39,6 +40,22 @@ enum precaution {
     WITHOUT_REVOKE,
     WITHOUT_GENERATION,
     WITHOUT_MOUNT, /* before the primary connects */
+    WITHOUT_STAMP,
+    WITHOUT_UNCLEAN,    /* a crash counts as a clean shutdown */
+    WITHOUT_READ_COUNT, /* a comparison that has ended counts as complete */
+    PRECAUTIONS,
+};
+
+/* What a disk has besides the device. */
+struct files {
+    struct replica_stamp stamp;
+    bool deleted;
+};
+
+struct snapshot {
+    bool taken;
+    struct device device;
+    struct files files;
 };
 
 struct sim_node {
@@ -72,6 +89,11 @@ static struct {
     int failovers, switches;
     bool may_damage; /* one copy, once */
     int failed_mounts;
+    struct files files[2];
+    struct snapshot snapshots[2];
+    bool may_roll_back;          /* one disk, once */
+    struct snapshot replaced[2]; /* by that */
+    int repairs, rebuilds;
 } sim;
 
 static int draw(int n)
@@ -87,6 +109,7 @@ static void begin_run(uint64_t seed, enum precaution without)
     sim.without = without;
     sim.random = seed * 0x9e3779b97f4a7c15U;
     sim.may_damage = seed % 4 == 0;
+    sim.may_roll_back = seed % 2 == 1;
     sim.row = (struct volume){.home_node_id = 1,
                               .replication = {.phase = REPLICATION_ACTIVE,
                                               .generation = 1,
@@ -111,6 +134,7 @@ static void apply(int at)
     if (sim.without == WITHOUT_GENERATION)
         message.change.generation = sim.row.replication.generation;
     bool done = replication_change(&sim.row, &message.change, 1, &err) == 0;
+    sim.repairs += done && message.change.operation == COPY_OP_DIFFERS;
     if (done && message.change.operation == COPY_OP_PROMOTE)
         ++*(handover == HANDOVER_FAILOVER ? &sim.failovers : &sim.switches);
     for (int side = 0; side < 2; side++)
@@ -134,6 +158,16 @@ static void hand_over(enum handover handover)
                                       .number = handover});
 }
 
+static void let_primary_go_on(void)
+{
+    const struct replication *r = &sim.row.replication;
+    if (replication_doubts_primary(r))
+        propose(&(struct change_copy){.operation = COPY_OP_ALONE,
+                                      .node_id = sim.row.home_node_id,
+                                      .copy_id = r->primary.id,
+                                      .report.stamp = r->primary.stamp});
+}
+
 /* --- a node ----------------------------------------------------------------------------------- */
 
 static struct copy_facts read_facts(int side, bool calm)
@@ -142,7 +176,11 @@ static struct copy_facts read_facts(int side, bool calm)
     const struct device *device = &sim.drbd.devices[side];
     struct copy_facts facts = {.role = node->row.home_node_id == side + 1 ? COPY_ROLE_PRIMARY
                                                                           : COPY_ROLE_SECOND,
-                               .has_image = true,
+                               .has_image = !sim.files[side].deleted,
+                               .uses_stamps = true,
+                               .stamp = sim.files[side].stamp,
+                               .stamp_due = draw(32) == 0,
+                               .slice_due = draw(32) == 0,
                                .image_bytes = BYTES,
                                .attached = device->status.exists,
                                .drbd = device->status,
@@ -164,6 +202,12 @@ static struct copy_facts read_facts(int side, bool calm)
         facts.memory.stale = true;
     if (sim.without == WITHOUT_STALE && facts.role == COPY_ROLE_SECOND && !invited)
         facts.drbd.disk = facts.attached ? DRBD_UP_TO_DATE : DRBD_DISKLESS;
+    if (sim.without == WITHOUT_STAMP && copy_is_rolled_back(&node->row.replication, &facts))
+        facts.stamp.number = copy_own_row(&node->row.replication, &facts)->stamp;
+    if (sim.without == WITHOUT_UNCLEAN || sim.without == WITHOUT_STALE)
+        facts.memory.unclean = true;
+    if (sim.without == WITHOUT_READ_COUNT)
+        facts.memory.comparison.read_kib = -BYTES;
     return facts;
 }
 
@@ -175,10 +219,15 @@ static void begin_step(int side, bool calm)
     node->step_facts = read_facts(side, calm);
     if (sim.without == WITHOUT_MOUNT && node->step_row.handover == HANDOVER_NONE)
         node->step_facts.mounted = true;
+    copy_step_observe(&node->step_row, &node->step_facts);
+    if (sim.row.home_node_id != side + 1)
+        sim.row.replication.second.rolled_back =
+            copy_is_rolled_back(&node->step_row, &node->step_facts);
     node->step = copy_step_next(COPY_LANE_DEVICE, &node->step_row, &node->step_facts);
     if (sim.without == WITHOUT_STALE && node->step == COPY_STEP_STALE)
         node->step = node->step_facts.attached ? COPY_STEP_NONE : COPY_STEP_ATTACH;
-    copy_step_begin(node->step, &node->memory);
+    copy_step_begin(node->step, &node->step_facts);
+    node->memory = node->step_facts.memory;
     node->outcome = 0;
     if (copy_step_change(node->step, &node->step_row, &node->step_facts, &change))
         node->proposal = propose(&change);
@@ -190,6 +239,17 @@ static void work(int side, enum copy_step step)
     struct device *device = &sim.drbd.devices[side];
     if (step == COPY_STEP_ATTACH) {
         model_attach(device);
+    } else if (step == COPY_STEP_WRITE_STAMP || step == COPY_STEP_CREATE) {
+        const struct copy_facts *f = &node->step_facts;
+        sim.files[side] = (struct files){
+            .stamp.number = MAX(f->stamp.number, copy_own_row(&node->step_row, f)->stamp) + 1};
+    } else if (step == COPY_STEP_DELETE) {
+        sim.files[side] = (struct files){.deleted = true};
+        *device = (struct device){.status.disk = DRBD_DISKLESS, .inconsistent = true};
+        sim.rebuilds++;
+    } else if (step == COPY_STEP_VERIFY) {
+        const struct copy_comparison *c = &node->step_facts.memory.comparison;
+        model_begin_verify(device, c->slice_end - c->done_bytes);
     } else if (step == COPY_STEP_CONNECT && device->status.link == DRBD_STANDALONE) {
         device->status.link = DRBD_CONNECTING;
         device->yields = node->step_facts.role == COPY_ROLE_SECOND;
@@ -283,13 +343,66 @@ static void damage(int side)
     sim.may_damage = false;
 }
 
+static void power_off(int side)
+{
+    sim.nodes[side] = (struct sim_node){0};
+    model_power_off(&sim.drbd, side);
+}
+
+static void shut_down(int side)
+{
+    struct device *device = &sim.drbd.devices[side];
+    device->durable = device->data;
+    sim.files[side].stamp.sealed |= device->status.exists;
+    power_off(side);
+}
+
+static struct snapshot take_snapshot(int side)
+{
+    struct pair_of_devices pair = sim.drbd;
+    model_power_off(&pair, side);
+    return (struct snapshot){true, pair.devices[side], sim.files[side]};
+}
+
+static void put_back(int side, const struct snapshot *snapshot)
+{
+    power_off(side);
+    sim.drbd.devices[side] = snapshot->device;
+    sim.files[side] = snapshot->files;
+}
+
+static bool has_old_primary(void)
+{
+    return sim.files[sim.row.home_node_id - 1].stamp.number < sim.row.replication.primary.stamp;
+}
+
+/* Only while the other copy has everything. A primary whose snapshot has the last stamp depends on
+ * the leader, which is an adversary here: staged/copies.c has that case. */
+static void roll_back(int side)
+{
+    const struct replication *r = &sim.row.replication;
+    struct snapshot *snapshot = &sim.snapshots[side];
+    struct device *other = &sim.drbd.devices[!side];
+    bool is_home = sim.row.home_node_id == side + 1;
+    bool is_noticed = snapshot->files.stamp.number < (is_home ? r->primary : r->second).stamp;
+    if (!sim.may_roll_back || !snapshot->taken || !is_whole(other) ||
+        (!is_noticed && (is_home || r->handover != HANDOVER_NONE)) ||
+        writes_contain(&snapshot->device.data, &sim.drbd.devices[side].data))
+        return;
+    other->durable = other->data;
+    snapshot->device.missed = sim.drbd.devices[side].data;
+    writes_remove(&snapshot->device.missed, &snapshot->device.data);
+    sim.replaced[side] = take_snapshot(side);
+    put_back(side, snapshot);
+    sim.may_roll_back = false;
+}
+
 static void inject_fault(int side)
 {
     struct sim_node *node = &sim.nodes[side];
-    int kind = draw(10);
+    int kind = draw(13);
     if (kind == 0 && node->on) {
-        *node = (struct sim_node){0};
-        model_power_off(&sim.drbd, side);
+        (draw(3) > 0 ? power_off : shut_down)(side);
     } else if (kind == 1) {
         kill_daemon(side);
     } else if (kind <= 3) {
@@ -297,6 +410,12 @@ static void inject_fault(int side)
         sim.drbd.session = false;
     } else if (kind <= 8) {
         hand_over(kind <= 6 ? HANDOVER_FAILOVER : kind == 7 ? HANDOVER_PLANNED : HANDOVER_NONE);
+    } else if (kind == 9) {
+        let_primary_go_on();
+    } else if (kind == 10) {
+        sim.snapshots[side] = take_snapshot(side);
+    } else if (kind == 11) {
+        roll_back(side);
     } else if (draw(4) == 0) {
         damage(side);
     } else {
@@ -314,6 +433,8 @@ static void run_kernel(int side, int kind)
         model_fence(&sim.drbd, side);
     else if (kind == 2)
         model_handshake(&sim.drbd);
+    else if (kind == 3 && device->status.verifying)
+        model_finish_verify(&sim.drbd, side);
     else if (kind == 3)
         model_finish_resync(&sim.drbd, side);
     else if (kind == 4 && sim.nodes[side].mounted)
@@ -352,7 +473,9 @@ static bool invariant_holds(void)
     const struct device *second = &sim.drbd.devices[sim.row.replication.second_node_id - 1];
     bool promotable =
         sim.row.replication.second_state == COPY_CURRENT && second->status.disk == DRBD_UP_TO_DATE;
-    return !primary->inconsistent && writes_contain(&primary->data, &sim.drbd.acknowledged) &&
+    bool waits = has_old_primary() && !primary->status.primary;
+    return (waits ||
+            (!primary->inconsistent && writes_contain(&primary->data, &sim.drbd.acknowledged))) &&
            (!promotable || writes_contain(&second->data, &sim.drbd.acknowledged)) &&
            (is_whole(primary) || is_whole(second));
 }
@@ -388,17 +511,22 @@ static void run_calmly(int events)
     for (int i = 0; i < events && invariant_holds() && !is_healed(); i++) {
         if (i % 64 == 0 && sim.row.replication.handover == HANDOVER_FAILOVER)
             hand_over(HANDOVER_NONE);
+        if (i % 64 == 0)
+            let_primary_go_on();
         run_event(true, -1);
     }
 }
 
-/* A primary that does not mount waits, with its peer in reach, until somebody repairs it. */
+/* A primary that is old or does not mount waits, with its peer in reach, until somebody repairs it.
+ */
 static bool heal(void)
 {
     run_calmly(WAITING_EVENTS);
     if (!invariant_holds())
         return false;
     sim.drbd.devices[0].unmountable = sim.drbd.devices[1].unmountable = false;
+    if (has_old_primary())
+        put_back((int)sim.row.home_node_id - 1, &sim.replaced[sim.row.home_node_id - 1]);
     run_calmly(HEALING_EVENTS);
     return invariant_holds() && is_healed();
 }
@@ -409,7 +537,7 @@ static void no_acknowledged_write_is_lost_and_both_copies_become_current_again(v
 {
     (void)state;
     int runs = getenv("LONG") ? 100 * RUNS : RUNS, failovers = 0, switches = 0, writes = 0;
-    int unmountable = 0;
+    int unmountable = 0, repairs = 0, rebuilds = 0;
     for (int seed = 1; seed <= runs; seed++) {
         begin_run((uint64_t)seed, ALL_PRECAUTIONS);
         if (!run_faults())
@@ -419,10 +547,14 @@ static void no_acknowledged_write_is_lost_and_both_copies_become_current_again(v
         failovers += sim.failovers;
         switches += sim.switches;
         writes += sim.drbd.writes_n;
+        repairs += sim.repairs;
+        rebuilds += sim.rebuilds;
         unmountable += sim.failed_mounts > 0;
     }
     print_message("%d failovers, %d switches, %d writes, %d primaries that did not mount\n",
                   failovers, switches, writes, unmountable);
+    print_message("%d repairs, %d rebuilds\n", repairs, rebuilds);
+    assert_true(repairs > runs / 50 && rebuilds > runs / 50);
     assert_true(unmountable > runs / 50);
     assert_true(failovers > runs / 4 && switches > runs / 20 && writes > 10 * runs);
 }
@@ -430,7 +562,7 @@ static void no_acknowledged_write_is_lost_and_both_copies_become_current_again(v
 static void every_precaution_is_needed(void **state)
 {
     (void)state;
-    for (enum precaution without = WITHOUT_HELPER; without <= WITHOUT_MOUNT; without++) {
+    for (enum precaution without = WITHOUT_HELPER; without < PRECAUTIONS; without++) {
         int seed = 0;
         do
             begin_run((uint64_t)++seed, without);

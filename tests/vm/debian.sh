@@ -6,9 +6,10 @@
 #   debian.sh OUT.img PACKAGE.deb IMAGE.tar [RELEASE]          RELEASE: bookworm
 #
 # Its first boots run debian_guest.sh. The base, of Debian's packages alone, is kept beside OUT.img.
+# PACKAGES lists more of them, and MODULES is a directory with the modules of the kernel.
 set -euo pipefail
 
-[ $# = 3 ] || [ $# = 4 ] || { sed -n '3,8s/^# \{0,1\}//p' "$0"; exit 2; }
+[ $# = 3 ] || [ $# = 4 ] || { sed -n '3,9s/^# \{0,1\}//p' "$0"; exit 2; }
 here=$(cd "$(dirname "$0")" && pwd)
 out=$(realpath "$1") package=$2 image=$3 release=${4:-bookworm}
 work=$(mktemp -d "$(dirname "$out")/.debian.XXXXXX")
@@ -16,7 +17,7 @@ trap 'umount "$work" 2>/dev/null || true; rmdir "$work"' EXIT
 mount -t tmpfs -o size=2G wherry-debian "$work"
 root=$work/root
 
-needs=$(dpkg-deb -f "$package" Depends | sed 's/([^)]*)//g; s/|[^,]*//g; s/ //g')
+needs=$(dpkg-deb -f "$package" Depends | sed 's/([^)]*)//g; s/|[^,]*//g; s/ //g')${PACKAGES:+,$PACKAGES}
 base=$(dirname "$out")/debian-$release-$(cksum <<<"$needs" | cut -d' ' -f1).tar
 if [ ! -e "$base" ]; then
     # Nothing of it must survive a power cut yet, and waiting for disks would take most of the time.
@@ -34,6 +35,7 @@ fi
 cp "$package" "$root/wherry.deb"
 cp "$image" "$root/image.tar"
 cp "$here/debian_guest.sh" "$root/check.sh"
+[ -z "${MODULES:-}" ] || cp -a "$MODULES" "$root/usr/lib/"
 echo vm >"$root/etc/hostname"
 echo '127.0.0.1 localhost vm' >"$root/etc/hosts"
 # As images of machines are made: no systemd runs.

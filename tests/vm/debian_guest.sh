@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# What a Debian with systemd runs at its first boots; the stages are systemd.sh's and shutdown.sh's. Says "ok NAME" or
+# What a Debian with systemd runs at its first boots; the stages are those of systemd.sh, shutdown.sh and replicas/guard.sh. Says "ok NAME" or
 # "FAIL NAME" per case on the console.
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root DEBIAN_FRONTEND=noninteractive
 exec >/dev/ttyS0 2>&1 </dev/null
@@ -195,6 +195,43 @@ afterreboot() {
 }
 afterfallback() { # no daemon ran at the shutdown
     start_database 4
+    echo DONE
+    systemctl poweroff -ff
+}
+
+# One machine cannot have two copies, so its copy is made by hand.
+copy_dir=/var/lib/wherry/volumes/.copies/db.1
+record_copy() { mkdir -p /run/wherry/drbd && printf '1 db' >/run/wherry/drbd/0.copy; }
+guard_pid() { systemctl show -p MainPID --value wherry-copies; }
+has_other_guard() { [[ $(guard_pid) != @(0|"$1") ]]; }
+starts_guard() {
+    local old
+    old=$(guard_pid)
+    systemctl stop wherry && record_copy && systemctl start wherry && wait_for 30 has_other_guard "$old"
+}
+freeze_copy() {
+    local data meta mount=/var/lib/wherry/volumes/db
+    record_copy && mkdir -p $copy_dir $mount && cd $copy_dir && truncate -s 512M image && truncate -s 2M metadata &&
+        printf '1 %019d in-use\n' 1 >stamp && data=$(losetup -f --show image) && meta=$(losetup -f --show metadata) &&
+        drbdmeta --force 0 v08 "$meta" flex-external create-md && drbdsetup new-resource wherry-0 && drbdsetup new-minor wherry-0 0 0 &&
+        drbdsetup attach 0 "$data" "$meta" flexible && losetup -d "$data" "$meta" && drbdsetup primary 0 --force &&
+        mkfs.xfs -qK /dev/drbd0 && mount /dev/drbd0 $mount && echo dirty >$mount/file && drbdsetup suspend-io 0
+}
+copy() {
+    systemctl start lan
+    test_case "a cluster is created" wait_for 120 wherry init
+    test_case "a node without copies has no guard" is "$(guard_pid)" 0
+    test_case "a daemon that finds a copy starts one" starts_guard
+    test_case "the next daemon replaces it" starts_guard
+    test_case "the package is removed" dpkg -r wherry
+    test_case "a primary is frozen" freeze_copy
+    echo "# guard: $(grep RssAnon "/proc/$(guard_pid)/status")"
+    echo DONE
+    systemctl poweroff
+}
+aftercopy() {
+    test_case "'poweroff' has detached and sealed the copy" grep sealed $copy_dir/stamp
+    test_case "no unit ran into its timeout" is "$(journalctl -b -1 -o cat _PID=1 | grep -i -o 'timed out\|Stopped wherry-copies' | sort -u)" "Stopped wherry-copies"
     echo DONE
     systemctl poweroff -ff
 }

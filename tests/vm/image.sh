@@ -110,7 +110,7 @@ add_modules() {
 add_drbd() {
     name=replicas
     tools drbdsetup drbdmeta /lib/drbd/drbdsetup-84 mkfs.xfs xfs_growfs xfs_io fstrim fallocate restic ssh
-    add_modules drbd xfs wireguard
+    add_modules drbd xfs wireguard tcp_diag udp_diag
     cp "$here/replicas/guest.sh" "$root/wherry/"
 }
 

@@ -433,6 +433,7 @@ static void read_copies(struct reader *r, const struct yaml *value, void *object
 static const struct compose_key volume_wherry_keys[] = {
     {"backup", .read = compose_read_volume_backup},
     {"copies", .read = read_copies},
+    {"min-size", IN(struct compose_volume, volume.min_bytes, VALUE_SIZE)},
     {"per-replica", IN(struct compose_volume, per_replica, VALUE_BOOL)},
 };
 
@@ -462,6 +463,9 @@ static void read_volume(struct reader *r, const struct yaml_pair *pair)
         compose_error(r, pair->value,
                       "a per-replica volume cannot have other settings, such as name, driver_opts "
                       "or copies; set its backup schedule on the service");
+    const int64_t limit = volume_size(def->volume.options, def->volume.options_n);
+    if (limit > 0 && def->volume.min_bytes > limit)
+        compose_error(r, pair->value, "min-size cannot be larger than the size in driver_opts");
     if (def->volume.copies > 1 &&
         (def->external || pair_get(def->volume.options, def->volume.options_n, "type")))
         compose_error(r, pair->value, "copies: 2 cannot be combined with %s",

@@ -316,3 +316,23 @@ int nft_generation(struct netlink *nl, uint32_t *ret, struct err *err)
     *ret = 0;
     return netlink_dump_run(nl, on_generation, ret, err);
 }
+
+static void on_any_rule(const struct nlmsghdr *msg, void *arg)
+{
+    *(bool *)arg = msg != NULL;
+}
+
+bool nft_chain_has_rules(const char *table, const char *chain)
+{
+    const struct nfgenmsg info = {.nfgen_family = NFPROTO_IPV4};
+    cleanup_netlink struct netlink *nl = NULL;
+    struct err ignored;
+    bool found = false;
+    if (netlink_open(NETLINK_NETFILTER, &nl, &ignored) < 0)
+        return false;
+    struct nlmsghdr *msg =
+        netlink_dump(nl, NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETRULE, &info, sizeof(info));
+    mnl_attr_put_strz(msg, NFTA_RULE_TABLE, table);
+    mnl_attr_put_strz(msg, NFTA_RULE_CHAIN, chain);
+    return netlink_dump_run(nl, on_any_rule, &found, &ignored) == 0 && found;
+}

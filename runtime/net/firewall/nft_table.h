@@ -27,6 +27,9 @@ struct nft_found {
 int nft_probe(struct netlink *nl, const struct nft_batch *b, struct nft_found *ret,
               struct err *err);
 
+/* Return true if @chain of the table "ip @table" has a rule, and false if that cannot be read. */
+bool nft_chain_has_rules(const char *table, const char *chain);
+
 /* The number of the last change that anybody made to any table of this namespace. */
 int nft_generation(struct netlink *nl, uint32_t *ret, struct err *err);
 

@@ -122,7 +122,7 @@ void machine_cut_power(int machine);
 /* Give @machine, which is off, an empty disk. */
 void machine_wipe(int machine);
 
-/* Take a snapshot of the disk of @machine, which is off. */
+/* Take a snapshot of the disk of @machine, which may be running. */
 void machine_save_disk(int machine);
 
 /* Put that snapshot in place of the disk of @machine, which is off. */
@@ -155,6 +155,9 @@ bool mirror_send(struct copy *copy);
 
 /* Destroy the file systems of the second copies on @machine. DRBD does not notice that. */
 void mirrors_damage(int machine);
+
+/* Make @copy, whose machine is off, what it was as @saved. DRBD does not notice that. */
+void mirror_roll_back(struct copy *copy, const struct copy *saved);
 
 /* The devices of @machine are gone. */
 void mirrors_on_power_cut(int machine);

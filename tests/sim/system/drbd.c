@@ -216,6 +216,23 @@ int drbd_connect(const struct runtime *rt, int minor, const struct drbd_peer *pe
     return 0;
 }
 
+int drbd_restore_firewall(const struct runtime *rt, int minor, struct err *err)
+{
+    (void)rt, (void)minor, (void)err;
+    return 0;
+}
+
+int drbd_verify(const struct runtime *rt, int minor, int64_t from, int64_t to, struct err *err)
+{
+    struct copy *c = change_device(minor, "verify", err);
+    (void)rt;
+    if (!c)
+        return err->code;
+    if (!model_begin_verify(&c->device, to - from))
+        return err_set(err, ERR_FAILED, "device %d is busy or not connected", minor);
+    return 0;
+}
+
 int drbd_disconnect(const struct runtime *rt, int minor, struct err *err)
 {
     struct copy *c = change_device(minor, "disconnect", err);

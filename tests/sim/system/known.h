@@ -27,8 +27,6 @@ static const struct known_violation {
     {"two-writers-pinned", FAULT | RECOVERS, 20200},
     /* A node is known by its name, which a new machine can take. */
     {"recovers-nothing-*", RECOVERS | NEW_MACHINE, 3217},
-    /* A primary copy counts as current after its disk has gone back to a snapshot. */
-    {"loses-writes-named", OLD_DISK, 24},
     /* A new volume is created while the disk for volumes is not mounted. */
     {"disk-hides-writes-*", 0, 10070},
     /* A volume has no recorded owner. */

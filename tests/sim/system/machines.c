@@ -216,5 +216,5 @@ void machine_roll_back_disk(int machine)
     forget_containers(machine);
     for (int i = 0; i < COPIES; i++)
         if (*saved_copies[machine][i].replica.volume && saved_copies[machine][i].machine == machine)
-            world->copies[i] = saved_copies[machine][i];
+            mirror_roll_back(&world->copies[i], &saved_copies[machine][i]);
 }

@@ -75,7 +75,7 @@ static void find_peer(struct copy *c)
         }
 }
 
-static void step_copy(struct copy *c)
+static void step_copy(struct copy *c, bool is_tick)
 {
     struct copy *peer = c->session;
     struct pair_of_devices pair = copies_pair(c, peer);
@@ -87,9 +87,14 @@ static void step_copy(struct copy *c)
     } else if (c->device.status.frozen && c->device.permit) {
         model_fence(&pair, 0);
     } else if (peer && c->device.status.link == DRBD_RESYNCING && age_ms >= RESYNC_MS) {
+        /* New blocks among those of a snapshot make no file system. */
+        pair.devices[0].unmountable |= c->device.inconsistent && c->device.missed.bits[0];
+        model_finish_resync(&pair, 0);
+        c->device.unmountable = pair.devices[0].unmountable;
         if (c->device.inconsistent)
             send_rows(peer, c);
-        model_finish_resync(&pair, 0);
+    } else if (peer && c->device.status.verifying && is_tick) {
+        model_finish_verify(&pair, 0);
     } else if (peer && c->device.status.primary && !peer->device.inconsistent) {
         send_rows(c, peer);
     }
@@ -100,13 +105,16 @@ static void step_copy(struct copy *c)
 
 int64_t mirrors_step(void)
 {
-    static int64_t next_ms = NEVER;
+    static int64_t next_ms = NEVER, tick_ms;
     if (!world->copies_changed && next_ms > world->now_ms)
         return next_ms;
+    const bool is_tick = world->now_ms >= tick_ms;
+    if (is_tick)
+        tick_ms = world->now_ms + TICK_MS;
     next_ms = NEVER;
     for (struct copy *c = world->copies; c < world->copies + COPIES; c++)
         if (c->device.status.exists) {
-            step_copy(c);
+            step_copy(c, is_tick);
             next_ms = world->now_ms + TICK_MS;
         } else {
             close_image(c);
@@ -132,8 +140,10 @@ bool mirror_takes_writes(const struct copy *c)
 
 bool mirror_send(struct copy *c)
 {
+    c->device.status.written_kib += 4;
     if (!c->session || c->session->device.inconsistent)
         return false;
+    c->session->device.status.written_kib += 4;
     send_rows(c, c->session);
     return !c->session->device.unmountable;
 }
@@ -147,6 +157,17 @@ void mirrors_damage(int machine)
         c->device.unmountable = true;
         send_rows(primary, c);
     }
+}
+
+void mirror_roll_back(struct copy *c, const struct copy *saved)
+{
+    struct pair_of_devices pair = copies_pair(saved, NULL);
+    model_power_off(&pair, 0);
+    *c = *saved;
+    c->device = pair.devices[0];
+    c->device.missed.bits[0] = 1; /* which rows those are does not matter */
+    c->session = NULL;
+    c->mounted = false;
 }
 
 void mirrors_on_power_cut(int machine)

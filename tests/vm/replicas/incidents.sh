@@ -7,7 +7,6 @@
 replicas_begin replicas-incidents
 database_begin
 
-settles() { await 120 "two copies" copies_are current && commits_go_on && nothing_is_lost; }
 started_at() { sql 'select pg_postmaster_start_time()'; }
 test_case "the database commits" settles
 
@@ -59,10 +58,8 @@ test_case "a full volume gives ENOSPC, and the database goes on once there is ro
 
 # --- a shutdown -----------------------------------------------------------------------------------
 
-# The guests have no systemd, so a script answers for it.
 stop_for_shutdown() {
-    guest "$1" "printf '#!/bin/sh\necho stopping\n' >/usr/bin/systemctl; chmod +x /usr/bin/systemctl; touch /run/paused
-        pid=\$(</run/wherry.pid); kill \$pid; while [ -e /proc/\$pid/fd/0 ]; do sleep 0.5; done" &&
+    announce_shutdown "$1" && stop_daemon "$1" &&
         lacks drbd guest "$1" 'cat /proc/mounts && ls /sys/block' && guest "$1" timeout 60 sync
 }
 shuts_down() {

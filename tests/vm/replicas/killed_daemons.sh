@@ -20,7 +20,6 @@ with_kills() {
 
 # A command fails if the leader is killed under it.
 retry() { await 60 "$*" "$@"; }
-settles() { await 120 "two copies" copies_are current && commits_go_on && nothing_is_lost; }
 
 converts() { retry deploy_shop "$replicated" -d && retry w 3 start -d shop && await 120 "two copies" copies_are current; }
 test_case "a conversion finishes" with_kills "creating the file system" converts

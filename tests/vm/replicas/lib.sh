@@ -39,8 +39,11 @@ guest() {
     [[ $out == *"status 0" ]]
 }
 
+is_unplugged() { ip -n "$LAB-lan" link show "p$1" | grep -q NO-CARRIER; }
+
 power_on() {
     local n=$1
+    wait_for 10 "the last QEMU to release its port" is_unplugged "$n"
     setsid nsenter --net="/run/netns/$LAB-lan" qemu-system-x86_64 -M q35 -accel tcg -cpu Nehalem -m 512 -nodefaults \
         -no-user-config -display none -no-reboot -kernel "$vm/vmlinuz" -initrd "$vm/initrd.gz" \
         -chardev "file,id=console,append=on,path=$LAB_RUN/$n.log" -serial chardev:console \
@@ -65,6 +68,12 @@ power_off() {
     [ ${#pids[@]} = 0 ] || kill -KILL "${pids[@]}"
     for pid in "${pids[@]}"; do wait_for 10 "QEMU to exit" not test -e "/proc/$pid/fd/0"; done
 }
+
+end_process() { guest "$1" "pid=\$(<$2); kill \$pid; while [ -e /proc/\$pid/fd/0 ]; do sleep 0.5; done"; } # end_process N PID-FILE
+stop_daemon() { guest "$1" touch /run/paused && end_process "$1" /run/wherry.pid; }
+
+# The guests have no systemd, so a script answers for it.
+announce_shutdown() { guest "$1" "printf '#!/bin/sh\necho stopping\n' >/usr/bin/systemctl; chmod +x /usr/bin/systemctl"; }
 
 become_guest() {
     local n=$1
@@ -110,6 +119,7 @@ volume_field() { # volume_field VOLUME JQ-PATH
 primary() { volume_field "${1:-shop_db}" .node | tr -d n; }
 is_primary() { [ "$(primary "${2:-}")" = "$1" ]; }
 copies_are() { [ "$(volume_field "${2:-shop_db}" .copies.state)" = "$1" ]; }
+has_event() { w 3 events | grep "$1"; }
 has_drbd() { w 3 node inspect "n$1" | grep -q wherry.drbd; }
 
 slowly() { "$@" || { sleep 1; false; }; }
@@ -185,6 +195,7 @@ nothing_is_lost() {
     return 1
 }
 
+settles() { await 120 "two copies" copies_are current && commits_go_on && nothing_is_lost; }
 is_sound() { w 3 exec -e PGUSER=postgres shop.db pg_amcheck --install-missing --heapallindexed -t ledger; }
 
 read_image() { # read_image N DIRECTORY
