@@ -147,6 +147,8 @@ struct err;
     X(HELD_FOR_BACKUP, "held_for_backup")                                                          \
     X(DISK_QUOTA, "disk_quota")                                                                    \
     X(RESTORING, "restoring")                                                                      \
+    X(VOLUME_MOVING, "volume_moving")                                                              \
+    X(VOLUME_MOVE_FAILED, "volume_move_failed")                                                    \
     X(RESTORE_FAILED, "restore_failed")                                                            \
     X(NO_FAILOVER, "no_failover")                                                                  \
     X(OVER_QUOTA, "over_quota")                                                                    \

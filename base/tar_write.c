@@ -2,7 +2,9 @@
 #include "base/tar_write.h"
 
 #include "base/base.h"
+#include "base/base64.h"
 #include "base/file.h"
+#include "base/tree/tree_item.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -302,19 +304,17 @@ static int put_sparse(struct tar_writer *w, int fd, const char *path, const stru
 }
 
 static int put_file(struct tar_writer *w, int fd, const char *path, const struct stat *st,
-                    struct err *err)
+                    struct buf *pax, struct err *err)
 {
-    cleanup_buf struct buf pax = BUF_INIT;
     size_t n;
     int64_t data;
-    put_xattrs(fd, &pax);
     struct segment *list = find_segments(fd, st->st_size, &n, &data);
     if (list) {
-        int rv = put_sparse(w, fd, path, st, list, n, data, &pax, err);
+        int rv = put_sparse(w, fd, path, st, list, n, data, pax, err);
         free(list);
         return rv;
     }
-    int rv = put_entry(w, path, st, '0', NULL, st->st_size, &pax, err);
+    int rv = put_entry(w, path, st, '0', NULL, st->st_size, pax, err);
     if (rv == 0)
         rv = copy(w, fd, 0, st->st_size, err);
     return rv == 0 ? pad(w, st->st_size, err) : rv;
@@ -451,7 +451,8 @@ static int walk(struct tar_writer *w, int parent_fd, const char *name, const cha
     cleanup_buf struct buf pax = BUF_INIT;
     if (earlier)
         return put_entry(w, path, &opened, '1', earlier, 0, &pax, err);
-    int rv = put_file(w, fd, path, &opened, err);
+    put_xattrs(fd, &pax);
+    int rv = put_file(w, fd, path, &opened, &pax, err);
     return rv < 0 ? err_wrap(err, "%.100s", path) : 0;
 }
 
@@ -459,6 +460,52 @@ int tar_write_tree(struct tar_writer *w, int parent_fd, const char *name, const 
                    struct err *err)
 {
     return walk(w, parent_fd, name, as, 0, w->o.follow, err);
+}
+
+static char type_of(const struct tree_item *item)
+{
+    if (item->kind == TREE_HARD_LINK)
+        return '1';
+    return S_ISLNK(item->mode)    ? '2'
+           : S_ISCHR(item->mode)  ? '3'
+           : S_ISBLK(item->mode)  ? '4'
+           : S_ISDIR(item->mode)  ? '5'
+           : S_ISFIFO(item->mode) ? '6'
+                                  : '0';
+}
+
+/* A key cannot have '=', so such a name gets the form of libarchive, which encodes both parts. */
+static void put_attribute(struct buf *pax, const char *name, struct tree_bytes value)
+{
+    cleanup_buf struct buf key = BUF_INIT;
+    if (!strchr(name, '=')) {
+        buf_printf(&key, "SCHILY.xattr.%s", name);
+        put_record(pax, key.data, value.data, value.len);
+        return;
+    }
+    cleanup_free char *text = base64_encode(value.data, value.len);
+    buf_puts(&key, "LIBARCHIVE.xattr.");
+    for (; *name; name++)
+        buf_printf(&key, "%%%02X", (unsigned char)*name);
+    put_record(pax, key.data, text, strlen(text));
+}
+
+int tar_write_item(struct tar_writer *w, const struct tree_item *item, int fd, struct err *err)
+{
+    cleanup_buf struct buf pax = BUF_INIT;
+    struct tree_bytes attributes = {item->data, item->len}, value;
+    const char type = type_of(item);
+    const struct stat st = {.st_mode = item->mode,
+                            .st_uid = item->uid,
+                            .st_gid = item->gid,
+                            .st_rdev = item->device,
+                            .st_size = item->size,
+                            .st_mtim = item->modified};
+    cleanup_free char *path = str_printf("%s%s", item->path, type == '5' ? "/" : "");
+    for (const char *name; (name = tree_attribute_next(&attributes, &value));)
+        put_attribute(&pax, name, value);
+    return type == '0' ? put_file(w, fd, path, &st, &pax, err)
+                       : put_entry(w, path, &st, type, item->link, 0, &pax, err);
 }
 
 int tar_writer_end(struct tar_writer *w, struct err *err)

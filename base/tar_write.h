@@ -20,6 +20,7 @@
 
 struct err;
 struct tar_writer;
+struct tree_item;
 
 enum {
     TAR_BLOCK = 512,
@@ -51,6 +52,9 @@ void tar_writer_free(struct tar_writer *w);
  * with @as "." its entries stand at the archive's top. */
 int tar_write_tree(struct tar_writer *w, int parent_fd, const char *name, const char *as,
                    struct err *err);
+
+/* Add one entry that a tree_reader has read, with all its attributes. @fd has a file's contents. */
+int tar_write_item(struct tar_writer *w, const struct tree_item *item, int fd, struct err *err);
 
 /* Write the end of the archive. */
 int tar_writer_end(struct tar_writer *w, struct err *err);

@@ -110,6 +110,7 @@
     X(VOLUME_CREATE, 55, volume_create)                                                            \
     X(VOLUME_REMOVE, 56, volume_remove)                                                            \
     X(VOLUME_HOME, 57, volume_home)                                                                \
+    X(VOLUME_MOVE, 170, volume_move)                                                               \
     X(COPY, 106, copy)                                                                             \
     X(STORAGE_MARK, 105, storage_mark)                                                             \
     X(DISK_REPORT, 160, disk_report)                                                               \

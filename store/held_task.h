@@ -9,10 +9,11 @@
 #include "base/reason.h"
 #include "store/model.h"
 
-/* True for the reasons (base/reason.h) of a backup and a restore. */
+/* True for the reasons (base/reason.h) of a backup, a restore and a move. */
 static inline bool reason_is_hold(int reason)
 {
-    return reason == REASON_HELD_FOR_BACKUP || reason == REASON_RESTORING;
+    return reason == REASON_HELD_FOR_BACKUP || reason == REASON_RESTORING ||
+           reason == REASON_VOLUME_MOVING;
 }
 
 /* True for the reason of any such task. One that reports it while it still runs gets no new

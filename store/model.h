@@ -171,7 +171,6 @@ struct files_time {
 /* Who has stopped a service, and why. All but the first are stops that Wherry has made. */
 enum stop_cause {
     STOP_MANUAL,       /* a person asked for it, or the release that stopped it did not say */
-    STOP_VOLUME_MOVE,  /* `wherry volume move` starts it again, unless that is interrupted */
     STOP_NO_BACKUP,    /* a cluster restore found no backup of its anonymous volumes */
     STOP_NO_NODE_DATA, /* it is global, and a cluster restore has no volumes for one of the nodes */
 } WORDS(stop_cause);

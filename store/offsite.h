@@ -269,6 +269,10 @@ char *offsite_damage_names(const struct offsite_damage *damage, size_t shown);
 /* --- restores --------------------------------------------------------------------------------- */
 
 /*
+ * A restore is the one operation on data: it fills a volume from any origin, and a move is a
+ * restore from another node. It checks and prepares while the tasks run, and they start again
+ * however it ends. Commands only create its row and follow it.
+ *
  *     HELD ──► FETCHING ──► SWAPPING ◄──► LOADING ──► DONE
  *                 │           │  └─────────────────────┘
  *                 └───────────┴──► FAILED
@@ -286,12 +290,21 @@ enum offsite_restore_phase {
     RESTORE_FAILED, /* given up or canceled; the destination is as it was */
 } WORDS(offsite_restore_phase);
 
+/* Where the files come from, and what the row's @source then is. */
+enum data_origin {
+    ORIGIN_BACKUP,   /* the item that was backed up */
+    ORIGIN_MOVE,     /* the volume itself, on its old home (volume_move.h) */
+    ORIGIN_ARCHIVE,  /* the ID of an upload; the row's @snapshot is its digest, if that is known */
+    ORIGIN_SNAPSHOT, /* the name of a snapshot of the volume */
+    ORIGIN_OLD_DATA, /* another volume, which has data that was replaced or left behind */
+} WORDS(data_origin);
+
 struct offsite_restore {
     int64_t id;
     char *name; /* "KIND/DESTINATION" */
     enum offsite_kind kind;
     char *destination; /* an item of this cluster */
-    char *source;      /* the item that was backed up */
+    char *source;
     char *target;
     char *snapshot;
     int64_t snapshot_ms;
@@ -315,6 +328,13 @@ struct offsite_restore {
     int64_t updated_ms;
     int64_t created_index;
     int64_t modified_index;
+    enum data_origin origin FIELD(.since = 11);
+    /* The rest is not for ORIGIN_BACKUP. */
+    int64_t from_node_id FIELD(.since = 11); /* that has the source */
+    int64_t group FIELD(.since = 11);        /* equal for volumes that move together */
+    bool came_along FIELD(.since = 11);      /* it moves only because another volume does */
+    bool needs_empty FIELD(.since = 11);     /* it fails if there are files to replace */
+    int64_t code FIELD(.since = 11);         /* the wire number of @error */
 } RECORD(offsite_restore);
 
 enum offsite_restore_operation {
@@ -333,5 +353,14 @@ struct change_offsite_restore {
     struct offsite_restore *restores;
     size_t restores_n;
 } RECORD(change_offsite_restore);
+
+/* Begin to move @volumes, and those that have to come along, or none of them. */
+struct change_volume_move {
+    char **volumes;
+    size_t volumes_n;
+    int64_t node_id;
+    bool force;    /* even if that node has files under their names */
+    bool foreseen; /* only for a copy of the state: they arrive at once */
+} RECORD(change_volume_move);
 
 #endif

@@ -2,13 +2,43 @@
 #include "store/offsite_restores.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "store/store.h"
+#include "store/volume_move.h"
 #include "store/volume_users.h"
 #include "store/written_file.h"
 
 char *offsite_restore_name(enum offsite_kind kind, const char *destination)
 {
     return str_printf("%s/%s", offsite_kind_names[kind], str_or_empty(destination));
+}
+
+char *offsite_restore_origin(const struct offsite_restore *row)
+{
+    switch (row->origin) {
+    case ORIGIN_MOVE:
+        return str_copy("the volume that moved here");
+    case ORIGIN_ARCHIVE:
+        return str_copy("an archive");
+    case ORIGIN_SNAPSHOT:
+        return str_printf("snapshot %s", row->source);
+    case ORIGIN_OLD_DATA:
+        return str_printf("the old data in %s", row->source);
+    case ORIGIN_BACKUP:
+        break;
+    }
+    return str_printf("backup %.8s", str_or_empty(row->snapshot));
+}
+
+void offsite_restore_set_error(struct offsite_restore *row, const struct err *why)
+{
+    const bool is_backup = row->origin == ORIGIN_BACKUP;
+    free(row->error);
+    free(row->reason);
+    row->error = str_copy(why->msg);
+    row->reason = str_copy(
+        reason_name(is_backup && !why->reason ? REASON_RESTORE_FAILED : reason_of_err(why)));
+    row->code = is_backup ? 0 : -why->code;
 }
 
 char *offsite_item_volume(const char *item)
@@ -251,7 +281,9 @@ void offsite_restore_place(struct store *store, const struct offsite_restore *ro
                            struct restore_place *ret)
 {
     *ret = (struct restore_place){0};
-    if (is_slot(row))
+    if (row->origin == ORIGIN_MOVE)
+        *ret = (struct restore_place){.node_id = row->node_id, .storage = str_copy(row->storage)};
+    else if (is_slot(row))
         place_slot(store, row, ret);
     else if (row->kind == OFFSITE_VOLUME)
         place_volume(store, row, ret);
@@ -319,6 +351,16 @@ static char *describe_unclaimed(struct store *store, const struct offsite_restor
                       node.name, node.name);
 }
 
+static char *describe_move(struct store *store, const struct offsite_restore *row, const char *to)
+{
+    if (row->phase == RESTORE_SWAPPING)
+        return str_printf("stopping its tasks, and copying the last changes to %s", to);
+    if (row->percent < 100)
+        return str_printf("copying to %s, %" PRId64 "%%", to, row->percent);
+    cleanup_free char *work = volume_move_awaited_work(store, row->destination);
+    return work ? str_printf("waiting for %s to finish", work) : str_printf("copied to %s", to);
+}
+
 char *offsite_restore_status(struct store *store, const struct offsite_restore *row)
 {
     cleanup_of(node) struct node node = {0};
@@ -335,6 +377,8 @@ char *offsite_restore_status(struct store *store, const struct offsite_restore *
         return describe_unclaimed(store, row);
     if (node.status != NODE_UP)
         return str_printf("waiting for node %s, which is down", node.name);
+    if (row->origin == ORIGIN_MOVE)
+        return describe_move(store, row, node.name);
     if ((row->phase == RESTORE_SWAPPING || row->percent == 100) &&
         offsite_restore_awaits_backup(store, row))
         return str_copy("waiting for a backup of it to end");
@@ -342,6 +386,8 @@ char *offsite_restore_status(struct store *store, const struct offsite_restore *
         return str_copy("putting the old files back");
     if (row->phase == RESTORE_SWAPPING)
         return str_copy("replacing the files");
+    if (row->origin != ORIGIN_BACKUP)
+        return str_copy("preparing the files");
     return str_printf("%s, %" PRId64 "%%",
                       row->phase == RESTORE_LOADING ? "loading the dump" : "downloading",
                       row->percent);

@@ -7,6 +7,7 @@
 #ifndef WHERRY_STORE_OFFSITE_RESTORES_H
 #define WHERRY_STORE_OFFSITE_RESTORES_H
 
+#include "base/reason.h"
 #include "store/offsite.h"
 #include "store/slot_data.h"
 
@@ -24,6 +25,24 @@ static inline bool offsite_restore_data_is_incomplete(const struct offsite_resto
 {
     return offsite_restore_is_active(row) && (row->fresh || row->phase > RESTORE_FETCHING);
 }
+
+/* Return "move" or "restore". */
+static inline const char *offsite_restore_noun(const struct offsite_restore *row)
+{
+    return row->origin == ORIGIN_MOVE ? "move" : "restore";
+}
+
+/* Return the reason code of what waits for it. */
+static inline int offsite_restore_reason(const struct offsite_restore *row)
+{
+    return row->origin == ORIGIN_MOVE ? REASON_VOLUME_MOVING : REASON_RESTORING;
+}
+
+/* Return where its files come from, for people: "backup 1f2e3d4c". The caller frees it. */
+char *offsite_restore_origin(const struct offsite_restore *row);
+
+/* Make @why the last error of @row. */
+void offsite_restore_set_error(struct offsite_restore *row, const struct err *why);
 
 /* True when @spec mounts the destination of @row in @slot (0: in any) of a service of @stack. */
 bool offsite_restore_is_mounted(const struct offsite_restore *row, const char *stack,

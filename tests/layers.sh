@@ -40,7 +40,7 @@ node/oci_registry    | the registry protocol                                    
 node/http            | the HTTP server                                           | node/common
 node/api             | the API methods, one file for each noun                   | node
 node/registry        | pushed images: replicated, listed and found               | node/images node/member node/call node/peers node/common
-node/restore         | restores from off-site backups                            | node/offsite node/backup node/task node/images node/trust node/member node/call node/common
+node/restore         | operations on data: restores and moves                    | node/transfer node/offsite node/backup node/task node/images node/trust node/member node/call node/common
 node/offsite         | off-site backups: due, claimed, captured and saved        | node/backup node/task node/images node/trust node/member node/call node/common
 node/autoscale       | the load of autoscaled services, and their counts         | node/ingress node/member node/peers node/common
 node/ingress         | sites: routes, and the HAProxy that serves them           | node/mesh node/acme node/status node/task node/trust node/auth node/common
@@ -59,7 +59,8 @@ node/session         | exec, attach and port forwarding                         
 node/volume          | this node's copies of replicated volumes                  | node/task node/mesh node/member node/common
 node/usage           | what each stack uses here, and its disk quota             | node/task node/member node/common
 node/dns             | the name server for services                              | node/task node/common
-node/task            | this node's tasks, their containers and their network     | node/mesh node/images node/trust node/member node/call node/peers node/common
+node/task            | this node's tasks, their containers and their network     | node/transfer node/mesh node/images node/trust node/member node/call node/peers node/common
+node/transfer        | copies a volume from another node                         | node/peers node/common
 node/builds          | builds: who has an image, who builds it, and its progress | node/images node/call node/peers node/auth node/common
 node/mesh            | the WireGuard tunnels to other nodes, direct or relayed   | node/member node/call node/peers node/common
 node/images          | images: garbage collection, and transfers between nodes   | node/call node/peers node/common

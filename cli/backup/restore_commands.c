@@ -126,24 +126,11 @@ const struct command command_backup_restores = {
     .run = run_list,
 };
 
-static int run_cancel(struct cli *cli, const void *options, int words_n, char **words,
-                      struct err *err)
-{
-    const struct restore_options *o = options;
-    const struct restore_cancel_request request = {.name = words[0], .start_empty = o->start_empty};
-    (void)words_n;
-    if (cli_call(cli, "offsite.cancel", &request, &(struct empty){0}, err) < 0)
-        return err->code;
-    printf("Canceled the restore of %s. Files that it has replaced are put back.\n", words[0]);
-    return 0;
-}
-
 const struct command command_backup_cancel = {
     .name = "cancel",
     .usage = "[--start-empty] VOLUME|STACK",
     .summary = "cancel a restore from an off-site backup",
-    .details = "Stop a restore, and put back the files that it has replaced. If the volume had no\n"
-               "data before, its services would start without any, so that requires --start-empty.",
+    .details = "This is the same as 'wherry volume cancel', which also cancels moves.",
     .examples = "  wherry backup cancel shop_db\n",
     .options =
         (const struct arg_option[]){RESTORE_OPTION(ARG_FLAG, start_empty, 0, "start-empty", NULL,
@@ -152,5 +139,5 @@ const struct command command_backup_cancel = {
     .options_size = sizeof(struct restore_options),
     .words_min = 1,
     .words_max = 1,
-    .run = run_cancel,
+    .run = restore_cancel,
 };

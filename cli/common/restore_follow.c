@@ -11,13 +11,13 @@
 #include <unistd.h>
 
 enum {
-    POLL_MS = 300,
+    POLL_MS = 200,
     UNREACHABLE_MAX_MS = 120000,
     FAILURES_MAX = 5, /* of a restore that is retried for ever */
     IMAGE_DIGITS = 12,
 };
 
-#define GOES_ON "the restore continues; see 'wherry backup restores'"
+#define GOES_ON "the cluster continues without this command; see 'wherry status'"
 
 char *restore_title(const struct restore_info *restore)
 {
@@ -25,6 +25,12 @@ char *restore_title(const struct restore_info *restore)
     if (str_equal(restore->kind, "image"))
         return str_printf("%.*s", (int)strlen("sha256:") + IMAGE_DIGITS, name);
     return *name ? str_printf("%s%s%s", name, *path ? "/" : "", path) : str_copy("the cluster");
+}
+
+/* Older nodes name no origin. */
+static bool is_of_backup(const struct restore_info *restore)
+{
+    return !*str_or_empty(restore->origin) || str_equal(restore->origin, "backup");
 }
 
 static bool has_failed(const struct restore_info *restore)
@@ -71,14 +77,22 @@ static void show(struct progress *progress, const struct restore_list_reply *sta
     free(lines);
 }
 
+/* The timeout is for services and nodes, and only that of a backup includes the download. */
+static bool is_copying(const struct restore_info *r)
+{
+    return !is_of_backup(r) && str_equal(r->phase, "fetching") && r->percent < 100;
+}
+
 static int wait_for(struct cli *cli, struct restore_list_reply *started, struct progress *progress,
                     int64_t timeout_ms, struct err *err)
 {
-    const int64_t begin_ms = clock_boot_ms();
+    const bool is_backup = started->restores_n == 0 || is_of_backup(started->restores);
+    const char *method = is_backup ? "offsite.restores" : "volume.operations";
+    int64_t begin_ms = clock_boot_ms();
     for (int64_t heard_ms = begin_ms;; poll(NULL, 0, POLL_MS)) {
         cleanup_of(restore_list_reply) struct restore_list_reply all = {0};
         struct err why = {0};
-        bool is_over = cli_call(cli, "offsite.restores", &(struct empty){0}, &all, &why) == 0;
+        bool is_over = cli_call(cli, method, &(struct empty){0}, &all, &why) == 0;
         if (why.code != 0 &&
             (!cli_may_retry(why.code) || clock_boot_ms() - heard_ms > UNREACHABLE_MAX_MS))
             return err_set_from(err, &why, why.code, "%.170s; " GOES_ON, why.msg);
@@ -88,6 +102,8 @@ static int wait_for(struct cli *cli, struct restore_list_reply *started, struct 
             is_over &= is_settled(&started->restores[i]);
             any_failed |= has_failed(&started->restores[i]); /* others may wait for it */
             heard_ms = clock_boot_ms();
+            if (is_copying(&started->restores[i]))
+                begin_ms = heard_ms;
         }
         if (progress)
             show(progress, started);
@@ -98,15 +114,16 @@ static int wait_for(struct cli *cli, struct restore_list_reply *started, struct 
     }
 }
 
-static void tell(const struct restore_info *r)
+static void tell(const struct restore_info *r, FILE *out)
 {
     cleanup_free char *title = restore_title(r);
     if (r->waits_for_user)
-        printf("The restore of %s is %s, and then continues.\n", title, r->status);
+        fprintf(out, "The restore of %s is %s, and then continues.\n", title, r->status);
     if (*str_or_empty(r->kept))
-        printf("The old files of %s are kept in volume %s on %s.\nTo delete them, run 'wherry "
-               "volume prune --node %s'.\n",
-               title, r->kept, str_or_empty(r->node), str_or_empty(r->node));
+        fprintf(out,
+                "The old files of %s are kept in volume %s on %s.\nTo delete them, run 'wherry "
+                "volume prune --node %s'.\n",
+                title, r->kept, str_or_empty(r->node), str_or_empty(r->node));
 }
 
 static int judge(const struct restore_info *r, struct err *err)
@@ -119,6 +136,12 @@ static int judge(const struct restore_info *r, struct err *err)
     }
     if (!str_equal(r->phase, "failed"))
         cli_warn("it is retried until you restore another backup or run 'wherry backup cancel'");
+    if (r->code != 0) {
+        err_from_peer(err, r->code, r->error, r->reason, r->name);
+        return str_equal(r->origin, "move")
+                   ? err_wrap(err, "volume %s was not moved to %s", title, str_or_empty(r->node))
+                   : err_wrap(err, "volume %s was not changed", title);
+    }
     cli_warn("%s: %s", title, str_or_empty(r->error));
     return err_set_reason(err, ERR_FAILED, REASON_RESTORE_FAILED, r->name,
                           "%.200s was not restored", title);
@@ -132,8 +155,8 @@ static void on_interrupt(int number)
     raise(number);
 }
 
-static int follow(struct cli *cli, struct restore_list_reply *started, int64_t timeout_ms,
-                  struct err *err)
+int restore_await(struct cli *cli, struct restore_list_reply *started, int64_t timeout_ms,
+                  FILE *out, struct err *err)
 {
     const struct sigaction action = {.sa_handler = on_interrupt, .sa_flags = (int)SA_RESETHAND};
     const bool talks = !cli->json && !cli->quiet;
@@ -142,12 +165,12 @@ static int follow(struct cli *cli, struct restore_list_reply *started, int64_t t
     fflush(stdout);
     if (sigaction(SIGINT, NULL, &before) == 0 && before.sa_handler != SIG_IGN)
         sigaction(SIGINT, &action, NULL);
-    progress_init(&progress, stdout);
+    progress_init(&progress, out);
     int rv = wait_for(cli, started, talks ? &progress : NULL, timeout_ms, err);
     progress_end(&progress);
     sigaction(SIGINT, &before, NULL);
     for (size_t i = 0; i < started->restores_n && talks; i++)
-        tell(&started->restores[i]);
+        tell(&started->restores[i], out);
     for (size_t i = 0; i < started->restores_n && rv == 0; i++)
         rv = judge(&started->restores[i], err);
     return rv;
@@ -176,10 +199,21 @@ int restore_follow(struct cli *cli, const struct restore_options *o, const char 
     fflush(stdout);
     for (size_t i = 0; i < reply->notes_n; i++)
         cli_warn("%s", reply->notes[i]);
-    const int rv = waits ? follow(cli, reply, o->timeout_ms, err) : 0;
+    const int rv = waits ? restore_await(cli, reply, o->timeout_ms, stdout, err) : 0;
     if (cli->json)
         cli_print_json_one(cli, &restore_list_reply_type, reply);
     else if (talks && o->detach && !o->dry_run)
         printf("Run 'wherry backup restores' to see its progress.\n");
     return rv;
+}
+
+int restore_cancel(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
+{
+    const struct restore_options *o = options;
+    const struct restore_cancel_request request = {.name = words[0], .start_empty = o->start_empty};
+    (void)words_n;
+    if (cli_call(cli, "offsite.cancel", &request, &(struct empty){0}, err) < 0)
+        return err->code;
+    printf("Canceled the operation on %s. Files that it has replaced are put back.\n", words[0]);
+    return 0;
 }

@@ -35,6 +35,14 @@ struct restore_options {
 int restore_follow(struct cli *cli, const struct restore_options *o, const char *what,
                    struct restore_list_reply *reply, bool lists, struct err *err);
 
+/* Only wait for the restores or moves that have @started, and show their progress on @out. */
+int restore_await(struct cli *cli, struct restore_list_reply *started, int64_t timeout_ms,
+                  FILE *out, struct err *err);
+
+/* Run the command that cancels the restore or move words[0], with a struct restore_options. */
+int restore_cancel(struct cli *cli, const void *options, int words_n, char **words,
+                   struct err *err);
+
 /* What users call the thing that is restored, as a new string. */
 char *restore_title(const struct restore_info *restore);
 

@@ -144,7 +144,8 @@ static bool is_stuck(struct one_off *r, const struct task_info *t)
 {
     if (!str_equal(t->state, "waiting") || !*str_or_empty(t->message) ||
         reason_parse(t->reason) == REASON_WAITING_FOR_DATA ||
-        reason_parse(t->reason) == REASON_RESTORING)
+        reason_parse(t->reason) == REASON_RESTORING ||
+        reason_parse(t->reason) == REASON_VOLUME_MOVING)
         return false;
     if (r->stuck_since_ms == 0)
         r->stuck_since_ms = clock_boot_ms();

@@ -8,6 +8,7 @@
 #include "cli/container/container.h"
 #include "cli/resource/volume_cluster.h"
 #include "cli/resource/volume_copy.h"
+#include "cli/resource/volume_operation.h"
 #include "cli/resource/volume_replicated.h"
 #include "cli/resource/volume_slots.h"
 #include "cli/text/table.h"
@@ -411,6 +412,6 @@ const struct command command_volume = {
         (const struct command *const[]){
             &volume_ls, &volume_inspect, &volume_create, &volume_rm, &volume_prune,
             &command_volume_backup, &command_volume_restore, &command_volume_move,
-            &command_volume_promote, &command_volume_snapshot, &command_volume_recover,
-            &command_volume_renew, &command_volume_start_empty, NULL},
+            &command_volume_cancel, &command_volume_promote, &command_volume_snapshot,
+            &command_volume_recover, &command_volume_renew, &command_volume_start_empty, NULL},
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* volume backup, restore, move. */
+/* Volumes as archives: volume backup and volume restore. */
 #include "cli/resource/volume_copy.h"
 #include "base/base.h"
 #include "base/digest.h"
@@ -10,8 +10,7 @@
 #include "cli/container/container_job.h"
 #include "cli/container/pieces.h"
 #include "cli/resource/volume_cluster.h"
-#include "cli/resource/volume_replicated.h"
-#include "cli/service/hand.h"
+#include "cli/resource/volume_operation.h"
 #include "cli/text/part_file.h"
 #include "cli/text/units.h"
 
@@ -29,7 +28,6 @@ struct copy_options {
     const char *node;
     const char *snapshot;
     bool force;
-    int64_t timeout_ms;
 };
 
 /* The archive of a volume to @fd, a file, checked; *@ret_size are its bytes. */
@@ -64,6 +62,10 @@ static int unpack(struct cli *cli, const char *node, char *volume, int fd, bool 
     if (rv == 0)
         rv = pieces_send(cli, node, NULL, fd, &upload, err);
     if (rv < 0)
+        return rv;
+    const struct volume_replace_request by_cluster = {
+        .node = TEXT(node), .volume = volume, .upload = upload, .digest = digest, .force = replace};
+    if (volume_replace_by_cluster(cli, &by_cluster, &rv, err))
         return rv;
     struct volume_copy_request request = {.node = TEXT(node),
                                           .volume = volume,
@@ -196,16 +198,6 @@ static int explain_down_home(const struct volume_info *volume, struct err *err)
                           volume->name, volume->node, volume->node);
 }
 
-/* The node knows only the container that has the volume. */
-static void name_services(const struct volume_info *volume)
-{
-    cleanup_buf struct buf names = BUF_INIT;
-    for (size_t i = 0; i < volume->services_n; i++)
-        buf_printf(&names, " %s", volume->services[i]);
-    if (names.len > 0)
-        cli_warn("to stop the services that use this volume, run 'wherry stop%s'", names.data);
-}
-
 /* Before the volume is created, so that swapped arguments leave nothing behind. */
 static int check_archive(const char *volume, const char *path, struct err *err)
 {
@@ -247,9 +239,8 @@ int volume_restore_archive(struct cli *cli, const char *on_node, bool force, cha
         return explain_down_home(&known, err);
     /* The state is told of it, too. */
     int rv = cli_call(cli, "volume.create", &create, &reply, err);
-    if (rv == 0 && (rv = unpack(cli, o->node, words[0], fd, o->force, err)) < 0 &&
-        err->reason == REASON_IN_USE)
-        name_services(&known);
+    if (rv == 0)
+        rv = unpack(cli, o->node, words[0], fd, o->force, err);
     if (rv == 0)
         rv = give_home(cli, o, words[0], err);
     if (rv < 0)
@@ -264,8 +255,7 @@ int volume_restore_archive(struct cli *cli, const char *on_node, bool force, cha
     return 0;
 }
 
-/* --- move --------------------------------------------------------------------------------------
- */
+/* --- for other commands ----------------------------------------------------------------------- */
 
 int volume_find_home(struct cli *cli, char *volume, struct volume_info *ret, struct err *err)
 {
@@ -304,144 +294,13 @@ int volume_find_home(struct cli *cli, char *volume, struct volume_info *ret, str
         volume, str_or_empty(silent));
 }
 
-/* Services, by name. */
-struct names {
-    char **list;
-    size_t n;
-};
-
-/* Enter @name unless its service is stopped already, and the one that it runs beside: where the
- * volume goes both go. */
-static int note_running(struct cli *cli, char *name, struct names *running, struct err *err)
-{
-    struct service_info service;
-    for (size_t i = 0; i < running->n; i++)
-        if (str_equal(running->list[i], name))
-            return 0;
-    int rv = cli_call(cli, "service.inspect", &(struct name_request){.name = name}, &service, err);
-    if (rv < 0)
-        return rv;
-    if (!service.stopped) {
-        ARRAY_ADD(running->list, running->n) = str_copy(name);
-    }
-    const char *host = spec_beside(&service.spec);
-    cleanup_free char *full =
-        *host ? str_printf("%s.%s", spec_network_stack(&service.spec, service.stack), host) : NULL;
-    record_release(&service_info_type, &service);
-    return full ? note_running(cli, full, running, err) : 0;
-}
-
-/* Those of its services that run are stopped, and are in @stopped then. */
-static int stop_services(struct cli *cli, const struct copy_options *o,
-                         const struct volume_info *volume, struct names *stopped, struct err *err)
-{
-    for (size_t i = 0; i < volume->services_n; i++)
-        if (note_running(cli, volume->services[i], stopped, err) < 0)
-            return err->code;
-    return stopped->n
-               ? hand_services(cli, "stop-for-move", stopped->list, stopped->n, o->timeout_ms, err)
-               : 0;
-}
-
-/* A service runs only where all its volumes are. */
-static void warn_of_siblings(struct cli *cli, char *name, const char *moved, const char *to)
-{
-    cleanup_of(service_info) struct service_info service = {0};
-    struct err ignored;
-    if (cli_call(cli, "service.inspect", &(struct name_request){.name = name}, &service, &ignored) <
-            0 ||
-        mode_is_global(service.spec.mode))
-        return;
-    for (size_t i = 0; i < service.spec.mounts_n; i++) {
-        const struct mount_spec *mount = &service.spec.mounts[i];
-        cleanup_of(volume_info) struct volume_info other = {0};
-        if (mount->kind == MOUNT_VOLUME && !str_equal(mount->source, moved) &&
-            volume_locate(cli, str_or_empty(mount->source), &other) && other.home &&
-            !str_equal(other.node, to))
-            cli_warn("%s also mounts volume %s, which is on %s, and cannot start until you run "
-                     "'wherry volume move %s %s'",
-                     name, other.name, other.node, other.name, to);
-    }
-}
-
-static int carry(struct cli *cli, const struct copy_options *o, const struct volume_info *volume,
-                 char *to, struct err *err)
+int volume_copy_through_client(struct cli *cli, const struct volume_info *volume, const char *to,
+                               bool force, struct err *err)
 {
     cleanup_close int fd = -1;
     int64_t size;
-    int rv = pieces_temporary(&fd, err);
-    if (rv == 0)
-        rv = pack(cli, volume->node, volume->name, NULL, fd, &size, err);
-    if (rv == 0)
-        rv = unpack(cli, to, volume->name, fd, o->force, err);
-    struct volume_home_request home = {.volume = volume->name, .from = volume->node, .to = to};
-    struct empty reply;
-    return rv == 0 ? cli_call(cli, "volume.home", &home, &reply, err) : rv;
+    if (pieces_temporary(&fd, err) < 0 ||
+        pack(cli, volume->node, volume->name, NULL, fd, &size, err) < 0)
+        return err->code;
+    return unpack(cli, to, volume->name, fd, force, err);
 }
-
-static int run_move(struct cli *cli, const void *options, int words_n, char **words,
-                    struct err *err)
-{
-    const struct copy_options *o = options;
-    struct volume_info volume = {0};
-    struct names stopped = {0};
-    struct err later;
-    cleanup_of(volume_info) struct volume_info known = {0};
-    (void)words_n;
-    if (volume_locate(cli, words[0], &known) && *str_or_empty(known.copies.state))
-        return volume_switch(cli, &known, words[1], o->timeout_ms, err);
-    int rv = volume_find_home(cli, words[0], &volume, err);
-    if (rv < 0)
-        return rv;
-    if (*str_or_empty(volume.slot))
-        rv = err_set(err, ERR_INVALID, "this volume moves with its task: run 'wherry move %s %s'",
-                     volume.slot, words[1]);
-    else if (str_equal(volume.node, words[1]))
-        rv = err_set(err, ERR_INVALID, "volume %s is already on %s", words[0], words[1]);
-    for (size_t i = 0; rv == 0 && i < volume.services_n; i++)
-        warn_of_siblings(cli, volume.services[i], volume.name, words[1]);
-    if (rv == 0)
-        rv = stop_services(cli, o, &volume, &stopped, err);
-    if (rv == 0)
-        rv = carry(cli, o, &volume, words[1], err);
-    /* Whatever became of it they run again, where its home is. */
-    if (stopped.n > 0 &&
-        hand_services(cli, "start", stopped.list, stopped.n, o->timeout_ms,
-                      rv == 0 ? err : &later) < 0 &&
-        rv == 0)
-        rv = err->code;
-    if (rv == 0)
-        printf("Volume %s is now on %s. The old copy is still on %s: run 'wherry volume rm --node "
-               "%s %s' to remove it.\n",
-               words[0], words[1], volume.node, volume.node, words[0]);
-    for (size_t i = 0; i < stopped.n; i++)
-        free(stopped.list[i]);
-    free(stopped.list);
-    record_release(&volume_info_type, &volume);
-    return rv;
-}
-
-const struct command command_volume_move = {
-    .name = "move",
-    .usage = "[--force] [--timeout DURATION] VOLUME NODE",
-    .summary = "move a volume and its data to another node",
-    .details = "Stop the services that mount the volume, copy it to NODE, verify checksums, make\n"
-               "NODE its home node, and start the services there. If any step fails, the volume\n"
-               "stays on its original node and the services start there. The old copy is kept\n"
-               "until you remove it manually.\n\n"
-               "A volume with two copies switches to its second copy without copying. If that is\n"
-               "not on NODE, NODE gets a new copy first, while the services keep running.",
-    .examples = "  wherry volume move shop_data n3\n",
-    .options =
-        (const struct arg_option[]){
-            ARG_OPTION(struct copy_options, ARG_FLAG, force, 'f', "force", NULL,
-                       "overwrite a volume with the same name on the target node"),
-            ARG_OPTION(struct copy_options, ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",
-                       "how long to wait for services (default 5m)"),
-            ARG_END,
-        },
-    .options_size = sizeof(struct copy_options),
-    .words_min = 2,
-    .words_max = 2,
-    .run = run_move,
-};

@@ -20,7 +20,11 @@ int volume_find_home(struct cli *cli, char *volume, struct volume_info *ret, str
 int volume_restore_archive(struct cli *cli, const char *on_node, bool force, char **words,
                            struct err *err);
 
-extern const struct command command_volume_backup, command_volume_restore, command_volume_move,
-    command_volume_snapshot, command_volume_start_empty;
+/* Download @volume as an archive, and unpack that on the node @to. */
+int volume_copy_through_client(struct cli *cli, const struct volume_info *volume, const char *to,
+                               bool force, struct err *err);
+
+extern const struct command command_volume_backup, command_volume_restore, command_volume_snapshot,
+    command_volume_start_empty;
 
 #endif

@@ -49,18 +49,16 @@ const struct command command_volume_restore = {
     .name = "restore",
     .usage = "[OPTIONS] VOLUME (--at TIME | FILE|-)",
     .summary = "restore a volume from an off-site backup or a tar archive",
-    .details = "With --at, restore the newest off-site backup that is not later than TIME. It is\n"
-               "downloaded and verified while the volume's services keep running. They stop only\n"
-               "while the files are replaced, and the old files are kept in a new volume until\n"
-               "'wherry volume prune'. A database that was backed up with a dump starts empty and\n"
-               "loads the dump, while the other services of its stack and its networks are\n"
-               "stopped. Ctrl-C does not stop the restore; 'wherry backup cancel' does.\n\n"
-               "With FILE, extract a tar archive (uncompressed, gzip or zstd) into a volume on a\n"
-               "node. File owners are taken from the archive. Stop the volume's services first. A\n"
-               "volume that is not empty requires --force, which checks the archive before it\n"
-               "deletes anything. If the volume's node is permanently lost, remove it with\n"
-               "'wherry node rm' before you restore an archive.\n\n"
-               "The volume is created if it does not exist.",
+    .details = "The files are prepared and verified while the volume's services keep running.\n"
+               "Those stop only while the files are replaced, and the old files are kept. Ctrl-C\n"
+               "does not stop the restore; 'wherry volume cancel' does. The volume is created if\n"
+               "it does not exist.\n\n"
+               "With --at, restore the newest off-site backup that is not later than TIME. A\n"
+               "database that was backed up with a dump starts empty and loads the dump, while\n"
+               "the other services of its stack and its networks are stopped.\n\n"
+               "With FILE, extract a tar archive (uncompressed, gzip or zstd) with its owners. A\n"
+               "volume that is not empty requires --force. If the volume's node is permanently\n"
+               "lost, remove it with 'wherry node rm' before you restore an archive.",
     .examples = "  wherry volume restore shop_db --at \"2 hours ago\"\n"
                 "  wherry volume restore shop_uploads --at latest --path 2026/logo.png\n"
                 "  wherry volume restore old_uploads --from shop_uploads --at 2026-11-27\n"
@@ -74,7 +72,7 @@ const struct command command_volume_restore = {
             RESTORE_OPTION(ARG_TEXT, node, 0, "node", "NAME",
                            "node that gets the volume (default: its home)"),
             RESTORE_OPTION(ARG_FLAG, force, 'f', "force", NULL,
-                           "with FILE, delete the volume's current contents first"),
+                           "with FILE, replace a volume that is not empty"),
             ARG_END},
     .options_size = sizeof(struct restore_options),
     .words_min = 1,

@@ -7,6 +7,7 @@
 #include "cli/container/container.h"
 #include "cli/resource/volume_cluster.h"
 #include "cli/resource/volume_copy.h"
+#include "cli/resource/volume_operation.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 
@@ -160,7 +161,11 @@ static int run_restore(struct cli *cli, const void *options, int words_n, char *
     struct snapshot_request request = {.node = node, .volume = words[0], .name = words[1]};
     struct empty reply;
     (void)words_n;
-    int rv = cli_call_within(cli, "snapshot.restore", &request, &reply, WAIT_MS, err);
+    const struct volume_replace_request by_cluster = {
+        .node = node, .volume = words[0], .snapshot = words[1], .force = true};
+    int rv;
+    if (!volume_replace_by_cluster(cli, &by_cluster, &rv, err))
+        rv = cli_call_within(cli, "snapshot.restore", &request, &reply, WAIT_MS, err);
     if (rv == 0)
         printf("Restored volume %s from snapshot %s. The snapshot is kept.\n", words[0], words[1]);
     return rv;
@@ -170,12 +175,9 @@ static const struct command snapshot_restore = {
     .name = "restore",
     .usage = "[--node NAME] VOLUME NAME",
     .summary = "restore a volume from a snapshot",
-    .details = "Atomically replace the volume's contents with those of the snapshot. The\n"
-               "snapshot is kept. The volume must not be mounted: stop its services first with\n"
-               "'wherry stop'.",
-    .examples = "  wherry stop shop\n"
-                "  wherry volume snapshot restore shop_data before-upgrade\n"
-                "  wherry start shop\n",
+    .details = "Replace the volume's contents with those of the snapshot. Its services stop\n"
+               "while the files are replaced. The snapshot and the old files are kept.",
+    .examples = "  wherry volume snapshot restore shop_data before-upgrade\n",
     .options = (const struct arg_option[]){SNAPSHOT_NODE, ARG_END},
     .options_size = sizeof(struct snapshot_options),
     .words_min = 2,

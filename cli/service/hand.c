@@ -92,18 +92,13 @@ static int wait_for_all(struct cli *cli, const struct hand_options *o, const str
 
 static bool is_stop(const char *action)
 {
-    return str_equal(action, "stop") || str_equal(action, "stop-for-move");
+    return str_equal(action, "stop");
 }
 
 static int act_on(struct cli *cli, char *name, const char *action, struct err *err)
 {
     struct service_act_request request = {.name = name, .action = (char *)(uintptr_t)action};
     struct empty reply;
-    const int rv = cli_call(cli, "service.act", &request, &reply, err);
-    if (rv != ERR_INVALID || !str_equal(action, "stop-for-move"))
-        return rv;
-    /* A node of release 0.10.0 or older records no cause. */
-    request.action = (char *)(uintptr_t) "stop";
     return cli_call(cli, "service.act", &request, &reply, err);
 }
 

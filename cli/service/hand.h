@@ -11,7 +11,7 @@
 struct cli;
 struct err;
 
-/* Send the @action "stop-for-move" or "start" for @services ("stack.service"), and wait until it is
+/* Send the @action "stop" or "start" for @services ("stack.service"), and wait until it is
  * done. A @timeout_ms of 0 means 5 minutes. */
 int hand_services(struct cli *cli, const char *action, char **services, size_t n,
                   int64_t timeout_ms, struct err *err);

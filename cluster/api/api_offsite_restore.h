@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_offsite_restore - requests and replies of the API methods that read from off-site backups.
+ * api_offsite_restore - requests and replies of the API methods that restore and move data.
  */
 #ifndef WHERRY_CLUSTER_API_API_OFFSITE_RESTORE_H
 #define WHERRY_CLUSTER_API_API_OFFSITE_RESTORE_H
@@ -43,7 +43,31 @@ struct restore_info {
     int64_t failures;
     int64_t created_ms;
     int64_t updated_ms;
+    char *origin;    /* "backup", "move", "archive", "snapshot" or "old-data" */
+    char *from_node; /* that has the source, unless that is a backup */
+    int64_t code;    /* the wire number of @error; 0 for a backup */
 } RECORD(restore_info);
+
+/* volume.move */
+struct volume_move_request {
+    char **names; /* of volumes, or else of services or stacks, which stand for their volumes */
+    size_t names_n;
+    char *to;
+    bool force; /* replace files that are there under the same name */
+} RECORD(volume_move_request);
+
+/* volume.replace: restore @volume from exactly one of @upload, @snapshot and @old_data, which is on
+ * @node. The reply lists no restore if the cluster does not use that node's @volume: then use
+ * volume.unpack or snapshot.restore. */
+struct volume_replace_request {
+    char *node;
+    char *volume;
+    char *upload;
+    char *digest; /* of the upload; "": not known */
+    char *snapshot;
+    char *old_data;
+    bool force; /* even if it has files */
+} RECORD(volume_replace_request);
 
 /* offsite.restore */
 struct volume_restore_request {
@@ -67,18 +91,18 @@ struct stack_restore_request {
     bool dry_run;
 } RECORD(stack_restore_request);
 
-/* The reply of those two, and of offsite.restores. */
+/* The reply of all those, and of offsite.restores and volume.operations. */
 struct restore_list_reply {
     struct restore_info *restores;
     size_t restores_n;
     struct chosen_backup backup; /* of the volume, or of the state */
-    char **services;             /* of the stack */
+    char **services;             /* of the stack, or those that an operation interrupts */
     size_t services_n;
     char **notes; /* what was left out */
     size_t notes_n;
 } RECORD(restore_list_reply);
 
-/* offsite.cancel: the restore of a volume, or all those of a stack. */
+/* offsite.cancel: the restore or move of a volume, or all restores of a stack. */
 struct restore_cancel_request {
     char *name;
     bool start_empty;

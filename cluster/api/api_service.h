@@ -10,7 +10,7 @@
 
 /* What is done to a service by hand. "stop", "start", "restart"; "remove" it from its stack; "back"
  * to an earlier revision (0: the last stable one); "pause" its rollout, or "resume" it; "run" a job
- * now, "cancel" a run of it. "stop-for-move" is a stop with the cause STOP_VOLUME_MOVE. */
+ * now, "cancel" a run of it. */
 struct service_act_request {
     char *name; /* "app.web" */
     char *action;

@@ -299,6 +299,11 @@ enum verb_flags {
     X("stack.usage", name_request, stack_usage_reply, api_stack_usage,                             \
       VERB_READ | VERB_MEMBERS | VERB_SEE)                                                         \
     X("volume.home", volume_home_request, empty, api_volume_home, VERB_FRESH)                      \
+    X("volume.move", volume_move_request, restore_list_reply, api_volume_move, VERB_FRESH)         \
+    X("volume.replace", volume_replace_request, restore_list_reply, api_volume_replace,            \
+      VERB_FRESH)                                                                                  \
+    X("volume.operations", empty, restore_list_reply, api_volume_operations,                       \
+      VERB_READ | VERB_VIEWER)                                                                     \
     X("volume.promote", volume_promote_request, volume_promote_reply, api_volume_promote,          \
       VERB_MEMBERS | VERB_FRESH)                                                                   \
     X("volume.prune", volume_prune_request, volume_list_reply, api_volume_prune,                   \

@@ -99,7 +99,7 @@ static void on_progress_written(uv_work_t *work, int status)
     consensus_wake(c);
 }
 
-static void save_progress(struct consensus *c)
+static void save_progress(struct consensus *c, raft_time delay_ms)
 {
     raft_time now = c->io.time(&c->io);
     int64_t known = known_committed(c);
@@ -107,7 +107,7 @@ static void save_progress(struct consensus *c)
         return;
     if (c->progress_dirty_at == 0)
         c->progress_dirty_at = now;
-    if (now < c->progress_dirty_at + PROGRESS_DELAY_MS)
+    if (now < c->progress_dirty_at + delay_ms)
         return;
     c->progress_writing = known;
     c->progress_work.data = c;
@@ -118,6 +118,13 @@ static void save_progress(struct consensus *c)
         progress_work(&c->progress_work);
         progress_written(c);
     }
+}
+
+bool consensus_keep_committed(struct consensus *c, int64_t index)
+{
+    if (c->progress_saved < index && c->phase == RUNNING && !c->failed)
+        save_progress(c, 0);
+    return c->progress_saved >= index;
 }
 
 /* A new leader appends a barrier at once and leads when it is applied: all that was committed
@@ -176,7 +183,7 @@ void consensus_after_raft(struct consensus *c)
     }
     if (r->state == RAFT_LEADER && c->barrier_term != r->current_term)
         begin_to_lead(c);
-    save_progress(c);
+    save_progress(c, PROGRESS_DELAY_MS);
     bool ready = consensus_is_ready(c);
     if (!c->told_any || ready != c->told_ready || consensus_leader(c) != c->told_leader)
         consensus_wake(c);

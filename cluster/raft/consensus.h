@@ -198,6 +198,10 @@ bool consensus_is_ready(const struct consensus *consensus);
 /* Our current term. */
 int64_t consensus_term(const struct consensus *consensus);
 
+/* Return true if this node would apply the log up to @index after a power cut, even without a
+ * quorum. Otherwise it records that as soon as it can. */
+bool consensus_keep_committed(struct consensus *consensus, int64_t index);
+
 /* Index of the last entry known to be committed. */
 int64_t consensus_commit_index(const struct consensus *consensus);
 

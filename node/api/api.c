@@ -32,6 +32,8 @@
 #include "node/peers/daemon_parts.h"
 #include "node/peers/read.h"
 #include "node/registry/push.h"
+#include "node/task/restore_gate.h"
+#include "node/transfer/transfer_source.h"
 #include "node/trust/certs.h"
 #include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
@@ -440,7 +442,8 @@ void api_on_member_call(struct daemon *d, int64_t from, const void *data, size_t
     else if (keys_on_call(d->trust->keys, from, &call, on_served, c) ||
              certs_on_call(d->trust->certs, from, &call, on_served, c) ||
              api_autoscale_on_call(d, &call, on_served, c) ||
-             blobs_on_call(d, from, &call, on_blob, c))
+             blobs_on_call(d, from, &call, on_blob, c) ||
+             transfer_on_call(d, from, &call, restore_gate_is_closed, on_blob, c))
         ; /* it answers */
     else if (c->caller.trusted)
         api_dispatch(c, &call);

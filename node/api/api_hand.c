@@ -104,9 +104,6 @@ static void act(struct api_call *c, const struct service_act_request *r, const s
     if (strcmp(action, "stop") == 0 || strcmp(action, "start") == 0) {
         stop.start = strcmp(action, "start") == 0;
         api_propose(c, CHANGE_SERVICE_STOP, &stop);
-    } else if (strcmp(action, "stop-for-move") == 0) {
-        stop.cause = STOP_VOLUME_MOVE;
-        api_propose(c, CHANGE_SERVICE_STOP, &stop);
     } else if (strcmp(action, "restart") == 0) {
         api_propose(c, CHANGE_SERVICE_RESTART, &restart);
     } else if (strcmp(action, "remove") == 0) {

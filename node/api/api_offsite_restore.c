@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* offsite.restore, offsite.restores and offsite.cancel. */
+/* offsite.restore, offsite.restores, volume.operations and offsite.cancel. */
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/api/api.h"
@@ -33,7 +33,9 @@ void restore_call_describe(struct store *store, const struct offsite_restore *ro
                            struct restore_info *ret)
 {
     cleanup_of(node) struct node node = {0};
+    cleanup_of(node) struct node from = {0};
     store_get(store, TABLE_NODE, row->node_id, &node);
+    store_get(store, TABLE_NODE, row->from_node_id, &from);
     *ret = (struct restore_info){.id = row->id,
                                  .kind = str_copy(offsite_kind_names[row->kind]),
                                  .name = str_copy(row->destination),
@@ -57,44 +59,64 @@ void restore_call_describe(struct store *store, const struct offsite_restore *ro
                                  .error = str_copy(row->error),
                                  .failures = row->failures,
                                  .created_ms = row->created_ms,
-                                 .updated_ms = row->updated_ms};
+                                 .updated_ms = row->updated_ms,
+                                 .origin = str_copy(data_origin_names[row->origin]),
+                                 .from_node = steal(&from.name),
+                                 .code = row->code};
 }
 
-void api_offsite_restores(struct api_call *c, const void *request)
+static void list_restores(struct api_call *c, bool only_backups)
 {
     cleanup_of(restore_list_reply) struct restore_list_reply reply = {0};
     struct offsite_restore *rows;
     size_t n;
-    (void)request;
     store_list(c->daemon->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++)
-        restore_call_describe(c->daemon->store, &rows[i], &LIST_ADD(reply.restores));
+        if (!only_backups || rows[i].origin == ORIGIN_BACKUP)
+            restore_call_describe(c->daemon->store, &rows[i], &LIST_ADD(reply.restores));
     record_free_list(&offsite_restore_type, rows, n);
     api_reply(c, &reply);
 }
 
+void api_offsite_restores(struct api_call *c, const void *request)
+{
+    (void)request;
+    list_restores(c, true);
+}
+
+void api_volume_operations(struct api_call *c, const void *request)
+{
+    (void)request;
+    list_restores(c, false);
+}
+
+/* If none is active, those that have failed are dismissed. */
 void api_offsite_cancel(struct api_call *c, const void *request)
 {
     const struct restore_cancel_request *r = request;
     cleanup_of(change_offsite_restore) struct change_offsite_restore change = {
         .operation = RESTORE_OP_CANCEL};
+    cleanup_of(change_offsite_restore) struct change_offsite_restore failed = {
+        .operation = RESTORE_OP_REMOVE};
     enum offsite_kind kind;
     cleanup_free char *item = backup_search_item(r->name, &kind);
     struct offsite_restore *rows;
     size_t n;
     store_list(c->daemon->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
-    for (size_t i = 0; i < n && *item; i++)
-        if (offsite_restore_is_active(&rows[i]) &&
+    for (size_t i = 0; i < n && *item; i++) {
+        struct change_offsite_restore *to = offsite_restore_is_active(&rows[i]) ? &change : &failed;
+        if (rows[i].phase != RESTORE_DONE &&
             (str_equal(rows[i].destination, item) || str_equal(rows[i].stack, r->name) ||
              str_equal(rows[i].destination, r->name)))
-            LIST_ADD(change.restores) =
+            LIST_ADD(to->restores) =
                 (struct offsite_restore){.name = steal(&rows[i].name), .fresh = r->start_empty};
+    }
     record_free_list(&offsite_restore_type, rows, n);
-    if (change.restores_n == 0)
+    if (change.restores_n + failed.restores_n == 0)
         api_fail_with(c, ERR_NOTFOUND,
-                      "%.130s is not being restored (see 'wherry backup restores')", item);
+                      "%.130s is not being restored or moved (see 'wherry status')", item);
     else
-        api_propose(c, CHANGE_OFFSITE_RESTORE, &change);
+        api_propose(c, CHANGE_OFFSITE_RESTORE, change.restores_n > 0 ? &change : &failed);
 }
 
 /* --- one volume ------------------------------------------------------------------------------- */

@@ -7,8 +7,8 @@
 #include "node/api/api_replication.h"
 #include "node/common/daemon.h"
 #include "node/session/container_job.h"
-#include "runtime/files/copy.h"
 #include "runtime/volume/volume.h"
+#include "runtime/volume/volume_archive.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -28,8 +28,9 @@ static void run_pack(struct container_job *job)
         err_errno(&job->err, errno, "create a file for the archive");
         return;
     }
-    if (volume_copy_out(job->runtime, r->volume, r->snapshot, fd, container_job_room(job),
-                        container_job_progress, job, &job->err) == 0 &&
+    const struct volume_archive archive = {fd, NULL, container_job_progress, job};
+    if (volume_archive_write(job->runtime, r->volume, r->snapshot, &archive,
+                             container_job_room(job), &job->err) == 0 &&
         digest_file_text(fd, job->digest, &job->err) == 0 && fstat(fd, &st) == 0)
         job->size = st.st_size;
 }
@@ -38,20 +39,11 @@ static void run_unpack(struct container_job *job)
 {
     const struct volume_copy_request *r = job->request;
     cleanup_close int fd = open(job->upload_path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    char digest[DIGEST_TEXT];
-    if (fd < 0) {
+    const struct volume_archive archive = {fd, r->digest, container_job_progress, job};
+    if (fd < 0)
         err_set(&job->err, ERR_NOTFOUND, "the archive no longer exists: start again");
-        return;
-    }
-    if (digest_file_text(fd, digest, &job->err) < 0)
-        return;
-    if (*str_or_empty(r->digest) && strcmp(r->digest, digest) != 0)
-        err_set(&job->err, ERR_CORRUPT,
-                "the archive was corrupted in transit: its digest is %s, expected %.71s", digest,
-                r->digest);
     else
-        volume_copy_in(job->runtime, r->volume, fd, r->replace, container_job_progress, job,
-                       &job->err);
+        volume_archive_restore(job->runtime, r->volume, &archive, r->replace, &job->err);
 }
 
 static bool is_named(struct api_call *c, const char *volume)

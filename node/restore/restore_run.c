@@ -6,15 +6,20 @@
 #include "base/reason.h"
 #include "node/backup/offsite_file.h"
 #include "node/common/daemon.h"
+#include "node/images/blobs.h"
+#include "node/images/daemon_parts.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 #include "node/offsite/offsite_repository.h"
 #include "node/restore/restore_work.h"
 #include "node/task/daemon_parts.h"
+#include "node/task/image_prefetch.h"
 #include "node/task/reconcile.h"
 #include "node/task/restore_gate.h"
 #include "node/task/volume_gate.h"
+#include "node/transfer/transfer.h"
 #include "store/offsite_restores.h"
+#include "store/volume_move.h"
 
 enum {
     TRIES = 3,
@@ -23,6 +28,7 @@ enum {
     RETRY_MAX_MS = 60000,
     PROGRESS_MS = 2000,
     REPORT_AGAIN_MS = 1000,
+    CATCH_UP_MS = 3000, /* between the passes of a move that waits for others */
 };
 
 struct restore_run {
@@ -30,6 +36,7 @@ struct restore_run {
     restore_wake_cb wake;
     char *name;
     bool abandoned;
+    struct transfer *transfer;
     /* The step that runs, or whose result is still to be reported. */
     struct restore_work *work;
     struct offsite_repository *repository;
@@ -43,7 +50,7 @@ struct restore_run {
     bool confirmed;
     bool emptied; /* this process has emptied the database or reset the files, and not yet loaded
                      anything */
-    int64_t retry_ms, report_ms; /* boot time */
+    int64_t retry_ms, report_ms, ended_ms; /* boot time */
 };
 
 static void drop_work(struct restore_run *run)
@@ -69,6 +76,7 @@ bool restore_run_end(struct restore_run *run)
     if (run->busy || run->proposing)
         return false;
     drop_work(run);
+    transfer_free(run->transfer, !run->abandoned);
     free(run->name);
     free(run);
     return true;
@@ -141,23 +149,29 @@ static void set_text(char **field, const char *text)
     *field = str_copy(text);
 }
 
+static bool is_hopeless(const struct offsite_restore *row, const struct err *err)
+{
+    if (row->phase != RESTORE_FETCHING)
+        return row->origin == ORIGIN_MOVE; /* its tasks can run again at once */
+    if (row->origin == ORIGIN_BACKUP)
+        return err->code == ERR_NOTFOUND || err->code == ERR_NOSPACE;
+    return err->code != ERR_UNAVAILABLE || err->reason == REASON_STORAGE_MISSING;
+}
+
 void restore_run_apply_failure(struct offsite_restore *row, const struct err *err)
 {
-    const bool is_final =
-        row->phase == RESTORE_FETCHING && (err->code == ERR_NOTFOUND || err->code == ERR_NOSPACE);
     row->failures++;
     row->percent = 0;
     const bool gives_up =
-        !row->fresh &&
-        (is_final || row->failures >= (row->phase == RESTORE_LOADING ? LOAD_TRIES : TRIES));
-    set_text(&row->error, err->msg);
+        !row->fresh && (is_hopeless(row, err) ||
+                        row->failures >= (row->phase == RESTORE_LOADING ? LOAD_TRIES : TRIES));
+    offsite_restore_set_error(row, err);
     if (row->phase == RESTORE_LOADING) {
         cleanup_free char *text =
             str_printf("%s; to get the live files instead, restore with --files-only", err->msg);
         set_text(&row->error, text);
     }
-    set_text(&row->reason, reason_name(err->reason ? err->reason : REASON_RESTORE_FAILED));
-    if (row->phase == RESTORE_FETCHING) {
+    if (row->phase == RESTORE_FETCHING || row->origin == ORIGIN_MOVE) {
         row->phase = gives_up ? RESTORE_FAILED : RESTORE_FETCHING;
         return;
     }
@@ -173,14 +187,16 @@ static void apply_success(const struct restore_run *run, struct offsite_restore 
     if (row->phase == RESTORE_FETCHING || work->next == RESTORE_DONE) {
         free(steal(&row->error));
         free(steal(&row->reason));
-        row->failures = 0;
+        row->failures = row->code = 0;
     }
     if (work->note)
         set_text(&row->note, work->note);
     if (work->has_kept)
         set_text(&row->kept, run->name);
-    row->phase = work->next;
-    row->percent = row->phase == RESTORE_DONE ? 100 : 0;
+    /* The phase of a move changes when its whole group is ready. */
+    row->percent = work->next == RESTORE_DONE || row->origin == ORIGIN_MOVE ? 100 : 0;
+    if (row->origin != ORIGIN_MOVE)
+        row->phase = work->next;
 }
 
 static void on_file_recorded(void *arg, const struct change_result *result)
@@ -197,7 +213,7 @@ static void on_file_recorded(void *arg, const struct change_result *result)
 static void report_result(struct restore_run *run, const struct offsite_restore *row)
 {
     struct change_file_written *file = &run->work->in.file;
-    if (run->err.code == 0 && row->phase == RESTORE_FETCHING &&
+    if (run->err.code == 0 && row->phase == RESTORE_FETCHING && row->origin != ORIGIN_MOVE &&
         offsite_restore_awaits_backup(run->daemon->store, row)) {
         if (row->percent < 100)
             report_phase(run, row, RESTORE_FETCHING, 100);
@@ -245,6 +261,9 @@ static void on_done(void *arg)
     run->report_ms = 0;
     run->emptied = run->err.code == 0 && work->next == RESTORE_LOADING;
     offsite_repository_free(steal(&run->repository));
+    run->ended_ms = clock_boot_ms();
+    if (run->err.code != 0 || work->in.row.origin != ORIGIN_MOVE)
+        transfer_free(steal(&run->transfer), !run->abandoned);
     if (run->err.code != 0 && atomic_load(&run->cancel))
         drop_work(run);
     else if (run->err.code != 0)
@@ -258,6 +277,8 @@ static struct restore_input *prepare(struct restore_run *run, const struct offsi
     cleanup_of(service) struct service loader = {0};
     run->work = mem_alloc(1, sizeof(*run->work));
     run->work->rt = run->daemon->runtime;
+    run->work->exchanges = blobs_exchanges(run->daemon->images->blobs);
+    run->work->transfer = &run->transfer;
     run->work->cancel = &run->cancel;
     run->err = (struct err){0};
     atomic_store(&run->cancel, false);
@@ -282,11 +303,26 @@ static void start(struct restore_run *run)
     offsite_jobs_run(run->daemon, on_work, on_done, run);
 }
 
+static void list_images(struct store *store, struct restore_input *in)
+{
+    cleanup_of(moving_services) struct moving_services moving;
+    volume_move_services(store, in->row.destination, &moving);
+    for (size_t i = 0; i < moving.list_n; i++)
+        if (volume_move_interrupts(store, &moving.list[i]))
+            image_prefetch_list(&moving.list[i].spec, &in->images, &in->images_n);
+}
+
 static void start_fetch(struct restore_run *run, const struct offsite_restore *row)
 {
     struct daemon *d = run->daemon;
     cleanup_of(offsite_target) struct offsite_target target = {0};
-    prepare(run, row);
+    struct restore_input *in = prepare(run, row);
+    if (row->origin == ORIGIN_MOVE && !run->transfer)
+        list_images(d->store, in);
+    if (row->origin != ORIGIN_BACKUP) {
+        start(run);
+        return;
+    }
     if (store_find(d->store, TABLE_OFFSITE_TARGET, str_or_empty(row->target), &target) < 0)
         err_set_reason(&run->err, ERR_NOTFOUND, REASON_NO_SUCH_TARGET, row->target,
                        "no such backup target: %.64s", str_or_empty(row->target));
@@ -302,7 +338,8 @@ static void start_fetch(struct restore_run *run, const struct offsite_restore *r
 static bool may_swap(struct daemon *d, const struct offsite_restore *row)
 {
     cleanup_of(volume) struct volume volume = {0};
-    if (store_find(d->store, TABLE_VOLUME, str_or_empty(row->storage), &volume) == 0 &&
+    if (row->origin != ORIGIN_MOVE &&
+        store_find(d->store, TABLE_VOLUME, str_or_empty(row->storage), &volume) == 0 &&
         !volume_gate_is_open(d, &volume))
         return false;
     return !offsite_restore_awaits_backup(d->store, row) && restore_gate_is_quiet(d, row->id);
@@ -355,6 +392,10 @@ static bool is_current(const struct restore_work *work, const struct offsite_res
 
 static void start_next(struct restore_run *run, const struct offsite_restore *row, bool may_fetch)
 {
+    const bool waits_for_group = row->origin == ORIGIN_MOVE && row->percent == 100;
+    if (waits_for_group &&
+        (row->phase == RESTORE_SWAPPING || clock_boot_ms() < run->ended_ms + CATCH_UP_MS))
+        return;
     if (row->phase == RESTORE_FETCHING) {
         if (may_fetch)
             start_fetch(run, row);
@@ -371,7 +412,8 @@ static void start_next(struct restore_run *run, const struct offsite_restore *ro
 void restore_run_step(struct restore_run *run, const struct offsite_restore *row, bool may_fetch)
 {
     const int64_t now = clock_boot_ms();
-    if (run->work && run->busy &&
+    /* The last pass of a move continues the one that is running. */
+    if (run->work && run->busy && row->origin != ORIGIN_MOVE &&
         (!is_current(run->work, row) ||
          (row->phase == RESTORE_LOADING && !find_loader(run->daemon, row))))
         cancel_job(run);

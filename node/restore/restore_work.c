@@ -3,29 +3,25 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "base/fileset.h"
 #include "base/log.h"
 #include "base/reason.h"
 #include "node/backup/offsite_file.h"
 #include "node/backup/offsite_image.h"
 #include "node/restore/dump_load.h"
-#include "runtime/bundle/container_record.h"
+#include "node/restore/restore_origin.h"
 #include "runtime/common/tree_copy.h"
-#include "runtime/container/container.h"
 #include "runtime/container/mount_probe.h"
-#include "runtime/image/image.h"
 #include "runtime/volume/files_sync.h"
 #include "runtime/volume/identity.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volume_adopt.h"
+#include "runtime/volume/volume_replace.h"
 #include "runtime/volume/volume_swap.h"
 #include "store/offsite_restores.h"
 #include "store/replication.h"
 #include "store/storage.h"
 
 #include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <unistd.h>
 
@@ -69,17 +65,6 @@ static int mark(const struct restore_work *work, const char *file, const char *t
     return file_write(path, text, strlen(text), 0600, err);
 }
 
-static int copy_files(const char *from, const char *to, struct err *err)
-{
-    cleanup_close int in = open(from, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    cleanup_close int out = in < 0 ? -1 : open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (out < 0)
-        return err_errno(err, errno, "copy the restored files");
-    if (tree_copy(in, out, err) < 0)
-        return err->code;
-    return syncfs(out) < 0 ? err_errno(err, errno, "sync the restored files") : 0;
-}
-
 /* --- the end ---------------------------------------------------------------------------------- */
 
 static int keep_old(struct runtime *rt, const char *name, struct err *err)
@@ -101,8 +86,15 @@ static int retire(struct runtime *rt, const char *name, struct err *err)
 
 static int finish(struct restore_work *work, struct err *err)
 {
-    cleanup_free char *name = restore_work_name(&work->in.row);
+    const struct offsite_restore *row = &work->in.row;
+    cleanup_free char *name = restore_work_name(row);
     cleanup_free char *kept = volume_folder(work->rt, name);
+    cleanup_free char *old = path_of(work, VOLUME_SWAP_OLD);
+    cleanup_free char *origin = offsite_restore_origin(row);
+    cleanup_free char *reason = str_printf("replaced by %s", origin);
+    if (file_exists(old) && files_count(old, 1) > 0 &&
+        old_data_note(work->rt, name, row->storage, reason, err) < 0)
+        return err->code;
     if (mark(work, FINISHED, "", err) < 0 || keep_old(work->rt, name, err) < 0)
         return err->code;
     work->has_kept = file_exists(kept);
@@ -171,6 +163,14 @@ static int fetch_entry(struct restore_work *work, const struct restic_snapshot *
     if (file_mkdirs(dir, 0700, err) < 0 ||
         restic_restore(work->restic, snapshot, from, to, err) < 0)
         return err->code;
+    for (const char *const *suffix = volume_swap_journals(to); *suffix; suffix++) {
+        cleanup_free char *journal = str_printf("%s%s", from, *suffix);
+        cleanup_free char *copy = str_printf("%s%s", to, *suffix);
+        struct err why;
+        if (restic_restore(work->restic, snapshot, journal, copy, &why) < 0 &&
+            why.code != ERR_NOTFOUND)
+            return err_set_from(err, &why, why.code, "%s", why.msg);
+    }
     return mark(work, FETCHED, "", err);
 }
 
@@ -195,7 +195,7 @@ static int fetch_for_command(struct restore_work *work, const struct restic_snap
     cleanup_free char *pristine = path_of(work, PRISTINE);
     work->loads = true;
     if (restic_restore(work->restic, snapshot, DUMP, dump, err) < 0 ||
-        file_mkdirs(pristine, 0700, err) < 0 || copy_files(dir, pristine, err) < 0)
+        file_mkdirs(pristine, 0700, err) < 0 || tree_copy_path(dir, pristine, NULL, err) < 0)
         return err->code;
     return mark(work, FETCHED, "", err);
 }
@@ -225,16 +225,22 @@ static int fetch_volume(struct restore_work *work, const struct restic_snapshot 
     return mark(work, FETCHED, work->loads ? database : "", err);
 }
 
+static int create_work_dir(const struct restore_work *work, struct err *err)
+{
+    cleanup_free char *name = restore_work_name(&work->in.row);
+    cleanup_free char *dir = path_of(work, "");
+    cleanup_free char *top = work_dir(work->rt, "");
+    if (retire(work->rt, name, err) < 0 || file_mkdirs(top, 0700, err) < 0 ||
+        file_mkdirs(dir, 0700, err) < 0 || file_sync_parent(top, err) < 0)
+        return err->code;
+    return file_sync_parent(dir, err);
+}
+
 static int fetch_from(struct restore_work *work, const struct restic_snapshot *snapshot,
                       struct err *err)
 {
     const struct offsite_restore *row = &work->in.row;
-    cleanup_free char *name = restore_work_name(row);
-    cleanup_free char *dir = path_of(work, "");
-    cleanup_free char *top = work_dir(work->rt, "");
-    if (retire(work->rt, name, err) < 0 || file_mkdirs(top, 0700, err) < 0 ||
-        file_mkdirs(dir, 0700, err) < 0 || file_sync_parent(top, err) < 0 ||
-        file_sync_parent(dir, err) < 0)
+    if (create_work_dir(work, err) < 0)
         return err->code;
     work->next = RESTORE_SWAPPING;
     if (row->kind == OFFSITE_IMAGE)
@@ -254,7 +260,7 @@ static bool is_needless(struct restore_work *work)
            (!in->image.item || offsite_image_is_here(work->rt, &in->image));
 }
 
-int restore_work_fetch(struct restore_work *work, struct err *err)
+static int fetch_backup(struct restore_work *work, struct err *err)
 {
     const struct offsite_restore *row = &work->in.row;
     cleanup_free char *path = offsite_path(row->kind, row->source);
@@ -274,12 +280,49 @@ int restore_work_fetch(struct restore_work *work, struct err *err)
     return rv;
 }
 
-/* --- swap ------------------------------------------------------------------------------------- */
+static int fetch_other(struct restore_work *work, struct err *err)
+{
+    cleanup_free char *dir = path_of(work, VOLUME_SWAP_NEW);
+    work->next = RESTORE_SWAPPING;
+    if (!*work->transfer && (create_work_dir(work, err) < 0 || file_mkdirs(dir, 0755, err) < 0))
+        return err->code;
+    if (restore_origin_fetch(work, dir, err) < 0)
+        return err->code;
+    return work->in.row.origin == ORIGIN_MOVE ? 0 : mark(work, FETCHED, "", err);
+}
 
 static char *key_of(const struct restore_work *work)
 {
     return work->in.volume.id ? storage_key_of_volume(&work->in.volume) : NULL;
 }
+
+/* Whatever would make the swap fail is found here, while the tasks still run. */
+static int check_destination(const struct restore_work *work, struct err *err)
+{
+    const struct offsite_restore *row = &work->in.row;
+    if (row->kind != OFFSITE_VOLUME)
+        return 0;
+    cleanup_free char *key = key_of(work);
+    cleanup_free char *dir = storage_identity_path(work->rt, key ?: row->storage);
+    cleanup_free char *own = path_of(work, "");
+    const struct volume_swap swap = {
+        .directory = dir, .work = own, .entry = str_or_empty(row->entry)};
+    if ((row->needs_empty && volume_check_empty(work->rt, row->storage, err) < 0) ||
+        mount_probe(dir, err) < 0 || volume_check_idle(work->rt, row->storage, dir, true, err) < 0)
+        return err->code;
+    return volume_swap_check(&swap, err);
+}
+
+int restore_work_fetch(struct restore_work *work, struct err *err)
+{
+    const bool is_backup = work->in.row.origin == ORIGIN_BACKUP;
+    if (check_destination(work, err) < 0 ||
+        (is_backup ? fetch_backup(work, err) : fetch_other(work, err)) < 0)
+        return err->code;
+    return check_destination(work, err);
+}
+
+/* --- swap ------------------------------------------------------------------------------------- */
 
 /* The directory that has the volume's files. It is created or mounted if need be. */
 static int open_volume(const struct restore_work *work, char **ret_dir, struct err *err)
@@ -309,35 +352,6 @@ static int open_volume(const struct restore_work *work, char **ret_dir, struct e
     return 0;
 }
 
-static bool runs_on(struct runtime *rt, const char *id, const char *dir, const char *listed)
-{
-    cleanup_record struct container_record record = {0};
-    struct container_state state;
-    bool mounts = false;
-    if (container_record_load(rt, id, &record, NULL) < 0)
-        return false;
-    for (size_t i = 0; i < record.spec.mounts_n; i++) {
-        const char *source = str_or_empty(record.spec.mounts[i].source);
-        mounts |= fileset_below(source, dir) || fileset_below(source, listed);
-    }
-    return mounts && container_state(rt, id, &state, NULL) == 0 &&
-           state.status == CONTAINER_RUNNING;
-}
-
-/* Tasks that mount the volume have stopped, but not other containers. */
-static int check_unused(const struct restore_work *work, const char *dir, struct err *err)
-{
-    cleanup_free char *listed = volume_folder(work->rt, work->in.row.storage);
-    char **ids = NULL;
-    int rv = container_list(work->rt, &ids, err);
-    for (char **id = ids; rv == 0 && *id; id++)
-        if (runs_on(work->rt, *id, dir, listed))
-            rv = err_set_reason(err, ERR_BUSY, REASON_IN_USE, *id,
-                                "container %.60s is using the volume: stop it first", *id);
-    image_strings_free(ids);
-    return rv;
-}
-
 /* The identity also keeps tasks off a half-swapped volume on a node that boots with an old state.
  */
 static int swap_files(struct restore_work *work, const char *dir, struct err *err)
@@ -358,12 +372,21 @@ static int swap_files(struct restore_work *work, const char *dir, struct err *er
                                        : storage_identity_accept(work->rt, key, err);
 }
 
+/* No file was touched. A fresh restore may have taken over what another one left half done. */
+static int unmark(const struct restore_work *work, struct err *err)
+{
+    cleanup_free char *key = key_of(work);
+    return key && !work->in.row.fresh ? storage_identity_set_restoring(work->rt, key, false, err)
+                                      : 0;
+}
+
 static int reset_files(const struct restore_work *work, const char *dir, struct err *err)
 {
     cleanup_free char *pristine = path_of(work, PRISTINE);
     if (!has(work, STARTED))
         return mark(work, STARTED, "", err);
-    return volume_swap_clear(dir, ".", err) < 0 ? err->code : copy_files(pristine, dir, err);
+    return volume_swap_clear(dir, ".", err) < 0 ? err->code
+                                                : tree_copy_path(pristine, dir, NULL, err);
 }
 
 int restore_work_swap(struct restore_work *work, struct err *err)
@@ -375,10 +398,16 @@ int restore_work_swap(struct restore_work *work, struct err *err)
     cleanup_free char *dir = NULL;
     if (has(work, FINISHED))
         return finish(work, err);
+    if (work->in.row.origin == ORIGIN_MOVE && !file_exists(fetched) &&
+        (restore_origin_finish_move(work, err) < 0 || mark(work, FETCHED, "", err) < 0))
+        return err->code;
     work->next = undoing ? RESTORE_FAILED : RESTORE_FETCHING;
-    if (undoing ? !volume_swap_has_begun(own) : !file_exists(fetched))
+    if (undoing && !volume_swap_has_begun(own))
+        return unmark(work, err);
+    if (!undoing && !file_exists(fetched))
         return 0;
-    if (open_volume(work, &dir, err) < 0 || check_unused(work, dir, err) < 0 ||
+    if (open_volume(work, &dir, err) < 0 ||
+        volume_check_idle(work->rt, work->in.row.storage, dir, false, err) < 0 ||
         (!undoing && file_read(fetched, PATH_MAX, &database, err) < 0) ||
         swap_files(work, dir, err) < 0)
         return err->code;

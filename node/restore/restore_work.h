@@ -33,14 +33,18 @@ struct restore_input {
     char *netns;     /* dump_load.netns */
     struct offsite_image image;
     struct change_file_written file;
+    struct spec *images; /* of the services that a move interrupts */
+    size_t images_n;
 } RECORD(restore_input);
 
 struct restore_work {
     struct runtime *rt;
     struct restore_input in;
     const struct restic *restic; /* for restore_work_fetch() */
+    struct exchanges *exchanges;
+    struct transfer **transfer; /* of a move, from its first step to its last */
     atomic_bool *cancel;
-    _Atomic int64_t percent;          /* of a load */
+    _Atomic int64_t percent;          /* of a load or a transfer */
     _Atomic enum dump_load_task task; /* that loads */
     /* The result of a step that succeeded. */
     enum offsite_restore_phase next;
@@ -52,11 +56,12 @@ struct restore_work {
 /* The name of the work directory and of the volume with the old files, as a new string. Pure. */
 char *restore_work_name(const struct offsite_restore *row);
 
-/* Download and verify the snapshot. An image or a project file is also put in place. */
+/* Get the files from their origin, and check that the swap can succeed. An image or a project file
+ * is also put in place. For a move, each further call copies what has changed. */
 int restore_work_fetch(struct restore_work *work, struct err *err);
 
 /* Replace the files, or put the old ones back if the row says so. A database that will get the dump
- * is emptied again each time, and other files that will get it are reset. ERR_BUSY while a
+ * is emptied again each time, and other files that will get it are reset. ERR_CONFLICT while a
  * container runs on the volume. */
 int restore_work_swap(struct restore_work *work, struct err *err);
 

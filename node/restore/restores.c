@@ -139,12 +139,12 @@ static void sweep(struct restores *r)
 
 /* --- steps ------------------------------------------------------------------------------------ */
 
-static bool may_fetch(const struct restores *r)
+static bool may_fetch(const struct restores *r, const struct offsite_restore *row)
 {
     size_t fetching = 0;
     for (size_t i = 0; i < r->runs_n; i++)
         fetching += restore_run_is_fetching(r->runs[i]);
-    return fetching < FETCHES_MAX && !r->sweeping;
+    return (fetching < FETCHES_MAX || row->origin != ORIGIN_BACKUP) && !r->sweeping;
 }
 
 static struct restore_run *get_run(struct restores *r, const struct offsite_restore *row)
@@ -193,8 +193,8 @@ static void step_row(struct restores *r, const struct offsite_restore *row)
     const bool is_here = place.node_id == d->id;
     if (run && (place.node_id == 0 ||
                 (is_here && str_equal(str_or_empty(place.storage), str_or_empty(row->storage)))))
-        restore_run_step(run, row, may_fetch(r));
-    else if (is_here || (place.anywhere && may_fetch(r) && volunteers(d, row)))
+        restore_run_step(run, row, may_fetch(r, row));
+    else if (is_here || (place.anywhere && may_fetch(r, row) && volunteers(d, row)))
         claim(r, row);
 }
 
@@ -236,6 +236,7 @@ static void step(void *self)
 }
 
 static const struct controller_ops ops = {
+    .tables = TABLE_BIT(TABLE_TASK), /* a swap waits for tasks to stop */
     .gather_ms = WAKE_MS,
     .step = step,
     .stop = end,

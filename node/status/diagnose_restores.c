@@ -38,26 +38,47 @@ static bool is_node_down(struct store *store, int64_t id)
     return store_get(store, TABLE_NODE, id, &node) == 0 && node.status != NODE_UP;
 }
 
+static void say_about(const struct subject *s, bool is_failure, const char *level,
+                      const char *advice, const char *what, const char *detail)
+{
+    const struct offsite_restore *row = s->row;
+    const int failed =
+        row->origin == ORIGIN_MOVE ? REASON_VOLUME_MOVE_FAILED : REASON_RESTORE_FAILED;
+    diagnose_add(s->to, is_failure ? failed : offsite_restore_reason(row), level,
+                 row->origin == ORIGIN_BACKUP ? "backup" : "volume", s->about, advice,
+                 "its %s %s %s", offsite_restore_noun(row), what, detail);
+}
+
 static void judge_active(const struct subject *s)
 {
     const struct offsite_restore *row = s->row;
     cleanup_free char *status = offsite_restore_status(s->store, row);
-    cleanup_free char *advice =
-        str_printf("see 'wherry backup restores'; 'wherry backup cancel %s' gives it up", s->about);
+    cleanup_free char *advice = str_printf("'wherry volume cancel %s' gives it up", s->about);
     bool is_stuck =
         is_node_down(s->store, row->node_id) || (s->idle_ms > STUCK_MS && !s->others_work);
     if (*str_or_empty(row->error))
-        diagnose_add(s->to, REASON_RESTORE_FAILED, FINDING_WARNING, "backup", s->about, advice,
-                     "its restore failed and is being retried: %s", row->error);
+        say_about(s, true, FINDING_WARNING, advice, "failed and is being retried:", row->error);
     else if (offsite_restore_waits_for_user(s->store, row))
-        diagnose_add(s->to, REASON_RESTORING, FINDING_NOTE, "backup", s->about, advice,
-                     "its restore is %s", status);
+        say_about(s, false, FINDING_NOTE, advice, "is", status);
     else if (is_stuck)
-        diagnose_add(s->to, REASON_RESTORE_FAILED, FINDING_WARNING, "backup", s->about, advice,
-                     "its restore makes no progress: %s", status);
+        say_about(s, true, FINDING_WARNING, advice, "makes no progress:", status);
     else
-        diagnose_add(s->to, REASON_RESTORING, FINDING_NOTE, "backup", s->about,
-                     "see 'wherry backup restores'", "it is being restored: %s", status);
+        say_about(s, false, FINDING_NOTE, advice, "is under way:", status);
+}
+
+static void judge_failed(const struct subject *s)
+{
+    const struct offsite_restore *row = s->row;
+    cleanup_of(volume) struct volume volume = {0};
+    cleanup_free char *name = offsite_item_volume(s->about);
+    cleanup_free char *advice = str_printf(
+        "fix that and try again, or dismiss it with 'wherry volume cancel %s'", s->about);
+    const bool is_gone = row->kind == OFFSITE_VOLUME && !offsite_item_is_slot(name) &&
+                         store_find(s->store, TABLE_VOLUME, name, &volume) < 0;
+    /* Only a backup that does not restore puts data at risk. */
+    if (s->idle_ms < FAILED_MS && reason_parse(row->reason) != REASON_CANCELED && !is_gone)
+        say_about(s, true, row->origin == ORIGIN_BACKUP ? FINDING_WARNING : FINDING_NOTE, advice,
+                  "failed:", str_or_empty(row->error));
 }
 
 static void judge(const struct subject *s)
@@ -67,11 +88,8 @@ static void judge(const struct subject *s)
         diagnose_add(s->to, REASON_RESTORING, FINDING_WARNING, "cluster", "",
                      "run 'wherry restore --start' once all nodes have joined",
                      "the restored cluster runs nothing yet");
-    else if (row->phase == RESTORE_FAILED && s->idle_ms < FAILED_MS &&
-             reason_parse(row->reason) != REASON_CANCELED)
-        diagnose_add(s->to, REASON_RESTORE_FAILED, FINDING_WARNING, "backup", s->about,
-                     "fix that, and restore it again", "its restore failed: %s",
-                     str_or_empty(row->error));
+    else if (row->phase == RESTORE_FAILED)
+        judge_failed(s);
     else if (offsite_restore_is_active(row) && !(row->phase == RESTORE_HELD && s->cluster_is_held))
         judge_active(s);
 }

@@ -392,10 +392,6 @@ static void say_stopped(const struct looked *l, struct health_reply *to)
         diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", l->name, start,
                      "stopped manually");
         break;
-    case STOP_VOLUME_MOVE:
-        say_left_stopped(l, "to move a volume, and has not started it again",
-                         "if the move is no longer running", to);
-        break;
     case STOP_NO_BACKUP:
         say_left_stopped(l, "in a cluster restore, because its anonymous volumes have no backup",
                          "to start it without that data", to);

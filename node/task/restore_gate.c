@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
@@ -33,12 +34,10 @@ bool restore_gate_on_change(struct daemon *d, uint64_t tables)
     return true;
 }
 
-static char *find_purpose(const struct agent *a, enum restore_stage stage)
+static char *describe_wait(const struct agent *a, const struct offsite_restore *row)
 {
-    const struct offsite_restore *row =
-        restore_waits_find(get_waits(a->daemon), 0, &a->task, &a->spec, stage);
-    if (!row)
-        return NULL;
+    if (row->origin == ORIGIN_MOVE)
+        return str_printf("the move of %s", row->destination);
     cleanup_free char *status = offsite_restore_status(a->daemon->store, row);
     /* An error may quote data, which those who see another stack's task must not see. */
     const bool is_own =
@@ -54,14 +53,17 @@ static struct ruling check_restore(const struct agent *a, enum gate_stage stage)
 {
     if (stage == STAGE_WANTED || stage >= STAGE_STOP)
         return RULING_GO;
-    cleanup_free char *purpose = find_purpose(a, stage == STAGE_FETCH ? RESTORE_BEFORE_FETCH
-                                                 : stage == STAGE_RUN ? RESTORE_WHILE_RUNNING
-                                                                      : RESTORE_BEFORE_START);
-    if (!purpose)
+    const enum restore_stage at = stage == STAGE_FETCH ? RESTORE_BEFORE_FETCH
+                                  : stage == STAGE_RUN ? RESTORE_WHILE_RUNNING
+                                                       : RESTORE_BEFORE_START;
+    const struct offsite_restore *row =
+        restore_waits_find(get_waits(a->daemon), 0, &a->task, &a->spec, at);
+    if (!row)
         return RULING_GO;
+    cleanup_free char *purpose = describe_wait(a, row);
     return stage == STAGE_RUN
-               ? ruling_of(GATE_SUSPEND, REASON_RESTORING, "stopping for %s", purpose)
-               : ruling_of(GATE_WAIT, REASON_RESTORING, "waits for %s", purpose);
+               ? ruling_of(GATE_SUSPEND, offsite_restore_reason(row), "stopping for %s", purpose)
+               : ruling_of(GATE_WAIT, offsite_restore_reason(row), "waits for %s", purpose);
 }
 
 const struct gate restore_gate = {.ask = check_restore};
@@ -94,4 +96,13 @@ bool restore_gate_is_quiet(struct daemon *d, int64_t id)
         quiet = !runs_elsewhere(d, &tasks[i], id);
     record_free_list(&task_type, tasks, n);
     return quiet;
+}
+
+bool restore_gate_is_closed(struct daemon *d, int64_t id)
+{
+    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    return d->consensus && store_get(d->store, TABLE_OFFSITE_RESTORE, id, &row) == 0 &&
+           row.phase == RESTORE_SWAPPING &&
+           consensus_keep_committed(d->consensus, row.modified_index) &&
+           restore_gate_is_quiet(d, id);
 }

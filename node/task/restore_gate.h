@@ -19,6 +19,10 @@ bool restore_gate_on_change(struct daemon *d, uint64_t tables);
 /* True when no task that has to wait for restore @id is running, on any node that is up. */
 bool restore_gate_is_quiet(struct daemon *d, int64_t id);
 
+/* True when restore @id has stopped its tasks, and this node would not start them even if it booted
+ * without contact to the others. Poll it. */
+bool restore_gate_is_closed(struct daemon *d, int64_t id);
+
 /* Free what the gate has read. */
 void restore_gate_release(struct daemon *d);
 

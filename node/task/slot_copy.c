@@ -7,8 +7,11 @@
 #include "base/reason.h"
 #include "cluster/api/api.h"
 #include "node/peers/exchange.h"
-#include "runtime/files/copy.h"
+#include "node/transfer/transfer.h"
+#include "runtime/common/tree_copy.h"
 #include "runtime/volume/volume.h"
+#include "runtime/volume/volume_archive.h"
+#include "runtime/volume/volume_replace.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -102,29 +105,59 @@ static int fetch(const struct slot_source *source, const char *volume, int fd, s
     return rv;
 }
 
+struct slot_copying {
+    const struct slot_source *source;
+    const char *volume;
+};
+
+static int fill_by_archive(struct runtime *rt, const void *arg, const char *path, struct err *err)
+{
+    const struct slot_copying *c = arg;
+    cleanup_close int fd = open(path, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    const struct volume_archive archive = {fd, NULL, c->source->progress, c->source->arg};
+    if (fd < 0)
+        return err_errno(err, errno, "create a temporary file in %s", path);
+    if (fetch(c->source, c->volume, fd, err) < 0)
+        return err->code;
+    if (lseek(fd, 0, SEEK_SET) < 0)
+        return err_errno(err, errno, "rewind the archive");
+    return volume_archive_read(rt, &archive, path, err);
+}
+
+static int fill_locally(struct runtime *rt, const void *arg, const char *path, struct err *err)
+{
+    const struct slot_copying *c = arg;
+    cleanup_free char *from = volume_folder(rt, c->volume);
+    cleanup_close int fd = volume_open(rt, c->volume, err);
+    return fd < 0 ? fd : tree_copy_path(from, path, NULL, err);
+}
+
+static bool on_transfer_progress(void *arg, int64_t percent)
+{
+    const struct slot_source *source = arg;
+    (void)percent;
+    return source->progress(source->arg, "");
+}
+
+static int fill_by_transfer(struct runtime *rt, const void *arg, const char *path, struct err *err)
+{
+    const struct slot_copying *c = arg;
+    struct slot_source source = *c->source;
+    struct transfer *transfer = NULL;
+    int rv = transfer_new(rt, source.exchanges, source.node_id, c->volume, path, &transfer, err);
+    if (rv == 0)
+        rv = transfer_finish(transfer, 0, &(struct transfer_watch){on_transfer_progress, &source},
+                             err);
+    transfer_free(transfer, true);
+    return rv;
+}
+
 int slot_copy_volume(const struct slot_source *source, const char *from, const char *to,
                      struct err *err)
 {
-    struct runtime *rt = source->runtime;
-    cleanup_free char *parent = volume_folder(rt, "");
-    cleanup_free char *staged = str_printf("%s.copy", to);
-    cleanup_free char *staged_path = volume_folder(rt, staged);
-    cleanup_free char *path = volume_folder(rt, to);
-    cleanup_close int fd = open(parent, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return err_errno(err, errno, "create a temporary file in %s", parent);
-    int rv = source->node_id != 0 ? fetch(source, from, fd, err)
-                                  : volume_copy_out(rt, from, NULL, fd, INT64_MAX, source->progress,
-                                                    source->arg, err);
-    if (rv == 0 && lseek(fd, 0, SEEK_SET) < 0)
-        rv = err_errno(err, errno, "rewind the archive");
-    /* Not into @to itself, which counts as in use: its container exists already. */
-    if (rv == 0)
-        rv = volume_copy_in(rt, staged, fd, true, source->progress, source->arg, err);
-    if (rv == 0)
-        rv = volume_remove_content(rt, to, err);
-    if (rv == 0 && rename(staged_path, path) < 0)
-        rv = err_errno(err, errno, "rename %s", staged_path);
-    volume_remove(rt, staged, &(struct err){0});
-    return rv < 0 ? rv : file_sync_parent(path, err);
+    const volume_fill_cb fill = source->node_id == 0             ? fill_locally
+                                : source->level < TRANSFER_LEVEL ? fill_by_archive
+                                                                 : fill_by_transfer;
+    return volume_replace(source->runtime, to, "replaced by a newer copy", fill,
+                          &(struct slot_copying){source, from}, err);
 }

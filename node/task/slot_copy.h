@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * slot_copy - fetch a volume from another node, with the API methods of `wherry volume move`.
+ * slot_copy - fetch a volume from another node, or copy it on this one.
  *
  * Blocking; a job's thread.
  */
@@ -18,6 +18,7 @@ struct slot_source {
     int64_t node_id;            /* 0: this node */
     image_progress_cb progress; /* false cancels the copy */
     void *arg;
+    int level; /* of the cluster; older nodes send archives */
 };
 
 /* Copy volume @from of @source to volume @to of this node, whose content is replaced. Nothing may

@@ -366,6 +366,7 @@ static void copy_from(struct agent *a, const struct node *node, const struct slo
     job->source = (struct slot_source){.runtime = d->runtime,
                                        .exchanges = blobs_exchanges(d->images->blobs),
                                        .node_id = node->id == d->id ? 0 : node->id,
+                                       .level = store_level(d->store),
                                        .progress = on_progress,
                                        .arg = job};
     /* Not POOL_COPIES: two nodes that copy from each other need that to pack. */

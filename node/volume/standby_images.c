@@ -5,9 +5,7 @@
 #include "base/log.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/task/task_container.h"
-#include "runtime/image/image.h"
-#include "store/pre_start.h"
+#include "node/task/image_prefetch.h"
 
 enum {
     SETTLE_MS = 2000, /* by then the primary's node may have the image, and pass it on */
@@ -53,30 +51,14 @@ static bool on_progress(void *arg, const char *text)
     return !atomic_load(&images->daemon->giving_up);
 }
 
-static bool has_image(struct runtime *rt, const char *ref)
-{
-    struct image image = {0};
-    struct err ignored;
-    bool found = ref && image_find(rt, ref, &image, &ignored) == 0;
-    image_release(&image);
-    return found;
-}
-
 static void work_fetch(void *arg)
 {
     struct standby_images *images = arg;
     struct runtime *rt = images->daemon->runtime;
     for (size_t i = 0; i < images->specs_n; i++) {
         const struct spec *spec = &images->specs[i];
-        const struct image_pull_options options = {.platform = spec->platform,
-                                                   .peers_only = spec->pull_policy == PULL_NEVER ||
-                                                                 *str_or_empty(spec->built.source),
-                                                   .progress = on_progress,
-                                                   .arg = images};
         struct err err;
-        if (has_image(rt, container_image(spec)) ||
-            has_image(rt, strstr(str_or_empty(spec->image_digest), "sha256:")) ||
-            image_pull_with(rt, container_image(spec), &options, &err) == 0)
+        if (image_prefetch(rt, spec, on_progress, images, &err) == 0)
             continue;
         log_warn("volume", "cannot fetch %.100s for a failover: %s", spec->image, err.msg);
         images->failed = true;
@@ -106,11 +88,7 @@ static void on_service(void *arg, const void *row)
         if (mount->kind == MOUNT_VOLUME &&
             store_find(d->store, TABLE_VOLUME, str_or_empty(mount->source), &volume) == 0 &&
             volume.replication.second_node_id == d->id) {
-            for (size_t step = 0; step <= service->spec.pre_start_n; step++) {
-                const struct spec used = pre_start_image(&service->spec, step);
-                if (used.image)
-                    record_copy(&spec_type, &used, &LIST_ADD(images->specs));
-            }
+            image_prefetch_list(&service->spec, &images->specs, &images->specs_n);
             return;
         }
     }

@@ -70,3 +70,19 @@ int tree_copy_path(const char *from, const char *to, const struct tree_guard *gu
         return err->code;
     return syncfs(out) < 0 ? err_errno(err, errno, "sync %.150s", to) : 0;
 }
+
+int tree_copy_attributes(int from, int to, struct err *err)
+{
+    struct tree_ahead copy = {.reader = tree_reader_new(from),
+                              .writer = tree_writer_new(to, false)};
+    struct tree_item top;
+    tree_reader_begin(copy.reader, true);
+    int rv = tree_reader_next(copy.reader, &top, err);
+    top.kind = TREE_UPDATE;
+    if (rv == 0)
+        rv = tree_writer_put(copy.writer, &top, err);
+    if (rv == 0)
+        rv = tree_writer_finish(copy.writer, err);
+    tree_ahead_release(&copy);
+    return rv;
+}

@@ -16,6 +16,9 @@
  * writes to. Other entries of @to stay. */
 int tree_copy(int from, int to, struct err *err);
 
+/* Give the directory @to exactly the owner, mode and attributes of the directory @from. */
+int tree_copy_attributes(int from, int to, struct err *err);
+
 /* What may end a copy early, with its error. It is asked before each entry, and with @writes before
  * each block that takes space of its own. Wherever it is a parameter, it may be NULL. */
 struct tree_guard {

@@ -3,23 +3,17 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "base/reason.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/bundle/idmap.h"
 #include "runtime/bundle/rootfs.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
-#include "runtime/container/mount_probe.h"
 #include "runtime/container/root.h"
 #include "runtime/container/snapshot.h"
 #include "runtime/container/subpath.h"
 #include "runtime/image/image_helper.h"
 #include "runtime/image/image_store.h"
-#include "runtime/volume/identity.h"
-#include "runtime/volume/volume.h"
-#include "runtime/volume/volume_snapshot.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
@@ -43,17 +37,6 @@ static void place_release(struct place *p)
         close(p->fd);
     free(p->root);
     free(p->path);
-}
-
-static bool folder_is_empty(const char *path)
-{
-    DIR *dir = opendir(path);
-    bool empty = true;
-    for (struct dirent *e; dir && empty && (e = readdir(dir));)
-        empty = strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0;
-    if (dir)
-        closedir(dir);
-    return empty;
 }
 
 /* --- where ------------------------------------------------------------------------------------ */
@@ -330,134 +313,6 @@ int folder_copy_in(struct runtime *rt, const char *path, int fd, int64_t max_byt
     if (rv == 0)
         rv = run(rt, &job, &place, "tar-in", max_bytes, "/", "0", err);
     place_release(&place);
-    return rv;
-}
-
-/* --- volumes ---------------------------------------------------------------------------------- */
-
-static int volume_path(struct runtime *rt, const char *name, char **ret, struct err *err)
-{
-    struct volume_state *volumes;
-    size_t n;
-    int rv = volume_check_whole(rt, name, err);
-    if (rv < 0 || (rv = volume_list(rt, name, false, &volumes, &n, err)) < 0)
-        return rv;
-    if (n == 0)
-        rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, name,
-                            "volume '%.130s' not found on this node", name);
-    else
-        *ret = str_copy(volumes[0].path);
-    volume_list_free(volumes, n);
-    return rv;
-}
-
-int volume_copy_out(struct runtime *rt, const char *name, const char *snapshot, int fd,
-                    int64_t max_bytes, image_progress_cb progress, void *arg, struct err *err)
-{
-    struct place place = {.fd = -1};
-    struct image_helper_job job = {
-        .label = name, .second_fd = fd, .progress = progress, .progress_arg = arg};
-    cleanup_free char *path = NULL;
-    int rv = *str_or_empty(snapshot) ? volume_snapshot_path(rt, name, snapshot, &path, err)
-                                     : volume_path(rt, name, &path, err);
-    if (rv == 0)
-        rv = mount_probe(path, err);
-    if (rv == 0)
-        rv = clone_tree(path, &place, err);
-    if (rv == 0)
-        rv = run(rt, &job, &place, "tar-out", max_bytes, "/", "0", err);
-    place_release(&place);
-    return rv;
-}
-
-/* Nobody has it, and there is nothing in it that is to stay. */
-static int check_target(struct runtime *rt, const char *name, bool replace, struct err *err)
-{
-    struct volume_state *volumes;
-    size_t n;
-    int rv = volume_list(rt, name, false, &volumes, &n, err);
-    if (rv < 0)
-        return rv;
-    /* Containers that have lost its data wait for it, or have another directory mounted. */
-    if (n > 0 && volumes[0].users_n > 0 &&
-        !storage_identity_is_lost(rt, &(struct storage_use){.key = volumes[0].name}))
-        rv = err_set_reason(
-            err, ERR_CONFLICT, REASON_IN_USE, name,
-            "volume %.100s is in use by container %.40s; stop its service first with 'wherry stop'",
-            name, volumes[0].users[0]);
-    else if (n > 0 && mount_probe(volumes[0].path, err) < 0)
-        rv = ERR_UNAVAILABLE;
-    else if (n > 0 && !replace && !folder_is_empty(volumes[0].path))
-        rv = err_set(err, ERR_EXISTS,
-                     "volume %.130s is not empty; use --force to replace its contents", name);
-    volume_list_free(volumes, n);
-    return rv;
-}
-
-/* The content of volume @name must not be deleted for an archive that cannot take its place. */
-static int check_replacement(struct runtime *rt, const char *name, struct image_helper_job job,
-                             int64_t room, struct err *err)
-{
-    struct place place = {.fd = -1};
-    cleanup_free char *path = NULL;
-    struct err missing;
-    if (volume_path(rt, name, &path, &missing) < 0 || folder_is_empty(path))
-        return 0;
-    int rv = clone_tree(path, &place, err);
-    if (rv == 0)
-        rv = run(rt, &job, &place, "tar-check", room, "/", "0", err);
-    place_release(&place);
-    if (rv == 0 && lseek(job.second_fd, 0, SEEK_SET) < 0)
-        rv = err_errno(err, errno, "rewind the archive");
-    return rv < 0 ? err_wrap(err, "volume %.100s was not changed", name) : 0;
-}
-
-/* Unpack, and let no power cut take it back. */
-static int fill(struct runtime *rt, const char *path, struct image_helper_job *job, int64_t room,
-                struct err *err)
-{
-    struct place place = {.fd = -1};
-    cleanup_close int folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
-    if (folder < 0)
-        return err_errno(err, errno, "open %s", path);
-    int rv = clone_tree(path, &place, err);
-    if (rv == 0)
-        rv = run(rt, job, &place, "tar-fill", room, "/", "1", err);
-    place_release(&place);
-    if (rv == 0 && syncfs(folder) < 0)
-        rv = err_errno(err, errno, "write %s to disk", path);
-    return rv;
-}
-
-int volume_copy_in(struct runtime *rt, const char *name, int fd, bool replace,
-                   image_progress_cb progress, void *arg, struct err *err)
-{
-    struct image_helper_job job = {
-        .label = name, .second_fd = fd, .progress = progress, .progress_arg = arg};
-    cleanup_free char *path = NULL;
-    int64_t room = image_store_room(rt);
-    struct err later;
-    if (room == 0)
-        return err_set(err, ERR_NOSPACE, "no space left in %s", rt->data_dir);
-    int rv = check_target(rt, name, replace, err);
-    if (rv == 0 && replace)
-        rv = check_replacement(rt, name, job, room, err);
-    if (rv == 0)
-        rv = storage_identity_set_restoring(rt, name, true, err);
-    if (rv < 0)
-        return rv;
-    if (replace)
-        rv = volume_remove_content(rt, name, err);
-    if (rv == 0)
-        rv = volume_ensure(rt, name, &path, err);
-    if (rv == 0 && (rv = fill(rt, path, &job, room, err)) == 0)
-        return storage_identity_accept(rt, name, err);
-    /* If part of the archive stays, so does the mark that keeps tasks from starting on it. */
-    if (!path || volume_remove_content(rt, name, &later) == 0) {
-        free(steal(&path));
-        volume_ensure(rt, name, &path, &later);
-        storage_identity_set_restoring(rt, name, false, &later);
-    }
     return rv;
 }
 

@@ -65,19 +65,6 @@ int container_copy_in(struct runtime *rt, const char *id, const char *path, int 
 int container_copy_in_for_user(struct runtime *rt, const char *id, const char *path, int fd,
                                image_progress_cb progress, void *arg, struct err *err);
 
-/* Write all of volume @name as container_copy_out does; its content may change meanwhile, unless it
- * is that of a @snapshot (NULL or "": none). With owners, modes, links and extended attributes.
- * ERR_NOTFOUND. */
-int volume_copy_out(struct runtime *rt, const char *name, const char *snapshot, int fd,
-                    int64_t max_bytes, image_progress_cb progress, void *arg, struct err *err);
-
-/* Make volume @name, if it is missing, and unpack the archive into it, durably. ERR_EXISTS when
- * there is something in it, unless @replace: then that goes, once the archive (a regular file in
- * that case) has been read through without an error. ERR_CONFLICT when a container of this machine
- * has it. A failure while unpacking leaves it empty. */
-int volume_copy_in(struct runtime *rt, const char *name, int fd, bool replace,
-                   image_progress_cb progress, void *arg, struct err *err);
-
 /* --- for commit.c ----------------------------------------------------------------------------- */
 
 /* Write the writable layer of @id to @fd as a layer of an image. */

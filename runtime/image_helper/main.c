@@ -26,6 +26,9 @@
  * these wherry-image tar-fill …      the same with owners, and PATH takes what it says of its root
  *     wherry-image tar-check …     whether tar-fill could read the archive
  *     wherry-image tar-layer …     the tree to a layer of an image
+ *     wherry-image tar-items FOLDER MAX-BYTES    a volume's archive to items: tarball_items()
+ *
+ * Only a daemon of 0.10.0 or older that has not been restarted yet asks for tar-fill and tar-check.
  *
  * Inside a build's sandbox, which confines them (step_bundle.h):
  *
@@ -352,6 +355,13 @@ static int run_tarball(char **argv, int64_t max_bytes, struct err *err)
     return rv;
 }
 
+static int run_items(char **argv, int64_t max_bytes, struct err *err)
+{
+    cleanup_close int fd = -1;
+    const struct confine confine = {.folder = argv[2], .max_file_bytes = max_bytes, .keep_fds = 1};
+    return enter(&confine, &fd, err) < 0 ? err->code : tarball_items(err);
+}
+
 static const struct mode {
     const char *name;
     int argc;
@@ -367,7 +377,7 @@ static const struct mode {
     {"tags", 5, run_tags},           {"archs", 5, run_archs},
     {"unfold", 5, run_tokens},       {"fold", 4, run_tokens},
     {"created", 5, run_created},     {"decompress", 4, run_decompress},
-    {"manifests", 5, run_manifests},
+    {"manifests", 5, run_manifests}, {"tar-items", 4, run_items},
 };
 
 enum {

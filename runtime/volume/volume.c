@@ -11,8 +11,10 @@
 #include "runtime/container/volume_fill.h"
 #include "runtime/volume/files_sync.h"
 #include "runtime/volume/identity.h"
+#include "runtime/volume/old_data.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -74,7 +76,7 @@ int volume_limit(struct runtime *rt, const char *name, int64_t bytes, struct err
     return rv < 0 ? err_wrap(err, "volume %.100s", name) : 0;
 }
 
-int volume_remove_content(struct runtime *rt, const char *name, struct err *err)
+static int volume_remove_content(struct runtime *rt, const char *name, struct err *err)
 {
     int rv = check_name(name, err);
     if (rv < 0)
@@ -109,6 +111,7 @@ int volume_remove(struct runtime *rt, const char *name, struct err *err)
         return rv;
     cleanup_free char *note = subpath_mount_note(rt, name);
     unlink(note);
+    old_data_forget(rt, name);
     return storage_identity_forget(rt, name, false, err);
 }
 
@@ -118,4 +121,16 @@ int volume_check_whole(struct runtime *rt, const char *name, struct err *err)
     cleanup_free char *path = volume_folder(rt, name);
     int rv = storage_identity_check(rt, &(struct storage_use){.key = key}, err);
     return rv < 0 ? rv : volume_fill_finish(path, err);
+}
+
+int volume_open(struct runtime *rt, const char *name, struct err *err)
+{
+    cleanup_free char *path = volume_folder(rt, name);
+    if (check_name(name, err) < 0 || volume_check_whole(rt, name, err) < 0)
+        return err->code;
+    const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0 && errno == ENOENT)
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, name,
+                              "volume '%.130s' not found on this node", name);
+    return fd < 0 ? err_errno(err, errno, "open %s", path) : fd;
 }

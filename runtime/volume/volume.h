@@ -55,13 +55,13 @@ int volume_subpath(const char *path, const char *subpath, char **ret_path, struc
  * what is left of it. */
 int volume_remove(struct runtime *rt, const char *name, struct err *err);
 
-/* The same before a restore. The stamp (files_sync.h) stays, or the files of the last deploy would
- * be written over the restored ones. */
-int volume_remove_content(struct runtime *rt, const char *name, struct err *err);
-
 /* Call this before the content of volume @name is copied. It finishes a first fill that a power cut
  * interrupted, and fails if the volume has lost its data (identity.h). */
 int volume_check_whole(struct runtime *rt, const char *name, struct err *err);
+
+/* Open the directory of volume @name after that check, and return the descriptor. Fails with
+ * ERR_NOTFOUND if this node has no such volume. */
+int volume_open(struct runtime *rt, const char *name, struct err *err);
 
 /* True when something is mounted on the folder @path. */
 bool volume_is_mounted(const char *path);

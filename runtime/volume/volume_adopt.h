@@ -8,7 +8,7 @@
 #ifndef WHERRY_RUNTIME_VOLUME_VOLUME_ADOPT_H
 #define WHERRY_RUNTIME_VOLUME_VOLUME_ADOPT_H
 
-#define VOLUME_REPLACED ".replaced-" /* and a number */
+#include "runtime/volume/old_data.h"
 
 struct err;
 struct runtime;

@@ -7,13 +7,12 @@
 #include "base/log.h"
 #include "base/reason.h"
 #include "runtime/common/internal.h"
-#include "runtime/common/quota.h"
 #include "runtime/common/tree_copy.h"
 #include "runtime/container/container.h"
 #include "runtime/container/freeze.h"
-#include "runtime/volume/identity.h"
 #include "runtime/volume/thaw_guard.h"
 #include "runtime/volume/volume.h"
+#include "runtime/volume/volume_replace.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -79,20 +78,18 @@ int volume_snapshot_path(struct runtime *rt, const char *volume, const char *nam
     return 0;
 }
 
-/* A copy of folder @from as @fresh, of the project of @limit (NULL: none), on the disk. */
-static int copy_to(const char *from, const char *fresh, const char *limit, struct err *err)
+/* A copy of folder @from as @fresh. */
+static int copy_to(const char *from, const char *fresh, struct err *err)
 {
     struct err ignored;
     file_remove_tree(fresh, &ignored);
     if (mkdir(fresh, 0700) < 0)
         return err_errno(err, errno, "create %s", fresh);
-    /* A shared project is joined at the next start: now it would count the volume twice. */
-    int rv = limit && disk_quota_of(limit) > 0 ? disk_quota_follow(fresh, limit, err) : 0;
     cleanup_close int in = open(from, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     cleanup_close int out = open(fresh, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    if (rv == 0 && (in < 0 || out < 0))
-        rv = err_errno(err, errno, "open %s", in < 0 ? from : fresh);
-    return rv < 0 ? rv : tree_copy(in, out, err);
+    if (in < 0 || out < 0)
+        return err_errno(err, errno, "open %s", in < 0 ? from : fresh);
+    return tree_copy(in, out, err);
 }
 
 /* --- freezing ------------------------------------------------------------------------------ */
@@ -187,7 +184,7 @@ struct copy_paths {
 static int copy_volume(void *arg, struct err *err)
 {
     const struct copy_paths *paths = arg;
-    return copy_to(paths->from, paths->fresh, NULL, err);
+    return copy_to(paths->from, paths->fresh, err);
 }
 
 /* Copy @v as @fresh, of one moment unless @running. */
@@ -331,42 +328,20 @@ int volume_snapshot_remove(struct runtime *rt, const char *volume, const char *n
 
 /* --- restore ------------------------------------------------------------------------------- */
 
-static int check_unused(struct runtime *rt, const char *volume, struct err *err)
+static int fill_from_snapshot(struct runtime *rt, const void *snapshot, const char *path,
+                              struct err *err)
 {
-    struct volume_state *volumes;
-    size_t n;
-    int rv = volume_list(rt, volume, false, &volumes, &n, err);
-    if (rv < 0)
-        return rv;
-    if (n > 0 && volumes[0].users_n > 0)
-        rv = err_set_reason(
-            err, ERR_CONFLICT, REASON_IN_USE, volume,
-            "volume %.100s is in use by container %.40s; stop its service first with 'wherry stop'",
-            volume, volumes[0].users[0]);
-    volume_list_free(volumes, n);
-    return rv;
+    (void)rt;
+    return tree_copy_path(snapshot, path, NULL, err);
 }
 
 int volume_snapshot_restore(struct runtime *rt, const char *volume, const char *name,
                             struct err *err)
 {
-    cleanup_free char *snapshot = NULL, *path = NULL;
-    struct err ignored;
+    cleanup_free char *snapshot = NULL;
+    cleanup_free char *reason = str_printf("replaced by snapshot %s", name);
     if (volume_snapshot_path(rt, volume, name, &snapshot, err) < 0 ||
-        check_unused(rt, volume, err) < 0 || volume_ensure(rt, volume, &path, err) < 0)
+        volume_check_unmounted(rt, volume, err) < 0)
         return err->code;
-    cleanup_free char *parent = str_printf("%s/volumes", rt->data_dir);
-    cleanup_free char *fresh = str_printf("%s/.restore-%s", parent, volume);
-    int rv = copy_to(snapshot, fresh, path, err);
-    cleanup_close int dir = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (rv == 0 && (dir < 0 || syncfs(dir) < 0))
-        rv = err_errno(err, errno, "write %s to disk", fresh);
-    if (rv == 0 && renameat2(AT_FDCWD, fresh, AT_FDCWD, path, RENAME_EXCHANGE) < 0)
-        rv = err_errno(err, errno, "move %s into place", fresh);
-    if (rv == 0)
-        rv = file_sync_dir(parent, err);
-    if (rv == 0)
-        rv = storage_identity_accept(rt, volume, err);
-    file_remove_tree(fresh, &ignored);
-    return rv < 0 ? err_wrap(err, "restore volume %.100s", volume) : 0;
+    return volume_replace(rt, volume, reason, fill_from_snapshot, snapshot, err);
 }

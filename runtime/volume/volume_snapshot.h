@@ -44,7 +44,8 @@ int volume_snapshot_remove(struct runtime *rt, const char *volume, const char *n
                            struct err *err);
 
 /* Put the content of a snapshot in the place of the volume's, at once and durably; the snapshot
- * stays. The volume is made if it is missing. ERR_CONFLICT when a container has it. */
+ * stays, and so do the old files (old_data.h). The volume is made if it is missing. ERR_CONFLICT
+ * when a container has it. */
 int volume_snapshot_restore(struct runtime *rt, const char *volume, const char *name,
                             struct err *err);
 

@@ -6,24 +6,28 @@
 #include "base/file.h"
 #include "runtime/common/quota.h"
 #include "runtime/common/tree_copy.h"
+#include "runtime/common/tree_size.h"
+#include "runtime/volume/volume_overwrite.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
-#include <mntent.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
-#define TOKEN_FILE   "token"
-#define CLEARED_FILE "cleared" /* an undo has deleted the new contents */
-#define TRASH        "trash"
+#define TOKEN_FILE    "token"
+#define CLEARED_FILE  "cleared" /* an undo has deleted the new contents */
+#define JOURNALS_FILE "journals"
+#define TRASH         "trash"
 
 enum {
     TOKEN_BYTES = 8,
     NAME_SIZE = 64,
-    MOUNT_LINE_SIZE = 16384,
+    JOURNALS_BYTES_MAX = 4096,
 };
 
 struct sides {
@@ -117,6 +121,8 @@ static int transfer(int from, const char *source, int to, const char *name, bool
     cleanup_close int out = in < 0 || mkdirat(to, part, 0700) < 0 ? -1 : open_below(to, part);
     if (out < 0)
         return err_errno(err, errno, "copy the files");
+    fremovexattr(out, "system.posix_acl_access"); /* it has inherited them */
+    fremovexattr(out, "system.posix_acl_default");
     if (tree_copy(in, out, err) < 0) {
         file_remove_at(to, part, NULL);
         return err->code;
@@ -169,24 +175,36 @@ static int open_sides(const struct volume_swap *swap, struct sides *s, struct er
     return s->work < 0 ? err_errno(err, errno, "open %.150s", swap->work) : 0;
 }
 
-/* It would move away with the old files, or be copied. */
-static int check_no_mounts(const struct volume_swap *swap, struct err *err)
+const char *const *volume_swap_journals(const char *path)
 {
-    cleanup_free char *real = realpath(swap->directory, NULL);
-    cleanup_free char *line = mem_alloc(MOUNT_LINE_SIZE, 1);
-    cleanup_free char *inside =
-        str_printf("%s/%s%s", real ? real : swap->directory, swap->entry, *swap->entry ? "/" : "");
-    FILE *mounts = setmntent("/proc/self/mounts", "re");
-    struct mntent m;
-    int rv = 0;
-    while (mounts && rv == 0 && getmntent_r(mounts, &m, line, MOUNT_LINE_SIZE)) {
-        cleanup_free char *point = str_printf("%s/", m.mnt_dir);
-        if (str_starts(point, inside) && (*swap->entry || !str_equal(point, inside)))
-            rv = err_set(err, ERR_BUSY, "%.150s is a mount point: unmount it first", m.mnt_dir);
-    }
-    if (mounts)
-        endmntent(mounts);
-    return rv;
+    static const char *const suffixes[] = {"-wal", "-shm", "-journal", NULL};
+    static const char magic[] = "SQLite format 3";
+    char start[sizeof(magic)] = "";
+    struct stat st;
+    cleanup_close int fd =
+        lstat(path, &st) == 0 && S_ISREG(st.st_mode) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    const bool is_database =
+        fd >= 0 && read(fd, start, sizeof(start)) > 0 && memcmp(start, magic, sizeof(magic)) == 0;
+    return is_database ? suffixes : &suffixes[ARRAY_SIZE(suffixes) - 1];
+}
+
+/* The names are noted, because an undo needs them after the new files have left the work directory.
+ */
+static int move_only(const struct volume_swap *swap, const struct sides *s, int old,
+                     struct err *err)
+{
+    cleanup_free char *fresh = str_printf("%s/" VOLUME_SWAP_NEW "/%s", swap->work, s->only);
+    cleanup_free char *noted = str_printf("%s/" JOURNALS_FILE, swap->work);
+    cleanup_buf struct buf names = BUF_INIT;
+    for (const char *const *suffix = volume_swap_journals(fresh); *suffix; suffix++)
+        buf_printf(&names, "%s%s%c", s->only, *suffix, '\0');
+    if (names.len > 0 && file_write(noted, names.data, names.len, 0600, err) < 0)
+        return err->code;
+    buf_printf(&names, "%s%c", s->only, '\0');
+    for (const char *name = names.data; name < names.data + names.len; name += strlen(name) + 1)
+        if (has(s->dir, name) && renameat(s->dir, name, old, name) < 0)
+            return err_errno(err, errno, "move the old files");
+    return 0;
 }
 
 static int take_out(const struct volume_swap *swap, const struct sides *s, struct err *err)
@@ -196,10 +214,10 @@ static int take_out(const struct volume_swap *swap, const struct sides *s, struc
     if (mkdirat(s->dir, s->old, 0700) < 0 && errno != EEXIST)
         return err_errno(err, errno, "create a directory in the volume");
     cleanup_close int old = open_below(s->dir, s->old);
-    if (old < 0 || (s->only && has(s->dir, s->only) && renameat(s->dir, s->only, old, s->only) < 0))
+    if (old < 0)
         return err_errno(err, errno, "move the old files");
-    if (take_owner(old, s->dir, err) < 0 ||
-        (!s->only && move_entries(s->dir, old, s->old, err) < 0))
+    if (tree_copy_attributes(s->dir, old, err) < 0 ||
+        (s->only ? move_only(swap, s, old, err) : move_entries(s->dir, old, s->old, err)) < 0)
         return err->code;
     /* Renamed files would still count against the volume's size limit. */
     return transfer(s->dir, s->old, s->work, VOLUME_SWAP_OLD, disk_quota_of(swap->directory) > 0,
@@ -212,14 +230,19 @@ static int unpack(const struct sides *s, const char *name, struct err *err)
     if (!has(s->dir, name))
         return 0;
     cleanup_close int from = open_below(s->dir, name);
-    if (from < 0)
+    struct stat st;
+    if (from < 0 || fstat(from, &st) < 0)
         return err_errno(err, errno, "open a directory in the volume");
     if (move_entries(from, s->dir, NULL, err) < 0)
         return err->code;
     /* The emptied directory still has the owner, mode and attributes. */
-    if (!s->only && str_equal(name, s->new) && tree_copy(from, s->dir, err) < 0)
+    const bool is_whole = !s->only && str_equal(name, s->new);
+    if ((is_whole && tree_copy_attributes(from, s->dir, err) < 0) ||
+        file_remove_at(s->dir, name, err) < 0)
         return err->code;
-    return file_remove_at(s->dir, name, err) < 0 ? err->code : sync_dir(s->dir, err);
+    if (is_whole)
+        futimens(s->dir, (const struct timespec[]){st.st_atim, st.st_mtim});
+    return sync_dir(s->dir, err);
 }
 
 static int bring_in(const struct sides *s, const char *name, struct err *err)
@@ -238,13 +261,45 @@ static int bring_in(const struct sides *s, const char *name, struct err *err)
 bool volume_swap_has_begun(const char *work)
 {
     cleanup_free char *path = str_printf("%s/" TOKEN_FILE, work);
-    return file_exists(path);
+    cleanup_free char *old = str_printf("%s/" VOLUME_SWAP_OLD, work);
+    return file_exists(path) || file_exists(old);
+}
+
+static int check_fits(const char *path, int64_t bytes, const char *what, struct err *err)
+{
+    struct statvfs fs;
+    if (statvfs(path, &fs) < 0 || fs.f_blocks == 0 || bytes <= (int64_t)(fs.f_bavail * fs.f_frsize))
+        return 0;
+    return err_set(err, ERR_NOSPACE, "not enough space in %.130s for the %s files", path, what);
+}
+
+int volume_swap_check(const struct volume_swap *swap, struct err *err)
+{
+    cleanup_free char *current = str_printf("%s/%s", swap->directory, swap->entry);
+    cleanup_free char *fresh = str_printf("%s/" VOLUME_SWAP_NEW, swap->work);
+    struct tree_size old = {0}, new = {0};
+    struct stat here, there;
+    const bool has_mounts = volume_overwrite_is_needed(swap);
+    if (volume_overwrite_check(swap, &old.bytes, err) < 0)
+        return err->code;
+    if (stat(swap->directory, &here) < 0 || stat(fresh, &there) < 0 ||
+        (here.st_dev == there.st_dev && !has_mounts && disk_quota_of(swap->directory) == 0))
+        return 0;
+    if (lstat(current, &here) == 0 && S_ISREG(here.st_mode))
+        old.bytes = here.st_blocks * 512;
+    tree_size_add(current, NULL, &old);
+    tree_size_add(fresh, NULL, &new);
+    if (check_fits(swap->work, old.bytes, "old", err) < 0)
+        return err->code;
+    return has_mounts ? 0 : check_fits(swap->directory, new.bytes - old.bytes, "new", err);
 }
 
 int volume_swap_run(const struct volume_swap *swap, struct err *err)
 {
     cleanup_sides struct sides s = {.dir = -1, .work = -1};
-    if (check_no_mounts(swap, err) < 0 || open_sides(swap, &s, err) < 0)
+    if (volume_overwrite_is_needed(swap))
+        return volume_overwrite_run(swap, err);
+    if (open_sides(swap, &s, err) < 0)
         return err->code;
     if (has(s.work, CLEARED_FILE))
         return err_set(err, ERR_CONFLICT, "the restore was undone");
@@ -257,13 +312,17 @@ int volume_swap_run(const struct volume_swap *swap, struct err *err)
     return bring_in(&s, VOLUME_SWAP_NEW, err);
 }
 
-static int delete_new(const struct sides *s, struct err *err)
+static int delete_new(const struct volume_swap *swap, const struct sides *s, struct err *err)
 {
-    const char *names[] = {s->old, s->new, s->only};
+    cleanup_free char *noted = str_printf("%s/" JOURNALS_FILE, swap->work);
+    cleanup_buf struct buf names = BUF_INIT;
     if (!s->only)
         return move_entries(s->dir, -1, NULL, err);
-    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-        if (has(s->dir, names[i]) && file_remove_at(s->dir, names[i], err) < 0)
+    if (file_exists(noted) && file_read(noted, JOURNALS_BYTES_MAX, &names, err) < 0)
+        return err->code;
+    buf_printf(&names, "%s%c%s%c%s%c", s->old, '\0', s->new, '\0', s->only, '\0');
+    for (const char *name = names.data; name < names.data + names.len; name += strlen(name) + 1)
+        if (has(s->dir, name) && file_remove_at(s->dir, name, err) < 0)
             return err->code;
     return remove_part(s->dir, s->new, err) < 0 ? err->code : sync_dir(s->dir, err);
 }
@@ -274,12 +333,14 @@ int volume_swap_undo(const struct volume_swap *swap, struct err *err)
     cleanup_free char *cleared = str_printf("%s/" CLEARED_FILE, swap->work);
     if (!volume_swap_has_begun(swap->work))
         return 0;
+    if (volume_overwrite_is_needed(swap))
+        return volume_overwrite_undo(swap, err);
     if (open_sides(swap, &s, err) < 0)
         return err->code;
     if (!has(s.work, CLEARED_FILE) && !has(s.work, VOLUME_SWAP_OLD))
         return unpack(&s, s.old, err);
     if (!has(s.work, CLEARED_FILE) &&
-        (delete_new(&s, err) < 0 || file_write(cleared, "", 0, 0600, err) < 0))
+        (delete_new(swap, &s, err) < 0 || file_write(cleared, "", 0, 0600, err) < 0))
         return err->code;
     return bring_in(&s, VOLUME_SWAP_OLD, err);
 }
@@ -290,5 +351,5 @@ int volume_swap_clear(const char *directory, const char *relative, struct err *e
     cleanup_close int dir = top < 0 ? -1 : open_below(top, relative);
     if (dir < 0)
         return err_errno(err, errno, "open %.100s in %.100s", relative, directory);
-    return move_entries(dir, -1, NULL, err);
+    return volume_overwrite_clear(dir, err) < 0 ? err->code : sync_dir(dir, err);
 }

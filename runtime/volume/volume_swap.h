@@ -9,6 +9,8 @@
  *     DIRECTORY ──► DIRECTORY/.wherry-restore-TOKEN.old ──► WORK/old
  *     WORK/new  ──► DIRECTORY/.wherry-restore-TOKEN.new ──► DIRECTORY
  *
+ * Disks that are mounted inside stay mounted. Their files are replaced too, by copying.
+ *
  * Nothing else may use the directory from the first call until the last. Links in it are not
  * followed. Blocking; any thread.
  */
@@ -29,6 +31,16 @@ struct volume_swap {
      * have just its last component. */
     const char *entry;
 };
+
+/* Fail if the swap would, for lack of space or because of a mount. This changes nothing. Space is
+ * checked only once WORK/new exists. */
+int volume_swap_check(const struct volume_swap *swap, struct err *err);
+
+/* Return the suffixes of the files that are replaced together with the entry whose new version is
+ * at
+ * @path, followed by NULL. SQLite would replay the journals of the old database onto the new one.
+ */
+const char *const *volume_swap_journals(const char *path);
 
 /* True once volume_swap_run() may have changed something. */
 bool volume_swap_has_begun(const char *work);

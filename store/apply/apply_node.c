@@ -447,6 +447,8 @@ int apply_node_status(struct apply *apply, const struct change_node_status *chan
                        : node.planned_stop    ? EVENT_WARNING
                                               : EVENT_ERROR,
                        "node", node.name, "is %s", node_status_names[node.status]);
+        if (node.status != NODE_UP)
+            offsite_restores_on_node_lost(apply, &node);
     }
     if (node.unreachable != change->unreachable) {
         node.unreachable = change->unreachable;

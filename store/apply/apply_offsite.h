@@ -34,7 +34,23 @@ void offsite_restore_save(struct apply *apply, struct offsite_restore *row);
 int offsite_restore_progress(struct apply *apply, const struct change_offsite_restore *change,
                              struct err *err);
 
-/* Refuse to give @volume another home while it is being restored. */
+/* Keep the last deploy's files from overwriting those of @row, unless that deploy came later. */
+void offsite_restore_keep_files(struct apply *apply, const struct offsite_restore *row);
+
+/* Delete the rows that ended a week ago. */
+void offsite_restores_forget_ended(struct apply *apply);
+
+/* Take the moves of @group to their next phase, if all of them are ready for it. */
+void volume_move_advance(struct apply *apply, int64_t group);
+
+/* Give up the moves of @group. */
+void volume_move_fail(struct apply *apply, int64_t group, const struct err *why);
+
+/* @node is down or is being removed. Give up the moves that need it, and the restores from other
+ * origins than a backup that have not touched their volume yet. */
+void offsite_restores_on_node_lost(struct apply *apply, const struct node *node);
+
+/* Refuse to give @volume another home while it is being restored or moved. */
 int offsite_restore_check_move(struct apply *apply, const char *volume, struct err *err);
 
 /* @volume is being removed, so its restore fails. */

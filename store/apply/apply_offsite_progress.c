@@ -3,6 +3,7 @@
 #include "store/apply/apply_offsite.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "store/apply/apply_replication.h"
 #include "store/offsite_restores.h"
 
@@ -13,11 +14,16 @@ void offsite_restore_save(struct apply *apply, struct offsite_restore *row)
     apply_put(apply, TABLE_OFFSITE_RESTORE, row);
     if (row->kind != OFFSITE_VOLUME)
         return;
-    if (row->phase == RESTORE_DONE)
-        apply_event(apply, "volume", row->destination, "restored from backup %.8s", row->snapshot);
+    cleanup_free char *origin = offsite_restore_origin(row);
+    cleanup_of(node) struct node node = {0};
+    store_get(apply->store, TABLE_NODE, row->node_id, &node);
+    if (row->phase == RESTORE_DONE && row->origin == ORIGIN_MOVE)
+        apply_event(apply, "volume", row->destination, "now on %s", str_or_empty(node.name));
+    else if (row->phase == RESTORE_DONE)
+        apply_event(apply, "volume", row->destination, "restored from %s", origin);
     else if (row->phase == RESTORE_FAILED)
-        apply_event_as(apply, EVENT_ERROR, "volume", row->destination, "was not restored: %.300s",
-                       str_or_empty(row->error));
+        apply_event_as(apply, EVENT_ERROR, "volume", row->destination, "was not %sd: %.300s",
+                       offsite_restore_noun(row), str_or_empty(row->error));
 }
 
 /* --- claims ----------------------------------------------------------------------------------- */
@@ -90,6 +96,8 @@ static int claim(struct apply *apply, struct offsite_restore *row, const struct 
 
 static bool may_follow(const struct offsite_restore *row, const struct offsite_restore *next)
 {
+    if (row->origin == ORIGIN_MOVE) /* its group decides when it goes on */
+        return !next->undoing && (next->phase == row->phase || next->phase == RESTORE_FAILED);
     switch (next->phase) {
     case RESTORE_FETCHING:
     case RESTORE_SWAPPING:
@@ -106,8 +114,7 @@ static bool may_follow(const struct offsite_restore *row, const struct offsite_r
     return false;
 }
 
-/* The restored files are newer than those of the last deploy, unless that came meanwhile. */
-static void keep_restored_files(struct apply *apply, const struct offsite_restore *row)
+void offsite_restore_keep_files(struct apply *apply, const struct offsite_restore *row)
 {
     cleanup_of(volume) struct volume volume = {0};
     if (row->kind != OFFSITE_VOLUME || *str_or_empty(row->entry) ||
@@ -160,6 +167,18 @@ static void replicate_again(struct apply *apply, struct offsite_restore *row)
     apply_event_as(apply, EVENT_WARNING, "volume", row->destination, "%s", why.msg);
 }
 
+static void tell_group(struct apply *apply, const struct offsite_restore *row)
+{
+    struct err why;
+    if (row->phase != RESTORE_FAILED) {
+        volume_move_advance(apply, row->group);
+        return;
+    }
+    err_from_peer(&why, row->code, row->error, row->reason, row->destination);
+    err_wrap(&why, "%s", row->destination);
+    volume_move_fail(apply, row->group, &why);
+}
+
 static int report(struct apply *apply, struct offsite_restore *row,
                   const struct offsite_restore *next, int64_t node_id, struct err *err)
 {
@@ -171,7 +190,7 @@ static int report(struct apply *apply, struct offsite_restore *row,
                        offsite_restore_phase_names[row->phase],
                        offsite_restore_phase_names[next->phase]);
     if (next->phase == RESTORE_LOADING || next->phase == RESTORE_DONE)
-        keep_restored_files(apply, row);
+        offsite_restore_keep_files(apply, row);
     row->fresh |= next->phase == RESTORE_FETCHING && row->phase > RESTORE_FETCHING;
     row->undoing |= next->undoing;
     row->phase = next->phase;
@@ -183,7 +202,10 @@ static int report(struct apply *apply, struct offsite_restore *row,
     set_text(&row->note, next->note);
     set_text(&row->reason, next->reason);
     set_text(&row->error, next->error);
+    row->code = next->code;
     offsite_restore_save(apply, row);
+    if (row->origin == ORIGIN_MOVE)
+        tell_group(apply, row);
     if (row->kind == OFFSITE_VOLUME && row->fresh && row->phase == RESTORE_DONE)
         replicate_again(apply, row);
     if (row->kind == OFFSITE_VOLUME && row->phase == RESTORE_DONE && !*str_or_empty(row->entry) &&

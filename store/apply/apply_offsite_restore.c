@@ -36,19 +36,20 @@ static bool find_active(struct apply *apply, enum offsite_kind kind, const char 
 }
 
 /* Only what a user does ends a restore here. */
-static void set_error(struct offsite_restore *row, const char *error)
+static struct err canceled_by(const char *error)
 {
-    free(row->error);
-    free(row->reason);
-    row->error = str_copy(error);
-    row->reason = str_copy(reason_name(REASON_CANCELED));
+    struct err why;
+    err_set_reason(&why, ERR_CANCELED, REASON_CANCELED, NULL, "%s", error);
+    return why;
 }
 
-static void fail(struct apply *apply, struct offsite_restore *row, const char *error)
+static void fail(struct apply *apply, struct offsite_restore *row, struct err why)
 {
-    set_error(row, error);
+    offsite_restore_set_error(row, &why);
     row->phase = RESTORE_FAILED;
     offsite_restore_save(apply, row);
+    if (row->origin == ORIGIN_MOVE)
+        volume_move_fail(apply, row->group, &why);
 }
 
 /* --- create ----------------------------------------------------------------------------------- */
@@ -60,19 +61,28 @@ static bool is_clean_entry(const char *entry)
     return !strstr(framed, "//") && !strstr(framed, "/./") && !strstr(framed, "/../");
 }
 
+static bool has_valid_source(const struct offsite_restore *given)
+{
+    const char *source = str_or_empty(given->source), *snapshot = str_or_empty(given->snapshot);
+    if (given->origin == ORIGIN_BACKUP)
+        return *source && *snapshot && !snapshot[strspn(snapshot, "0123456789abcdef")];
+    return given->origin != ORIGIN_MOVE && given->kind == OFFSITE_VOLUME && *source &&
+           *source != '.' && !strchr(source, '/') && !*str_or_empty(given->entry);
+}
+
 static int check_given(const struct offsite_restore *given, struct err *err)
 {
     const char *texts[] = {given->destination, given->source,  given->snapshot, given->entry,
                            given->stack,       given->service, given->note};
-    const char *entry = str_or_empty(given->entry), *snapshot = str_or_empty(given->snapshot);
+    const char *entry = str_or_empty(given->entry);
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         if (strlen(str_or_empty(texts[i])) > TEXT_MAX)
             return err_set(err, ERR_TOOBIG, "'%.60s...' is too long", texts[i]);
     if (given->kind != OFFSITE_VOLUME && given->kind != OFFSITE_FILE &&
         given->kind != OFFSITE_IMAGE)
         return err_set(err, ERR_INVALID, "only volumes, files and images can be restored");
-    if (!*str_or_empty(given->destination) || !*str_or_empty(given->source) || !*snapshot ||
-        snapshot[strspn(snapshot, "0123456789abcdef")] || given->phase > RESTORE_FETCHING)
+    if (!*str_or_empty(given->destination) || !has_valid_source(given) ||
+        given->phase > RESTORE_FETCHING)
         return err_set(err, ERR_INVALID, "a restore needs a source, a destination and a snapshot");
     if (*entry && (given->kind != OFFSITE_VOLUME || !is_clean_entry(entry)))
         return err_set(err, ERR_INVALID, "invalid path '%.150s': it must be inside the volume",
@@ -236,12 +246,14 @@ static int replace_old(struct apply *apply, struct offsite_restore *row, struct 
     cleanup_of(node) struct node node = {0};
     if (store_find(apply->store, TABLE_OFFSITE_RESTORE, row->name, &old) < 0)
         return 0;
+    if (old.origin == ORIGIN_MOVE && offsite_restore_check_move(apply, old.destination, err) < 0)
+        return err->code;
     const bool is_stuck = old.failures > 0 || offsite_restore_waits_for_user(apply->store, &old) ||
                           store_get(apply->store, TABLE_NODE, old.node_id, &node) < 0 ||
                           node.status != NODE_UP;
     if (offsite_restore_is_active(&old) && (!is_stuck || *str_or_empty(row->entry)))
         return err_set_reason(err, ERR_EXISTS, REASON_RESTORING, old.destination,
-                              "%.130s is already being restored (see 'wherry backup restores')",
+                              "%.130s is already being restored (see 'wherry status')",
                               old.destination);
     row->fresh |= offsite_restore_data_is_incomplete(&old);
     apply_delete(apply, TABLE_OFFSITE_RESTORE, old.id);
@@ -270,7 +282,9 @@ static int create(struct apply *apply, const struct offsite_restore *given, int6
     row.created_ms = apply->now_ms;
     if (is_loading_image(apply, given))
         return 0;
-    if (check_given(given, err) < 0 || offsite_target_get(apply, given->target, &target, err) < 0 ||
+    if (check_given(given, err) < 0 ||
+        (row.origin == ORIGIN_BACKUP &&
+         offsite_target_get(apply, given->target, &target, err) < 0) ||
         replace_old(apply, &row, err) < 0)
         return err->code;
     if (row.kind == OFFSITE_VOLUME && prepare(apply, &row, node_id, err) < 0)
@@ -280,13 +294,13 @@ static int create(struct apply *apply, const struct offsite_restore *given, int6
     row.id = apply->made = apply_next_id(apply);
     restored_globals_hand_over(apply, &row);
     offsite_restore_save(apply, &row);
+    cleanup_free char *origin = offsite_restore_origin(&row);
     if (row.kind == OFFSITE_VOLUME)
-        apply_event(apply, "volume", row.destination, "is being restored from backup %.8s",
-                    row.snapshot);
+        apply_event(apply, "volume", row.destination, "is being restored from %s", origin);
     return 0;
 }
 
-static void forget_old(struct apply *apply)
+void offsite_restores_forget_ended(struct apply *apply)
 {
     struct offsite_restore *rows;
     size_t n;
@@ -301,7 +315,7 @@ static void forget_old(struct apply *apply)
 static int create_all(struct apply *apply, const struct change_offsite_restore *change,
                       struct err *err)
 {
-    forget_old(apply);
+    offsite_restores_forget_ended(apply);
     for (size_t i = 0; i < change->restores_n; i++)
         if (create(apply, &change->restores[i], change->node_id, err) < 0)
             return err->code;
@@ -356,11 +370,12 @@ static int cancel(struct apply *apply, const struct offsite_restore *given, stru
                               "%.90s has no other data: restore another backup, or add "
                               "--start-empty to let its services start without it",
                               row.destination);
-    if (row.phase <= RESTORE_FETCHING) {
-        fail(apply, &row, "canceled");
+    if (row.phase <= RESTORE_FETCHING || row.origin == ORIGIN_MOVE) {
+        fail(apply, &row, canceled_by("canceled"));
         return 0;
     }
-    set_error(&row, "canceled");
+    const struct err why = canceled_by("canceled");
+    offsite_restore_set_error(&row, &why);
     row.phase = RESTORE_SWAPPING;
     row.undoing = true;
     offsite_restore_save(apply, &row);
@@ -396,16 +411,16 @@ int offsite_restore_check_move(struct apply *apply, const char *volume, struct e
     cleanup_of(offsite_restore) struct offsite_restore row = {0};
     if (!find_active(apply, OFFSITE_VOLUME, volume, &row))
         return 0;
-    return err_set_reason(err, ERR_CONFLICT, REASON_RESTORING, volume,
-                          "volume %.100s is being restored: wait, or run 'wherry backup cancel'",
-                          volume);
+    return err_set_reason(err, ERR_CONFLICT, offsite_restore_reason(&row), volume,
+                          "volume %.80s is being %sd: wait, or run 'wherry volume cancel %.80s'",
+                          volume, offsite_restore_noun(&row), volume);
 }
 
 void offsite_restore_on_volume_removed(struct apply *apply, const char *volume)
 {
     cleanup_of(offsite_restore) struct offsite_restore row = {0};
     if (find_active(apply, OFFSITE_VOLUME, volume, &row))
-        fail(apply, &row, "the volume was removed");
+        fail(apply, &row, canceled_by("the volume was removed"));
 }
 
 /* The volume was to be replaced as a whole, so nothing is gained by waiting for its node. */
@@ -423,19 +438,41 @@ static void start_elsewhere(struct apply *apply, struct offsite_restore *row)
     offsite_restore_save(apply, row);
 }
 
+void offsite_restores_on_node_lost(struct apply *apply, const struct node *node)
+{
+    struct offsite_restore *rows;
+    size_t n;
+    struct err why;
+    err_set_reason(&why, ERR_UNAVAILABLE, REASON_VOLUME_UNAVAILABLE, node->name,
+                   "node %s went down", node->name);
+    store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        cleanup_of(offsite_restore) struct offsite_restore row = {0};
+        /* It may just have failed with its group. */
+        if (rows[i].origin != ORIGIN_BACKUP &&
+            (rows[i].node_id == node->id || rows[i].from_node_id == node->id) &&
+            find_active(apply, OFFSITE_VOLUME, rows[i].destination, &row) &&
+            (row.origin == ORIGIN_MOVE || !offsite_restore_data_is_incomplete(&row)))
+            fail(apply, &row, why);
+    }
+    record_free_list(&offsite_restore_type, rows, n);
+}
+
 void offsite_restores_on_node_removed(struct apply *apply, const struct node *node)
 {
     struct offsite_restore *rows;
     size_t n;
+    offsite_restores_on_node_lost(apply, node);
     store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++) {
         struct offsite_restore *row = &rows[i];
         if (row->node_id != node->id || !offsite_restore_is_active(row))
             continue;
-        if (offsite_restore_data_is_incomplete(row) && !row->undoing && !*str_or_empty(row->entry))
+        if (row->origin == ORIGIN_BACKUP && offsite_restore_data_is_incomplete(row) &&
+            !row->undoing && !*str_or_empty(row->entry))
             start_elsewhere(apply, row);
         else
-            fail(apply, row, "its node was removed");
+            fail(apply, row, canceled_by("its node was removed"));
     }
     record_free_list(&offsite_restore_type, rows, n);
 }

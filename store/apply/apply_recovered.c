@@ -2,6 +2,7 @@
 /* A cluster that lost its quorum goes on from one member. */
 #include "base/reason.h"
 #include "store/apply/apply.h"
+#include "store/apply/apply_offsite.h"
 #include "store/apply/apply_replication.h"
 
 #include <inttypes.h>
@@ -15,6 +16,7 @@ static void cut_off(struct apply *apply, struct node *node)
         node->status_ms = apply->now_ms;
     }
     apply_put(apply, TABLE_NODE, node);
+    offsite_restores_on_node_lost(apply, node);
     apply_event_as(apply, EVENT_WARNING, "node", node->name,
                    "is excluded until it gets a new Raft log");
 }

@@ -2,6 +2,7 @@
 #include "runtime/image_helper/unpack/entry.h"
 
 #include "base/base.h"
+#include "base/tree/tree_item.h"
 #include "runtime/image_helper/common/stream.h"
 #include "runtime/image_helper/common/tree.h"
 
@@ -93,8 +94,8 @@ static int compare_acl(const void *a, const void *b)
 
 /* SCHILY.acl.access and .default of PAX, in the kernel's form (linux/posix_acl_xattr.h: in the
  * order of tags, then ids). Names of users that have no number there stand for nobody here. */
-static int set_acl(struct archive_entry *entry, int fd, int type, const char *name,
-                   const char *path, struct err *err)
+static int encode_acl(struct archive_entry *entry, int type, const char *path, struct buf *out,
+                      struct err *err)
 {
     struct {
         struct posix_acl_xattr_header header;
@@ -118,7 +119,44 @@ static int set_acl(struct archive_entry *entry, int fd, int type, const char *na
                                            .e_id = htole32(numbered ? (uint32_t)id : UINT32_MAX)};
     }
     qsort(acl.entries, n, sizeof(acl.entries[0]), compare_acl);
-    return set_xattr(fd, name, &acl, sizeof(acl.header) + n * sizeof(acl.entries[0]), path, err);
+    buf_append(out, &acl, sizeof(acl.header) + n * sizeof(acl.entries[0]));
+    return 0;
+}
+
+static int set_acl(struct archive_entry *entry, int fd, int type, const char *name,
+                   const char *path, struct err *err)
+{
+    cleanup_buf struct buf acl = BUF_INIT;
+    const int rv = encode_acl(entry, type, path, &acl, err);
+    return acl.len > 0 ? set_xattr(fd, name, acl.data, acl.len, path, err) : rv;
+}
+
+int entry_describe(struct archive_entry *entry, struct buf *attributes, struct tree_item *item,
+                   struct err *err)
+{
+    cleanup_buf struct buf access = BUF_INIT, inherited = BUF_INIT;
+    const char *name;
+    const void *value;
+    size_t size;
+    if (get_owner(entry, item->path, &item->uid, &item->gid, err) < 0 ||
+        encode_acl(entry, ARCHIVE_ENTRY_ACL_TYPE_ACCESS, item->path, &access, err) < 0 ||
+        encode_acl(entry, ARCHIVE_ENTRY_ACL_TYPE_DEFAULT, item->path, &inherited, err) < 0)
+        return err->code;
+    if (access.len > 0)
+        tree_attribute_put(attributes, ACL_ACCESS, access.data, access.len);
+    if (inherited.len > 0)
+        tree_attribute_put(attributes, ACL_DEFAULT, inherited.data, inherited.len);
+    archive_entry_xattr_reset(entry);
+    while (archive_entry_xattr_next(entry, &name, &value, &size) == ARCHIVE_OK)
+        tree_attribute_put(attributes, str_or_empty(name), value, size);
+    item->mode = archive_entry_mode(entry);
+    item->device = archive_entry_rdev(entry);
+    item->accessed = item->modified = entry_time(entry);
+    item->size = archive_entry_size(entry);
+    item->link = archive_entry_symlink(entry);
+    item->data = attributes->data;
+    item->len = attributes->len;
+    return 0;
 }
 
 int entry_set_default_acl(struct archive_entry *entry, int fd, const char *path, struct err *err)

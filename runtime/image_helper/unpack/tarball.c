@@ -2,9 +2,11 @@
 #include "runtime/image_helper/unpack/tarball.h"
 
 #include "base/base.h"
+#include "base/file.h"
 #include "base/open_inside.h"
 #include "base/reason.h"
 #include "base/tar_write.h"
+#include "base/tree/tree_item.h"
 #include "runtime/image_helper/common/report.h"
 #include "runtime/image_helper/common/stream.h"
 #include "runtime/image_helper/common/tree.h"
@@ -28,6 +30,7 @@
 
 enum {
     READ_BYTES = 256 << 10,
+    ITEMS_BYTES = 1 << 20,
     ENTRIES_MAX = 2000000,
 };
 
@@ -237,6 +240,7 @@ struct unpack {
     bool root; /* the folder that is unpacked into takes what the archive says of it */
     int64_t left;
     int64_t entries;
+    struct buf items; /* that are still to be handed over */
 };
 
 static int check_kind(struct archive_entry *entry, const char *path, struct err *err)
@@ -386,6 +390,59 @@ static int read_archive(struct unpack *u, entry_cb on_entry, struct err *err)
 int tarball_check(int64_t max_bytes, struct err *err)
 {
     return read_archive(&(struct unpack){.left = max_bytes}, check_entry, err);
+}
+
+static int hand_over(struct unpack *u, struct err *err)
+{
+    const int rv = fd_write_all(TARBALL_TREE_FD, u->items.data, u->items.len);
+    buf_reset(&u->items);
+    if (rv < 0)
+        return err_errno(err, -rv, "hand over the archive's files");
+    return report_ask("items", "-") ? 0 : err_set(err, ERR_CANCELED, "canceled");
+}
+
+static int add_item(struct unpack *u, const struct tree_item *item, struct err *err)
+{
+    tree_item_encode(item, &u->items);
+    return u->items.len >= ITEMS_BYTES ? hand_over(u, err) : 0;
+}
+
+static int convert_data(struct unpack *u, struct err *err)
+{
+    struct tree_item item = {.kind = TREE_DATA};
+    const void *block;
+    int rv;
+    while ((rv = archive_read_data_block(u->archive, &block, &item.len, &item.offset)) ==
+           ARCHIVE_OK) {
+        item.data = block;
+        if (add_item(u, &item, err) < 0)
+            return err->code;
+    }
+    return rv == ARCHIVE_EOF ? 0 : archive_err(u->archive, "read archive", err);
+}
+
+static int convert_entry(struct unpack *u, struct archive_entry *entry, struct err *err)
+{
+    char path[TREE_PATH_MAX], link[TREE_PATH_MAX];
+    cleanup_buf struct buf attributes = BUF_INIT;
+    const char *first = archive_entry_hardlink(entry);
+    struct tree_item item = {.kind = TREE_CREATE, .path = path};
+    if (take_path(u, entry, path, err) < 0 || entry_describe(entry, &attributes, &item, err) < 0 ||
+        (first && tree_clean(first, link, err) < 0))
+        return err->code;
+    if (first)
+        item = (struct tree_item){.kind = TREE_HARD_LINK, .path = path, .link = link};
+    if (add_item(u, &item, err) < 0)
+        return err->code;
+    return S_ISREG(item.mode) ? convert_data(u, err) : 0;
+}
+
+int tarball_items(struct err *err)
+{
+    struct unpack u = {0};
+    const int rv = read_archive(&u, convert_entry, err) < 0 ? err->code : hand_over(&u, err);
+    buf_release(&u.items);
+    return rv;
 }
 
 int tarball_in(const char *path, bool owners, bool root, int64_t max_bytes, struct err *err)

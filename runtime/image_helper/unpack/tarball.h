@@ -44,6 +44,10 @@ void tarball_set_owner(int64_t uid, int64_t gid);
 /* Read the whole archive, and fail if it is invalid, cut off or too large for tarball_in(). */
 int tarball_check(int64_t max_bytes, struct err *err);
 
+/* Convert the archive to items (base/tree/tree_item.h). Descriptor 3 is a file in place of a tree:
+ * about a MiB at a time is written to it, and then the question "items" is asked. */
+int tarball_items(struct err *err);
+
 /* Unpack the archive into the folder @path, which exists. @owners: keep the archive's, else all is
  * 0:0; @root: the folder itself takes what the archive says of it. What is a folder stays one;
  * devices are refused. */

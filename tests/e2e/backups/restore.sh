@@ -71,6 +71,19 @@ restores_one_path() {
 }
 test_case "--path restores one file and keeps the old one" restores_one_path
 
+restores_database_file() {
+    local sql=(python3 -c 'import os, sqlite3, sys
+db = sqlite3.connect(sys.argv[1], isolation_level=None)
+print([db.execute(query).fetchall() for query in sys.argv[2:]][-1], flush=True)
+os._exit(0)' "$LAB_DATA/2/volumes/lite/app.db")
+    w 1 volume create --node n2 lite &&
+        "${sql[@]}" 'pragma journal_mode=wal' 'create table t as select 7' 'pragma wal_checkpoint(truncate)' &&
+        w 1 backup now -q lite && "${sql[@]}" 'delete from t' &&
+        w 1 volume restore lite --at latest --path app.db && prints 7 "${sql[@]}" 'select * from t' &&
+        [ -s "$(kept_dir lite)/app.db-wal" ]
+}
+test_case "--path sets the newer journal of an SQLite database aside" restores_database_file
+
 downloads() {
     local remote=(in_host 2 "$WHERRY" -H "$PREFIX.1" --token "$(w 1 token create -q laptop)")
     cd "$LAB_RUN" && prints '^sub/' "${remote[@]}" backup files shop_data && "${remote[@]}" backup get shop_data big &&

@@ -63,7 +63,6 @@ w 1 volume backup --snapshot first shop_data "$LAB_RUN/first.tar" >/dev/null
 backed() { [ "$(tar -xOf "$LAB_RUN/first.tar" ./a 2>/dev/null || tar -xOf "$LAB_RUN/first.tar" a)" = "$(cat "$data/1/volumes/.snapshots/shop_data/first/a")" ]; }
 test_case "a backup of one" backed
 
-test_case "not while it is in use" says "is in use by container" w 1 volume snapshot restore shop_data first
 w 1 exec shop.db.1 sh -c 'rm -f /data/blob /data/kept; echo broken >/data/kept2'
 w 1 stop shop >/dev/null
 test_case "restored" wait_for 10 "it is unused" w 1 volume snapshot restore shop_data first

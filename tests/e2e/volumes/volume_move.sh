@@ -50,8 +50,7 @@ test_case "leaves no file" lacks x.tar ls "$dir"
 test_case "a member that is none" says "no such node: n9" w 1 volume backup --node n9 app_data "$dir/x.tar"
 
 # --- restore ---
-test_case "not while a container has it" says "is in use by container.*wherry stop" w 1 volume restore --force --node "$from" app_data "$dir/data.tar"
-test_case "the refusal names the services to stop" says "wherry stop app.keeper app.reader" w 1 volume restore --force app_data "$dir/data.tar"
+test_case "the files of a running service are not replaced without --force" exits 4 w 1 volume restore app_data "$dir/data.tar"
 test_case "into a new volume" w 1 volume restore --node n2 copy "$dir/data.tar"
 restore_says() { grep -E "$1" <(w 1 volume restore "${@:2}" "$dir/data.tar" 2>&1); }
 test_case "a restore under the short name suggests the full one" restore_says "no service uses .did you mean 'app_data'" data

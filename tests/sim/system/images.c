@@ -7,6 +7,8 @@
 
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/tar_write.h"
+#include "base/tree/tree_item.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/image.h"
 #include "runtime/image/image_helper.h"
@@ -127,28 +129,33 @@ int image_architectures(struct runtime *rt, const char *ref, const char *digest,
     return 0;
 }
 
-/* The helper that packs and unpacks volumes. An archive is a marker and the volume's rows. */
+/* The helper that reads a volume's archive. Only the file with the rows matters. */
 int image_helper_run(const struct runtime *rt, const struct image_helper_job *job, struct err *err)
 {
-    static const char marker[] = "archive\n";
-    const size_t marker_len = sizeof(marker) - 1;
-    cleanup_free char *rows = str_printf("/proc/self/fd/%d/rows", job->input_fd);
+    enum {
+        SIZE_AT = 124,
+        TYPE_AT = 156,
+    }; /* in a tar header */
     cleanup_free char *archive = str_printf("/proc/self/fd/%d", job->second_fd);
-    cleanup_buf struct buf content = BUF_INIT;
+    cleanup_buf struct buf tar = BUF_INIT, items = BUF_INIT;
+    enum image_answer answer;
     (void)rt;
     fiber_sleep(world_below(COPY_MAX_MS));
-    if (boundary_may_fail("copy", err) < 0)
-        return err->code;
-    if (str_equal(job->argv[0], "tar-out")) {
-        file_read(rows, ROWS_MAX, &content, NULL);
-        check(dprintf(job->second_fd, "%s%s", marker, str_or_empty(content.data)) > 0);
-        return 0;
-    }
-    if (!str_starts(job->argv[0], "tar-"))
+    if (!str_equal(job->argv[0], "tar-items"))
         return err_set(err, ERR_UNSUPPORTED, "'%s' is not simulated", job->argv[0]);
-    if (file_read(archive, ROWS_MAX, &content, err) < 0)
+    if (boundary_may_fail("copy", err) < 0 || file_read(archive, ROWS_MAX, &tar, err) < 0)
         return err->code;
-    if (str_equal(job->argv[0], "tar-check") || content.len == marker_len)
-        return 0;
-    return file_write_fast(rows, content.data + marker_len, content.len - marker_len, 0644, err);
+    for (size_t at = 0; at + TAR_BLOCK < tar.len; at += TAR_BLOCK) {
+        const char *header = tar.data + at;
+        if (!str_equal(header, "rows") || header[TYPE_AT] != '0')
+            continue;
+        const int64_t size = strtoll(header + SIZE_AT, NULL, 8);
+        tree_item_encode(
+            &(struct tree_item){TREE_CREATE, "rows", .mode = S_IFREG | 0644, .size = size}, &items);
+        tree_item_encode(
+            &(struct tree_item){TREE_DATA, .data = header + TAR_BLOCK, .len = (size_t)size},
+            &items);
+    }
+    check(fd_write_all(job->input_fd, items.data, items.len) == 0);
+    return job->on_line(job->arg, (char *[]){(char[]){"items"}, (char[]){"-"}}, 2, &answer, err);
 }

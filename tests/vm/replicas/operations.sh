@@ -33,7 +33,7 @@ test_case "their copies become current" settles
 test_case "it can write to them" store one
 p=$(primary app_db) s=$((3 - p))
 test_case "a standalone container cannot mount one" says 'only a task' guest "$p" wherry container run -v app_db:/v demo/busybox:1 true
-test_case "a restore into one is refused" says 'two copies' w 3 volume restore --force app_db /dev/null
+test_case "a restore of a bad archive leaves it alone" says 'was not changed' w 3 volume restore --force app_db /dev/null
 
 backs_up() { w 3 volume backup app_logs - | tar -xO --wildcards "*note" | grep -x one; }
 test_case "a backup has its files" backs_up

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * volume_replace - the checks before a volume's files are replaced, and the replacement of a volume
+ * that no task has to be stopped for.
+ *
+ * For the others, the cluster carries out an operation (store/offsite.h). Blocking; any thread.
+ */
+#ifndef WHERRY_RUNTIME_VOLUME_VOLUME_REPLACE_H
+#define WHERRY_RUNTIME_VOLUME_VOLUME_REPLACE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct err;
+struct runtime;
+
+/* Fail with ERR_NOSPACE unless @bytes more fit beside the volumes. */
+int volume_check_room(const struct runtime *rt, int64_t bytes, struct err *err);
+
+/* Fail with ERR_EXISTS if volume @name has files. */
+int volume_check_empty(const struct runtime *rt, const char *name, struct err *err);
+
+/* Fail with ERR_CONFLICT if a container mounts volume @name, even one that does not run. */
+int volume_check_unmounted(struct runtime *rt, const char *name, struct err *err);
+
+/* Fail with ERR_CONFLICT if a running container mounts volume @name, or the @directory that has its
+ * files, which may be NULL. With @allows_tasks, only standalone containers count. */
+int volume_check_idle(struct runtime *rt, const char *name, const char *directory,
+                      bool allows_tasks, struct err *err);
+
+/* Put files into the empty directory @path, durably. */
+typedef int (*volume_fill_cb)(struct runtime *rt, const void *arg, const char *path,
+                              struct err *err);
+
+/* Let @fill prepare new files beside volume @name, and then exchange the two in one step. The old
+ * files are kept (old_data.h) with this @reason. A missing volume is created. */
+int volume_replace(struct runtime *rt, const char *name, const char *reason, volume_fill_cb fill,
+                   const void *arg, struct err *err);
+
+#endif
