@@ -70,6 +70,12 @@ bench-volumes: deps-test
 	$(MAKE) all
 	tests/bench/volumes.sh
 
+.PHONY: bench-move
+bench-move: deps-test
+	$(call install,rsync)
+	$(MAKE) all
+	tests/bench/move.sh
+
 .PHONY: bench-backup
 bench-backup: deps
 	$(call install,restic)

@@ -7,7 +7,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
-#include "base/tar_write.h"
+#include "base/tree/tar_write.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/container/container.h"

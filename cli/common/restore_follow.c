@@ -121,9 +121,9 @@ static void tell(const struct restore_info *r, FILE *out)
         fprintf(out, "The restore of %s is %s, and then continues.\n", title, r->status);
     if (*str_or_empty(r->kept))
         fprintf(out,
-                "The old files of %s are kept in volume %s on %s.\nTo delete them, run 'wherry "
-                "volume prune --node %s'.\n",
-                title, r->kept, str_or_empty(r->node), str_or_empty(r->node));
+                "The old files of %s are kept in volume %s on %s.\nTo bring them back or delete "
+                "them, see 'wherry volume old'.\n",
+                title, r->kept, str_or_empty(r->node));
 }
 
 static int judge(const struct restore_info *r, struct err *err)

@@ -8,6 +8,8 @@
 #include "cli/common/backup_time.h"
 #include "cli/common/cli.h"
 
+#include <stdio.h>
+
 enum {
     RESTORE_CALL_MS = 10 * 60 * 1000, /* for a call that waits for the target */
 };

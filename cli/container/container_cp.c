@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * container cp: files into and out of a container, by Docker's rules. Archives travel in pieces;
- * what is local is packed (base/tar_write.h) and unpacked (cli/container/untar.h) here.
+ * what is local is packed (base/tree/tar_write.h) and unpacked (cli/container/untar.h) here.
  */
 #include "base/base.h"
-#include "base/tar_write.h"
+#include "base/tree/tar_write.h"
 #include "cli/common/cli.h"
 #include "cli/container/container.h"
 #include "cli/container/container_job.h"

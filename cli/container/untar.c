@@ -2,7 +2,7 @@
 #include "cli/container/untar.h"
 
 #include "base/base.h"
-#include "base/tar_write.h"
+#include "base/tree/tar_write.h"
 #include "cli/common/cli.h"
 
 #include <errno.h>

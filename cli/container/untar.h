@@ -2,9 +2,9 @@
 /*
  * untar - unpack what a member sends of a container's files.
  *
- * Reads what base/tar_write.h writes (pax with xattrs and holes), and trusts none of it: the files
- * are a container's. Nothing is made outside the folder, whatever names and links say: ".." is
- * refused, no link is followed on the way to a name.
+ * Reads what base/tree/tar_write.h writes (pax with xattrs and holes), and trusts none of it: the
+ * files are a container's. Nothing is made outside the folder, whatever names and links say: ".."
+ * is refused, no link is followed on the way to a name.
  */
 #ifndef WHERRY_CLI_CONTAINER_UNTAR_H
 #define WHERRY_CLI_CONTAINER_UNTAR_H

@@ -5,7 +5,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/fileset.h"
-#include "base/tar_write.h"
+#include "base/tree/tar_write.h"
 #include "cli/builds/project_build.h"
 #include "cli/common/commands.h"
 #include "cli/common/image_transfer.h"

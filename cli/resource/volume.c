@@ -379,16 +379,17 @@ static const struct command volume_prune = {
     .name = "prune",
     .usage = "[--all] [--dry-run] [--node NAME] [--json] [-q]",
     .summary = "remove unused volumes",
-    .details = "Remove anonymous volumes whose container or service no longer exists, old copies\n"
-               "of those that services use, and the files that a restore has replaced. With\n"
-               "--all, also remove named and per-replica volumes that no container on the node\n"
-               "and no service in the cluster mounts, including those of removed stacks. Use\n"
-               "--dry-run to see what would be removed.",
+    .details = "Remove the anonymous volumes of containers that no longer exist, and those that\n"
+               "tasks left behind when they moved with their data. The newest or only copy of a\n"
+               "service's data stays: see 'wherry volume old'. With --all, remove all volumes\n"
+               "that no container on the node and no service in the cluster mounts, including\n"
+               "those of removed stacks and the files that a restore has replaced. Use --dry-run\n"
+               "to see what would be removed.",
     .examples = "  wherry volume prune --all --dry-run\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct volume_options, ARG_FLAG, all, 'a', "all", NULL,
-                       "also remove named volumes"),
+                       "also remove named volumes and old data"),
             ARG_OPTION(struct volume_options, ARG_FLAG, dry_run, 0, "dry-run", NULL,
                        "only show what would be removed"),
             VOLUME_NODE,
@@ -412,6 +413,7 @@ const struct command command_volume = {
         (const struct command *const[]){
             &volume_ls, &volume_inspect, &volume_create, &volume_rm, &volume_prune,
             &command_volume_backup, &command_volume_restore, &command_volume_move,
-            &command_volume_cancel, &command_volume_promote, &command_volume_snapshot,
-            &command_volume_recover, &command_volume_renew, &command_volume_start_empty, NULL},
+            &command_volume_cancel, &command_volume_old, &command_volume_promote,
+            &command_volume_snapshot, &command_volume_recover, &command_volume_renew,
+            &command_volume_start_empty, NULL},
 };

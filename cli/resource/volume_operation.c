@@ -24,6 +24,13 @@ static int await_restart(struct cli *cli, const struct restore_list_reply *done,
     return done->services_n > 0 ? rollout_wait(cli, &services, err) : 0;
 }
 
+int volume_await_replacement(struct cli *cli, struct restore_list_reply *started, struct err *err)
+{
+    if (restore_await(cli, started, SERVICES_MS, stderr, err) < 0)
+        return err->code;
+    return await_restart(cli, started, SERVICES_MS, err);
+}
+
 bool volume_replace_by_cluster(struct cli *cli, const struct volume_replace_request *request,
                                int *ret_code, struct err *err)
 {
@@ -34,9 +41,7 @@ bool volume_replace_by_cluster(struct cli *cli, const struct volume_replace_requ
                 : rv == ERR_UNAVAILABLE || why.reason == REASON_UNKNOWN_METHOD)
         return false;
     *ret_code = rv < 0 ? err_set_from(err, &why, rv, "%s", why.msg)
-                       : restore_await(cli, &reply, SERVICES_MS, stderr, err);
-    if (*ret_code == 0)
-        *ret_code = await_restart(cli, &reply, SERVICES_MS, err);
+                       : volume_await_replacement(cli, &reply, err);
     return true;
 }
 

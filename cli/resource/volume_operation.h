@@ -14,6 +14,9 @@
 bool volume_replace_by_cluster(struct cli *cli, const struct volume_replace_request *request,
                                int *ret_code, struct err *err);
 
-extern const struct command command_volume_move, command_volume_cancel;
+/* Wait until the restores that have @started are done, and their services run again. */
+int volume_await_replacement(struct cli *cli, struct restore_list_reply *started, struct err *err);
+
+extern const struct command command_volume_old, command_volume_move, command_volume_cancel;
 
 #endif

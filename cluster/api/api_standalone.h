@@ -65,6 +65,7 @@ struct volume_remove_request {
     char *volume;
     bool force;    /* also when services of the cluster have their data in it */
     bool row_only; /* only from the state, for one that has no folder; @node is its home */
+    bool only_old; /* refuse unless it is data that was replaced or left behind */
 } RECORD(volume_remove_request);
 
 struct volume_prune_request {
@@ -127,6 +128,13 @@ struct copies_info {
 #define VOLUME_NODE_GONE   "node gone"   /* its home is no longer in the cluster */
 #define VOLUME_NOT_CREATED "not created" /* no task has mounted it yet */
 
+/* Of data that was replaced or left behind. It is empty for any other volume. */
+struct old_data_info {
+    char *reason; /* for people */
+    char *volume; /* into which it can be restored; "": its service was removed */
+    int64_t since_ms;
+} RECORD(old_data_info);
+
 struct volume_info {
     char *name;
     char *node;
@@ -145,6 +153,7 @@ struct volume_info {
     char *slot; /* whose slot volume it is, "app.db.1"; "": none's */
     char *status;
     struct copies_info copies;
+    struct old_data_info old;
 } RECORD(volume_info);
 
 struct volume_list_reply {

@@ -21,10 +21,11 @@
 #include "node/task/standalone.h"
 #include "runtime/replica/replica_fs.h"
 #include "runtime/volume/identity.h"
+#include "runtime/volume/old_data.h"
 #include "runtime/volume/volume.h"
-#include "runtime/volume/volume_adopt.h"
 #include "runtime/volume/volume_snapshot.h"
 #include "store/level.h"
+#include "store/offsite_restores.h"
 #include "store/options.h"
 #include "store/storage.h"
 
@@ -38,6 +39,7 @@ struct known {
     char *name;
     char *stack; /* "" when it was removed */
     bool home;
+    bool is_left;    /* a directory of its name here is not the one that services use */
     char *folder;    /* a user's, which has its content */
     char *elsewhere; /* the member that is its home, when another is */
     char **services;
@@ -52,11 +54,13 @@ struct work {
     struct runtime *runtime;
     char *node;
     char *name; /* NULL: all */
-    bool all, dry_run, force;
+    bool all, dry_run, force, only_old;
     bool out_of_touch; /* our copy of the state may be old */
     struct known *known;
     size_t known_n;
     struct slot_volumes *slots;
+    struct offsite_restore *operations;
+    size_t operations_n;
     struct change_slot_forget forget; /* the slot volumes that it deleted */
     struct volume_list_reply reply;
     struct err err;
@@ -84,6 +88,7 @@ static void add_services(struct known *k, const struct service *services, size_t
             continue;
         if (!mounts(&services[i].spec, k->name))
             continue;
+        k->is_left &= !mode_is_global(services[i].spec.mode);
         LIST_ADD(k->services) = str_printf("%s.%s", services[i].stack, services[i].name);
     }
 }
@@ -97,12 +102,15 @@ static void read_state(struct work *w, struct daemon *d)
         return;
     store_list(d->store, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);
     store_list(d->store, TABLE_SERVICE, BY_NONE, 0, &services, &services_n);
+    store_list(d->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &w->operations, &w->operations_n);
     w->known = mem_alloc(n, sizeof(*w->known));
     for (size_t i = 0; i < n; i++) {
         struct known *k = &w->known[w->known_n++];
         struct stack stack;
         k->name = str_copy(str_or_empty(volumes[i].name));
         k->home = volumes[i].home_node_id == d->id;
+        k->is_left = !k->home && !volume_is_anywhere(&volumes[i]) &&
+                     (volumes[i].home_node_id != 0 || *str_or_empty(volumes[i].home_name));
         k->identity.key = storage_key_of_volume(&volumes[i]);
         k->identity.marked = storage_is_marked(d->store, d->name, k->identity.key);
         k->folder = k->home ? steal(&volumes[i].folder) : NULL;
@@ -175,6 +183,7 @@ static void work_end(struct work *w)
         record_release(&copies_info_type, &w->known[i].copies);
     }
     slot_volumes_free(w->slots);
+    record_free_list(&offsite_restore_type, w->operations, w->operations_n);
     record_release(&change_slot_forget_type, &w->forget);
     free(w->known);
     free(w->node);
@@ -313,6 +322,27 @@ static void add_lost(const struct work *w, struct volume_state **volumes, size_t
     }
 }
 
+/* Data that was replaced or left behind (runtime/volume/old_data.h). */
+static bool is_old(const struct work *w, const struct volume_state *v)
+{
+    const struct known *k = find_known(w, v->name);
+    if (k)
+        return k->is_left && v->users_n == 0 && !volume_is_mounted(v->path);
+    return old_data_stem(v->name) > 0 || (slot_volume_is_name(v->name) && v->users_n == 0 &&
+                                          !slot_volumes_needed(w->slots, v->name));
+}
+
+static void describe_old(const struct work *w, struct volume_info *out)
+{
+    cleanup_of(old_note) struct old_note note;
+    const bool is_slot = slot_volume_is_name(out->name) && old_data_stem(out->name) == 0;
+    const char *why = is_slot ? slot_volumes_why_unique(w->slots, out->name) : NULL;
+    old_data_read(w->runtime, out->name, &note);
+    out->old = (struct old_data_info){.reason = str_copy(why ?: note.reason),
+                                      .volume = is_slot && !out->slot ? NULL : steal(&note.volume),
+                                      .since_ms = note.since_ms};
+}
+
 static void describe(struct work *w, struct volume_state *v, struct volume_info *out)
 {
     const struct known *k = find_known(w, v->name);
@@ -337,6 +367,8 @@ static void describe(struct work *w, struct volume_state *v, struct volume_info 
     for (size_t i = 0; k && i < k->services_n; i++)
         out->services[out->services_n++] = str_copy(k->services[i]);
     slot_volumes_describe(w->slots, out);
+    if (is_old(w, v))
+        describe_old(w, out);
 }
 
 static void work_list(struct work *w)
@@ -466,6 +498,18 @@ static int check_unused(const struct volume_state *v, struct err *err)
                           task ? "remove its service" : "run 'wherry container rm' on it");
 }
 
+/* It is being read, or is about to become a volume's home. */
+static bool is_in_operation(const struct work *w, const char *name)
+{
+    for (size_t i = 0; i < w->operations_n; i++) {
+        const struct offsite_restore *row = &w->operations[i];
+        if (offsite_restore_is_active(row) && str_equal(row->source, name) &&
+            (row->origin == ORIGIN_MOVE || row->origin == ORIGIN_OLD_DATA))
+            return true;
+    }
+    return false;
+}
+
 /* May the data go that the cluster's services have here? */
 static int check_state(const struct work *w, const char *name, struct err *err)
 {
@@ -475,6 +519,9 @@ static int check_state(const struct work *w, const char *name, struct err *err)
             err, ERR_CONFLICT,
             "volume %.130s contains the current data of a service: use --force to remove it anyway",
             name);
+    if (is_in_operation(w, name))
+        return err_set_reason(err, ERR_CONFLICT, REASON_IN_USE, name,
+                              "a move or restore needs volume %.130s: see 'wherry status'", name);
     if (!k || w->force)
         return 0;
     if (k->home && k->services_n > 0)
@@ -534,6 +581,8 @@ static void work_remove(struct work *w)
     add_lost(w, &volumes, &n);
     if (n == 0)
         set_missing(w);
+    else if (w->only_old && !is_old(w, &volumes[0]))
+        err_set(&w->err, ERR_CONFLICT, "volume %.130s is in use again", w->name);
     else if (check_unused(&volumes[0], &w->err) == 0 && check_state(w, w->name, &w->err) == 0 &&
              check_snapshots(w, w->name, &w->err) == 0)
         remove_volume(w, w->name);
@@ -557,7 +606,7 @@ void api_volume_remove(struct api_call *c, const void *request)
         api_fail_with(c, ERR_INVALID, "no volume specified");
         return;
     }
-    if (api_remove_replicated(c, r))
+    if (!r->only_old && api_remove_replicated(c, r))
         return;
     if (r->row_only && c->daemon->waiters) {
         cleanup_of(node) struct node home = {0};
@@ -571,31 +620,33 @@ void api_volume_remove(struct api_call *c, const void *request)
     if (!w)
         return;
     w->force = r->force;
+    w->only_old = r->only_old;
     w->then = is_in_touch(c->daemon) ? CHANGE_VOLUME_REMOVE : 0;
     go(w);
 }
 
 /* --- prune ------------------------------------------------------------------------------------ */
 
-/* It has the files that a restore replaced. */
-static bool is_replaced(const char *name)
+/* True if a later copy of this slot volume is known to be there. */
+static bool is_superseded(const struct work *w, const char *name)
 {
-    const char *suffix = strrchr(name, '.');
-    return suffix && str_starts(suffix, VOLUME_REPLACED) && ends_in_number(name);
+    cleanup_of(old_note) struct old_note note;
+    old_data_read(w->runtime, name, &note);
+    return note.was_copied && !slot_volumes_why_unique(w->slots, name);
 }
 
 static bool may_prune(const struct work *w, const struct volume_state *v)
 {
     const struct known *k = find_known(w, v->name);
     struct err ignored;
-    if (v->users_n > 0 || (k && k->copies.state) || check_snapshots(w, v->name, &ignored) < 0)
+    if (v->users_n > 0 || (k && k->copies.state) || is_in_operation(w, v->name) ||
+        check_snapshots(w, v->name, &ignored) < 0)
         return false;
     if (slot_volume_is_name(v->name))
         return !slot_volumes_needed(w->slots, v->name) &&
                !slot_volumes_await_recovery(w->slots, v->name) &&
-               (w->all || !slot_volumes_is_per_replica(w->slots, v->name));
-    return is_anonymous(v->name) || (!k && is_replaced(v->name)) ||
-           (w->all && (!k || k->services_n == 0));
+               (w->all || is_superseded(w, v->name));
+    return (is_anonymous(v->name) && !k && !is_old(w, v)) || (w->all && (!k || k->services_n == 0));
 }
 
 static void work_prune(struct work *w)

@@ -266,6 +266,35 @@ static bool is_used_there(struct store *store, const struct offsite_restore *row
     return place.node_id == row->from_node_id && str_equal(place.storage, volume);
 }
 
+/* Old data stays where it is if its volume has no home any more. Each node has its own volumes of a
+ * global service. */
+static int place_old_data(struct store *store, const struct node *node,
+                          struct change_offsite_restore *change, struct err *err)
+{
+    struct offsite_restore *row = change->restores;
+    cleanup_of(slot_data) struct slot_data slot = {0};
+    cleanup_of(volume) struct volume volume = {0};
+    cleanup_of(node) struct node home = {0};
+    if (offsite_restore_node_name(row))
+        return 0;
+    if (offsite_item_is_slot(row->destination)) {
+        if (offsite_restore_find_slot(store, row->destination, &slot) == 0 && slot.slot == 0) {
+            cleanup_free char *name = row->destination;
+            row->destination = str_printf("%s@%s", name, node->name);
+        }
+        return 0;
+    }
+    store_find(store, TABLE_VOLUME, row->destination, &volume);
+    if (store_get(store, TABLE_NODE, volume.home_node_id, &home) < 0)
+        change->node_id = node->id;
+    else if (home.status != NODE_UP)
+        return err_set_reason(err, ERR_CONFLICT, REASON_VOLUME_UNAVAILABLE, volume.name,
+                              "volume %.60s is on %.40s, which is down; if that node is lost, run "
+                              "'wherry node rm %.40s' first",
+                              volume.name, home.name, home.name);
+    return 0;
+}
+
 void api_volume_replace(struct api_call *c, const void *request)
 {
     const struct volume_replace_request *r = request;
@@ -289,9 +318,11 @@ void api_volume_replace(struct api_call *c, const void *request)
         return;
     struct beginning *b = mem_alloc(1, sizeof(*b));
     b->call = c;
-    if (row.origin != ORIGIN_OLD_DATA && !is_used_there(d->store, &row, r->volume))
-        answer_beginning(b);
+    struct change_offsite_restore change = {
+        .operation = RESTORE_OP_CREATE, .restores = &row, .restores_n = 1};
+    if (row.origin == ORIGIN_OLD_DATA ? place_old_data(d->store, &node, &change, &b->err) == 0
+                                      : is_used_there(d->store, &row, r->volume))
+        propose_operation(b, CHANGE_OFFSITE_RESTORE, &change);
     else
-        propose_operation(b, CHANGE_OFFSITE_RESTORE,
-                          &(struct change_offsite_restore){.restores = &row, .restores_n = 1});
+        answer_beginning(b);
 }

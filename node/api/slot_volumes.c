@@ -5,7 +5,6 @@
 #include "cluster/api/api.h"
 #include "node/common/daemon.h"
 #include "node/member/heartbeat.h"
-#include "store/per_replica.h"
 #include "store/store.h"
 
 struct slot_volumes {
@@ -17,6 +16,8 @@ struct slot_volumes {
     size_t services_n;
     struct task *tasks; /* of this node */
     size_t tasks_n;
+    struct node *nodes;
+    size_t nodes_n;
 };
 
 static void add_service(void *arg, const void *row)
@@ -36,6 +37,7 @@ struct slot_volumes *slot_volumes_read(struct daemon *d)
     if (d->store) {
         store_list(d->store, TABLE_SLOT_DATA, BY_NONE, 0, &volumes->rows, &volumes->rows_n);
         store_list(d->store, TABLE_TASK, BY_NODE_ID, d->id, &volumes->tasks, &volumes->tasks_n);
+        store_list(d->store, TABLE_NODE, BY_NONE, 0, &volumes->nodes, &volumes->nodes_n);
         store_each(d->store, TABLE_SERVICE, add_service, volumes);
     }
     return volumes;
@@ -48,6 +50,7 @@ void slot_volumes_free(struct slot_volumes *volumes)
     record_free_list(&slot_data_type, volumes->rows, volumes->rows_n);
     record_free_list(&pair_type, volumes->services, volumes->services_n);
     record_free_list(&task_type, volumes->tasks, volumes->tasks_n);
+    record_free_list(&node_type, volumes->nodes, volumes->nodes_n);
     free(volumes->node);
     free(volumes);
 }
@@ -135,13 +138,32 @@ bool slot_volumes_await_recovery(const struct slot_volumes *volumes, const char 
     return false;
 }
 
-bool slot_volumes_is_per_replica(const struct slot_volumes *volumes, const char *name)
+static bool is_on_node_that_is_up(const struct slot_volumes *volumes, const struct slot_copy *copy)
 {
+    for (size_t i = 0; i < volumes->nodes_n; i++)
+        if (str_equal(volumes->nodes[i].name, copy->node))
+            return volumes->nodes[i].status == NODE_UP &&
+                   volumes->nodes[i].joined_ms == copy->node_joined_ms;
+    return false;
+}
+
+const char *slot_volumes_why_unique(const struct slot_volumes *volumes, const char *name)
+{
+    int64_t slot = 0;
+    bool current;
+    const struct pair *service = find_service(volumes, name, &slot, &current);
+    if (!service)
+        return "its service was removed";
+    cleanup_free char *row = slot_data_name(service->key, service->value, slot, volumes->node);
     for (size_t i = 0; i < volumes->rows_n; i++) {
         const struct slot_data *data = &volumes->rows[i];
-        const char *target = slot_copy_target(data, &data->current, name);
-        if (target && per_replica_is_target(target) && str_equal(data->current.node, volumes->node))
-            return true;
+        if (!str_equal(data->name, row) || data->unused)
+            continue;
+        if (slot_copy_target(data, &data->previous, name))
+            return "its task went on without it";
+        return data->lost_ms == 0 && is_on_node_that_is_up(volumes, &data->current)
+                   ? NULL
+                   : "the newer copy is not available";
     }
-    return false;
+    return "its service no longer mounts it";
 }

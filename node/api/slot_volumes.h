@@ -29,7 +29,8 @@ bool slot_volumes_needed(const struct slot_volumes *volumes, const char *name);
 /* True when @name is old data that status offers to recover. */
 bool slot_volumes_await_recovery(const struct slot_volumes *volumes, const char *name);
 
-/* True when @name is the current copy of a per-replica volume, also of a service that is gone. */
-bool slot_volumes_is_per_replica(const struct slot_volumes *volumes, const char *name);
+/* Return why the slot volume @name, which no service needs, may have data that is nowhere else.
+ * Returns NULL if its task has gone on with a copy of it, on a node that is up. */
+const char *slot_volumes_why_unique(const struct slot_volumes *volumes, const char *name);
 
 #endif

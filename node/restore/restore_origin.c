@@ -6,7 +6,7 @@
 #include "node/transfer/transfer.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/tree_copy.h"
-#include "runtime/volume/volume.h"
+#include "runtime/replica/old_copy.h"
 #include "runtime/volume/volume_archive.h"
 #include "runtime/volume/volume_replace.h"
 #include "runtime/volume/volume_snapshot.h"
@@ -88,10 +88,11 @@ static int fetch_old_data(struct restore_work *work, const char *path, struct er
     if (row->from_node_id != row->node_id) {
         if (open_transfer(work, path, err) < 0)
             return err->code;
+        transfer_expect_old_data(*work->transfer);
         return transfer_finish(*work->transfer, 0, &(struct transfer_watch){on_percent, work}, err);
     }
-    cleanup_free char *from = volume_folder(work->rt, row->source);
-    cleanup_close int fd = volume_open(work->rt, row->source, err);
+    cleanup_close int fd = old_copy_open(work->rt, row->source, err);
+    cleanup_free char *from = str_printf("/proc/self/fd/%d", fd);
     if (fd < 0 || volume_check_idle(work->rt, row->source, NULL, false, err) < 0)
         return err->code;
     return tree_copy_path(from, path, &(struct tree_guard){ask_copy, work}, err);

@@ -93,7 +93,7 @@ static int finish(struct restore_work *work, struct err *err)
     cleanup_free char *origin = offsite_restore_origin(row);
     cleanup_free char *reason = str_printf("replaced by %s", origin);
     if (file_exists(old) && files_count(old, 1) > 0 &&
-        old_data_note(work->rt, name, row->storage, reason, err) < 0)
+        old_data_note(work->rt, name, row->destination, reason, err) < 0)
         return err->code;
     if (mark(work, FINISHED, "", err) < 0 || keep_old(work->rt, name, err) < 0)
         return err->code;

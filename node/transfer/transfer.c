@@ -155,6 +155,11 @@ int transfer_new(struct runtime *rt, struct exchanges *exchanges, int64_t node_i
     return 0;
 }
 
+void transfer_expect_old_data(struct transfer *t)
+{
+    t->request.is_old_data = true;
+}
+
 void transfer_free(struct transfer *t, bool tells_source)
 {
     if (!t)

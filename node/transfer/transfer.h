@@ -35,6 +35,9 @@ struct transfer_watch {
 int transfer_new(struct runtime *rt, struct exchanges *exchanges, int64_t node_id,
                  const char *volume, const char *path, struct transfer **ret, struct err *err);
 
+/* Say that the volume is old data, which may be the image of a replicated volume. */
+void transfer_expect_old_data(struct transfer *transfer);
+
 /* Copy while tasks write, until another pass would not leave much less for the last one. Fails at
  * once if there is no room, the volume has lost its data, or a standalone container uses it. After
  * any failure, the transfer can only be freed. */

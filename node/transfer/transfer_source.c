@@ -8,7 +8,9 @@
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "runtime/common/tree_size.h"
+#include "runtime/replica/old_copy.h"
 #include "runtime/volume/identity.h"
+#include "runtime/volume/old_data.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volume_replace.h"
 #include "store/storage_mark.h"
@@ -42,7 +44,8 @@ struct volume_source {
     /* The job's, while it is reading. */
     struct storage_use volume;
     struct transfer_request request;
-    int fd;
+    char *reason; /* for which the volume will be old data here */
+    int fd, files_fd;
     struct tree_reader *reader;
     int64_t pass, total_bytes;
     bool is_in_pass, is_last;
@@ -80,15 +83,28 @@ static int begin_pass(struct volume_source *s)
     if (check_source(s) < 0)
         return s->err.code;
     if (!s->reader) {
-        cleanup_free char *path = volume_folder(s->daemon->runtime, s->volume.key);
+        s->files_fd = (s->request.is_old_data ? old_copy_open : volume_open)(
+            s->daemon->runtime, s->volume.key, &s->err);
+        if (s->files_fd < 0)
+            return s->err.code;
+        cleanup_free char *path = str_printf("/proc/self/fd/%d/.", s->files_fd);
         struct tree_size size = {0};
         tree_size_add(path, &s->daemon->giving_up, &size);
         s->total_bytes = size.bytes;
-        s->reader = tree_reader_new(s->fd);
+        s->reader = tree_reader_new(s->files_fd);
     }
     tree_reader_begin(s->reader, s->is_last);
     s->is_in_pass = true;
     return 0;
+}
+
+/* The note only explains, so a full disk must not keep the volume from leaving. */
+static int end_last_pass(struct volume_source *s)
+{
+    if (!s->request.is_old_data)
+        old_data_note(s->daemon->runtime, s->volume.key, s->volume.key, s->reason,
+                      &(struct err){0});
+    return check_source(s);
 }
 
 static void work_piece(void *arg)
@@ -106,7 +122,7 @@ static void work_piece(void *arg)
         s->is_in_pass = item.kind != TREE_END;
         if (s->is_in_pass)
             tree_item_encode(&item, &s->items);
-        else if (s->is_last && check_source(s) < 0)
+        else if (s->is_last && end_last_pass(s) < 0)
             return;
     }
     const struct transfer_piece piece = {.items = {(unsigned char *)s->items.data, s->items.len},
@@ -201,6 +217,8 @@ static void release_source(void *self)
         buf_release(&s->places[i].body);
     tree_reader_free(s->reader);
     cleanup_close_fn(&s->fd);
+    cleanup_close_fn(&s->files_fd);
+    free(s->reason);
     buf_release(&s->items);
     buf_release(&s->body);
     free(s->volume.key);
@@ -219,8 +237,15 @@ static struct volume_source *get_source(struct daemon *d, int64_t from,
     if (s || r->closes || r->piece != 0 || n >= SOURCES_MAX || d->stopping || !d->runtime)
         return s;
     s = mem_alloc(1, sizeof(*s));
-    *s = (struct volume_source){
-        .next = volume_sources, .daemon = d, .node_id = from, .id = r->id, .fd = -1};
+    *s = (struct volume_source){.next = volume_sources,
+                                .daemon = d,
+                                .node_id = from,
+                                .id = r->id,
+                                .fd = -1,
+                                .files_fd = -1};
+    cleanup_of(node) struct node to = {0};
+    store_get(d->store, TABLE_NODE, from, &to);
+    s->reason = str_printf("copied to %s", str_or_empty(to.name));
     s->volume.key = str_copy(str_or_empty(r->volume));
     s->volume.marked = storage_is_marked(d->store, d->name, s->volume.key);
     s->controller = controller_new(d, &ops, s);

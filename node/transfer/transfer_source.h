@@ -24,6 +24,7 @@ struct transfer_request {
     int64_t pass;  /* counted from 1 */
     bool is_last;  /* pass */
     int64_t operation_id;
+    bool is_old_data;
     bool closes; /* the transfer is over */
 } RECORD(transfer_request);
 

@@ -6,7 +6,12 @@
 #include "base/file.h"
 #include "runtime/volume/volume.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
+
+enum {
+    NOTE_BYTES_MAX = 4096,
+};
 
 static char *note_path(const struct runtime *rt, const char *name)
 {
@@ -27,8 +32,10 @@ char *old_data_name(const struct runtime *rt, const char *volume)
 int old_data_note(const struct runtime *rt, const char *name, const char *volume,
                   const char *reason, struct err *err)
 {
-    cleanup_of(old_note) struct old_note note = {
-        .volume = str_copy(volume), .reason = str_copy(reason), .since_ms = clock_wall_ms()};
+    cleanup_of(old_note) struct old_note note = {.volume = str_copy(volume),
+                                                 .reason = str_copy(reason),
+                                                 .since_ms = clock_wall_ms(),
+                                                 .was_copied = str_equal(name, volume)};
     cleanup_buf struct buf bytes = BUF_INIT;
     cleanup_free char *directory = note_path(rt, "");
     cleanup_free char *path = note_path(rt, name);
@@ -36,6 +43,34 @@ int old_data_note(const struct runtime *rt, const char *name, const char *volume
     if (file_mkdirs(directory, 0700, err) < 0)
         return err->code;
     return file_write(path, bytes.data, bytes.len, 0600, err);
+}
+
+size_t old_data_stem(const char *name)
+{
+    const char *suffix = str_or_empty(strrchr(name, '.'));
+    const char *number = str_starts(suffix, VOLUME_REPLACED) ? suffix + strlen(VOLUME_REPLACED)
+                         : str_starts(suffix, VOLUME_OLD)    ? suffix + strlen(VOLUME_OLD)
+                                                             : "";
+    return *number && !number[strspn(number, "0123456789")] ? (size_t)(suffix - name) : 0;
+}
+
+void old_data_read(const struct runtime *rt, const char *name, struct old_note *ret)
+{
+    cleanup_free char *path = note_path(rt, name);
+    cleanup_free char *directory = volume_folder(rt, name);
+    cleanup_buf struct buf bytes = BUF_INIT;
+    const size_t stem = old_data_stem(name);
+    struct err ignored;
+    struct stat st;
+    if (file_read(path, NOTE_BYTES_MAX, &bytes, &ignored) == 0 &&
+        record_decode(&old_note_type, bytes.data, bytes.len, false, ret, &ignored) == 0)
+        return;
+    const char *reason = stem == 0                             ? "its services use another copy"
+                         : str_starts(name + stem, VOLUME_OLD) ? "set aside by replication"
+                                                               : "replaced by a restore";
+    *ret = (struct old_note){.volume = str_printf("%.*s", (int)(stem ?: strlen(name)), name),
+                             .reason = str_copy(reason),
+                             .since_ms = stat(directory, &st) == 0 ? st.st_ctime * 1000 : 0};
 }
 
 void old_data_forget(const struct runtime *rt, const char *name)

@@ -12,6 +12,7 @@
 #include "base/record/record.h"
 
 #define VOLUME_REPLACED ".replaced-" /* and a number */
+#define VOLUME_OLD      ".old-"      /* likewise, of a volume with two copies */
 
 struct runtime;
 
@@ -19,14 +20,23 @@ struct old_note {
     char *volume; /* whose data it was */
     char *reason; /* for people: "replaced by backup 1f2e3d4c" */
     int64_t since_ms;
+    bool was_copied; /* to another node, and not replaced */
 } RECORD(old_note);
 
 /* Return an unused name for old data of @volume, which the caller frees. */
 char *old_data_name(const struct runtime *rt, const char *volume);
 
-/* Note durably that the volume @name is about to get the data of @volume, for this @reason. */
+/* Note durably that the volume @name is about to get the data of @volume, for this @reason. If the
+ * two names are equal, it has been copied to another node. */
 int old_data_note(const struct runtime *rt, const char *name, const char *volume,
                   const char *reason, struct err *err);
+
+/* If @name has one of the forms in which any release keeps old data, return the length of the name
+ * that it was made from. Otherwise return 0. Pure. */
+size_t old_data_stem(const char *name);
+
+/* Fill @ret for the volume @name. Without a note, it says what the name and the directory tell. */
+void old_data_read(const struct runtime *rt, const char *name, struct old_note *ret);
 
 /* Delete the note of the volume @name, if it has one. */
 void old_data_forget(const struct runtime *rt, const char *name);

@@ -5,7 +5,7 @@
 #include "base/file.h"
 #include "base/open_inside.h"
 #include "base/reason.h"
-#include "base/tar_write.h"
+#include "base/tree/tar_write.h"
 #include "base/tree/tree_item.h"
 #include "runtime/image_helper/common/report.h"
 #include "runtime/image_helper/common/stream.h"
@@ -36,7 +36,7 @@ enum {
 
 /* --- the tree --------------------------------------------------------------------------------- */
 
-/* Of the container's user namespace, which has as many as base/tar_write.h says; 0: none. */
+/* Of the container's user namespace, which has as many as base/tree/tar_write.h says; 0: none. */
 static uint32_t first_id;
 
 /* Files are made as the namespace's user 0 from here on, with the capabilities kept: those of

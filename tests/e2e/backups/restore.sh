@@ -59,7 +59,7 @@ test_case "a volume is restored under a running service, which starts again" res
 keeps_old_files() {
     local kept
     kept=$(kept_dir shop_data) && grep -x two "$kept/a" && grep -x new "$kept/c" &&
-        prints "${kept##*/}" w 1 volume ls && w 1 volume prune --node n2 && [ ! -e "$kept" ] &&
+        prints "${kept##*/}" w 1 volume ls && w 1 volume prune --node n2 && w 1 volume old rm "${kept##*/}" && [ ! -e "$kept" ] &&
         wait_for 10 "the work directory to go" has_no_work_directory
 }
 test_case "the replaced files are kept in a volume until they are pruned" keeps_old_files

@@ -61,6 +61,23 @@ unpacks() {
 }
 test_case "so is an archive" unpacks
 
+old() { w 1 volume old ls --json | jq -er --arg why "$1" '.[] | select(.old.reason == $why and (.anonymous | not)) | .name'; }
+brings_back() {
+    w 1 volume prune --node n2 && w 1 volume old restore "$(old 'replaced by snapshot before')" && w 1 exec app.named grep snapshot /data/newer &&
+        w 1 volume old restore "$(old 'copied to n2')" && is_same "$second/app_data"
+}
+test_case "old data outlasts a prune, and comes back from the same node and from another" brings_back
+
+old_image() {
+    local copy=$first/app_data.old-7
+    mkdir "$copy" "$LAB_RUN/image" && truncate -s 300M "$copy/image" && mkfs.xfs -q "$copy/image" && mount -o loop "$copy/image" "$LAB_RUN/image" &&
+        echo replicated >"$LAB_RUN/image/file" && umount "$LAB_RUN/image" && w 1 volume create --node n2 remote &&
+        w 1 volume old restore app_data.old-7 remote && w 1 volume old restore app_data.old-7 local &&
+        grep replicated "$second/remote/file" && grep replicated "$first/local/file" && w 1 volume old rm app_data.old-7 && [ ! -e "$copy" ]
+}
+test_case "the files in an old copy of a replicated volume come back too" old_image
+test_case "a volume in use is not deleted as old data" exits 3 w 1 volume old rm --node n2 app_data
+
 # The daemon may have a mount namespace of its own.
 as_daemon() { nsenter -t "$(daemon_pid 2)" -m "$@"; }
 inner_disk() {

@@ -91,7 +91,8 @@ cli node activate "n$drained" >/dev/null
 cli rm cache >/dev/null
 docker_api /volumes/prune -X POST >/dev/null
 test_case "Docker's API shows a removed service's volume as dangling, and spares it" prints "^_cache.kv.1" docker_volumes '{"dangling":["true"]}'
-test_case "prune removes the volumes of a removed service" prints "^_cache.kv.1" cli volume prune --node "n$drained" -q
+test_case "a plain prune keeps the volumes of a removed service" lacks "^_cache.kv.1" cli volume prune --node "n$drained" -q
+test_case "prune --all removes them" prints "^_cache.kv.1" cli volume prune --all --node "n$drained" -q
 
 # --- a lost node ---
 wait_for 30 "the task" has $db two

@@ -85,7 +85,7 @@ const struct action commands[] = {
     ROW(VOLUME_CARE, CHANGE | GIVES_UP, "volume renew <service>", .needs = ANONYMOUS),
     ROW(VOLUME_CARE, CHANGES | GIVES_UP, "volume start-empty <volume>", .needs = NAMED),
     ROW(VOLUME_CARE, GIVES_UP, "volume rm <volume>", .needs = NAMED),
-    ROW(VOLUME_CARE, DELETES, "volume prune --node <node>"),
+    ROW(VOLUME_CARE, 0, "volume prune --node <node>"),
     ROW(VOLUME_CARE, DELETES, "volume prune --all --node <node>"),
     ROW(VOLUME_CARE, 0, "volume create --node <node> spare<n>"),
     ROW(VOLUME_CARE, 0, "volume snapshot create --running <volume> first", .needs = NAMED),

@@ -7,7 +7,7 @@
 
 #include "base/digest.h"
 #include "base/file.h"
-#include "base/tar_write.h"
+#include "base/tree/tar_write.h"
 #include "base/tree/tree_item.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/image.h"

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Archives there and back (base/tar_write.h, cli/container/untar.h), and archives that mean harm:
- * nothing of them gets beside the folder they are unpacked in.
+ * Archives there and back (base/tree/tar_write.h, cli/container/untar.h), and archives that mean
+ * harm: nothing of them gets beside the folder they are unpacked in.
  */
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "base/file.h"
 #include "base/mem.h"
-#include "base/tar_write.h"
+#include "base/tree/tar_write.h"
 #include "cli/container/untar.h"
 
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/tar_write.h"
+#include "base/tree/tar_write.h"
 
 #include "base/base.h"
 #include "base/base64.h"

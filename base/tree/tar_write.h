@@ -12,8 +12,8 @@
  *     tar_writer_end(w, &err);
  *     tar_writer_free(w);
  */
-#ifndef WHERRY_BASE_TAR_WRITE_H
-#define WHERRY_BASE_TAR_WRITE_H
+#ifndef WHERRY_BASE_TREE_TAR_WRITE_H
+#define WHERRY_BASE_TREE_TAR_WRITE_H
 
 #include <stdbool.h>
 #include <stdint.h>
