@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The guarantees about services and commands. Those about data are in data.c. */
 #include "guarantees.h"
+#include "shutdown.h"
 
 #include "runtime/container/container.h"
 
@@ -324,7 +325,8 @@ void guarantees_on_exit(const struct box *b, int exit_code)
         stack->migrated[b->does.release] = true;
         stack->schema = MAX(stack->schema, b->does.release);
     }
-    if (b->does.migrates && b->signal && !(stack->effects & REMOVES))
+    if (b->does.migrates && b->signal && !(stack->effects & REMOVES) &&
+        !machine_is_in_shutdown(b->machine))
         violation("cuts-off-migration", "release %lld of %s is stopped halfway",
                   (long long)b->does.release, b->does.service);
     if (b->signal && b->serves && b->does.port && !b->asleep_run && !is_asked(stack) &&

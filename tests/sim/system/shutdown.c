@@ -33,6 +33,12 @@ void machine_begin_shutdown(int machine)
     daemon_signal(machine, SIGTERM);
 }
 
+bool machine_is_in_shutdown(int machine)
+{
+    cleanup_free char *path = machine_path(machine, STOPPING_FILE);
+    return file_exists(path);
+}
+
 int machine_finish_shutdown(int machine)
 {
     const int64_t until_ms = world->now_ms + SHUTDOWN_MAX_MS;
