@@ -268,6 +268,38 @@ static void seat(struct slots *slots, const struct task *task, const struct node
     slot->node = node;
 }
 
+/* True if only the row of @task says which revision has written the data of @slot. */
+static bool records_revision(const struct slots *slots, const struct slot *slot,
+                             const struct task *task)
+{
+    if (!slot || !slots->held_back || task->run == 0 || !slots_has_data(slots, slot))
+        return false;
+    for (size_t i = 0; i < slots->service->n; i++)
+        if (slots->service->tasks[i]->slot == task->slot && slots->service->tasks[i]->id > task->id)
+            return false;
+    return true;
+}
+
+/* The node of @task was removed. Its row stays for as long as @slot, which may be NULL, needs it.
+ */
+static void sort_orphan(struct slots *slots, struct slot *slot, const struct task *task)
+{
+    if (slot && task->state == TASK_COMPLETE && task->desired == DESIRED_RUN &&
+        is_current(slots, task)) {
+        slot->completed = true;
+        return;
+    }
+    if (hold_lease(slots, slot, task))
+        return;
+    if (!records_revision(slots, slot, task)) {
+        planner_remove(slots->planner, slots_service(slots), task, true);
+        return;
+    }
+    slot->former = task;
+    if (task->desired != DESIRED_END)
+        planner_end(slots->planner, slots_service(slots), task, "its node was removed");
+}
+
 /* Put @task where it belongs, or dispose of it. */
 static void sort_task(struct slots *slots, const struct task *task)
 {
@@ -275,12 +307,7 @@ static void sort_task(struct slots *slots, const struct task *task)
     struct slot *slot = slot_of(slots, task);
     size_t place;
     if (!lookup_node(&planner->lookup, task->node_id, &place)) {
-        /* Its row is the proof that the work is done. */
-        if (slot && task->state == TASK_COMPLETE && task->desired == DESIRED_RUN &&
-            is_current(slots, task))
-            slot->completed = true;
-        else if (!hold_lease(slots, slot, task)) /* else its row stays until that is over */
-            planner_remove(planner, slots_service(slots), task, true);
+        sort_orphan(slots, slot, task);
         return;
     }
     const struct node *node = &planner->view->nodes[place];

@@ -34,15 +34,25 @@ static bool is_single(struct apply *apply, const struct task *task)
            spec.single;
 }
 
-/* All but those that are complete, for a job that has run must not run again, and of single
- * services, which the leader removes. */
+/* During a rollout, its row says which revision has written the data of its slot. */
+static bool ran_in_rollout(struct apply *apply, const struct task *task)
+{
+    cleanup_of(service) struct service service = {0};
+    return store_level(apply->store) >= 11 && task->run > 0 &&
+           store_get(apply->store, TABLE_SERVICE, task->service_id, &service) == 0 &&
+           !rollout_is_settled(service.rollout);
+}
+
+/* All but those that are complete, for a job that has run must not run again, and those of single
+ * services and rollouts, which the leader removes. */
 static void delete_tasks(struct apply *apply, const struct node *node)
 {
     struct task *tasks;
     size_t n;
     store_list(apply->store, TABLE_TASK, BY_NODE_ID, node->id, &tasks, &n);
     for (size_t i = 0; i < n; i++) {
-        if (tasks[i].state == TASK_COMPLETE || is_single(apply, &tasks[i]))
+        if (tasks[i].state == TASK_COMPLETE || is_single(apply, &tasks[i]) ||
+            ran_in_rollout(apply, &tasks[i]))
             continue;
         cleanup_free char *title = task_title(&tasks[i]);
         task_delete(apply, &tasks[i]);

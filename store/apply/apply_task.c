@@ -284,6 +284,7 @@ int apply_task_end(struct apply *apply, const struct change_task_end *change, st
 
 void task_delete(struct apply *apply, const struct task *task)
 {
+    worker_note(apply, task, apply->now_ms);
     addresses_return(apply->store, task->addresses, task->addresses_n, task->id);
     apply_delete(apply, TABLE_TASK, task->id);
     sqlite3_stmt *stmt = sql(&apply->store->sql, SQL_REVISION_FIND);
@@ -313,7 +314,6 @@ static int remove_task(struct apply *apply, const struct task *task, bool lost, 
     if (!over && !node_is_lost(apply, task->node_id))
         return err_set(err, ERR_CONFLICT, "task %s is not lost: its node is up", title);
     apply->made = task->id;
-    worker_note(apply, task, apply->now_ms);
     task_delete(apply, task);
     apply_event_as(apply, over ? EVENT_INFO : EVENT_WARNING, "task", title, "%s",
                    over ? "removed" : "lost with its node");

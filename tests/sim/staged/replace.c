@@ -246,6 +246,25 @@ STAGED_RUN(a_failover_does_not_take_data_back_to_an_older_revision)
     expect(serving("web") == 0 && broken_starts > 0);
 }
 
+STAGED_RUN(replicas_with_data_keep_their_revisions_when_their_node_is_removed)
+{
+    form_cluster_of(3);
+    succeeds(N1, "node pause n1");
+    succeeds(N1, "node pause n2");
+    deploy_web("RELEASE: 1", "replicas: 2", "volumes: [/data]");
+    write_web("RELEASE: 2, DOES: fail", "replicas: 2", "volumes: [/data]");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    machine_cut_power(N3);
+    pass_time(10000);
+    succeeds(N1, "node rm --yes --force n3");
+    pass_time(10000);
+    succeeds(N1, "node activate n1");
+    pass_time(5000);
+    const char *tasks = succeeds(N1, "ps --format {name}:{node}:{revision} app.web");
+    expect(lines(tasks, "^app.web.1:n1:2$") && lines(tasks, "^app.web.2:n1:1$"));
+    expect(lines(tasks, ":1$") == 1); /* the row from n3 is gone */
+}
+
 STAGED_RUN(last_listening_task_outlasts_an_update_right_after_scaling_up)
 {
     form_cluster_of(3);
