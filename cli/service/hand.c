@@ -189,6 +189,7 @@ struct rollbacks {
     struct names names;
     int64_t *revisions;
     size_t revisions_n;
+    struct service_list_reply stack; /* its services before the choice; empty for one service */
 };
 
 static void add_rollback(struct rollbacks *all, const char *name, int64_t revision)
@@ -266,6 +267,26 @@ static int add_stack(struct cli *cli, char *stack, struct rollbacks *all, struct
                               stack);
     for (size_t i = 0; i < n; i++)
         warn_of_mix(services[i]->name, choices[i].fit);
+    all->stack = list;
+    list = (struct service_list_reply){0};
+    return 0;
+}
+
+/* The services of a stack go back one by one, so a deploy may come in between. */
+static int check_not_deployed_since(struct cli *cli, const struct service_info *before,
+                                    struct err *err)
+{
+    cleanup_of(history_reply) struct history_reply history = {0};
+    if (cli_call(cli, "service.history", &(struct name_request){.name = before->name}, &history,
+                 err) < 0)
+        return err->code == ERR_NOTFOUND ? 0 : err->code;
+    for (size_t i = 0; i < history.revisions_n; i++)
+        if (history.revisions[i].revision > before->revision &&
+            str_equal(history.revisions[i].cause, CAUSE_DEPLOYED))
+            return err_set(err, ERR_CONFLICT,
+                           "%.100s was deployed during the rollback, so its stack may run a mix of "
+                           "releases; deploy the file that you want",
+                           before->name);
     return 0;
 }
 
@@ -321,8 +342,11 @@ static int run_rollback(struct cli *cli, const void *options, int words_n, char 
         else if (all.names.n > 1 && err->reason == REASON_REVISION_IS_CURRENT)
             rv = 0; /* a later deploy has undone its change */
     }
+    for (size_t i = 0; i < all.stack.services_n && rv == 0; i++)
+        rv = check_not_deployed_since(cli, &all.stack.services[i], err);
     if (rv == 0)
         rv = wait_for_all(cli, options, &all.names, "The rollback", err);
+    record_release(&service_list_reply_type, &all.stack);
     names_release(&all.names);
     free(all.revisions);
     return rv;

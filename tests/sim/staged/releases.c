@@ -135,3 +135,23 @@ STAGED_RUN(a_deploy_that_is_rolled_back_before_its_first_poll_fails)
     const struct user_command *ended = wherry_await(deploy_and_freeze("fail", "rollback"));
     expect(ended->status == 1 && lines(ended->output, "were rolled back"));
 }
+
+/* The deploy starts a little later each time, until it lands in the middle of the rollback. */
+STAGED_RUN(a_rollback_that_a_deploy_overtakes_says_so)
+{
+    form_cluster_of(3);
+    deploy(0, 1, "", "pause");
+    for (int round = 1;; round++) {
+        expect(round <= 20);
+        deploy(0, 2 * round, "", "pause");
+        write_stack(2 * round + 1, "", "pause");
+        struct user_command *started = wherry_start(N3, "rollback -d app");
+        pass_time(INT64_C(5) * (round - 1));
+        wherry(N1, "deploy -d -f app/compose.yaml");
+        const struct user_command *rollback = wherry_await(started);
+        if (rollback->status != 0 && lines(rollback->output, "was deployed during the rollback"))
+            return;
+        pass_time(10000);
+        expect(serving("api") == 1 && serves_release((int)next_running("api", NULL)->does.release));
+    }
+}
