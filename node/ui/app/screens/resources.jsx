@@ -78,6 +78,7 @@ function copiesOf({ copies }) {
 }
 
 function volumeUse(volume) {
+  if (volume.old?.reason) return `old data: ${volume.old.reason}`;
   const pinned = volume.home && !volume.copies?.state ? ", pinned to this node" : "";
   return (usersOf(volume) ? `used by ${usersOf(volume)}${pinned}` : "not in use") + copiesOf(volume);
 }
