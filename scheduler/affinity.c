@@ -8,6 +8,7 @@
 
 #include "base/base.h"
 #include "base/container/device_request.h"
+#include "base/fileset.h"
 #include "store/written_file.h"
 
 /* The verdicts of one tenant while the rules are applied. The arrays have one entry a node. */
@@ -286,15 +287,18 @@ static void follow_homes(struct sieve *s, const struct host_path *row, bool same
 
 static void follow_overlapping(struct sieve *s, const struct path_use *use)
 {
+    /* A directory that the nodes share can have a local disk mounted inside. */
+    const bool is_local = colocation_path_is_local(s->tenant->lookup, use);
     size_t place;
     for (size_t i = 0; i < s->view->paths_n; i++) {
         const struct host_path *row = &s->view->paths[i];
         if (row->homes_n > 0 && host_paths_overlap(row->path, use->path) &&
-            !str_equal(row->path, use->path) && host_path_shared_identity(row) == 0)
+            (is_local || fileset_below(row->path, use->path)) && !str_equal(row->path, use->path) &&
+            host_path_shared_identity(row) == 0)
             follow_homes(s, row, false);
     }
     /* A project's directory that is used in place is a host path too. */
-    for (size_t i = 0; i < s->view->volumes_n; i++) {
+    for (size_t i = 0; i < s->view->volumes_n && is_local; i++) {
         const struct volume *volume = &s->view->volumes[i];
         if (!*str_or_empty(volume->folder) || !host_paths_overlap(volume->folder, use->path) ||
             !lookup_node(s->tenant->lookup, volume->home_node_id, &place))
@@ -408,16 +412,16 @@ const struct verdict *affinity_own_verdicts(struct tenant *tenant)
 /* --- 6 and 7: the services that it is tied to ------------------------------------------------- */
 
 /* False when @task of @service is about to leave @node. */
-static bool remains(const struct view *view, const struct service *service, const struct task *task,
-                    const struct node *node)
+static bool remains(const struct lookup *lookup, const struct service *service,
+                    const struct task *task, const struct node *node)
 {
     if (task->desired == DESIRED_END || task->move_to != 0)
         return false;
     if (node->status == NODE_UP)
         return node->availability != AVAILABLE_DRAIN;
-    int64_t patience_ms = patience_of(view, service, task, node);
+    int64_t patience_ms = patience_of(lookup, service, task, node);
     return !task_is_terminal(task->state) &&
-           (patience_ms < 0 || view->now_ms - node->status_ms < patience_ms);
+           (patience_ms < 0 || lookup->view->now_ms - node->status_ms < patience_ms);
 }
 
 static bool could_hold_both(const struct node *node, const struct spec *a, const struct spec *b)
@@ -437,7 +441,7 @@ static void follow_tasks(struct sieve *s, const struct tenant *peer, bool finish
         const struct task *task = peer->tasks->tasks[i];
         if ((finished ? task->state == TASK_COMPLETE : !task_is_terminal(task->state)) &&
             lookup_node(peer->lookup, task->node_id, &place) &&
-            remains(s->view, peer->service, task, &s->view->nodes[place]) &&
+            remains(peer->lookup, peer->service, task, &s->view->nodes[place]) &&
             colocation_are_as_in(peer, lookup_spec(peer->lookup, peer->service, task)))
             s->keep[place] = true;
     }
@@ -458,7 +462,7 @@ static void apply_ties(struct sieve *s)
 {
     struct tenant *tenant = s->tenant, **group = tenant->group;
     for (size_t i = 0; i < tenant->uses.n && spec_has_affinity(s->spec); i++)
-        if (colocation_path_is_local(tenant->lookup, &tenant->uses.list[i]))
+        if (tenant->uses.list[i].kind != PATH_KIND_SYSTEM)
             follow_overlapping(s, &tenant->uses.list[i]);
     for (int finished = 0; finished <= 1; finished++)
         for (size_t i = 0; i < tenant->group_n && count_open(s, false) > 1; i++)

@@ -151,9 +151,11 @@ static const char *shared_path(const struct tenant *a, const struct tenant *b)
     for (size_t i = 0; i < a->uses.n; i++)
         for (size_t k = 0; k < b->uses.n; k++) {
             const struct path_use *x = &a->uses.list[i], *y = &b->uses.list[k];
+            const struct path_use *inner = strlen(x->path) > strlen(y->path) ? x : y;
             if ((x->writable || y->writable) && host_paths_overlap(x->path, y->path) &&
-                colocation_path_is_local(a->lookup, x) && colocation_path_is_local(a->lookup, y))
-                return strlen(x->path) > strlen(y->path) ? x->path : y->path;
+                x->kind != PATH_KIND_SYSTEM && y->kind != PATH_KIND_SYSTEM &&
+                colocation_path_is_local(a->lookup, inner))
+                return inner->path;
         }
     return NULL;
 }

@@ -100,7 +100,7 @@ static bool can_run_twice(const struct lookup *lookup, const struct service *ser
     bool writes = false;
     for (size_t i = 0; i < service->spec.mounts_n; i++)
         writes |= !service->spec.mounts[i].read_only;
-    return (!writes || starts_first) && !slot_has_data(lookup->view, service, slot);
+    return (!writes || starts_first) && !slot_has_data(lookup, service, slot);
 }
 
 bool companions_can_overlap(const struct lookup *lookup, const struct service *host, int64_t slot)

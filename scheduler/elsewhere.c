@@ -50,7 +50,7 @@ static bool is_left_behind(const struct planner *planner, const struct service *
     return task->desired == DESIRED_RUN && waits_for_shutdown(task) && task->run > 0 &&
            lookup_node(&planner->lookup, task->node_id, &place) &&
            planner->view->nodes[place].status == NODE_UP &&
-           patience_of(planner->view, service, task, &planner->view->nodes[place]) == 0;
+           patience_of(&planner->lookup, service, task, &planner->view->nodes[place]) == 0;
 }
 
 /* The task of @service that is to go; NULL: none, or one is on its way. */
@@ -65,7 +65,7 @@ static const struct task *pick(const struct planner *planner, const struct servi
         if (!found &&
             (keeps_failing(planner, service->service, task) ||
              is_left_behind(planner, service->service, task)) &&
-            !slot_has_data(planner->view, service->service, task->slot))
+            !slot_has_data(&planner->lookup, service->service, task->slot))
             found = task;
     }
     return found;
@@ -97,6 +97,28 @@ static const struct node_ledger *find(const struct planner *planner, const struc
     return best;
 }
 
+static void return_to_data(struct planner *planner, const struct service_tasks *tasks)
+{
+    const struct service *service = tasks->service;
+    if (service->removed || service->stopped || service_is_companion(service))
+        return;
+    for (size_t i = 0; i < tasks->n; i++) {
+        const struct task *task = tasks->tasks[i];
+        struct demand demand;
+        size_t home;
+        if (task->attempts < ELSEWHERE_ATTEMPTS || task->desired != DESIRED_RUN ||
+            task->move_to != 0 || reason_parse(task->reason) != REASON_VOLUME_MOVE_FAILED ||
+            !slot_home(&planner->lookup, service, task->slot, &home))
+            continue;
+        const struct node_ledger *page = &planner->ledger.nodes[home];
+        ledger_focus(&planner->ledger, &planner->lookup, tasks);
+        demand_init(&demand, &planner->lookup, service,
+                    lookup_spec(&planner->lookup, service, task));
+        if (page->node->id != task->node_id && filter_fits_undrained(&demand, page))
+            planner_move(planner, service, task, page->node->id, "%s", str_or_empty(task->message));
+    }
+}
+
 void elsewhere(struct planner *planner)
 {
     const struct view *view = planner->view;
@@ -104,6 +126,7 @@ void elsewhere(struct planner *planner)
         const struct service *service = &view->services[i];
         const struct service_tasks *tasks = &planner->lookup.services[i];
         const struct task *task = may_leave(service) ? pick(planner, tasks) : NULL;
+        return_to_data(planner, tasks);
         if (!task)
             continue;
         struct demand demand;

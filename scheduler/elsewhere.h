@@ -8,7 +8,8 @@
  * task.move_to, so its successor is ready before it stops. A task that is tied to its node by a
  * volume stays; so does one that gave up: that is what its restart policy asked for.
  *
- * A task that was stopped for its node's shutdown leaves in the same way.
+ * A task that was stopped for its node's shutdown leaves in the same way. So does one that cannot
+ * copy its slot volumes: it goes back to them, which cancels a drain of their node.
  */
 #ifndef WHERRY_SCHEDULER_ELSEWHERE_H
 #define WHERRY_SCHEDULER_ELSEWHERE_H

@@ -230,16 +230,8 @@ enum refusal filter_room(const struct demand *demand, const struct node_ledger *
     return REFUSED_MAX;
 }
 
-static enum refusal filter_suitable(const struct demand *demand, const struct node *node)
+static enum refusal filter_needs(const struct demand *demand, const struct node *node)
 {
-    if (node->witness)
-        return REFUSED_WITNESS;
-    if (node->status != NODE_UP)
-        return REFUSED_DOWN;
-    if (node->availability == AVAILABLE_PAUSE)
-        return REFUSED_PAUSED;
-    if (node->availability == AVAILABLE_DRAIN)
-        return REFUSED_DRAINING;
     enum refusal refusal = filter_machine(demand->spec, node);
     if (refusal != REFUSED_MAX)
         return refusal;
@@ -255,6 +247,27 @@ static enum refusal filter_suitable(const struct demand *demand, const struct no
                    options_request_devices(&demand->spec->options)))
         refusal = affinity_verdicts(tenant)[node - tenant->lookup->view->nodes].refusal;
     return refusal;
+}
+
+static enum refusal filter_suitable(const struct demand *demand, const struct node *node)
+{
+    if (node->witness)
+        return REFUSED_WITNESS;
+    if (node->status != NODE_UP)
+        return REFUSED_DOWN;
+    if (node->availability == AVAILABLE_PAUSE)
+        return REFUSED_PAUSED;
+    if (node->availability == AVAILABLE_DRAIN)
+        return REFUSED_DRAINING;
+    return filter_needs(demand, node);
+}
+
+bool filter_fits_undrained(const struct demand *demand, const struct node_ledger *page)
+{
+    const enum refusal refusal = filter_node(demand, page);
+    return refusal == REFUSED_MAX ||
+           (refusal == REFUSED_DRAINING && filter_needs(demand, page->node) == REFUSED_MAX &&
+            filter_room(demand, page) == REFUSED_MAX);
 }
 
 bool filter_avoids_unreachable(const struct demand *demand, const struct node *node)

@@ -82,4 +82,7 @@ bool filter_global(const struct spec *spec, const struct node *node);
 /* True when @node meets all constraints of @spec. */
 bool filter_constraints(const struct spec *spec, const struct node *node);
 
+/* True if the node of @page fits, or would if it were not drained. */
+bool filter_fits_undrained(const struct demand *demand, const struct node_ledger *page);
+
 #endif

@@ -3,6 +3,7 @@
 #include "scheduler/colocation.h"
 
 #include "base/base.h"
+#include "store/dataset.h"
 #include "store/storage.h"
 
 /* -1, 0 or 1. */
@@ -98,9 +99,21 @@ static void group_tasks(struct lookup *lookup)
               compare_tasks);
 }
 
+struct data_index *lookup_index_data(const struct view *view)
+{
+    return data_index_new(&(struct data_rows){.nodes = view->nodes,
+                                              .nodes_n = view->nodes_n,
+                                              .volumes = view->volumes,
+                                              .volumes_n = view->volumes_n,
+                                              .slots = view->slot_data,
+                                              .slots_n = view->slot_data_n,
+                                              .paths = view->paths,
+                                              .paths_n = view->paths_n});
+}
+
 void lookup_init(struct lookup *lookup, const struct view *view)
 {
-    *lookup = (struct lookup){.view = view};
+    *lookup = (struct lookup){.view = view, .data = lookup_index_data(view)};
     lookup->services = mem_alloc(view->services_n, sizeof(*lookup->services));
     lookup->by_name = mem_alloc(view->services_n, sizeof(*lookup->by_name));
     for (size_t i = 0; i < view->services_n; i++) {
@@ -138,6 +151,7 @@ void lookup_init(struct lookup *lookup, const struct view *view)
 void lookup_release(struct lookup *lookup)
 {
     tenants_free(lookup->tenants, lookup->view);
+    data_index_free(lookup->data);
     free(lookup->services);
     free(lookup->by_name);
     free(lookup->revisions);

@@ -34,12 +34,16 @@ struct lookup {
     struct service_tasks **by_name; /* by stack id, then by name */
     const struct revision **revisions;
     struct volume_home *volumes;
+    struct data_index *data;           /* store/dataset.h */
     struct tenants *tenants;           /* filled as it is asked (colocation.h) */
     const struct service **companions; /* services with a spec_beside() */
     size_t companions_n;
     const struct task **tasks;   /* memory of all service_tasks.tasks */
     const struct job_run **runs; /* by service, then by id */
 };
+
+/* Create the index that lookup.data is, for a caller that needs no more. It borrows from @view. */
+struct data_index *lookup_index_data(const struct view *view);
 
 /* Sort what @view holds; it must outlive @lookup. */
 void lookup_init(struct lookup *lookup, const struct view *view);

@@ -61,7 +61,7 @@ static const struct task *pick(const struct planner *planner, const struct servi
             if (!task_is_healthy(task))
                 return NULL;
         } else if (!found && node->availability == AVAILABLE_ACTIVE &&
-                   !slot_has_data(planner->view, service, task->slot)) {
+                   !slot_has_data(&planner->lookup, service, task->slot)) {
             found = task;
             *ret_reason = reason;
         }

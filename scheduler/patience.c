@@ -5,8 +5,8 @@
 #include "scheduler/slot_home.h"
 
 #include "base/base.h"
+#include "store/dataset.h"
 #include "store/run_once.h"
-#include "store/slot_data.h"
 
 #include <sys/param.h>
 
@@ -27,25 +27,38 @@ static int64_t down_before_this_leader_ms(const struct view *view, const struct 
     return 0;
 }
 
-static int64_t patience_for_data(const struct view *view, const struct service *service,
+int64_t patience_for_slot_volumes(const struct spec *spec, const struct node *node)
+{
+    if (slot_volumes_on_loss(spec) == ON_LOSS_WAIT)
+        return -1;
+    if (node->availability == AVAILABLE_DRAIN)
+        return 0;
+    return spec->failover_ms == 0 && node->planned_stop ? PATIENCE_REBOOT_MS : spec->failover_ms;
+}
+
+static int64_t patience_for_data(const struct lookup *lookup, const struct service *service,
                                  const struct task *task, const struct node *node)
 {
+    const struct view *view = lookup->view;
+    if (node->availability == AVAILABLE_DRAIN)
+        return slot_is_pinned_to(lookup, service, task) ? -1 : 0;
     int64_t failover_ms = stateful_waits_for_data(&service->spec) ? -1 : service->spec.failover_ms;
     if (failover_ms == 0 && view->upgrading)
         return writes_host_path(&service->spec) ? -1 : SLOT_RESTART_WAIT_MS;
-    if (failover_ms < 0 || !node->planned_stop || !slot_has_data(view, service, task->slot))
+    if (failover_ms < 0 || !node->planned_stop || !slot_has_data(lookup, service, task->slot))
         return failover_ms;
-    int64_t patience_ms = failover_ms > 0 ? failover_ms : PATIENCE_REBOOT_MS;
-    if (__builtin_add_overflow(patience_ms, down_before_this_leader_ms(view, node), &patience_ms))
+    int64_t patience_ms = patience_for_slot_volumes(&service->spec, node);
+    if (patience_ms < 0 ||
+        __builtin_add_overflow(patience_ms, down_before_this_leader_ms(view, node), &patience_ms))
         return -1;
     return patience_ms;
 }
 
-int64_t patience_of(const struct view *view, const struct service *service, const struct task *task,
-                    const struct node *node)
+int64_t patience_of(const struct lookup *lookup, const struct service *service,
+                    const struct task *task, const struct node *node)
 {
-    const int64_t patience_ms =
-        node->availability == AVAILABLE_DRAIN ? 0 : patience_for_data(view, service, task, node);
+    const struct view *view = lookup->view;
+    const int64_t patience_ms = patience_for_data(lookup, service, task, node);
     if (patience_ms < 0 || service->spec.failover_ms != 0 || !task_may_be_working(task) ||
         !service_runs_once(service, &service->spec, view->services, view->services_n))
         return patience_ms;
@@ -55,7 +68,7 @@ int64_t patience_of(const struct view *view, const struct service *service, cons
 bool patience_holds(struct planner *planner, const struct service *service, const struct task *task,
                     const struct node *node)
 {
-    int64_t patience_ms = patience_of(planner->view, service, task, node);
+    int64_t patience_ms = patience_of(&planner->lookup, service, task, node);
     int64_t now_ms = planner->view->now_ms;
     int64_t until_ms;
     int64_t site_ms = service->spec.failover_ms == 0 && node->availability != AVAILABLE_DRAIN

@@ -2,7 +2,8 @@
 /*
  * patience - how long the tasks of a lost node wait for it before they are placed elsewhere.
  *
- * Counted from when the node was said to be down. A node that is being emptied is not waited for.
+ * Counted from when the node was said to be down. A node that is being emptied is not waited for,
+ * except by tasks that never start without the slot volumes that it has.
  * Unless spec.failover_ms is set, tasks do not wait, except where that could cost data:
  *
  * - A node whose daemon was stopped on purpose, or that is late when the whole cluster boots, is
@@ -24,9 +25,13 @@ enum {
     PATIENCE_REBOOT_MS = 300000,
 };
 
+/* The time that a task of @spec waits for its slot volumes on @node, which is down, before it
+ * starts without them; negative: without a limit. */
+int64_t patience_for_slot_volumes(const struct spec *spec, const struct node *node);
+
 /* The time that @task of @service waits for @node, which is down; negative: without a limit. */
-int64_t patience_of(const struct view *view, const struct service *service, const struct task *task,
-                    const struct node *node);
+int64_t patience_of(const struct lookup *lookup, const struct service *service,
+                    const struct task *task, const struct node *node);
 
 /* True while @task of @service waits for @node, which is down. Notes that it waits and until when,
  * and asks to be called again then. */

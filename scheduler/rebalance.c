@@ -115,7 +115,7 @@ static const struct task *pick(const struct planner *planner, const struct servi
         if (task->node_id == node_id && task->desired == DESIRED_RUN &&
             replace_is_unnoticed(planner, service, task) &&
             !task_is_outdated(service->service, task) &&
-            !slot_has_data(planner->view, service->service, task->slot))
+            !slot_has_data(&planner->lookup, service->service, task->slot))
             return task;
     }
     return NULL;

@@ -92,12 +92,12 @@ static bool has_bare_address(const struct service *service)
     return false;
 }
 
-static bool can_overlap(const struct view *view, const struct service *service, int64_t slot)
+static bool can_overlap(const struct lookup *lookup, const struct service *service, int64_t slot)
 {
     const struct spec *spec = &service->spec;
     return !spec->options.network_host && !spec->single && !spec->stateful.on &&
            !has_bare_address(service) && !service_is_companion(service) &&
-           !slot_has_data(view, service, slot);
+           !slot_has_data(lookup, service, slot);
 }
 
 /* An update, unlike a move, brings other mounts, and puts the second task on the same node. */
@@ -121,7 +121,7 @@ static bool starts_first(const struct planner *planner, const struct service *se
                          const struct task *old, int64_t revision, enum replace_cause cause)
 {
     const struct update_policy *policy = rollout_policy(service);
-    if (!can_overlap(planner->view, service, old->slot) ||
+    if (!can_overlap(&planner->lookup, service, old->slot) ||
         !companions_can_overlap(&planner->lookup, service, old->slot))
         return false;
     if (cause == REPLACE_MOVE &&
@@ -304,7 +304,7 @@ static bool take_home(struct slots *slots, const struct slot *slot, int64_t *ret
 {
     struct planner *planner = slots->planner;
     size_t place;
-    if (!slot_home(planner->view, slots_service(slots), slot->id, &place) ||
+    if (!slot_home(&planner->lookup, slots_service(slots), slot->id, &place) ||
         placement_take_told(slots->placement, &planner->ledger.nodes[place]) != REFUSED_MAX)
         return false;
     *ret_node_id = planner->view->nodes[place].id;

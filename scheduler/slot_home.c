@@ -2,8 +2,7 @@
 #include "scheduler/slot_home.h"
 
 #include "base/base.h"
-#include "store/slot_data.h"
-#include "store/storage.h"
+#include "store/dataset.h"
 
 static int compare_rows(const void *a, const void *b)
 {
@@ -16,40 +15,37 @@ void slot_home_sort(struct slot_data *rows, size_t n)
         qsort(rows, n, sizeof(*rows), compare_rows);
 }
 
-static const struct slot_data *find(const struct view *view, const struct service *service,
-                                    int64_t slot)
+bool slot_has_data(const struct lookup *lookup, const struct service *service, int64_t slot)
 {
-    const char *node = NULL;
-    if (view->slot_data_n == 0)
-        return NULL;
-    bool global = mode_is_global(service->spec.mode);
-    for (size_t i = 0; global && i < view->nodes_n; i++)
-        if (view->nodes[i].id == slot)
-            node = view->nodes[i].name;
-    cleanup_free char *name =
-        slot_data_name(service->stack, service->name, global ? 0 : slot, node);
-    const struct slot_data *data = bsearch(&(struct slot_data){.name = name}, view->slot_data,
-                                           view->slot_data_n, sizeof(*data), compare_rows);
-    return data && slot_data_is_used(data) ? data : NULL;
+    cleanup_datasets struct datasets data =
+        datasets_of_slot(lookup->data, service, &service->spec, slot);
+    return data.list_n > 0;
 }
 
-bool slot_has_data(const struct view *view, const struct service *service, int64_t slot)
-{
-    for (size_t i = 0; i < service->spec.mounts_n; i++)
-        if (storage_of_mount(&service->spec.mounts[i], NULL) == STORAGE_SLOT)
-            return true;
-    return service->spec.stateful.volumes_n > 0 || find(view, service, slot) != NULL;
-}
-
-bool slot_home(const struct view *view, const struct service *service, int64_t slot,
+bool slot_home(const struct lookup *lookup, const struct service *service, int64_t slot,
                size_t *ret_place)
 {
-    const struct slot_data *data = find(view, service, slot);
-    for (size_t i = 0; data && i < view->nodes_n; i++) {
-        if (str_equal(view->nodes[i].name, data->current.node)) {
-            *ret_place = i;
-            return true;
-        }
-    }
-    return false;
+    cleanup_datasets struct datasets data =
+        datasets_of_slot(lookup->data, service, &service->spec, slot);
+    const struct node *home = data.list_n > 0 ? dataset_home(data.list) : NULL;
+    return home && lookup_node(lookup, home->id, ret_place);
+}
+
+bool slot_is_pinned_to(const struct lookup *lookup, const struct service *service,
+                       const struct task *task)
+{
+    cleanup_datasets struct datasets data =
+        datasets_of_slot(lookup->data, service, &service->spec, task->slot);
+    if (data.on_loss != ON_LOSS_WAIT || service->spec.stateful.on ||
+        mode_is_global(service->spec.mode))
+        return false;
+    const struct slot_data *row = data.list->slot;
+    if (!row)
+        return true; /* its node may have been cut off before it could claim them */
+    const bool has_claimed = task->volume_generation == row->current.generation ||
+                             task->volume_generation == row->previous.generation;
+    const bool is_renewed =
+        row->renew_service_id == service->id && row->renew_revision == service->revision;
+    /* A generation is the ID of the task that began it. */
+    return has_claimed && !is_renewed && row->current.generation <= task->id;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * slot_home - the node that has a slot's volumes (store/slot_data.h).
+ * slot_home - the node that has a slot's volumes (store/dataset.h).
  *
  * That node is preferred, not required: a task that is placed elsewhere copies the data before it
  * starts. A copy stops the task meanwhile, so the scheduler never moves such a task of its own
@@ -9,15 +9,21 @@
 #ifndef WHERRY_SCHEDULER_SLOT_HOME_H
 #define WHERRY_SCHEDULER_SLOT_HOME_H
 
-#include "scheduler/scheduler.h"
+#include "scheduler/lookup.h"
 
 /* True when @slot of @service has slot volumes, or its spec asks for some. */
-bool slot_has_data(const struct view *view, const struct service *service, int64_t slot);
+bool slot_has_data(const struct lookup *lookup, const struct service *service, int64_t slot);
 
 /* Find the node that has them. Returns false when there is none; else its place in view->nodes is
  * in *@ret_place. */
-bool slot_home(const struct view *view, const struct service *service, int64_t slot,
+bool slot_home(const struct lookup *lookup, const struct service *service, int64_t slot,
                size_t *ret_place);
+
+/* True if @task has slot volumes and 'failover: never', and its slot has not been given others.
+ * Then no task takes its place while its node is down, whether or not that is drained. Stateful
+ * services have their own rule (ordered.h). */
+bool slot_is_pinned_to(const struct lookup *lookup, const struct service *service,
+                       const struct task *task);
 
 /* Put @rows in the order that view.slot_data has. */
 void slot_home_sort(struct slot_data *rows, size_t n);

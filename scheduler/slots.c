@@ -106,7 +106,7 @@ bool slots_is_leaving(const struct slots *slots, const struct task *task, const 
 
 bool slots_has_data(const struct slots *slots, const struct slot *slot)
 {
-    return slot_has_data(slots->planner->view, slots_service(slots), slot->id);
+    return slot_has_data(&slots->planner->lookup, slots_service(slots), slot->id);
 }
 
 static bool may_stay(const struct task *task, const struct node *node)
@@ -300,6 +300,14 @@ static void sort_orphan(struct slots *slots, struct slot *slot, const struct tas
         planner_end(slots->planner, slots_service(slots), task, "its node was removed");
 }
 
+/* True if @task may still be writing on @node, which is down, and its slot waits for that. */
+static bool may_still_write(const struct slots *slots, const struct task *task,
+                            const struct node *node)
+{
+    return node->status != NODE_UP &&
+           slot_is_pinned_to(&slots->planner->lookup, slots_service(slots), task);
+}
+
 /* Put @task where it belongs, or dispose of it. */
 static void sort_task(struct slots *slots, const struct task *task)
 {
@@ -327,6 +335,8 @@ static void sort_task(struct slots *slots, const struct task *task)
             slot->blocked = true;
             ordered_note_node(slots, task, node);
         }
+        if (slot && !slot->blocked && may_still_write(slots, task, node))
+            slot->blocked = patience_holds(planner, slots_service(slots), task, node);
     }
 }
 
@@ -338,6 +348,7 @@ static void vacate(struct slots *slots, struct slot *slot, const char *reason)
     bool stopped =
         task_is_terminal(task->state) ||
         (slot->node->status != NODE_UP && !ordered_may_still_run(slots, task, slot->node) &&
+         !may_still_write(slots, task, slot->node) &&
          !single_holds(slots->planner, slots_service(slots), task));
     slot->state = stopped && !slot->blocked ? SLOT_MISSING : SLOT_ENDING;
     slot->former = task;

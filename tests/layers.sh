@@ -15,7 +15,7 @@ while IFS='|' read -r folder _ list; do
     may[$folder]=$list
     place[$folder]=${#may[@]}
 done <<'END'
-cli                  | the binary: runs a command, or the daemon                 | cli cluster/rpc/wire cluster/rpc/client cluster/api cluster/backup store/model store/slot_data store/storage store/host_path store/options store/pre_start store/lifecycle store/run_once store/per_replica store/replication_text store/route store/service_names store/cluster_network store/autoscale_check store/secret_variable store/docker_access store/encryption store/node_labels store/stack_quota base
+cli                  | the binary: runs a command, or the daemon                 | cli cluster/rpc/wire cluster/rpc/client cluster/api cluster/backup store/model store/dataset store/slot_data store/storage store/host_path store/options store/pre_start store/lifecycle store/run_once store/per_replica store/replication_text store/route store/service_names store/cluster_network store/autoscale_check store/secret_variable store/docker_access store/encryption store/node_labels store/stack_quota base
 cli/os               | builds and seeds the OS image; its slots on nodes         | cli store/level store/known_level store/node_os_image
 cli/machine          | installs and upgrades nodes over ssh; bundles             | cli
 cli/git              | commands about git sources, and the child that runs git   | cli store/git_source
@@ -71,7 +71,7 @@ node/call            | a call that is being answered, here or by another node   
 node/peers           | the addresses of other nodes, and calls to them           | node/common
 node/auth            | who may do what                                           |
 node/common          | the daemon's shared state, worker threads and timers      |
-scheduler            | what should run next, and where                           | store/model store/node_labels store/held_task store/stops_before store/lifecycle store/run_once store/task_serving store/task_standing store/task_summary store/pre_start store/replication store/replication_size store/slot_data store/storage store/host_path store/quota_room store/written_file base
+scheduler            | what should run next, and where                           | store/model store/node_labels store/held_task store/stops_before store/lifecycle store/run_once store/task_serving store/task_standing store/task_summary store/pre_start store/replication store/replication_size store/dataset store/slot_data store/storage store/host_path store/quota_room store/written_file base
 cluster/api          | the API methods, with their requests and replies          | cluster
 cluster/raft         | consensus: the wrapper around libraft                     | cluster/log
 cluster/log          | raft's log on disk, and its messages                      |

@@ -175,6 +175,16 @@ static int on_call_failed(struct draining *d, struct err *err)
     return 0;
 }
 
+/* By a user, or by the cluster because a task's data could not be copied. */
+static bool is_canceled(const struct draining *d)
+{
+    cleanup_of(node_info) struct node_info node = {0};
+    const struct name_request request = {.name = (char *)(uintptr_t)d->node};
+    struct err ignored;
+    return cli_call(d->cli, "node.inspect", &request, &node, &ignored) == 0 &&
+           !str_equal(node.availability, "drain");
+}
+
 static int turn(struct draining *d, bool *ret_looked, struct err *err)
 {
     struct task_list_reply tasks;
@@ -196,6 +206,10 @@ static int turn(struct draining *d, bool *ret_looked, struct err *err)
     record_release(&task_list_reply_type, &tasks);
     if (d->left == 0 && look_at_slots(d, err) < 0)
         return on_call_failed(d, err);
+    if (d->left > 0 && is_canceled(d))
+        return err_set(err, ERR_CONFLICT,
+                       "the drain of %s was canceled, and it still has tasks; see 'wherry events'",
+                       d->node);
     explain_waits(d);
     show(d);
     *ret_looked = true;

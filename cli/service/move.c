@@ -61,6 +61,10 @@ static int look(struct moving *m, const struct task_list_reply *tasks, bool *ret
                                                        : "the move was canceled");
     *ret_done = !stays && next && str_equal(next->state, "running") &&
                 !str_equal(next->health, "starting") && !str_equal(next->health, "unhealthy");
+    if (*ret_done && str_equal(next->node, m->from))
+        return err_set(err, ERR_FAILED,
+                       "%s could not move, and runs on %s again; see 'wherry events'", m->name,
+                       m->from);
     if (*ret_done)
         line = str_printf("%s is running on %s", m->name, next->node);
     else if (held)

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "cli/common/cli.h"
 #include "cluster/api/api.h"
+#include "store/dataset.h"
 #include "store/host_path.h"
 #include "store/per_replica.h"
 #include "store/slot_data.h"
@@ -204,7 +205,7 @@ static void advise(struct cli *cli, const struct deploy_request *request, const 
         return;
     for (size_t i = 0; i < paths.targets_n; i++)
         buf_printf(&text, "%s%s", i > 0 ? ", " : "", paths.targets[i]);
-    if (text.len > 0 && !mode_is_global(spec->mode))
+    if (text.len > 0 && slot_volumes_on_loss(spec) == ON_LOSS_START_EMPTY)
         cli_warn(
             "%s keeps %s in an anonymous volume, and starts empty elsewhere if its node is "
             "lost; use a named volume for data that matters, or a tmpfs for data that does not",

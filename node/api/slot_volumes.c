@@ -5,19 +5,17 @@
 #include "cluster/api/api.h"
 #include "node/common/daemon.h"
 #include "node/member/heartbeat.h"
+#include "store/dataset.h"
 #include "store/store.h"
 
 struct slot_volumes {
     char *node;
     bool in_touch;
-    struct slot_data *rows;
-    size_t rows_n;
-    struct pair *services; /* stack and name */
+    struct data_index *data; /* NULL outside a cluster, where there are no services */
+    struct pair *services;   /* stack and name */
     size_t services_n;
     struct task *tasks; /* of this node */
     size_t tasks_n;
-    struct node *nodes;
-    size_t nodes_n;
 };
 
 static void add_service(void *arg, const void *row)
@@ -35,9 +33,8 @@ struct slot_volumes *slot_volumes_read(struct daemon *d)
     /* Outside a cluster nothing can need them. */
     volumes->in_touch = !d->store || d->id == 0 || daemon_is_synced(d);
     if (d->store) {
-        store_list(d->store, TABLE_SLOT_DATA, BY_NONE, 0, &volumes->rows, &volumes->rows_n);
+        volumes->data = data_index_read(d->store);
         store_list(d->store, TABLE_TASK, BY_NODE_ID, d->id, &volumes->tasks, &volumes->tasks_n);
-        store_list(d->store, TABLE_NODE, BY_NONE, 0, &volumes->nodes, &volumes->nodes_n);
         store_each(d->store, TABLE_SERVICE, add_service, volumes);
     }
     return volumes;
@@ -47,26 +44,27 @@ void slot_volumes_free(struct slot_volumes *volumes)
 {
     if (!volumes)
         return;
-    record_free_list(&slot_data_type, volumes->rows, volumes->rows_n);
+    data_index_free(volumes->data);
     record_free_list(&pair_type, volumes->services, volumes->services_n);
     record_free_list(&task_type, volumes->tasks, volumes->tasks_n);
-    record_free_list(&node_type, volumes->nodes, volumes->nodes_n);
     free(volumes->node);
     free(volumes);
+}
+
+static const struct slot_data *row_of_slot(const struct slot_volumes *volumes,
+                                           const struct pair *service, int64_t slot)
+{
+    cleanup_free char *name = slot_data_name(service->key, service->value, slot, volumes->node);
+    return data_index_slot(volumes->data, name);
 }
 
 /* Without a row, as below feature level 10, any volume of the slot may be the current one. */
 static bool is_current(const struct slot_volumes *volumes, const struct pair *service, int64_t slot,
                        const char *name)
 {
-    cleanup_free char *row = slot_data_name(service->key, service->value, slot, volumes->node);
-    for (size_t i = 0; i < volumes->rows_n; i++) {
-        const struct slot_data *data = &volumes->rows[i];
-        if (str_equal(data->name, row))
-            return !data->unused && str_equal(data->current.node, volumes->node) &&
-                   slot_copy_target(data, &data->current, name);
-    }
-    return true;
+    const struct slot_data *data = row_of_slot(volumes, service, slot);
+    return !data || (!data->unused && str_equal(data->current.node, volumes->node) &&
+                     slot_copy_target(data, &data->current, name));
 }
 
 /* The service that volume @name belongs to, or NULL. */
@@ -125,25 +123,15 @@ bool slot_volumes_needed(const struct slot_volumes *volumes, const char *name)
 
 bool slot_volumes_await_recovery(const struct slot_volumes *volumes, const char *name)
 {
-    int64_t slot;
-    bool current;
-    if (!find_service(volumes, name, &slot, &current))
-        return false;
-    for (size_t i = 0; i < volumes->rows_n; i++) {
-        const struct slot_data *data = &volumes->rows[i];
-        if (data->lost_ms != 0 && !data->unused && str_equal(data->previous.node, volumes->node) &&
+    for (size_t i = 0; i < volumes->services_n; i++) {
+        const struct pair *service = &volumes->services[i];
+        const int64_t slot = slot_volume_slot(name, service->key, service->value);
+        const struct slot_data *data = slot < 0 ? NULL : row_of_slot(volumes, service, slot);
+        if (data && data->lost_ms != 0 && !data->unused &&
+            str_equal(data->previous.node, volumes->node) &&
             slot_copy_target(data, &data->previous, name))
             return true;
     }
-    return false;
-}
-
-static bool is_on_node_that_is_up(const struct slot_volumes *volumes, const struct slot_copy *copy)
-{
-    for (size_t i = 0; i < volumes->nodes_n; i++)
-        if (str_equal(volumes->nodes[i].name, copy->node))
-            return volumes->nodes[i].status == NODE_UP &&
-                   volumes->nodes[i].joined_ms == copy->node_joined_ms;
     return false;
 }
 
@@ -154,16 +142,13 @@ const char *slot_volumes_why_unique(const struct slot_volumes *volumes, const ch
     const struct pair *service = find_service(volumes, name, &slot, &current);
     if (!service)
         return "its service was removed";
-    cleanup_free char *row = slot_data_name(service->key, service->value, slot, volumes->node);
-    for (size_t i = 0; i < volumes->rows_n; i++) {
-        const struct slot_data *data = &volumes->rows[i];
-        if (!str_equal(data->name, row) || data->unused)
-            continue;
-        if (slot_copy_target(data, &data->previous, name))
-            return "its task went on without it";
-        return data->lost_ms == 0 && is_on_node_that_is_up(volumes, &data->current)
-                   ? NULL
-                   : "the newer copy is not available";
-    }
-    return "its service no longer mounts it";
+    const struct slot_data *data = row_of_slot(volumes, service, slot);
+    if (!data || data->unused)
+        return "its service no longer mounts it";
+    if (slot_copy_target(data, &data->previous, name))
+        return "its task went on without it";
+    const struct node *node = data_index_locate(volumes->data, data, &data->current).node;
+    return data->lost_ms == 0 && node && node->status == NODE_UP
+               ? NULL
+               : "the newer copy is not available";
 }

@@ -6,6 +6,8 @@
 #include "node/leader/placement_plan.h"
 #include "node/leader/plan_facts.h"
 #include "node/leader/steps.h"
+#include "scheduler/lookup.h"
+#include "store/dataset.h"
 #include "store/path_writers.h"
 
 enum {
@@ -301,10 +303,27 @@ static bool has_completed(const struct view *view, const struct task *t)
     return false;
 }
 
+/* What a move of @t means for its slot volumes, if they cannot be copied. */
+static const char *fate_of_data(const struct view *view, const struct data_index *index,
+                                const struct task *t)
+{
+    for (size_t i = 0; i < view->services_n; i++) {
+        const struct service *s = &view->services[i];
+        if (s->id != t->service_id)
+            continue;
+        cleanup_datasets struct datasets data = datasets_of_slot(index, s, &s->spec, t->slot);
+        const struct node *home = data.list_n > 0 ? dataset_home(data.list) : NULL;
+        if (home && home->status != NODE_UP)
+            return data.on_loss == ON_LOSS_WAIT ? ", and waits for its data" : ", without its data";
+    }
+    return "";
+}
+
 /* Slots that had a task: it stays, is replaced, moves or ends. */
 static void tell_old(const struct view *before, const struct view *after, const char *stack,
                      struct plan_reply *reply)
 {
+    struct data_index *index = lookup_index_data(after);
     for (size_t i = 0; i < before->tasks_n; i++) {
         const struct task *t = &before->tasks[i];
         if (!is_meant(t) || !is_of(t, stack))
@@ -317,8 +336,10 @@ static void tell_old(const struct view *before, const struct view *after, const 
         else if (now->id != t->id && now->node_id == t->node_id)
             add(reply, "replace", t, from, str_copy(""));
         else if (now->id != t->id)
-            add(reply, "move", t, node_name(after, now->node_id), str_printf("from %s", from));
+            add(reply, "move", t, node_name(after, now->node_id),
+                str_printf("from %s%s", from, fate_of_data(after, index, t)));
     }
+    data_index_free(index);
 }
 
 static bool had_task(const struct view *before, const struct task *t)

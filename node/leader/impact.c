@@ -7,6 +7,8 @@
 #include "node/member/members.h"
 #include "node/mesh/routing.h"
 #include "scheduler/companion.h"
+#include "scheduler/patience.h"
+#include "store/dataset.h"
 #include "store/families.h"
 #include "store/replication.h"
 #include "store/written_file.h"
@@ -306,6 +308,35 @@ static bool follows_host(const struct view *view, const struct plan *plan, const
     return false;
 }
 
+/* Nothing can be copied from @node, which is down. Stateful replicas wait either way. */
+static void say_stranded_slots(const struct view *view, const struct node *node, struct buf *out)
+{
+    struct data_index *index = lookup_index_data(view);
+    for (size_t i = 0; i < view->tasks_n; i++) {
+        const struct task *task = &view->tasks[i];
+        const struct service *s = service_of(view, task->service_id);
+        if (!s || task->desired != DESIRED_RUN || task_is_terminal(task->state) ||
+            spec_is_solo(&s->spec) || stateful_waits_for_data(&s->spec) ||
+            patience_for_slot_volumes(&s->spec, node) == 0)
+            continue;
+        cleanup_datasets struct datasets data = datasets_of_slot(index, s, &s->spec, task->slot);
+        if (data.on_drain != ON_DRAIN_COPY)
+            continue;
+        const struct node *home = dataset_home(data.list);
+        if ((home ? home->id : task->node_id) != node->id)
+            continue;
+        buf_printf(out, "The data of %s is on %s, which is down: ", data.list->name, node->name);
+        if (data.on_loss == ON_LOSS_WAIT)
+            buf_printf(out,
+                       "it would wait for that node, unless you start it empty with 'wherry volume "
+                       "renew %s'.\n",
+                       data.list->name);
+        else
+            buf_puts(out, "it would start on another node without its data.\n");
+    }
+    data_index_free(index);
+}
+
 void impact_of_drain(struct daemon *d, const struct node *node, struct buf *out)
 {
     struct view view;
@@ -340,6 +371,8 @@ void impact_of_drain(struct daemon *d, const struct node *node, struct buf *out)
         if (had_slot(view.tasks, view.tasks_n, &plan.unplaced[i], node->id) &&
             !follows_host(&view, &plan, &plan.unplaced[i]))
             explain(&view, &plan.unplaced[i], out);
+    if (node->status != NODE_UP)
+        say_stranded_slots(&view, node, out);
     say_solos(d, node, false, "will not be moved, and keeps running on", out);
     plan_release(&plan);
     record_free_list(&host_path_type, paths, view.paths_n);

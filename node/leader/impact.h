@@ -22,7 +22,7 @@ void impact_of_loss(struct daemon *d, const struct node *node, struct buf *out);
 void impact_on_copies(struct store *store, const struct volume *volume, const struct node *node,
                       struct buf *out);
 
-/* When @node is drained: tasks that have nowhere else to go. */
+/* When @node is drained: tasks that have nowhere else to go, or whose data cannot follow them. */
 void impact_of_drain(struct daemon *d, const struct node *node, struct buf *out);
 
 /* What is dangerous about the shape that the cluster has. */

@@ -8,6 +8,7 @@
 #include "scheduler/copy_room.h"
 #include "scheduler/device_fit.h"
 #include "scheduler/filter.h"
+#include "store/dataset.h"
 #include "store/replication_check.h"
 #include "store/replication_text.h"
 #include "store/storage.h"
@@ -164,12 +165,10 @@ static void check_replicated(const struct subject *s, const struct volume *volum
                 volume->name, why.data);
 }
 
-static void check_volume(const struct subject *s, const struct mount_spec *mount)
+static void check_volume(const struct subject *s, const struct dataset *data)
 {
-    const struct volume_home *home = lookup_volume(s->lookup, str_or_empty(mount->source));
-    if (!home || storage_of_volume(home->row) != STORAGE_VOLUME)
-        return;
-    const struct volume *volume = home->row;
+    const struct mount_spec *mount = data->mount;
+    const struct volume *volume = data->volume;
     if (volume->copies == REPLICATION_COPIES && volume_is_replicated(volume)) {
         check_replicated(s, volume);
         return;
@@ -178,7 +177,7 @@ static void check_volume(const struct subject *s, const struct mount_spec *mount
     cleanup_free char *what =
         of_project ? str_printf("the project directory at %s of %s", mount->target, s->title)
                    : str_printf("volume %s", volume->name);
-    add_only(s, mode_is_global(s->spec->mode) ? only_node(s) : node_of(s, home->node_id), what);
+    add_only(s, mode_is_global(s->spec->mode) ? only_node(s) : dataset_home(data), what);
     if (of_project) {
         cleanup_free char *target = str_printf("%s of %s", mount->target, s->title);
         advise_named_volume(s, target);
@@ -214,28 +213,12 @@ static bool is_mounted_over(const struct spec *spec, const char *path)
     return over;
 }
 
-static void check_host_paths(const struct subject *s)
-{
-    cleanup_path_uses struct path_uses uses = path_uses_of(s->spec);
-    for (size_t i = 0; i < uses.n; i++) {
-        const struct path_use *use = &uses.list[i];
-        if (!use->writable || use->kind != PATH_KIND_DATA ||
-            !colocation_path_is_local(s->lookup, use))
-            continue;
-        cleanup_free char *what = str_printf("the data in %s", use->path);
-        add_only(s, only_node(s), what);
-        advise_named_volume(s, use->path);
-    }
-}
-
-static void check_mounts(const struct subject *s)
+static void check_slot_volumes(const struct subject *s)
 {
     for (size_t i = 0; i < s->spec->mounts_n; i++) {
         const struct mount_spec *mount = &s->spec->mounts[i];
-        enum storage_class class = storage_of_mount(mount, NULL);
-        if (class == STORAGE_VOLUME)
-            check_volume(s, mount);
-        else if (class == STORAGE_SLOT && !mount->read_only && !*str_or_empty(mount->per_replica))
+        if (storage_of_mount(mount, NULL) == STORAGE_SLOT && !mount->read_only &&
+            !*str_or_empty(mount->per_replica))
             add_anonymous(s, mount->target);
     }
     for (size_t i = 0; i < s->spec->stateful.volumes_n; i++) {
@@ -243,7 +226,26 @@ static void check_mounts(const struct subject *s)
             str_printf("the per-replica volume %s of %s", s->spec->stateful.volumes[i], s->title);
         add_only(s, only_node(s), what);
     }
-    check_host_paths(s);
+}
+
+/* All replicas have the same kinds of data, so the first stands for them. */
+static void check_mounts(const struct subject *s)
+{
+    cleanup_datasets struct datasets all = datasets_of(s->lookup->data, s->service, s->spec, 1);
+    for (size_t i = 0; i < all.list_n; i++) {
+        const struct dataset *data = &all.list[i];
+        if (data->is_shared)
+            continue;
+        if (data->volume) {
+            check_volume(s, data);
+        } else if (data->kind == DATASET_SLOT) {
+            check_slot_volumes(s);
+        } else if (data->kind == DATASET_HOST_PATH) {
+            cleanup_free char *what = str_printf("the data in %s", data->name);
+            add_only(s, only_node(s), what);
+            advise_named_volume(s, data->name);
+        }
+    }
 }
 
 /* --- the image -------------------------------------------------------------------------------- */

@@ -4,29 +4,22 @@
 #include "base/base.h"
 #include "base/plural.h"
 #include "base/reason.h"
-#include "store/slot_data.h"
+#include "scheduler/lookup.h"
+#include "store/dataset.h"
 
 enum {
     NAMED_MAX = 3, /* volumes in one finding */
 };
 
-static const struct node *find_node(const struct view *view, const char *name)
-{
-    for (size_t i = 0; i < view->nodes_n; i++)
-        if (str_equal(view->nodes[i].name, name))
-            return &view->nodes[i];
-    return NULL;
-}
-
-/* Returns true when the old data can still be recovered. */
-static bool put_place(const struct view *view, const struct slot_data *data, struct buf *text)
+static void put_place(const struct slot_data *data, const struct dataset_copy *place,
+                      struct buf *text)
 {
     const struct slot_copy *old = &data->previous;
-    if (old->targets_n == 0) {
-        buf_printf(text, "it was on an earlier machine named %s", str_or_empty(old->node));
-        return false;
+    const struct node *node = place->node;
+    if (old->targets_n == 0 || place->namesake) {
+        buf_printf(text, "it was on an earlier machine named %s", place->node_name);
+        return;
     }
-    const struct node *node = find_node(view, old->node);
     buf_printf(text, "the old data is in volume%s ", old->targets_n > 1 ? "s" : "");
     for (size_t i = 0; i < old->targets_n && i < NAMED_MAX; i++) {
         cleanup_free char *volume = slot_volume_name(data->stack, data->service, data->slot,
@@ -38,7 +31,6 @@ static bool put_place(const struct view *view, const struct slot_data *data, str
     buf_printf(text, " on %s", old->node);
     if (!node || node->status != NODE_UP)
         buf_puts(text, node ? ", which is down" : ", which is not in the cluster");
-    return node != NULL;
 }
 
 void diagnose_slots(const struct view *view, const struct service *service, struct health_reply *to)
@@ -61,7 +53,15 @@ void diagnose_slots(const struct view *view, const struct service *service, stru
     if (others > 0)
         buf_printf(&text, ", as did %" PRId64 " other task%s", others, plural(others));
     buf_puts(&text, "; ");
-    if (put_place(view, first, &text))
+    struct data_index *index = lookup_index_data(view);
+    const struct dataset_copy place = data_index_locate(index, first, &first->previous);
+    data_index_free(index);
+    put_place(first, &place, &text);
+    if (first->previous.targets_n > 0 && place.namesake)
+        buf_printf(&advice,
+                   "only if %s still has that machine's disk, run 'wherry volume recover %s'; ",
+                   place.node_name, name);
+    else if (first->previous.targets_n > 0 && place.node)
         buf_printf(&advice, "run 'wherry volume recover %s' to go back to the old data; ", name);
     else if (first->previous.targets_n > 0)
         buf_printf(&advice, "join that node and run 'wherry volume recover %s'; ", name);

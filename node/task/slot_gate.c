@@ -16,7 +16,9 @@
 #include "node/task/reconcile.h"
 #include "node/task/replica_volumes.h"
 #include "node/task/slot_copy.h"
+#include "node/transfer/transfer.h"
 #include "scheduler/patience.h"
+#include "store/dataset.h"
 #include "store/level.h"
 #include "store/offsite_restores.h"
 #include "store/per_replica.h"
@@ -65,7 +67,7 @@ static bool is_same_machine(const struct agent *a, const struct slot_copy *copy)
 {
     cleanup_of(node) struct node node = {0};
     return store_find(a->daemon->store, TABLE_NODE, str_or_empty(copy->node), &node) == 0 &&
-           node.joined_ms == copy->node_joined_ms;
+           slot_copy_is_on(copy, &node);
 }
 
 /* Another task of the slot may still write, on a node that will say when it has stopped. */
@@ -352,7 +354,10 @@ static void done_copy(struct agent *a, struct slot_job *job)
     } else if (job->err.reason == REASON_NO_SUCH_VOLUME) {
         on_missing(a, job);
     } else if (job->err.code != ERR_CANCELED || on_progress(job, "")) {
-        err_wrap(&job->err, "copy its data from %s", job->current.node);
+        err_wrap(&job->err, "cannot copy its data from %s", job->current.node);
+        /* This sends the task back (scheduler/elsewhere.h), which older nodes would refuse. */
+        if (job->source.level >= TRANSFER_LEVEL)
+            job->err.reason = REASON_VOLUME_MOVE_FAILED;
         agent_on_created(a, &job->err);
     }
 }
@@ -378,10 +383,8 @@ static void copy_from(struct agent *a, const struct node *node, const struct slo
 /* As long as its tasks would wait for @node, which is down (scheduler/patience.h). */
 static bool waits_for_node(const struct agent *a, const struct node *node)
 {
-    int64_t patience_ms = a->spec.failover_ms;
-    if (patience_ms == 0 && node->planned_stop)
-        patience_ms = PATIENCE_REBOOT_MS;
-    return node->id != 0 && node->availability != AVAILABLE_DRAIN && patience_ms != 0 &&
+    const int64_t patience_ms = patience_for_slot_volumes(&a->spec, node);
+    return node->id != 0 && patience_ms != 0 &&
            (patience_ms < 0 || daemon_now_ms(a->daemon) - node->status_ms < patience_ms);
 }
 

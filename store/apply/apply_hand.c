@@ -126,6 +126,23 @@ int apply_service_retire(struct apply *apply, const struct change_service_retire
 
 /* --- tasks --------------------------------------------------------------------------------- */
 
+/* A task that cannot copy its slot volumes from a drained node can run only there. */
+static void cancel_failed_drain(struct apply *apply, const struct task *task, int64_t node_id)
+{
+    cleanup_free char *name = slot_data_name(task->stack, task->service, task->slot, NULL);
+    cleanup_of(slot_data) struct slot_data data = {0};
+    cleanup_of(node) struct node node = {0};
+    if (reason_parse(task->reason) != REASON_VOLUME_MOVE_FAILED ||
+        store_find(apply->store, TABLE_SLOT_DATA, name, &data) < 0 ||
+        store_get(apply->store, TABLE_NODE, node_id, &node) < 0 ||
+        node.availability != AVAILABLE_DRAIN || !str_equal(node.name, data.current.node))
+        return;
+    node.availability = AVAILABLE_ACTIVE;
+    apply_put(apply, TABLE_NODE, &node);
+    apply_event_as(apply, EVENT_ERROR, "node", node.name, "drain canceled: %s: %s", name,
+                   str_or_empty(task->message));
+}
+
 static int move_task(struct apply *apply, struct task *task, const struct change_task_move *change,
                      struct err *err)
 {
@@ -157,6 +174,7 @@ static int move_task(struct apply *apply, struct task *task, const struct change
     if (change->node_id == task->node_id)
         return err_set(err, ERR_INVALID, "task %s is already on that node", title);
     if (change->node_id > 0) {
+        cancel_failed_drain(apply, task, change->node_id);
         if (task_node_get(apply, change->node_id, &node, err) < 0)
             return err->code;
         name = node.name;

@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/dataset.h"
 #include "store/per_replica.h"
 
 enum {
@@ -276,20 +277,6 @@ static int recover(struct apply *apply, const struct service *service, struct sl
     return 0;
 }
 
-static bool applies_to(const struct change_slot_act *change, const struct slot_data *data)
-{
-    switch (change->action) {
-    case SLOT_RECOVER: /* of a whole service, not what was recovered already */
-        return data->previous.targets_n > 0 &&
-               (change->slot != 0 || data->slot == 0 || data->lost_ms != 0);
-    case SLOT_DISMISS:
-        return data->lost_ms != 0;
-    case SLOT_RENEW:
-        return slot_data_is_used(data);
-    }
-    return false;
-}
-
 /* Returns to how many slots it was done, or an error. A renewal of the whole service leaves it to
  * a rollout to replace the tasks. */
 static int act(struct apply *apply, const struct service *service,
@@ -302,7 +289,7 @@ static int act(struct apply *apply, const struct service *service,
     for (size_t i = 0; i < n && done >= 0; i++) {
         struct slot_data *data = &rows[i];
         if (!str_equal(data->stack, service->stack) || !str_equal(data->service, service->name) ||
-            (change->slot != 0 && data->slot != change->slot) || !applies_to(change, data))
+            !slot_act_applies_to(change, data))
             continue;
         if (change->action == SLOT_DISMISS)
             data->lost_ms = 0;

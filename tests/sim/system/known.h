@@ -21,12 +21,6 @@ static const struct known_violation {
     {"loses-writes-*", RESTORED_ON_OLD_DISKS, 12},
     {"loses-writes-*", RESTORED_FROM_FILE, 112},
     {"loses-writes-*", RESTORED_ON_NEW_DISKS, 50},
-    /* A drain overrides 'failover: never' without asking. */
-    {"*-pinned", FAULT | DRAINS, 238},
-    /* So does 'volume recover' while the task's node is away. */
-    {"two-writers-pinned", FAULT | RECOVERS, 20200},
-    /* A node is known by its name, which a new machine can take. */
-    {"recovers-nothing-*", RECOVERS | NEW_MACHINE, 3217},
     /* A new volume is created while the disk for volumes is not mounted. */
     {"disk-hides-writes-*", 0, 10070},
     /* A volume has no recorded owner. */

@@ -470,6 +470,21 @@ static void nested_paths_tie_services_across_stacks(void **state)
     assert_on("other", "2");
 }
 
+static void the_reader_of_a_parent_joins_the_writer_even_if_nodes_share_the_parent(void **state)
+{
+    for (int i = 0; i < 4; i++) {
+        struct deploy_service pair[] = {SERVICE("scanner", MOUNTS(RW(DL "/inbox"))),
+                                        SERVICE("archive", MOUNTS(RO(DL)))};
+        cluster_teardown(state);
+        cluster_setup(state);
+        put(DL, "DDD")->network = i >= 2;
+        put(DL "/inbox", "eee");
+        DEPLOY("app", pair[i % 2], pair[1 - i % 2]);
+        assert_on("scanner", "1");
+        assert_on("archive", "1");
+    }
+}
+
 static void a_service_that_gains_a_shared_path_joins_the_other(void **state)
 {
     (void)state;
@@ -840,6 +855,7 @@ int main(void)
                                         old_cluster_setup, cluster_teardown),
         TEST(rebalancing_leaves_writers_where_they_are),
         TEST(nested_paths_tie_services_across_stacks),
+        TEST(the_reader_of_a_parent_joins_the_writer_even_if_nodes_share_the_parent),
         TEST(a_service_that_gains_a_shared_path_joins_the_other),
         TEST(tied_services_without_lasting_data_drain_and_fail_over_together),
         TEST(read_only_files_other_stacks_and_clashing_ports_do_not_tie),

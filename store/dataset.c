@@ -1,0 +1,334 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/dataset.h"
+
+#include "base/base.h"
+#include "store/replication.h"
+#include "store/storage.h"
+#include "store/store.h"
+#include "store/written_file.h"
+
+#include <sys/param.h>
+
+/* --- the index -------------------------------------------------------------------------------- */
+
+struct named_row {
+    enum table table;
+    const char *name;
+    const void *row;
+};
+
+struct data_index {
+    struct data_rows rows;
+    bool owns_rows;
+    struct named_row *named;
+    size_t named_n;
+};
+
+static int compare_named_rows(const void *a, const void *b)
+{
+    const struct named_row *x = a, *y = b;
+    if (x->table != y->table)
+        return x->table < y->table ? -1 : 1;
+    return strcmp(str_or_empty(x->name), str_or_empty(y->name));
+}
+
+struct data_index *data_index_new(const struct data_rows *rows)
+{
+    /* Only slots and paths refer to nodes by name. */
+    const size_t nodes_n = rows->slots_n + rows->paths_n > 0 ? rows->nodes_n : 0;
+    const size_t n = nodes_n + rows->volumes_n + rows->slots_n + rows->paths_n;
+    struct data_index *index = mem_alloc(1, sizeof(*index));
+    struct named_row *next = mem_alloc(n + 1, sizeof(*next));
+    *index = (struct data_index){.rows = *rows, .named = next, .named_n = n};
+    for (size_t i = 0; i < nodes_n; i++)
+        *next++ = (struct named_row){TABLE_NODE, rows->nodes[i].name, &rows->nodes[i]};
+    for (size_t i = 0; i < rows->volumes_n; i++)
+        *next++ = (struct named_row){TABLE_VOLUME, rows->volumes[i].name, &rows->volumes[i]};
+    for (size_t i = 0; i < rows->slots_n; i++)
+        *next++ = (struct named_row){TABLE_SLOT_DATA, rows->slots[i].name, &rows->slots[i]};
+    for (size_t i = 0; i < rows->paths_n; i++)
+        *next++ = (struct named_row){TABLE_HOST_PATH, rows->paths[i].path, &rows->paths[i]};
+    qsort(index->named, n, sizeof(*next), compare_named_rows);
+    return index;
+}
+
+struct data_index *data_index_read(struct store *store)
+{
+    struct data_rows rows;
+    store_list(store, TABLE_NODE, BY_NONE, 0, &rows.nodes, &rows.nodes_n);
+    store_list(store, TABLE_VOLUME, BY_NONE, 0, &rows.volumes, &rows.volumes_n);
+    store_list(store, TABLE_SLOT_DATA, BY_NONE, 0, &rows.slots, &rows.slots_n);
+    store_list(store, TABLE_HOST_PATH, BY_NONE, 0, &rows.paths, &rows.paths_n);
+    struct data_index *index = data_index_new(&rows);
+    index->owns_rows = true;
+    return index;
+}
+
+void data_index_free(struct data_index *index)
+{
+    if (!index)
+        return;
+    const struct data_rows *rows = &index->rows;
+    if (index->owns_rows) {
+        record_free_list(&node_type, (void *)(uintptr_t)rows->nodes, rows->nodes_n);
+        record_free_list(&volume_type, (void *)(uintptr_t)rows->volumes, rows->volumes_n);
+        record_free_list(&slot_data_type, (void *)(uintptr_t)rows->slots, rows->slots_n);
+        record_free_list(&host_path_type, (void *)(uintptr_t)rows->paths, rows->paths_n);
+    }
+    free(index->named);
+    free(index);
+}
+
+static const void *row_named(const struct data_index *index, enum table table, const char *name)
+{
+    const struct named_row *found = bsearch(&(struct named_row){table, name, NULL}, index->named,
+                                            index->named_n, sizeof(*found), compare_named_rows);
+    return found ? found->row : NULL;
+}
+
+static const struct node *node_with_id(const struct data_index *index, int64_t id)
+{
+    for (size_t i = 0; i < index->rows.nodes_n && id != 0; i++)
+        if (index->rows.nodes[i].id == id)
+            return &index->rows.nodes[i];
+    return NULL;
+}
+
+const struct slot_data *data_index_slot(const struct data_index *index, const char *name)
+{
+    return row_named(index, TABLE_SLOT_DATA, name);
+}
+
+bool slot_copy_is_on(const struct slot_copy *copy, const struct node *node)
+{
+    return str_equal(node->name, copy->node) && node->joined_ms == copy->node_joined_ms;
+}
+
+struct dataset_copy data_index_locate(const struct data_index *index, const struct slot_data *row,
+                                      const struct slot_copy *copy)
+{
+    const struct node *node = row_named(index, TABLE_NODE, copy->node);
+    const bool is_same = node && slot_copy_is_on(copy, node);
+    return (struct dataset_copy){.node = is_same ? node : NULL,
+                                 .namesake = is_same ? NULL : node,
+                                 .node_name = str_or_empty(copy->node),
+                                 .is_current = copy == &row->current};
+}
+
+/* --- the kinds -------------------------------------------------------------------------------- */
+
+struct data_query {
+    const struct data_index *index;
+    const struct service *service;
+    const struct spec *spec;
+    int64_t slot;
+    struct datasets found;
+};
+
+/* The task of a global service has all its data on this node. NULL for other tasks. */
+static const struct node *own_node(const struct data_query *q)
+{
+    return mode_is_global(q->spec->mode) ? node_with_id(q->index, q->slot) : NULL;
+}
+
+/* Returns NULL if the task mounts it twice. */
+static struct dataset *add_dataset(struct data_query *q, enum dataset_kind kind, const char *name)
+{
+    for (size_t i = 0; i < q->found.list_n; i++)
+        if (q->found.list[i].kind == kind && str_equal(q->found.list[i].name, name))
+            return NULL;
+    struct dataset *d = &LIST_ADD(q->found.list);
+    *d = (struct dataset){
+        .kind = kind, .name = str_copy(name), .on_drain = ON_DRAIN_WAIT, .on_loss = ON_LOSS_WAIT};
+    return d;
+}
+
+static void untie(struct dataset *d)
+{
+    d->on_drain = ON_DRAIN_MOVE;
+    d->on_loss = ON_LOSS_MOVE;
+}
+
+static void add_copy(struct dataset *d, const struct node *node, const char *name, bool is_current)
+{
+    if (node || *str_or_empty(name))
+        LIST_ADD(d->copies) = (struct dataset_copy){
+            .node = node, .node_name = node ? node->name : name, .is_current = is_current};
+}
+
+static void find_volume(struct data_query *q, const struct mount_spec *mount)
+{
+    const struct volume *volume = row_named(q->index, TABLE_VOLUME, mount->source);
+    const enum storage_class class = storage_of_mount(mount, volume);
+    struct dataset *d =
+        class == STORAGE_MEMORY ? NULL : add_dataset(q, DATASET_VOLUME, mount->source);
+    if (!d)
+        return;
+    d->mount = mount;
+    d->volume = volume;
+    d->is_shared = class == STORAGE_REMOTE;
+    if (d->is_shared)
+        untie(d);
+    if (d->is_shared || !volume)
+        return;
+    const struct replication *r = &volume->replication;
+    const struct node *second = node_with_id(q->index, r->second_node_id);
+    add_copy(d, own_node(q) ?: node_with_id(q->index, volume->home_node_id), volume->home_name,
+             true);
+    if (!second || !replication_has_data(r))
+        return;
+    add_copy(d, second, NULL, r->second_state == COPY_CURRENT);
+    d->on_drain = ON_DRAIN_SWITCH;
+    if (r->second_state == COPY_CURRENT && q->spec->failover_ms >= 0)
+        d->on_loss = ON_LOSS_PROMOTE;
+}
+
+bool slot_act_applies_to(const struct change_slot_act *change, const struct slot_data *data)
+{
+    if (change->slot != 0 && data->slot != change->slot)
+        return false;
+    switch (change->action) {
+    case SLOT_RECOVER: /* of a whole service, not what was recovered already */
+        return data->previous.targets_n > 0 &&
+               (change->slot != 0 || data->slot == 0 || data->lost_ms != 0);
+    case SLOT_DISMISS:
+        return data->lost_ms != 0;
+    case SLOT_RENEW:
+        return slot_data_is_used(data);
+    }
+    return false;
+}
+
+enum on_loss slot_volumes_on_loss(const struct spec *spec)
+{
+    return mode_is_global(spec->mode) || stateful_waits_for_data(spec) || spec->failover_ms < 0
+               ? ON_LOSS_WAIT
+               : ON_LOSS_START_EMPTY;
+}
+
+/* Only a node knows the VOLUMEs of an image, so those count once the slot has a row. Each task of a
+ * job gets new volumes. */
+static void find_slot_volumes(struct data_query *q)
+{
+    const struct spec *spec = q->spec;
+    const bool is_global = mode_is_global(spec->mode);
+    bool is_declared = spec->stateful.volumes_n > 0;
+    for (size_t i = 0; i < spec->mounts_n; i++)
+        is_declared |= storage_of_mount(&spec->mounts[i], NULL) == STORAGE_SLOT;
+    if (mode_is_job(spec->mode) || (!is_declared && q->index->rows.slots_n == 0))
+        return;
+    const struct node *own = own_node(q);
+    cleanup_free char *name = slot_data_name(q->service->stack, q->service->name,
+                                             is_global ? 0 : q->slot, own ? own->name : NULL);
+    const struct slot_data *row = data_index_slot(q->index, name);
+    const bool is_used = row && slot_data_is_used(row);
+    struct dataset *d = is_declared || is_used ? add_dataset(q, DATASET_SLOT, name) : NULL;
+    if (!d)
+        return;
+    d->slot = row;
+    d->on_drain = is_global ? ON_DRAIN_WAIT : ON_DRAIN_COPY;
+    d->on_loss = slot_volumes_on_loss(spec);
+    if (row && row->current.targets_n > 0)
+        LIST_ADD(d->copies) = data_index_locate(q->index, row, &row->current);
+    if (row && row->previous.targets_n > 0)
+        LIST_ADD(d->copies) = data_index_locate(q->index, row, &row->previous);
+}
+
+/* With a @digest, the homes of that version of a project file; otherwise those of the service. */
+static void add_homes(struct data_query *q, struct dataset *d, const char *digest)
+{
+    cleanup_free char *title = str_printf("%s.%s", q->service->stack, q->service->name);
+    d->path = row_named(q->index, TABLE_HOST_PATH, d->name);
+    for (size_t i = 0; d->path && i < d->path->homes_n; i++) {
+        const struct path_home *home = &d->path->homes[i];
+        if (digest ? str_equal(home->digest, digest)
+                   : !*str_or_empty(home->service) || str_equal(home->service, title))
+            add_copy(d, row_named(q->index, TABLE_NODE, home->node), home->node, true);
+    }
+}
+
+static bool is_special_file(const struct host_path *row)
+{
+    for (size_t i = 0; row && i < row->statuses_n; i++)
+        if (row->statuses[i].state == PATH_SPECIAL)
+            return true;
+    return false;
+}
+
+static void find_host_paths(struct data_query *q)
+{
+    cleanup_path_uses struct path_uses uses = path_uses_of(q->spec);
+    for (size_t i = 0; i < uses.n; i++) {
+        const struct path_use *use = &uses.list[i];
+        struct dataset *d =
+            use->writable && use->kind == PATH_KIND_DATA &&
+                    !is_special_file(row_named(q->index, TABLE_HOST_PATH, use->path))
+                ? add_dataset(q, DATASET_HOST_PATH, use->path)
+                : NULL;
+        if (!d)
+            continue;
+        add_copy(d, own_node(q), NULL, true);
+        add_homes(q, d, NULL);
+        d->is_shared = host_path_shared_identity(d->path) != 0;
+        if (d->is_shared || (!own_node(q) && !path_use_gives_home(q->spec, use)))
+            untie(d);
+    }
+}
+
+static void find_written_file(struct data_query *q, const struct mount_spec *mount)
+{
+    cleanup_free char *name = written_file_name(q->service->stack, mount->source);
+    const struct host_path *row = row_named(q->index, TABLE_HOST_PATH, name);
+    struct dataset *d =
+        written_file_has_home(row, mount->digest, NULL) ? add_dataset(q, DATASET_FILE, name) : NULL;
+    if (d)
+        add_homes(q, d, str_or_empty(mount->digest));
+}
+
+static struct datasets sum_up(struct datasets found)
+{
+    for (size_t i = 0; i < found.list_n; i++) {
+        found.on_drain = MAX(found.on_drain, found.list[i].on_drain);
+        found.on_loss = MAX(found.on_loss, found.list[i].on_loss);
+    }
+    return found;
+}
+
+struct datasets datasets_of(const struct data_index *index, const struct service *service,
+                            const struct spec *spec, int64_t slot)
+{
+    struct data_query q = {.index = index, .service = service, .spec = spec, .slot = slot};
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        if (storage_of_mount(&spec->mounts[i], NULL) == STORAGE_VOLUME)
+            find_volume(&q, &spec->mounts[i]);
+        else if (written_file_may_have_home(spec, &spec->mounts[i]))
+            find_written_file(&q, &spec->mounts[i]);
+    }
+    find_slot_volumes(&q);
+    find_host_paths(&q);
+    return sum_up(q.found);
+}
+
+struct datasets datasets_of_slot(const struct data_index *index, const struct service *service,
+                                 const struct spec *spec, int64_t slot)
+{
+    struct data_query q = {.index = index, .service = service, .spec = spec, .slot = slot};
+    find_slot_volumes(&q);
+    return sum_up(q.found);
+}
+
+const struct node *dataset_home(const struct dataset *dataset)
+{
+    const struct dataset_copy *first = dataset->copies;
+    return dataset->copies_n > 0 && first->is_current ? first->node ?: first->namesake : NULL;
+}
+
+void datasets_release(struct datasets *datasets)
+{
+    for (size_t i = 0; i < datasets->list_n; i++) {
+        free(datasets->list[i].name);
+        free(datasets->list[i].copies);
+    }
+    free(datasets->list);
+    *datasets = (struct datasets){0};
+}

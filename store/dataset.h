@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * dataset - the one answer to "what data does this task have, and where?".
+ *
+ * A dataset is storage whose contents outlast a task: a named volume, the volumes of a slot, a
+ * writable host path, or a project file that a program has changed. The state records each kind in
+ * rows of its own, which this module joins. It implements the first table of
+ * docs/reference/storage.md.
+ *
+ * Pure functions; any thread.
+ */
+#ifndef WHERRY_STORE_DATASET_H
+#define WHERRY_STORE_DATASET_H
+
+#include "store/host_path.h"
+#include "store/slot_data.h"
+
+struct store;
+
+enum dataset_kind {
+    DATASET_VOLUME,
+    DATASET_SLOT, /* all anonymous and per-replica volumes of one slot */
+    DATASET_HOST_PATH,
+    DATASET_FILE,
+};
+
+/* What happens to a task when the node with its data is drained. A later one outweighs the others.
+ */
+enum on_drain {
+    ON_DRAIN_MOVE,   /* the data ties it to no node */
+    ON_DRAIN_COPY,   /* the data is copied to its new node */
+    ON_DRAIN_SWITCH, /* it goes to the second copy */
+    ON_DRAIN_WAIT,
+};
+
+/* The same when that node is lost, once the service's failover time is over. */
+enum on_loss {
+    ON_LOSS_MOVE,
+    ON_LOSS_PROMOTE,     /* it goes to the second copy */
+    ON_LOSS_START_EMPTY, /* it starts elsewhere without the data */
+    ON_LOSS_WAIT,
+};
+
+struct dataset_copy {
+    const struct node *node; /* NULL if it is no longer in the cluster */
+    /* Then the node that has joined under its name, if any. That is a new machine, or the old one
+     * after a restore of the cluster. Only its disk can tell, so ask it before you rely on it.
+     * Homes of paths and volumes pass to such a node, where storage_mark.h guards them. */
+    const struct node *namesake;
+    const char *node_name;
+    bool is_current; /* false: it is behind, or a task has gone on without it */
+};
+
+/* It borrows from its index. */
+struct dataset {
+    enum dataset_kind kind;
+    char *name; /* "shop_data", "shop.db.1", "/srv/photos" or "shop:./conf.json" */
+    enum on_drain on_drain;
+    enum on_loss on_loss;
+    struct dataset_copy *copies; /* the one in use comes first; none until a task has been placed */
+    size_t copies_n;
+    bool is_shared;                 /* it is on a file server, so it outlasts any node */
+    const struct mount_spec *mount; /* the first one of a named volume */
+    /* Its row, by its kind; NULL while it has none. */
+    const struct volume *volume;
+    const struct slot_data *slot;
+    const struct host_path *path;
+};
+
+struct datasets {
+    struct dataset *list;
+    size_t list_n;
+    enum on_drain on_drain; /* of all together */
+    enum on_loss on_loss;
+};
+
+/* The rows that say where data is. */
+struct data_rows {
+    const struct node *nodes;
+    const struct volume *volumes;
+    const struct slot_data *slots;
+    const struct host_path *paths;
+    size_t nodes_n, volumes_n, slots_n, paths_n;
+};
+
+struct data_index;
+
+/* Create an index of @rows, which must outlive it. */
+struct data_index *data_index_new(const struct data_rows *rows);
+
+/* Create an index of a copy of the rows that @store has now. */
+struct data_index *data_index_read(struct store *store);
+
+/* Free @index, which may be NULL. */
+void data_index_free(struct data_index *index);
+
+/* Return the data of a task of @service that runs @spec in @slot, which for a global service is the
+ * ID of its node. */
+struct datasets datasets_of(const struct data_index *index, const struct service *service,
+                            const struct spec *spec, int64_t slot);
+
+/* Return only the DATASET_SLOT of datasets_of(), if there is one. */
+struct datasets datasets_of_slot(const struct data_index *index, const struct service *service,
+                                 const struct spec *spec, int64_t slot);
+
+/* Return the node on which a task would look for the current data of @dataset, or NULL. */
+const struct node *dataset_home(const struct dataset *dataset);
+
+/* Return the row with this slot_data_name(), even if its service is gone, or NULL. */
+const struct slot_data *data_index_slot(const struct data_index *index, const char *name);
+
+/* Return where @copy is, which is the current or the previous one of @row. */
+struct dataset_copy data_index_locate(const struct data_index *index, const struct slot_data *row,
+                                      const struct slot_copy *copy);
+
+/* True if @copy was written on @node, and not merely on a node of that name. */
+bool slot_copy_is_on(const struct slot_copy *copy, const struct node *node);
+
+/* True if @change would change @data, which is a row of the service that it names. */
+bool slot_act_applies_to(const struct change_slot_act *change, const struct slot_data *data);
+
+/* Return what the loss of their node means for the slot volumes of @spec. */
+enum on_loss slot_volumes_on_loss(const struct spec *spec);
+
+/* Free what @datasets has. */
+void datasets_release(struct datasets *datasets);
+#define cleanup_datasets __attribute__((cleanup(datasets_release)))
+
+#endif
