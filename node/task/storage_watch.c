@@ -13,6 +13,7 @@
 #include "node/task/storage_survey.h"
 #include "node/task/task_storage.h"
 #include "runtime/container/mount_replaced.h"
+#include "store/host_path.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -92,7 +93,11 @@ static void check_task(struct runtime *rt, struct watched *task, int inotify_fd)
         cleanup_free char *path = str_printf("%s%s%s", whole, *m->subpath ? "/" : "", m->subpath);
         bool replaced =
             *m->target && mount_is_replaced(rt, task->id, path, m->target, &task->seen[i]);
-        if (replaced && !*task->replaced)
+        /* The system replaces files such as /etc/localtime all the time. A file inside a volume
+         * belongs to the programs that write there. */
+        const bool is_routine =
+            task->seen[i].is_file && (*m->subpath || host_path_kind(path) != PATH_KIND_DATA);
+        if (replaced && !is_routine && !*task->replaced)
             str_shorten(task->replaced, sizeof(task->replaced), path);
         /* For what an older release started, and what another machine writes over the network. */
         if (!replaced && !m->check_only)

@@ -19,9 +19,10 @@ static int identify(int dirfd, const char *path, struct mounted_directory *ret)
     struct statx st;
     if (statx(dirfd, path, AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE | STATX_INO, &st) < 0)
         return -errno;
-    if (!S_ISDIR(st.stx_mode))
+    if (!S_ISDIR(st.stx_mode) && !S_ISREG(st.stx_mode))
         return -EINVAL;
-    *ret = (struct mounted_directory){makedev(st.stx_dev_major, st.stx_dev_minor), st.stx_ino};
+    *ret = (struct mounted_directory){makedev(st.stx_dev_major, st.stx_dev_minor), st.stx_ino,
+                                      S_ISREG(st.stx_mode)};
     return 0;
 }
 

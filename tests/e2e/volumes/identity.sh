@@ -86,6 +86,14 @@ test_case "a deploy updates the tasks whose directories were replaced" is "$(dep
 for s in directory path bound; do test_case "the task of '$s' has the new directory" is "$(inside $s 'cat /data/rows')" new; done
 test_case "the next deploy has nothing to do" prints "Nothing to do" deploy
 each write >/dev/null
+file_is_replaced() {
+    mkdir "$disk/conf" && echo old >"$disk/app.conf" || return 1
+    echo "services: {app: {$box, volumes: ['$disk/app.conf:/app.conf:ro']}}" >"$disk/conf/compose.yaml"
+    w 2 deploy -f "$disk/conf/compose.yaml" && sed -i s/old/new/ "$disk/app.conf" && w 2 deploy -f "$disk/conf/compose.yaml" &&
+        is "$(w 2 exec conf.app.1 cat /app.conf)" new && prints "Nothing to do" w 2 deploy -f "$disk/conf/compose.yaml"
+}
+test_case "a deploy updates a task whose file was replaced by renaming" file_is_replaced
+w 2 rm conf >/dev/null
 
 # --- a volume's directory that is deleted by hand -------------------------------------------------
 lose_volume() { w 1 stop shop.named && rm -r "$volumes/shop_named" && w 1 start -d shop.named && wait_for 20 "waiting" waits shop.named; }
