@@ -138,7 +138,8 @@ static int finish_file(struct tree_writer *w, struct err *err)
         return 0;
     if (tree_item_decode(&bytes, &item, err) < 0)
         return err->code;
-    if (ftruncate(fd, item.size) < 0)
+    /* XFS would first write the file back, even if its size stays. */
+    if (lseek(fd, 0, SEEK_END) != item.size && ftruncate(fd, item.size) < 0)
         return err_errno(err, errno, "set the size of %.130s", item.path);
     return give_attributes(w, fd, &item, err);
 }
