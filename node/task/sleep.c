@@ -555,7 +555,8 @@ bool sleep_is_stopped(const struct agent *a)
 
 bool sleep_is_resting(const struct agent *a)
 {
-    return a->sleeper && a->sleeper->awaited_fd && a->sleeper->state != SLEEPER_STOPPING;
+    return a->sleeper && a->sleeper->awaited_fd && a->sleeper->state != SLEEPER_STOPPING &&
+           a->stop.verdict == GATE_GO;
 }
 
 bool sleep_pauses_checks(const struct agent *a)

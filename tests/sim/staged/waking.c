@@ -69,3 +69,19 @@ STAGED_RUN(waking_a_dependency_is_part_of_a_restart)
     within(30, app_is_awake());
     expect(serving("db") == 1);
 }
+
+STAGED_RUN(a_frozen_task_is_thawed_to_stop_for_a_restore_or_a_move)
+{
+    form_cluster_of(2);
+    compose("app", "services: {app: {image: app, environment: {SERVICE: app, PORT: 80},"
+                   " volumes: ['data:/data'], x-wherry: {sleep: {after: 4s, mode: freeze}}}}\n"
+                   "volumes: {data: {}}");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    succeeds(N1, "volume backup app_data /server/data.tar");
+    within(60, !app_is_awake());
+    pass_time(2000);
+    succeeds(N1, "volume restore app_data /server/data.tar");
+    within(60, !app_is_awake());
+    pass_time(2000);
+    succeeds(N1, "volume move --timeout 10s app_data n%d", 2 - next_running("app", NULL)->machine);
+}
