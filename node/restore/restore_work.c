@@ -7,7 +7,8 @@
 #include "base/reason.h"
 #include "node/backup/offsite_file.h"
 #include "node/backup/offsite_image.h"
-#include "node/restore/dump_load.h"
+#include "node/offsite/dump_load.h"
+#include "node/restore/dump_settings.h"
 #include "node/restore/restore_origin.h"
 #include "runtime/common/tree_copy.h"
 #include "runtime/container/mount_probe.h"
@@ -30,6 +31,7 @@
 #define FINISHED  "finished"
 #define DUMP      "dump"
 #define PRISTINE  "pristine"
+#define SETTINGS  "settings"
 #define STARTED   "started"
 
 char *restore_work_name(const struct offsite_restore *row)
@@ -205,6 +207,7 @@ static int fetch_volume(struct restore_work *work, const struct restic_snapshot 
 {
     cleanup_free char *dir = path_of(work, VOLUME_SWAP_NEW);
     cleanup_free char *dump = path_of(work, DUMP);
+    cleanup_free char *settings = path_of(work, SETTINGS);
     cleanup_free char *database = NULL;
     if (restic_restore(work->restic, snapshot, "data", dir, err) < 0)
         return err->code;
@@ -216,7 +219,8 @@ static int fetch_volume(struct restore_work *work, const struct restic_snapshot 
     work->loads = databases == 1 && work->in.loader.load_n > 0;
     if (!work->loads)
         work->note = explain_files_only(work, databases);
-    else if (volume_swap_clear(dir, database, err) < 0 ||
+    else if (dump_settings_keep(dir, database, settings, err) < 0 ||
+             volume_swap_clear(dir, database, err) < 0 ||
              restic_restore(work->restic, snapshot, DUMP, dump, err) < 0)
         return err->code;
     if (work->loads && work->in.loader.is_partial)
@@ -443,8 +447,15 @@ int restore_work_load(struct restore_work *work, struct err *err)
                                    .loader = &work->in.loader,
                                    .cancel = work->cancel,
                                    .percent = &work->percent};
-    if (dump_load_run(&load, err) == 0)
-        return finish(work, err);
-    err->reason = REASON_DUMP_FAILED;
-    return err->code;
+    if (dump_load_run(&load, err) < 0) {
+        err->reason = REASON_DUMP_FAILED;
+        return err->code;
+    }
+    const char *earlier = str_or_empty(work->in.row.note);
+    cleanup_free char *settings = path_of(work, SETTINGS);
+    cleanup_free char *note =
+        load.data_dir ? dump_settings_restore(&load, dir, database.data, settings) : NULL;
+    if (note)
+        work->note = str_printf("%s%s%s", earlier, *earlier ? "; " : "", note);
+    return finish(work, err);
 }

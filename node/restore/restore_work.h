@@ -7,6 +7,7 @@
  *
  *     new/, old/   volume_swap.h
  *     dump
+ *     settings/    dump_settings.h
  *     pristine/    a copy of new/, if the dump is loaded on top of the restored files
  *     started      a service may have changed those files
  *     fetched      all is downloaded; contains the path of the database that gets the dump, if any
@@ -17,7 +18,7 @@
 #ifndef WHERRY_NODE_RESTORE_RESTORE_WORK_H
 #define WHERRY_NODE_RESTORE_RESTORE_WORK_H
 
-#include "node/restore/dump_load.h"
+#include "node/offsite/dump_load.h"
 #include "runtime/restic/restic.h"
 #include "store/offsite.h"
 #include "store/offsite_dump.h"

@@ -61,6 +61,18 @@ loads_the_dump() {
 }
 test_case "the dump replaces what the first start created, while the other services wait" loads_the_dump
 
+configure() { echo "$2" >>"$LAB_DATA/1/volumes/shop_db/$1" && w 1 backup now -q shop; }
+keeps_settings() {
+    sql "ALTER SYSTEM SET work_mem = '7MB'" && configure pg_hba.conf 'host all clerk all reject' &&
+        prints 'pg_hba.conf.*restored too' w 1 volume restore shop_db --at latest && await_output '^7MB$' sql 'SHOW work_mem' &&
+        prints reject sql 'SELECT auth_method FROM pg_hba_file_rules'
+}
+test_case "the configuration files come back, and are read" keeps_settings
+names_settings() {
+    configure postgresql.conf "include_dir 'conf.d'" && prints 'postgresql.conf, which were not restored' w 1 volume restore shop_db --at latest
+}
+test_case "those that need other files are only named" names_settings
+
 restores_a_copy() { w 1 backup restore shop --as old && has_orders 'book seed' old && w 1 rm old; }
 test_case "a copy of the stack loads the dump too" restores_a_copy
 
