@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
+#include "store/offsite_paths.h"
 #include "store/store.h"
 
 #define RESCUE_DIRECTORY "/rescue"
@@ -25,11 +26,11 @@ bool offsite_job_is_requested(const struct offsite_job *job)
     return job->requested_index > job->good.index && job->requested_index > job->failed.index;
 }
 
-/* A project file's name has slashes. */
-static char *file_path(const char *item)
+/* For the names that have slashes. */
+static char *escaped_path(const char *directory, const char *item)
 {
     cleanup_buf struct buf path = BUF_INIT;
-    buf_puts(&path, "/files/");
+    buf_puts(&path, directory);
     for (const char *c = item; *c; c++)
         buf_printf(&path, strchr("/%,", *c) ? "%%%02X" : "%c", *c);
     return buf_take(&path);
@@ -39,9 +40,10 @@ char *offsite_path(enum offsite_kind kind, const char *item)
 {
     switch (kind) {
     case OFFSITE_VOLUME:
-        return str_printf("/volumes/%s", item);
+        return offsite_is_host_path(item) ? escaped_path("/paths/", item)
+                                          : str_printf("/volumes/%s", item);
     case OFFSITE_FILE:
-        return file_path(item);
+        return escaped_path("/files/", item);
     case OFFSITE_IMAGE:
         return str_printf("/images/%s", str_starts(item, "sha256:") ? item + 7 : item);
     case OFFSITE_STATE:

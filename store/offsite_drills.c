@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "store/level.h"
+#include "store/offsite_paths.h"
 
 #define DRILL_PREFIX "drill:"
 
@@ -11,7 +12,7 @@ static bool needs_drill(struct store *store, const struct offsite_target *target
 {
     cleanup_of(offsite_job) struct offsite_job job = {0};
     return item->kind == OFFSITE_VOLUME && item->node_id != 0 && item->writers_n > 0 &&
-           !str_equal(item->schedule, OFFSITE_OFF) &&
+           offsite_target_covers(target, item) && !str_equal(item->schedule, OFFSITE_OFF) &&
            offsite_job_find(store, target->name, item->kind, item->item, &job) == 0 &&
            (job.good.method == OFFSITE_DUMP || job.good.sqlite_files > 0);
 }

@@ -5,6 +5,7 @@
 #include "base/list.h"
 #include "store/host_path.h"
 #include "store/offsite_items.h"
+#include "store/offsite_paths.h"
 #include "store/storage.h"
 #include "store/store.h"
 
@@ -48,7 +49,9 @@ static void on_service(void *arg, const void *row)
         return;
     for (size_t i = 0; i < service->spec.mounts_n; i++) {
         cleanup_free char *what = describe(s->store, &service->spec.mounts[i]);
-        if (what)
+        cleanup_free char *saved =
+            offsite_path_of_mount(s->store, &service->spec, &service->spec.mounts[i]);
+        if (what && !saved)
             find_or_add_gap(s, service, what)->is_written |=
                 !service->spec.mounts[i].read_only &&
                 !str_equal(service->spec.backup.schedule, OFFSITE_OFF);

@@ -5,6 +5,7 @@
 #include "base/cron.h"
 #include "store/offsite_database.h"
 #include "store/offsite_images.h"
+#include "store/offsite_paths.h"
 #include "store/per_replica.h"
 #include "store/slot_data.h"
 #include "store/storage.h"
@@ -66,6 +67,11 @@ static const char *main_target(const struct listing *l, const struct service *se
         if (is_service(service, slot->stack, slot->service) && slot_data_is_used(slot))
             for (size_t i = 0; i < slot->current.targets_n; i++)
                 consider(spec, per_replica_mount_point(spec, slot->current.targets[i]), &best);
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        cleanup_free char *path = offsite_path_of_mount(l->store, spec, &spec->mounts[i]);
+        if (path && spec->mounts[i].step == 0)
+            consider(spec, spec->mounts[i].target, &best);
+    }
     return best;
 }
 
@@ -228,6 +234,40 @@ static void add_file(struct listing *l, const struct service *service,
         add_writer(item, service, false);
 }
 
+/* --- host paths ------------------------------------------------------------------------------- */
+
+static struct offsite_item *find_or_add_path(struct listing *l, const char *path, const char *home,
+                                             const char *stack)
+{
+    cleanup_free char *name = str_printf("%s@%s", path, home);
+    const struct node *node = node_named(l, home);
+    for (size_t i = l->items_n; i > 0 && offsite_is_host_path(l->items[i - 1].item); i--)
+        if (str_equal(l->items[i - 1].item, name))
+            return &l->items[i - 1];
+    LIST_ADD(l->items) = (struct offsite_item){.kind = OFFSITE_VOLUME,
+                                               .item = steal(&name),
+                                               .storage = str_copy(path),
+                                               .stack = str_copy(stack),
+                                               .node_id = node ? node->id : 0,
+                                               .lost_node = node ? NULL : str_copy(home)};
+    return &l->items[l->items_n - 1];
+}
+
+static void add_host_path(struct listing *l, const struct service *service,
+                          const struct mount_spec *mount)
+{
+    cleanup_free char *path = offsite_path_of_mount(l->store, &service->spec, mount);
+    cleanup_of(host_path) struct host_path row = {0};
+    if (!path || store_find(l->store, TABLE_HOST_PATH, path, &row) < 0)
+        return;
+    for (size_t i = 0; i < row.homes_n; i++) {
+        struct offsite_item *item = find_or_add_path(l, path, row.homes[i].node, service->stack);
+        if (!str_equal(item->stack, service->stack))
+            free(steal(&item->stack));
+        add_volume_writer(l, item, service, mount->step == 0 ? mount->target : "", false);
+    }
+}
+
 /* --- the list --------------------------------------------------------------------------------- */
 
 static void add_images(struct listing *l)
@@ -272,6 +312,9 @@ void offsite_items_list(struct store *store, struct offsite_item **ret, size_t *
     int64_t coordinator = offsite_coordinator(store);
     LIST_ADD(l.items) = (struct offsite_item){.kind = OFFSITE_STATE, .node_id = coordinator};
     add_volumes(&l);
+    for (const struct service *s = l.services; s && s < l.services + l.services_n; s++)
+        for (size_t i = 0; i < s->spec.mounts_n && !s->removed; i++)
+            add_host_path(&l, s, &s->spec.mounts[i]);
     for (const struct service *s = l.services; s && s < l.services + l.services_n; s++)
         for (size_t i = 0; i < s->spec.mounts_n && !s->removed; i++)
             if (written_file_may_have_home(&s->spec, &s->spec.mounts[i]))

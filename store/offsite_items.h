@@ -30,9 +30,9 @@ struct offsite_item {
     char *database;     /* "postgres" and the like, if a writer seems to keep one in it */
 } RECORD(offsite_item);
 
-/* The state, and all volumes, changed files and images, also those that are not backed up. Volumes
- * on a file server or in memory are not listed. No string is NULL. Free the list with
- * record_free_list(). */
+/* The state, and all volumes, changed files and images, also those that are not backed up. Host
+ * paths are listed as offsite_paths.h says. Volumes on a file server or in memory are not listed.
+ * No string is NULL. Free the list with record_free_list(). */
 void offsite_items_list(struct store *store, struct offsite_item **ret, size_t *ret_n);
 
 /* The node that backs up the state and prunes: the oldest that is up and no witness. 0: none. */

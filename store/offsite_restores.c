@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/offsite_paths.h"
 #include "store/store.h"
 #include "store/volume_move.h"
 #include "store/volume_users.h"
@@ -81,6 +82,8 @@ bool offsite_restore_is_mounted(const struct offsite_restore *row, const char *s
         const struct mount_spec *m = &spec->mounts[i];
         if (row->kind == OFFSITE_VOLUME && m->kind == MOUNT_VOLUME && str_equal(m->source, volume))
             return true;
+        if (offsite_path_is_mounted(m, volume))
+            return true;
         if (row->kind != OFFSITE_FILE || !mount_travels(m))
             continue;
         cleanup_free char *name = written_file_name(stack, m->source);
@@ -117,7 +120,7 @@ static struct users users_of(struct store *store, const struct offsite_restore *
     struct users users = {.row = row};
     struct service *likely;
     size_t n;
-    if (row->kind != OFFSITE_VOLUME || is_slot(row)) {
+    if (row->kind != OFFSITE_VOLUME || is_slot(row) || offsite_is_host_path(row->destination)) {
         store_each(store, TABLE_SERVICE, add_user, &users);
         return users;
     }
@@ -199,7 +202,8 @@ static void place_volume(struct store *store, const struct offsite_restore *row,
     cleanup_of(volume) struct volume volume = {0};
     cleanup_of(node) struct node node = {0};
     ret->storage = offsite_item_volume(row->destination);
-    if (store_find(store, TABLE_VOLUME, ret->storage, &volume) < 0)
+    if (!offsite_is_host_path(ret->storage) &&
+        store_find(store, TABLE_VOLUME, ret->storage, &volume) < 0)
         return;
     if (offsite_restore_node_name(row)) {
         store_find(store, TABLE_NODE, offsite_restore_node_name(row), &node);

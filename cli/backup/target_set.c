@@ -26,6 +26,7 @@ struct set_options {
     const char *zone;
     struct arg_number hourly, daily, weekly, monthly;
     const char *limit;
+    const char *host_paths;
     bool replace;
     bool force;
     struct access_options access;
@@ -55,6 +56,10 @@ static int read_settings(const struct set_options *o, struct offsite_set_request
                      (request->limit_bytes.value > 0 && request->limit_bytes.value < 1024)))
         return err_set(err, ERR_INVALID,
                        "--limit requires bytes per second, such as 500k or 10M, or 0 for no limit");
+    request->host_paths =
+        (struct offsite_number){o->host_paths != NULL, str_equal(o->host_paths, "on")};
+    if (o->host_paths && !request->host_paths.value && !str_equal(o->host_paths, "off"))
+        return err_set(err, ERR_INVALID, "--host-paths must be on or off");
     request->schedule = str_copy(o->schedule);
     request->zone = str_copy(o->zone);
     request->hourly = number_of(&o->hourly);
@@ -207,7 +212,7 @@ static void print_settings(const struct offsite_settings *s)
     printf(" Keeps %s.", keep);
     if (s->limit_bytes > 0)
         printf(" Limit: %s/s for each node.", units_memory(s->limit_bytes, size));
-    putchar('\n');
+    puts(s->host_paths ? " Host paths are included." : "");
     if (s->append_only)
         puts("It is append-only, so no node can delete backups. To free space, run 'wherry backup "
              "prune --repo'.");
@@ -363,6 +368,8 @@ const struct command command_backup_target_set = {
             KEEP_OPTION(monthly, 6),
             ARG_OPTION(struct set_options, ARG_TEXT, limit, 0, "limit", "SIZE",
                        "bytes per second for each node, such as 10M (default 0: no limit)"),
+            ARG_OPTION(struct set_options, ARG_TEXT, host_paths, 0, "host-paths", "on|off",
+                       "also back up the host paths that services write to (default off)"),
             ARG_OPTION(struct set_options, ARG_FLAG, replace, 0, "replace", NULL,
                        "give an existing target another URL or repository"),
             ARG_OPTION(struct set_options, ARG_FLAG, force, 0, "force", NULL,

@@ -15,6 +15,7 @@
 #include "store/offsite_drills.h"
 #include "store/offsite_gaps.h"
 #include "store/offsite_items.h"
+#include "store/offsite_paths.h"
 
 enum {
     READERS_MAX = 4, /* each is a restic process */
@@ -49,6 +50,7 @@ void api_offsite_list(struct api_call *c, const void *request)
 
 struct requesting {
     struct api_call *call;
+    const struct offsite_target *target; /* while the jobs are chosen */
     struct offsite_item *items;
     size_t items_n;
     struct offsite_run_reply reply;
@@ -77,7 +79,10 @@ static void add_job(struct offsite_run_reply *reply, enum offsite_kind kind, con
 /* "backup: false" yields only to the item's own name. */
 static void add_item(struct requesting *q, const struct offsite_item *item, bool by_own_name)
 {
-    if (str_equal(item->schedule, OFFSITE_OFF) && !by_own_name)
+    if (!offsite_target_covers(q->target, item))
+        LIST_ADD(q->reply.skipped) =
+            str_printf("target %s does not get host path %s", q->target->name, item->item);
+    else if (str_equal(item->schedule, OFFSITE_OFF) && !by_own_name)
         LIST_ADD(q->reply.skipped) = str_printf("%s has 'backup: false'", item->item);
     else if (item->node_id == 0 && !*str_or_empty(item->lost_node))
         LIST_ADD(q->reply.skipped) = str_printf("%s has no data yet", item->item);
@@ -104,6 +109,15 @@ static void add_gaps(struct requesting *q, const char *stack)
     record_free_list(&offsite_gap_type, gaps, n);
 }
 
+/* A host path or an external volume may belong to no stack, or to another. */
+static bool is_written_by(const struct offsite_item *item, const char *stack)
+{
+    for (size_t i = 0; i < item->writers_n; i++)
+        if (str_starts(item->writers[i], stack) && item->writers[i][strlen(stack)] == '.')
+            return true;
+    return false;
+}
+
 /* A stack's services, secrets and images are in the state. */
 static int add_named(struct requesting *q, const char *name, struct err *err)
 {
@@ -118,9 +132,10 @@ static int add_named(struct requesting *q, const char *name, struct err *err)
         add_job(&q->reply, OFFSITE_STATE, "");
     for (size_t i = 0; i < q->items_n; i++) {
         const struct offsite_item *item = &q->items[i];
-        if (!is_data_of(caller, item) || !is_named(name, item->item, item->stack))
+        if (!is_data_of(caller, item) ||
+            (!is_named(name, item->item, item->stack) && !is_written_by(item, name)))
             continue;
-        add_item(q, item, !str_equal(name, item->stack));
+        add_item(q, item, is_named(name, item->item, ""));
         found = true;
     }
     if (found)
@@ -143,6 +158,7 @@ static int choose_jobs(struct requesting *q, const struct offsite_target *target
 {
     if (r->action != OFFSITE_ACTION_BACKUP && r->names_n > 0)
         return err_set(err, ERR_INVALID, "only a backup can be limited to stacks or volumes");
+    q->target = target;
     offsite_items_list(q->call->daemon->store, &q->items, &q->items_n);
     if (r->action != OFFSITE_ACTION_BACKUP) {
         add_job(&q->reply, r->action == OFFSITE_ACTION_PRUNE ? OFFSITE_PRUNE : OFFSITE_DRILL, "");

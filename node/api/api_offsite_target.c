@@ -80,7 +80,10 @@ static void describe_content(struct store *store, struct offsite_set_reply *repl
 
 static void on_stored(void *arg, const struct change_result *result)
 {
-    setting_end(arg, &result->err);
+    struct setting *s = arg;
+    if (result->err.code == 0 && s->reply.measured)
+        describe_content(s->call->daemon->store, &s->reply);
+    setting_end(s, &result->err);
 }
 
 static int check_unchanged(const struct setting *s, struct err *err)
@@ -114,8 +117,7 @@ static void store_target(struct setting *s)
     }
     s->reply.url = str_copy(s->access.url);
     s->reply.added = !str_equal(s->old.repository_id, s->repository_id);
-    if (s->reply.measured)
-        describe_content(c->daemon->store, &s->reply);
+    s->reply.bytes_cut |= s->reply.settings.host_paths && !s->old.settings.host_paths;
     offsite_target_seal(key, s->reply.name, &s->access, &change.target.access);
     propose_change_for(c->daemon->member->propose, &c->caller, CHANGE_OFFSITE_SET, &change, NULL,
                        PROPOSE_TIMEOUT_MS, on_stored, s);
@@ -309,6 +311,8 @@ static int read_settings(struct setting *s, const struct offsite_set_request *r,
     take_number(&settings->keep.weekly, &r->weekly);
     take_number(&settings->keep.monthly, &r->monthly);
     take_number(&settings->limit_bytes, &r->limit_bytes);
+    if (r->host_paths.given)
+        settings->host_paths = r->host_paths.value != 0;
     if (check_schedule(settings, daemon_now_ms(s->call->daemon), err) < 0)
         return err->code;
     return check_limits(settings, err);

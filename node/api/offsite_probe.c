@@ -14,6 +14,7 @@
 #include "runtime/restic/restic_files.h"
 #include "runtime/volume/volume.h"
 #include "store/offsite_items.h"
+#include "store/offsite_paths.h"
 #include "store/storage.h"
 
 #include <sys/stat.h>
@@ -57,6 +58,8 @@ static char *volume_path(struct daemon *d, const char *name)
     cleanup_free char *key = store_find(d->store, TABLE_VOLUME, name, &volume) == 0
                                  ? storage_key_of_volume(&volume)
                                  : NULL;
+    if (offsite_is_host_path(name))
+        return str_copy(name);
     return key && *key == '/' ? steal(&key) : volume_folder(d->runtime, name);
 }
 

@@ -10,7 +10,8 @@ static void set_none(const struct offsite_choice *choice, const struct restic_sn
                      struct err *err)
 {
     const char *slash = strrchr(choice->path, '/');
-    const char *item = slash == choice->path ? "the cluster's state" : slash + 1;
+    cleanup_free char *name = offsite_item_of_path(choice->path);
+    const char *item = slash == choice->path ? "the cluster's state" : name ? name : slash + 1;
     char detail[80] = "";
     struct tm tm;
     if (*str_or_empty(choice->id))

@@ -8,6 +8,7 @@
 #include "store/offsite_advice.h"
 #include "store/offsite_dump.h"
 #include "store/offsite_gaps.h"
+#include "store/offsite_paths.h"
 #include "store/replication.h"
 #include "store/storage.h"
 
@@ -50,8 +51,8 @@ static bool has_reflinks(const struct planning *p, const struct offsite_item *it
 {
     cleanup_of(volume) struct volume volume = {0};
     store_find(p->store, TABLE_VOLUME, item->storage, &volume);
-    if (volume_is_replicated(&volume) || *str_or_empty(volume.folder) ||
-        pair_get(volume.options, volume.options_n, "type"))
+    if (offsite_is_host_path(item->storage) || volume_is_replicated(&volume) ||
+        *str_or_empty(volume.folder) || pair_get(volume.options, volume.options_n, "type"))
         return false;
     const struct survey_reply *home = plan_facts_of(p->facts, item->node_id);
     if (item->node_id != 0)
@@ -67,8 +68,10 @@ static void put_schedules(const struct planning *p, const struct offsite_item *i
 {
     for (size_t i = 0; i < p->targets_n; i++) {
         const char *schedule = *item->schedule ? item->schedule : p->targets[i].settings.schedule;
-        buf_printf(out, "%s%s to %s", i > 0 ? ", " : "",
-                   str_equal(schedule, OFFSITE_OFF) ? "on request" : schedule, p->targets[i].name);
+        if (offsite_target_covers(&p->targets[i], item))
+            buf_printf(out, "%s%s to %s", out->len > 0 ? ", " : "",
+                       str_equal(schedule, OFFSITE_OFF) ? "on request" : schedule,
+                       p->targets[i].name);
     }
 }
 
@@ -132,6 +135,11 @@ static void plan_dump(struct planning *p, const struct deploy_service *service)
     bool is_saved = may_get_slot_volume(p, &service->spec);
     if (backup->dump_n == 0)
         return;
+    for (size_t i = 0; i < service->spec.mounts_n; i++) {
+        cleanup_free char *path =
+            offsite_path_of_mount(p->store, &service->spec, &service->spec.mounts[i]);
+        is_saved |= path != NULL;
+    }
     for (size_t i = 0; i < p->items_n; i++)
         is_saved |= str_equal(p->items[i].dump_service, name);
     if (!is_saved)

@@ -46,7 +46,7 @@ static void choose_method(const struct claim *claim, struct capture *c, int64_t 
         int64_t bytes = volume_capture_measure(c->source.path);
         c->method = OFFSITE_STOP;
         c->needs_hold = true;
-        c->in_place = bytes > *room_bytes;
+        c->in_place = bytes > *room_bytes || c->source.is_file;
         c->bytes = bytes == INT64_MAX ? 0 : bytes;
         *room_bytes -= c->in_place ? 0 : bytes;
     } else {

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/offsite_drills.h"
+#include "store/offsite_paths.h"
 #include "store/offsite_restores.h"
 #include "store/replication.h"
 #include "store/site.h"
@@ -209,6 +210,8 @@ static int64_t backup_due_ms(const struct survey *s, const struct offsite_item *
         return NEVER;
     if (offsite_job_is_requested(job))
         return REQUESTED;
+    if (!offsite_target_covers(s->q->target, item))
+        return NEVER;
     if (item->kind == OFFSITE_DRILL)
         return database_drill_due_ms(s, item, job);
     int64_t due_ms = item->node_id ? scheduled_ms(s, item, job) : NEVER;

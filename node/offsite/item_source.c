@@ -7,6 +7,7 @@
 #include "node/common/daemon.h"
 #include "runtime/container/mount_probe.h"
 #include "runtime/volume/volume.h"
+#include "store/offsite_paths.h"
 #include "store/replication.h"
 #include "store/storage.h"
 #include "store/storage_mark.h"
@@ -24,9 +25,14 @@ int item_source_read(struct daemon *d, const struct offsite_item *item,
         return offsite_file_find(d->store, item->item, &ret->file) < 0
                    ? err_set(err, ERR_NOTFOUND, "no service mounts it any more")
                    : 0;
-    if (store_find(d->store, TABLE_VOLUME, item->storage, &ret->volume) < 0)
+    const bool is_path = offsite_is_host_path(item->storage);
+    if (!is_path && store_find(d->store, TABLE_VOLUME, item->storage, &ret->volume) < 0)
         return 0;
-    char *key = storage_key_of_volume(&ret->volume);
+    if (is_path && host_paths_overlap(item->storage, d->data_dir))
+        return err_set(err, ERR_UNSUPPORTED,
+                       "it overlaps Wherry's own directory: mount it read-only, or set 'backup: "
+                       "false' on its service");
+    char *key = is_path ? str_copy(item->storage) : storage_key_of_volume(&ret->volume);
     ret->use = (struct storage_use){.key = key,
                                     .marked = storage_is_marked(d->store, d->name, key),
                                     .temporary = key && storage_key_is_temporary(key)};
@@ -90,6 +96,9 @@ int item_source_open(struct runtime *rt, struct item_source *s, struct err *err)
         directory_probe(s->path, &found, err) < 0)
         return err->code;
     s->id = found.id;
+    s->is_file = offsite_is_host_path(s->item->storage) && found.kind == PROBED_FILE;
+    if (s->is_file)
+        return 0;
     if (found.kind != PROBED_DIRECTORY && found.kind != PROBED_MISSING)
         return err_set(err, ERR_UNSUPPORTED, "%s is not a directory", s->path);
     bool missing = found.kind == PROBED_MISSING;
@@ -111,6 +120,8 @@ int item_source_verify(const struct item_source *s, struct err *err)
     struct directory_probe found;
     if (mount_probe(s->path, err) < 0 || directory_probe(s->path, &found, err) < 0)
         return err->code;
+    if (s->is_file && found.kind == PROBED_FILE)
+        return 0;
     if (found.kind == PROBED_DIRECTORY && record_equal(&directory_id_type, &found.id, &s->id))
         return 0;
     return err_set_reason(err, ERR_CONFLICT, REASON_BACKUP_INTERRUPTED, s->item->item,

@@ -24,7 +24,8 @@ struct item_source {
     bool was_saved;                  /* this very volume has a backup with files */
     /* Set by item_source_open(). */
     char *path;
-    bool is_new; /* it is empty or missing, and has never held data: there is nothing to save */
+    bool is_new;  /* it is empty or missing, and has never held data: there is nothing to save */
+    bool is_file; /* only a host path can be */
     struct directory_id id;
 };
 

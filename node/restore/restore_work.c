@@ -18,12 +18,14 @@
 #include "runtime/volume/volume_adopt.h"
 #include "runtime/volume/volume_replace.h"
 #include "runtime/volume/volume_swap.h"
+#include "store/offsite_paths.h"
 #include "store/offsite_restores.h"
 #include "store/replication.h"
 #include "store/storage.h"
 
 #include <dirent.h>
 #include <limits.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define WORK_DIRS ".restores"
@@ -37,6 +39,8 @@
 char *restore_work_name(const struct offsite_restore *row)
 {
     const char *storage = *str_or_empty(row->storage) ? row->storage : "files";
+    if (offsite_is_host_path(storage))
+        storage = "host-path";
     return str_printf("%.98s" VOLUME_REPLACED "%" PRId64, storage, row->id);
 }
 
@@ -211,6 +215,9 @@ static int fetch_volume(struct restore_work *work, const struct restic_snapshot 
     cleanup_free char *database = NULL;
     if (restic_restore(work->restic, snapshot, "data", dir, err) < 0)
         return err->code;
+    struct stat st;
+    if (lstat(dir, &st) < 0 || !S_ISDIR(st.st_mode))
+        return err_set(err, ERR_INVALID, "this backup is a single file: use 'wherry backup get'");
     if (!*str_or_empty(work->in.row.service))
         return mark(work, FETCHED, "", err);
     const size_t databases = dump_load_find_databases(dir, &database);
@@ -297,7 +304,8 @@ static int fetch_other(struct restore_work *work, struct err *err)
 
 static char *key_of(const struct restore_work *work)
 {
-    return work->in.volume.id ? storage_key_of_volume(&work->in.volume) : NULL;
+    return work->in.volume.id ? storage_key_of_volume(&work->in.volume)
+                              : storage_key_of_path(work->in.row.storage);
 }
 
 /* Whatever would make the swap fail is found here, while the tasks still run. */
@@ -344,7 +352,7 @@ static int open_volume(const struct restore_work *work, char **ret_dir, struct e
         /* As in files_sync.h: a container that mounts a directory around it may have made a link.
          */
         cleanup_free char *real = realpath(dir, NULL);
-        if (*str_or_empty(v->folder) && !str_equal(real, dir))
+        if ((*str_or_empty(v->folder) || v->id == 0) && !str_equal(real, dir))
             return err_set(err, ERR_DENIED, "%.150s now passes through a symlink", dir);
     } else if (volume_ensure(work->rt, work->in.row.storage, &dir, err) < 0 ||
                (*str_or_empty(mount.type) && volume_mount(dir, &mount, err) < 0)) {

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "store/offsite_images.h"
 #include "store/offsite_items.h"
+#include "store/offsite_paths.h"
 #include "store/offsite_restores.h"
 #include "store/store.h"
 #include "store/written_file.h"
@@ -131,6 +132,12 @@ static bool still_exists(struct store *now, enum offsite_kind kind, const char *
 
 static void plan_item(struct planning *p, const struct offsite_item *item)
 {
+    if (offsite_is_host_path(item->item)) {
+        LIST_ADD(p->copy->notes) = str_printf(
+            "host path %s is left as it is; 'wherry volume restore %s --at TIME' restores it",
+            item->storage, item->item);
+        return;
+    }
     cleanup_free char *destination = rename_item(p, item);
     cleanup_free char *path = offsite_path(item->kind, item->item);
     const struct restic_snapshot *snapshot = choose(p, path);

@@ -333,9 +333,10 @@ static void judge_gaps(struct store *store, const struct caller *caller, struct 
     }
     record_free_list(&offsite_gap_type, gaps, n);
     if (g.n > 0)
-        diagnose_add(to, REASON_BACKUP_LEFT_OUT, FINDING_NOTE, "backup", "backups",
-                     "to include a directory, mount it as a volume that binds it",
-                     "not backed up: %s", group_names(&g));
+        diagnose_add(
+            to, REASON_BACKUP_LEFT_OUT, FINDING_NOTE, "backup", "backups",
+            "'wherry backup target set --host-paths on' includes the paths that have a home",
+            "not backed up: %s", group_names(&g));
 }
 
 void diagnose_offsite(struct store *store, const struct caller *caller, int64_t now_ms,

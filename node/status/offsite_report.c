@@ -6,6 +6,7 @@
 #include "node/auth/rights.h"
 #include "store/offsite_advice.h"
 #include "store/offsite_drills.h"
+#include "store/offsite_paths.h"
 
 enum {
     HOUR_MS = 3600 * 1000,
@@ -213,7 +214,8 @@ static void report_target(struct reporting *r, const struct caller *caller,
     copy_damage(&t->damage, caller, &info.damage);
     store_each(r->store, TABLE_OFFSITE_JOB, note_activity, r);
     for (size_t i = 0; i < n; i++) {
-        if (items[i].kind == OFFSITE_IMAGE || !caller_sees(caller, str_or_empty(items[i].stack)))
+        if (items[i].kind == OFFSITE_IMAGE || !offsite_target_covers(t, &items[i]) ||
+            !caller_sees(caller, str_or_empty(items[i].stack)))
             continue;
         struct offsite_job_info job = describe(r, &items[i]);
         if (!str_equal(items[i].schedule, OFFSITE_OFF))

@@ -7,6 +7,7 @@
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 #include "store/held_task.h"
+#include "store/offsite_paths.h"
 #include "store/per_replica.h"
 #include "store/written_file.h"
 
@@ -24,7 +25,8 @@ struct volume_hold {
 static bool is_mount_of(const struct agent *a, const struct mount_spec *mount, const char *name)
 {
     if (!mount_travels(mount))
-        return mount->kind == MOUNT_VOLUME && str_equal(mount->source, name);
+        return mount->kind == MOUNT_VOLUME ? str_equal(mount->source, name)
+                                           : offsite_path_is_mounted(mount, name);
     cleanup_free char *file = written_file_name(a->task.stack, mount->source);
     return str_equal(file, name);
 }

@@ -9,6 +9,7 @@
  *
  *     /state            cluster.backup, cluster.key
  *     /volumes/NAME     data/, and perhaps dump and sqlite, which lists its SQLite databases
+ *     /paths/NAME       the same for a host path
  *     /files/NAME       data
  *     /images/HEX       image/, in the OCI image layout
  *

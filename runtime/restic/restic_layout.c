@@ -11,7 +11,7 @@ bool restic_layout_is_valid(const char *path)
         return false;
     return str_equal(closed, "/state/") ||
            (path && (str_starts(path, "/volumes/") || str_starts(path, "/files/") ||
-                     str_starts(path, "/images/")));
+                     str_starts(path, "/paths/") || str_starts(path, "/images/")));
 }
 
 char *restic_layout_path(const struct restic_snapshot *snapshot, const char *entry, struct err *err)

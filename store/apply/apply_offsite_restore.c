@@ -6,6 +6,8 @@
 #include "base/reason.h"
 #include "store/apply/restored_globals.h"
 #include "store/apply/storage_marks.h"
+#include "store/level.h"
+#include "store/offsite_paths.h"
 #include "store/offsite_restores.h"
 #include "store/replication.h"
 #include "store/volume_users.h"
@@ -87,7 +89,7 @@ static int check_given(const struct offsite_restore *given, struct err *err)
     if (*entry && (given->kind != OFFSITE_VOLUME || !is_clean_entry(entry)))
         return err_set(err, ERR_INVALID, "invalid path '%.150s': it must be inside the volume",
                        entry);
-    if (given->kind != OFFSITE_VOLUME)
+    if (given->kind != OFFSITE_VOLUME || offsite_is_host_path(given->destination))
         return 0;
     cleanup_free char *volume = offsite_item_volume(given->destination);
     return volume_name_check(volume + slot_volume_is_name(volume), err); /* without its '_' */
@@ -219,12 +221,32 @@ static int prepare_volume(struct apply *apply, struct offsite_restore *row, int6
     return move_home(apply, &volume, node_id, err);
 }
 
+static int check_host_path(struct apply *apply, const struct offsite_restore *row, const char *path,
+                           int64_t node_id, struct err *err)
+{
+    cleanup_of(host_path) struct host_path known = {0};
+    cleanup_of(node) struct node node = {0};
+    if (store_level(apply->store) < OFFSITE_PATHS_LEVEL)
+        return volume_name_check(path, err);
+    if (store_find(apply->store, TABLE_HOST_PATH, path, &known) < 0 ||
+        host_path_kind(path) != PATH_KIND_DATA)
+        return err_set(err, ERR_NOTFOUND, "no service keeps data at %.130s (see 'wherry path ls')",
+                       path);
+    if (node_id != 0 || store_find(apply->store, TABLE_NODE,
+                                   str_or_empty(offsite_restore_node_name(row)), &node) < 0)
+        return err_set(err, ERR_INVALID, "name a node of the cluster with the path: %.130s@NODE",
+                       path);
+    return 0;
+}
+
 static int prepare(struct apply *apply, struct offsite_restore *row, int64_t node_id,
                    struct err *err)
 {
     cleanup_of(slot_data) struct slot_data data = {0};
     cleanup_of(volume) struct volume volume = {0};
     cleanup_free char *name = offsite_item_volume(row->destination);
+    if (offsite_is_host_path(name))
+        return check_host_path(apply, row, name, node_id, err);
     if (!slot_volume_is_name(name) && !offsite_restore_node_name(row))
         return prepare_volume(apply, row, node_id, err);
     if (node_id != 0)

@@ -22,7 +22,7 @@ struct plan {
     struct service *services;
     size_t services_n;
     struct name_list excluded, waiting, waiting_files, stopped, directories, one_copy, per_node,
-        unknown, unowned, newer, lost_paths, needed_paths, lost_images;
+        unknown, unowned, newer, lost_paths, saved_paths, needed_paths, lost_images;
 };
 
 static const struct offsite_item *find_item(const struct plan *p, enum offsite_kind kind,
@@ -257,6 +257,16 @@ static void plan_file(struct plan *p, const char *stack, const struct mount_spec
         name_list_add(&p->waiting_files, name);
 }
 
+/* A host path is not restored unasked: its disk may have survived, or may not be mounted yet. */
+static void note_home(struct plan *p, const char *path, const char *node)
+{
+    cleanup_free char *item = str_printf("%s@%s", path, node);
+    if (refounding_backup(p->r, OFFSITE_VOLUME, item))
+        name_list_add(&p->saved_paths, item);
+    else
+        name_list_add(&p->lost_paths, path);
+}
+
 /* Only the homes stay that tasks are to wait for. */
 static void plan_homes(struct plan *p, struct host_path *row)
 {
@@ -273,16 +283,21 @@ static void plan_homes(struct plan *p, struct host_path *row)
         return;
     }
     apply_put(p->r->apply, TABLE_HOST_PATH, row);
-    if (!is_file)
-        name_list_add(&p->lost_paths, row->path);
+    for (size_t i = 0; i < kept && !is_file; i++)
+        note_home(p, row->path, row->homes[i].node);
+}
+
+static bool is_noted_path(const struct plan *p, const char *path)
+{
+    cleanup_of(host_path) struct host_path row = {0};
+    return store_find(p->store, TABLE_HOST_PATH, path, &row) == 0;
 }
 
 static void note_paths(struct plan *p, const struct spec *spec)
 {
     cleanup_path_uses struct path_uses uses = path_uses_of(spec);
     for (size_t i = 0; i < uses.n; i++)
-        if (uses.list[i].kind == PATH_KIND_DATA &&
-            !name_list_has(&p->lost_paths, uses.list[i].path))
+        if (uses.list[i].kind == PATH_KIND_DATA && !is_noted_path(p, uses.list[i].path))
             name_list_add(&p->needed_paths, uses.list[i].path);
 }
 
@@ -344,6 +359,9 @@ static void write_notes(struct plan *p)
                           "Host paths held data and are not backed up, so tasks wait",
                           "Copy the data to a node and run 'wherry path set-home PATH NODE', or "
                           "run 'wherry path forget PATH'.");
+    refounding_note_names(r, &p->saved_paths, "Host paths have a backup, and tasks wait for them",
+                          "Run 'wherry volume restore PATH@NODE --from PATH@OLD-NODE --at latest' "
+                          "and 'wherry path set-home PATH NODE'.");
     refounding_note_names(r, &p->needed_paths, "Services mount host paths, which are not backed up",
                           "Make sure that the new nodes have them.");
     refounding_note_names(r, &p->lost_images,
