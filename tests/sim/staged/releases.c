@@ -155,3 +155,12 @@ STAGED_RUN(a_rollback_that_a_deploy_overtakes_says_so)
         expect(serving("api") == 1 && serves_release((int)next_running("api", NULL)->does.release));
     }
 }
+
+STAGED_RUN(a_stack_does_not_go_back_to_a_first_deploy_that_failed)
+{
+    form_cluster_of(1);
+    deploy(1, 1, "fail", "pause");
+    deploy(0, 2, "", "pause");
+    wherry(N1, "rollback app");
+    known_violation_of(serves_release(2));
+}

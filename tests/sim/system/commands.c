@@ -104,7 +104,7 @@ const struct action commands[] = {
     ROW(BACKUPS, CHANGE, "backup now <stack>" WAIT),
     ROW(BACKUPS, 0, "backup verify" WAIT),
     ROW(BACKUPS, 0, "backup verify --read-all" WAIT),
-    ROW(BACKUPS, 0, "backup verify --accept-loss" WAIT),
+    ROW(BACKUPS, CHANGES_ALL, "backup verify --accept-loss" WAIT), /* it backs up again */
     ROW(BACKUPS, 0, "backup prune" WAIT),
     ROW(BACKUPS, TENANTS, "backup ls"),
     ROW(BACKUPS, 0, "backup target ls"),
