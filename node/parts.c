@@ -22,6 +22,7 @@
 #include "node/images/imagecare.h"
 #include "node/ingress/floating_ip.h"
 #include "node/ingress/ingress.h"
+#include "node/leader/hold_expiry.h"
 #include "node/member/space.h"
 #include "node/mesh/mesh.h"
 #include "node/notify/notify.h"
@@ -195,6 +196,7 @@ static const struct part {
     {STAGE_NODE, NO_WITNESS, .start = sites_start},
     {STAGE_NODE, NO_WITNESS, .start = start_network},
     {STAGE_NODE, NO_WITNESS, .start = imagecare_start},
+    {STAGE_NODE, NO_WITNESS, .start = hold_expiry_start},
     {STAGE_NODE, NO_WITNESS, .start = updater_start},
     {STAGE_NODE, NO_WITNESS, .start = autoscaler_start},
     {STAGE_NODE, NO_WITNESS, .start = gitops_start},

@@ -7,6 +7,7 @@
 #include "base/base.h"
 #include "store/dataset.h"
 #include "store/run_once.h"
+#include "store/storage.h"
 
 #include <sys/param.h>
 
@@ -33,6 +34,8 @@ int64_t patience_for_slot_volumes(const struct spec *spec, const struct node *no
         return -1;
     if (node->availability == AVAILABLE_DRAIN)
         return 0;
+    if (node->hold_until_ms != 0)
+        return -1;
     return spec->failover_ms == 0 && node->planned_stop ? PATIENCE_REBOOT_MS : spec->failover_ms;
 }
 
@@ -43,6 +46,9 @@ static int64_t patience_for_data(const struct lookup *lookup, const struct servi
     if (node->availability == AVAILABLE_DRAIN)
         return slot_is_pinned_to(lookup, service, task) ? -1 : 0;
     int64_t failover_ms = stateful_waits_for_data(&service->spec) ? -1 : service->spec.failover_ms;
+    if (node->hold_until_ms != 0 &&
+        (slot_has_data(lookup, service, task->slot) || spec_writes_storage(&service->spec)))
+        return -1;
     if (failover_ms == 0 && view->upgrading)
         return writes_host_path(&service->spec) ? -1 : SLOT_RESTART_WAIT_MS;
     if (failover_ms < 0 || !node->planned_stop || !slot_has_data(lookup, service, task->slot))

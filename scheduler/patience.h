@@ -13,6 +13,8 @@
  *   so all of them wait for a short time. Host paths have no homes yet, so their writers wait
  * without a limit.
  *
+ * Whatever spec.failover_ms says, tasks with data wait for a node that is held for a restart.
+ *
  * They also wait where a site may only be cut off: see site_cut.h. Work that runs once
  * (store/run_once.h) waits even on a node that is being emptied, because a drain lets it finish.
  */

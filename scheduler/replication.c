@@ -176,6 +176,8 @@ static bool may_fail_over(const struct subject *s)
 {
     if (requested_node(s) == s->second->id)
         return true;
+    if (s->home && s->home->hold_until_ms != 0)
+        return false;
     for (size_t i = 0; i < s->view->services_n && s->home; i++) {
         int64_t wait_ms = s->view->services[i].spec.failover_ms;
         if (s->groups->of_service[i] == s->group && wait_ms != 0 &&

@@ -120,6 +120,8 @@
     X(OFFSITE_BEGIN, 123, offsite_begin)                                                           \
     X(OFFSITE_END, 124, offsite_end)                                                               \
     X(OFFSITE_RESTORE, 125, offsite_restore)                                                       \
+    X(DATA_FOUND, 185, data_found)                                                                 \
+    X(NODE_HOLD, 186, node_hold)                                                                   \
     X(DNS_SET, 58, dns_set)                                                                        \
     X(DNS_REMOVE, 59, dns_remove)
 
@@ -176,6 +178,14 @@ struct change_node_update {
     char **remove_labels FIELD(.since = 10);
     size_t remove_labels_n;
 } RECORD(change_node_update);
+
+/* Set node.hold_until_ms, or end the hold if @duration_ms is 0. */
+struct change_node_hold {
+    int64_t node_id;
+    int64_t duration_ms;
+    bool pause;         /* an active node is also paused until the hold ends */
+    int64_t expired_ms; /* if set, nothing changes unless the hold lasts until just this time */
+} RECORD(change_node_hold);
 
 /* The leader says up or down. */
 struct change_node_status {

@@ -377,6 +377,11 @@ enum node_status {
     NODE_DOWN, /* the leader has heard nothing for the time to live */
 } WORDS(node_status);
 
+enum {
+    NODE_HOLD_LEVEL = 11,
+    NODE_HOLD_MAX_MS = 7 * 24 * 3600 * 1000,
+};
+
 /* A member. Its id is never used again. */
 struct node {
     int64_t id;
@@ -419,6 +424,10 @@ struct node {
     char *address6 FIELD(.since = 10); /* "[fd00::1]:7400", if @address is IPv4 and it has both */
     struct node_os_image os_image FIELD(.since = 10);
     bool unreachable FIELD(.since = 11); /* container traffic of no other node gets to it */
+    /* Until then it is being restarted on purpose, and its data does not fail over; 0: it is not.
+     */
+    int64_t hold_until_ms FIELD(.since = 11);
+    bool paused_by_hold FIELD(.since = 11);
 } RECORD(node);
 
 /* A network that is a link of the machines, where tasks are as machines of their own (macvlan). */
@@ -471,7 +480,21 @@ struct volume {
     struct replication replication FIELD(.since = 10);
     char *backup FIELD(.since = 10);      /* its schedule, as backup_spec.schedule */
     int64_t min_bytes FIELD(.since = 11); /* the least size of each of two copies */
+    /* When @files was sent, which outlasts a move or a restore; 0: only @files_ms may say. */
+    int64_t files_sent_ms FIELD(.since = 11);
+    /* When it was last restored to content that may be from before that; 0: never. */
+    int64_t files_restored_ms FIELD(.since = 11);
 } RECORD(volume);
+
+enum {
+    FILES_RESTORED_LEVEL = 11,
+};
+
+/* True when a restore may have undone the last deploy's files, so the next one has to compare. */
+static inline bool volume_lacks_deploy(const struct volume *volume)
+{
+    return volume->files_restored_ms > volume->files_sent_ms;
+}
 
 enum token_kind {
     TOKEN_JOIN, /* lets a machine join */

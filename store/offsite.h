@@ -9,6 +9,7 @@
 #ifndef WHERRY_STORE_OFFSITE_H
 #define WHERRY_STORE_OFFSITE_H
 
+#include "store/disk_survey.h"
 #include "store/model.h"
 #include "store/offsite_ledger.h"
 
@@ -335,6 +336,9 @@ struct offsite_restore {
     bool came_along FIELD(.since = 11);      /* it moves only because another volume does */
     bool needs_empty FIELD(.since = 11);     /* it fails if there are files to replace */
     int64_t code FIELD(.since = 11);         /* the wire number of @error */
+    /* These two are for the rows of a restored cluster (restored_cluster.h). */
+    struct disk_survey survey FIELD(.since = 11);
+    bool survived FIELD(.since = 11); /* it is DONE without a restore: its node had newer data */
 } RECORD(offsite_restore);
 
 enum offsite_restore_operation {

@@ -47,6 +47,8 @@ struct slot_data {
     bool unused; /* its latest task has no slot volumes */
     int64_t created_index;
     int64_t modified_index;
+    /* The cluster was restored, and no task has had the data since. None starts without it. */
+    bool awaited FIELD(.since = 11);
 } RECORD(slot_data);
 
 enum slot_outcome {

@@ -12,6 +12,7 @@
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum {
@@ -28,7 +29,17 @@ int cluster_restore_check_unused(const struct cluster_restore_options *o,
                                  const struct access_options *access, const char *url_option,
                                  struct err *err)
 {
-    const char *given = o->at ? "--at" : o->cluster ? "--cluster" : access_options_given(access);
+    const char *given = o->at            ? "--at"
+                        : o->cluster     ? "--cluster"
+                        : o->keep_tokens ? "--keep-tokens"
+                                         : access_options_given(access);
+    struct stat st;
+    if (o->url && stat(o->url, &st) == 0 && S_ISREG(st.st_mode))
+        return err_set(err, ERR_INVALID,
+                       "%s takes an off-site backup target, not a file; to restore a backup file, "
+                       "install Wherry on the first machine, copy the file there, run 'wherry "
+                       "restore %.40s', and add the other machines",
+                       url_option, basename(o->url));
     return given && !o->url ? err_set(err, ERR_INVALID, "%s requires %s URL", given, url_option)
                             : 0;
 }
@@ -64,6 +75,7 @@ int cluster_restore_read(const struct cluster_restore_options *o,
     request->at_ms = selector.at_ms;
     request->snapshot = str_copy(selector.snapshot);
     request->cluster = str_copy(o->cluster);
+    request->keep_tokens = o->keep_tokens;
     if (access_options_require(access, o->url, &request->access, err) < 0)
         return err->code;
     use_own_known_hosts(&request->access);
@@ -138,6 +150,8 @@ static bool has_ended(const struct cluster_restore_item *item)
 static char *state_of(const struct cluster_restore_item *item)
 {
     const char *node = str_or_empty(item->node);
+    if (item->survived)
+        return str_printf("not needed: %s still has the data", node);
     if (is_done(item))
         return str_printf("restored%s%s", *node ? " on " : "", node);
     if (*str_or_empty(item->error))
@@ -215,6 +229,11 @@ void cluster_restore_print(const struct cluster_restore_info *info)
         cleanup_free char *before = str_printf("- %s: ", info->items[i].name);
         if (*str_or_empty(info->items[i].note))
             print_line(before, info->items[i].note);
+        cleanup_free char *kept =
+            str_printf("the files that %s had are kept in volume %s.",
+                       str_or_empty(info->items[i].node), str_or_empty(info->items[i].kept));
+        if (*str_or_empty(info->items[i].kept))
+            print_line(before, kept);
     }
     for (size_t i = 0; i < info->notes_n; i++)
         print_line("- ", info->notes[i]);
@@ -264,7 +283,7 @@ static bool is_restored(const struct watch *w)
     for (size_t i = 0; i < w->info.items_n; i++)
         if (!is_done(&w->info.items[i]) && !w->info.items[i].waits)
             return false;
-    return true;
+    return !w->info.held;
 }
 
 static void show(struct watch *w)
@@ -273,6 +292,8 @@ static void show(struct watch *w)
     cleanup_buf struct buf all = BUF_INIT;
     char **lines = NULL;
     size_t n = 0;
+    if (*str_or_empty(w->info.awaited))
+        ARRAY_ADD(lines, n) = str_printf("looking for data on %s", w->info.awaited);
     if (images)
         ARRAY_ADD(lines, n) = str_printf("images and deployed files: %s", images);
     for (size_t i = 0; i < w->info.items_n; i++) {
@@ -319,11 +340,19 @@ static int follow(struct cli *cli, struct watch *w, int64_t timeout_ms, struct e
         int64_t still_ms = clock_boot_ms() - w->changed_ms;
         if (rv < 0 && (!cli_may_retry(rv) || still_ms > timeout_ms))
             return rv;
-        bool is_stuck = still_ms > STUCK_MS && count_down(w, true) == 0;
+        bool is_stuck = still_ms > STUCK_MS && !w->info.held && count_down(w, true) == 0;
         if (rv == 0 &&
             ((is_restored(w) && count_down(w, false) == 0) || is_stuck || still_ms > timeout_ms))
             return 0;
     }
+}
+
+static bool is_complete(const struct watch *w)
+{
+    for (size_t i = 0; i < w->list.services_n; i++)
+        if (w->list.services[i].left_stopped && !w->list.services[i].removed)
+            return false;
+    return count_down(w, false) == 0 && is_restored(w);
 }
 
 static void print_services(const struct watch *w)
@@ -334,7 +363,9 @@ static void print_services(const struct watch *w)
         const struct service_info *s = &w->list.services[i];
         cleanup_free char *before = str_printf("%s is not running: ", s->name);
         stopped += s->stopped;
-        if (!is_up(s))
+        if (s->left_stopped)
+            print_line(before, "it was stopped because its data is missing (see 'wherry status')");
+        else if (!is_up(s))
             print_line(before, *str_or_empty(s->message) ? s->message : s->state);
     }
     if (count_down(w, false) > 0 || !is_restored(w))
@@ -361,7 +392,7 @@ int cluster_restore_start(struct cli *cli, int64_t timeout_ms,
         cluster_restore_print(&w.info);
         print_services(&w);
     }
-    if (rv == 0 && (count_down(&w, false) > 0 || !is_restored(&w)))
+    if (rv == 0 && !is_complete(&w))
         cli->exit_status = err_exit_status(ERR_FAILED);
     if (rv == 0 && ret_info)
         *ret_info = w.info;

@@ -18,6 +18,7 @@ struct cluster_restore_options {
     const char *url;
     const char *at;
     const char *cluster;
+    bool keep_tokens;
 };
 
 /* Rows of an option table, for a struct @s with a member "struct cluster_restore_options restore"
@@ -27,9 +28,12 @@ struct cluster_restore_options {
                "restore the last backups before TIME, or the state with this ID"),                 \
         ARG_OPTION(s, ARG_TEXT, restore.cluster, 0, "cluster", "ID",                               \
                    "which cluster to restore, if the target has several"),                         \
+        ARG_OPTION(s, ARG_FLAG, restore.keep_tokens, 0, "keep-tokens", NULL,                       \
+                   "keep the old cluster's client tokens and its CA"),                             \
         ACCESS_OPTIONS(s)
 
-/* Without a URL, ERR_INVALID for any other of these options, which requires @url_option. */
+/* Without a URL, ERR_INVALID for any other of these options, which requires @url_option. The
+ * same for a file in place of the URL. */
 int cluster_restore_check_unused(const struct cluster_restore_options *options,
                                  const struct access_options *access, const char *url_option,
                                  struct err *err);

@@ -219,7 +219,8 @@ const struct command command_restore = {
         "With --from, restore an off-site backup instead, which also has the volumes,\n"
         "secrets, images and certificates. Nothing runs until you have joined the other\n"
         "nodes and run 'wherry restore --start'. 'wherry machine add --restore' does all of\n"
-        "that in one command.",
+        "that in one command. Data that a node still has is used unless its backup is\n"
+        "newer, or you choose a time with --at.",
     .examples = "  wherry restore --dry-run cluster.backup\n"
                 "  wherry restore cluster.backup\n"
                 "  wherry restore --from s3:https://HOST/BUCKET --key-file KEY --start\n",

@@ -7,6 +7,7 @@
 #include "cli/machine/restart_safety.h"
 #include "cli/machine/ssh.h"
 
+#include <sys/param.h>
 #include <unistd.h>
 
 enum {
@@ -143,11 +144,10 @@ static int reboot_and_await(const struct os_reboot *r, struct machine *m, struct
                    *now.fallback ? now.fallback : "the node booted its previous system again");
 }
 
-static int prepare(const struct os_reboot *r, struct machine *m, struct task_hold *self,
-                   struct err *err)
+static int prepare(const struct os_reboot *r, struct machine *m, struct err *err)
 {
-    if ((!r->no_drain && (task_hold_pause(self, m->name, err) < 0 ||
-                          restart_safety_drain(m, r->before, err) < 0)) ||
+    if ((!r->no_drain &&
+         (task_hold_pause(r->hold, m, err) < 0 || restart_safety_drain(m, r->before, err) < 0)) ||
         restart_safety_await_copies(m, err) < 0) {
         if (!r->best_effort || task_hold_is_interrupted())
             return err->code;
@@ -163,13 +163,14 @@ static int prepare(const struct os_reboot *r, struct machine *m, struct task_hol
 
 int os_reboot(const struct os_reboot *r, struct machine *m, struct err *err)
 {
-    /* The node stays paused during its trial, since it may have to reboot again. */
-    struct task_hold self = {.cli = m->fleet->cli};
-    if (r->hold)
-        task_hold_release_node(r->hold); /* or no task could move */
-    int rv = r->hold ? prepare(r, m, &self, err) : 0;
+    if (!r->hold)
+        return reboot_and_await(r, m, err);
+    task_hold_release_node(r->hold); /* or no task could move */
+    r->hold->extra_ms = MAX(r->hold->extra_ms, r->trial_ms ?: TRIAL_MS);
+    int rv = prepare(r, m, err);
     if (rv == 0)
         rv = reboot_and_await(r, m, err);
-    task_hold_release_node(&self);
+    /* The node has stayed paused during its trial, since it may have had to reboot again. */
+    task_hold_unpause(r->hold, m);
     return rv;
 }

@@ -35,7 +35,7 @@ int os_reboot_check(struct machine *m, const struct os_slots *slots, struct err 
 int os_reboot_await_trial(struct machine *m, struct os_slots *slots, struct err *err);
 
 /* Drain @m, reboot it, and wait until it has kept the other slot. If it falls back, the error says
- * why. Either way m->facts is read again, and the nodes in r->hold stay paused. Main thread. */
+ * why. Either way m->facts is read again, and r->hold still holds the node. Main thread. */
 int os_reboot(const struct os_reboot *r, struct machine *m, struct err *err);
 
 #endif

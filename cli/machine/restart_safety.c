@@ -8,6 +8,7 @@
 #include "cli/machine/ssh.h"
 #include "cli/machine/task_hold.h"
 #include "cli/resource/volume_replicated.h"
+#include "store/slot_data.h"
 #include "store/storage.h"
 
 #include <unistd.h>
@@ -212,8 +213,10 @@ static bool writes_unbound(const struct spec *spec, bool named)
     return false;
 }
 
-int restart_safety_has_unbound_data(struct machine *m, bool named, bool *ret_has, struct err *err)
+int restart_safety_has_unbound_data(struct machine *m, int64_t level, bool reboot, bool *ret_has,
+                                    struct err *err)
 {
+    const bool waits_by_default = level >= SLOT_DATA_LEVEL && !reboot; /* scheduler/patience.h */
     struct cli *cli = m->fleet->cli;
     cleanup_of(task_list_reply) struct task_list_reply list = {0};
     bool has = false;
@@ -228,7 +231,8 @@ int restart_safety_has_unbound_data(struct machine *m, bool named, bool *ret_has
         has = cli_call(cli, "service.inspect", &(struct name_request){t->service}, &service,
                        &ignored) < 0 ||
               (!mode_is_global(service.spec.mode) &&
-               (writes_unbound(&service.spec, named) || may_have_volume(cli, t, &service.spec)));
+               (!waits_by_default || service.spec.failover_ms > 0) &&
+               (writes_unbound(&service.spec, reboot) || may_have_volume(cli, t, &service.spec)));
     }
     *ret_has = has;
     return 0;

@@ -26,10 +26,10 @@ int restart_safety_vacate(struct machine *m, const struct service_list_reply *be
 int restart_safety_drain(struct machine *m, const struct service_list_reply *before,
                          struct err *err);
 
-/* Find out whether a task on @m may have data that does not keep it there in every release: in an
- * anonymous volume, a VOLUME of its image, a host path or a project file. With @named, also in a
- * named volume. */
-int restart_safety_has_unbound_data(struct machine *m, bool named, bool *ret_has, struct err *err);
+/* Find out whether a cluster at feature @level might start a task of @m elsewhere without its data,
+ * while @m restarts or does a @reboot. */
+int restart_safety_has_unbound_data(struct machine *m, int64_t level, bool reboot, bool *ret_has,
+                                    struct err *err);
 
 /* Before a restart: wait until no copy of a replicated volume on or from @m is catching up or
  * taking over. It fails only if that makes no progress within the timeout. */

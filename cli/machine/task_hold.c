@@ -6,6 +6,12 @@
 #include "cli/machine/restart_safety.h"
 #include "store/slot_data.h"
 
+#include <sys/param.h>
+
+enum {
+    STEPS = 5, /* of a restart, each of which has the fleet's timeout */
+};
+
 static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
 static volatile sig_atomic_t received;
 
@@ -30,17 +36,21 @@ static int set_availability(struct cli *cli, const char *node, const char *avail
     return cli_call(cli, "node.set", &request, &reply, err);
 }
 
-int task_hold_begin(struct task_hold *hold, struct cli *cli, int64_t level, struct err *err)
+int task_hold_begin(struct task_hold *hold, struct cli *cli, int64_t extra_ms, struct err *err)
 {
+    cleanup_of(status_reply) struct status_reply status = {0};
     cleanup_of(cluster_info) struct cluster_info info = {0};
     const struct sigaction action = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
-    *hold = (struct task_hold){.cli = cli};
+    *hold = (struct task_hold){.cli = cli, .extra_ms = extra_ms};
     for (size_t i = 0; i < ARRAY_SIZE(signals); i++) {
         sigaction(signals[i], NULL, &hold->old_actions[i]);
         if (hold->old_actions[i].sa_handler != SIG_IGN) /* as under nohup */
             sigaction(signals[i], &action, NULL);
     }
-    if (level >= SLOT_DATA_LEVEL)
+    if (cli_call(cli, "cluster.status", &(struct empty){0}, &status, err) < 0)
+        return err->code;
+    hold->level = status.level;
+    if (hold->level >= SLOT_DATA_LEVEL)
         return 0;
     if (cli_call(cli, "cluster.inspect", &(struct empty){0}, &info, err) < 0)
         return err->code;
@@ -55,26 +65,56 @@ static int pause_node(struct task_hold *hold, const char *node, struct err *err)
                                                                : 0;
 }
 
-int task_hold_pause(struct task_hold *hold, const char *node, struct err *err)
+static void activate(struct task_hold *hold, const char *node)
 {
-    cleanup_of(node_info) struct node_info info = {0};
-    if (cli_call(hold->cli, "node.inspect", &(struct name_request){(char *)(uintptr_t)node}, &info,
-                 err) < 0)
-        return err->code;
-    if (!str_equal(info.availability, "active") || str_equal(info.role, "witness"))
-        return 0;
-    return pause_node(hold, node, err);
+    struct err err;
+    if (set_availability(hold->cli, node, "active", &err) < 0)
+        cli_warn("%s is still paused (%s); run 'wherry node activate %s'", node, err.msg, node);
 }
 
-int task_hold_node(struct task_hold *hold, struct machine *m, bool reboot, struct err *err)
+static int renew_hold(struct task_hold *hold, struct machine *m, struct err *err)
+{
+    const int64_t steps_ms = STEPS * MIN(m->fleet->options.timeout_ms, NODE_HOLD_MAX_MS);
+    const struct node_hold_request request = {.name = m->name,
+                                              .duration_ms =
+                                                  MIN(steps_ms + hold->extra_ms, NODE_HOLD_MAX_MS),
+                                              .pause = hold->pauses_own};
+    hold->held = m->name;
+    return cli_call(hold->cli, "node.hold", &request, &(struct empty){0}, err);
+}
+
+int task_hold_pause(struct task_hold *hold, struct machine *m, struct err *err)
+{
+    cleanup_of(node_info) struct node_info info = {0};
+    hold->pauses_own = hold->level >= NODE_HOLD_LEVEL;
+    if (hold->pauses_own)
+        return renew_hold(hold, m, err);
+    if (cli_call(hold->cli, "node.inspect", &(struct name_request){m->name}, &info, err) < 0)
+        return err->code;
+    hold->pauses_own = str_equal(info.availability, "active") && !str_equal(info.role, "witness");
+    return hold->pauses_own ? set_availability(hold->cli, m->name, "pause", err) : 0;
+}
+
+void task_hold_unpause(struct task_hold *hold, struct machine *m)
+{
+    struct err err;
+    if (!hold->pauses_own)
+        return;
+    hold->pauses_own = false;
+    if (hold->level < NODE_HOLD_LEVEL)
+        activate(hold, m->name);
+    else if (renew_hold(hold, m, &err) < 0)
+        cli_warn("%s stays paused until the time for its restart is over: %s", m->name, err.msg);
+}
+
+static int pause_others(struct task_hold *hold, struct machine *m, bool reboot, struct err *err)
 {
     cleanup_of(node_list_reply) struct node_list_reply list = {0};
     cleanup_of(volume_locate_reply) struct volume_locate_reply volumes = {0};
-    task_hold_release_node(hold);
     if (copy_safety_list(hold->cli, &volumes, err) < 0)
         return err->code;
     bool at_risk = copy_safety_has_primary(&volumes, m->name);
-    if ((!at_risk && restart_safety_has_unbound_data(m, reboot, &at_risk, err) < 0) ||
+    if ((!at_risk && restart_safety_has_unbound_data(m, hold->level, reboot, &at_risk, err) < 0) ||
         (at_risk && cli_call(hold->cli, "node.list", &(struct empty){0}, &list, err) < 0))
         return err->code;
     for (size_t i = 0; i < list.nodes_n; i++) {
@@ -90,13 +130,25 @@ int task_hold_node(struct task_hold *hold, struct machine *m, bool reboot, struc
     return 0;
 }
 
+int task_hold_node(struct task_hold *hold, struct machine *m, bool reboot, struct err *err)
+{
+    if (!str_equal(hold->held, m->name))
+        task_hold_release_node(hold);
+    return hold->level >= NODE_HOLD_LEVEL ? renew_hold(hold, m, err)
+                                          : pause_others(hold, m, reboot, err);
+}
+
 void task_hold_release_node(struct task_hold *hold)
 {
+    const struct node_hold_request end = {.name = steal(&hold->held)};
+    struct err err;
+    /* After an interruption the node may still be away, so its hold is left to expire. */
+    if (end.name && !task_hold_is_interrupted() &&
+        cli_call(hold->cli, "node.hold", &end, &(struct empty){0}, &err) < 0)
+        cli_warn("%s stays held until the time for its restart is over: %s", end.name, err.msg);
     for (size_t i = 0; i < hold->paused_n; i++) {
-        cleanup_free char *node = hold->paused[i];
-        struct err err;
-        if (set_availability(hold->cli, node, "active", &err) < 0)
-            cli_warn("%s is still paused (%s); run 'wherry node activate %s'", node, err.msg, node);
+        activate(hold, hold->paused[i]);
+        free(hold->paused[i]);
     }
     free(steal(&hold->paused));
     hold->paused_n = 0;

@@ -168,7 +168,8 @@ static int go_back(struct upgrade *u, struct machine *faulty, int64_t level, str
         machine_say(m, "rolling back");
         if ((u->os.directory ? switch_os(u, m, true, err)
                              : ssh_step(m, LIST("back", m->fleet->seconds), err)) < 0 ||
-            restart_safety_await(m, &none, u->hold.paused_n > 0 ? STEADY_MS : 0, err) < 0)
+            restart_safety_await(m, &none, u->hold.held || u->hold.paused_n > 0 ? STEADY_MS : 0,
+                                 err) < 0)
             return err_wrap(err, "upgrade stopped, and %s could not be rolled back", m->name);
         machine_say(m, "rolled back to %s",
                     u->os.directory ? "its previous system" : m->facts.version);
@@ -200,16 +201,15 @@ static int upgrade_each(struct fleet *fleet, const struct cluster_access *a, str
 static int roll(struct fleet *fleet, const struct cluster_access *a, struct upgrade *u,
                 struct err *err)
 {
-    int64_t level = 0;
     /* Now, so that a copy that is stuck causes no rollback. */
     for (size_t i = 0; i < fleet->n; i++)
         if (!fleet->machines[i]->aside && restart_safety_await_copies(fleet->machines[i], err) < 0)
             return err_wrap(err, "nothing was upgraded");
-    if (read_level(a->cli, &level, err) < 0 || restart_safety_note(a->cli, &u->before, err) < 0)
+    if (restart_safety_note(a->cli, &u->before, err) < 0)
         return err->code;
-    int rv = task_hold_begin(&u->hold, a->cli, level, err);
+    int rv = task_hold_begin(&u->hold, a->cli, u->options->steady_ms, err);
     if (rv == 0)
-        rv = upgrade_each(fleet, a, u, level, err);
+        rv = upgrade_each(fleet, a, u, u->hold.level, err);
     /* The signal ends the process in task_hold_end(), before an error could be printed. */
     if (rv < 0 && task_hold_is_interrupted())
         cli_warn("the upgrade was interrupted; the cluster keeps working with both versions, and "

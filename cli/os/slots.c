@@ -13,7 +13,6 @@
 #include "cli/text/confirm.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
-#include "store/level.h"
 
 #include <sys/utsname.h>
 #include <unistd.h>
@@ -252,7 +251,7 @@ static int roll_back(struct machine *m, void *arg, struct err *err)
         (up && !r->options->yes && agree(r->access, m, err) < 0) ||
         restart_safety_ask_key(m, err) < 0 ||
         (up && restart_safety_note(m->fleet->cli, &r->before, err) < 0) ||
-        task_hold_begin(&r->hold, m->fleet->cli, LEVEL_KNOWN, err) < 0)
+        task_hold_begin(&r->hold, m->fleet->cli, 0, err) < 0)
         return err->code;
     int rv = os_reboot(&reboot, m, err);
     struct err later;

@@ -219,7 +219,7 @@ static char *find_failing(struct cli *cli, const struct deploy_request *request)
     for (size_t i = 0; i < list.services_n; i++) {
         const struct service_info *s = &list.services[i];
         if (!str_equal(s->state, "failing") && !str_equal(s->state, "failed") &&
-            !str_equal(s->state, "paused"))
+            !str_equal(s->state, "paused") && !s->left_stopped)
             continue;
         for (size_t k = 0; k < request->services_n; k++) {
             cleanup_free char *name = str_printf("%s.%s", request->name, request->services[k].name);

@@ -292,6 +292,13 @@ struct node_set_request {
     size_t labels_n;
 } RECORD(node_set_request);
 
+/* The fields are those of struct change_node_hold. */
+struct node_hold_request {
+    char *name;
+    int64_t duration_ms;
+    bool pause;
+} RECORD(node_hold_request);
+
 struct node_label_request {
     char *name;
     struct pair *add; /* or replace */
@@ -461,7 +468,8 @@ struct service_info {
     char *git_commit; /* that its stack last got from its git source */
     char *git_error;  /* the last error of that source */
     struct autoscale_state autoscale;
-    bool migration; /* another service or a deploy waits for it to complete */
+    bool migration;    /* another service or a deploy waits for it to complete */
+    bool left_stopped; /* a cluster restore has stopped it, because it lacks its data */
 } RECORD(service_info);
 
 /* In a brief answer (struct call) specs have only `job`, `health` and `autoscale`. A caller of

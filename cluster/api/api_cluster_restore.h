@@ -21,6 +21,7 @@ struct cluster_restore_request {
     size_t nodes_n;
     bool alone; /* no other node will join, whatever @nodes says */
     bool dry_run;
+    bool keep_tokens; /* the clients' tokens go on working, so the cluster keeps its CA too */
 } RECORD(cluster_restore_request);
 
 struct cluster_restore_item {
@@ -35,7 +36,9 @@ struct cluster_restore_item {
     bool waits;   /* until a user starts a service or adds a node */
     char *status; /* what it is doing, for people */
     char *note;
-    char *error; /* of the last try */
+    char *error;   /* of the last try */
+    bool survived; /* @node still had it, so the backup was not used */
+    char *kept;    /* the volume on @node that has the files which the backup replaced */
 } RECORD(cluster_restore_item);
 
 struct cluster_restore_info {
@@ -53,6 +56,7 @@ struct cluster_restore_info {
     /* Only from offsite.cluster_restore: where other nodes join, and a token for a day. */
     char *address;
     char *join_token;
+    char *awaited; /* the nodes that have yet to report what data they still have: "b, c" */
 } RECORD(cluster_restore_info);
 
 #endif

@@ -59,6 +59,7 @@ enum verb_flags {
     X("node.list", empty, node_list_reply, api_node_list, VERB_READ | VERB_SEE)                    \
     X("node.inspect", name_request, node_info, api_node_inspect, VERB_READ | VERB_SEE)             \
     X("node.set", node_set_request, node_change_reply, api_node_set, VERB_FRESH)                   \
+    X("node.hold", node_hold_request, empty, api_node_hold, VERB_FRESH)                            \
     X("node.label", node_label_request, node_label_reply, api_node_label, VERB_FRESH)              \
     X("node.discover", empty, discover_reply, api_node_discover, VERB_MEMBERS)                     \
     X("node.repair", empty, empty, api_node_repair, VERB_ANYTIME | VERB_LOCAL | VERB_CATCH_UP)     \

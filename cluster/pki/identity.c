@@ -263,9 +263,16 @@ int identity_make_ca(struct identity *identity, struct err *err)
 {
     if (identity->ca_cert)
         return err_set(err, ERR_EXISTS, "%s already contains a cluster CA", identity->dir);
-    char *cert = NULL;
-    char *key = NULL;
-    int rv = authority_new(NULL, &cert, &key, err);
+    return identity_replace_ca(identity, NULL, NULL, err);
+}
+
+int identity_replace_ca(struct identity *identity, const char *given_cert, const char *given_key,
+                        struct err *err)
+{
+    char *cert = given_cert ? str_copy(given_cert) : NULL;
+    char *key = given_key ? str_copy(given_key) : NULL;
+    check(!identity_is_member(identity));
+    int rv = cert ? 0 : authority_new(NULL, &cert, &key, err);
     if (rv == 0)
         rv = write_text(identity, "ca.crt", cert, 0644, err);
     if (rv < 0) {
@@ -273,6 +280,8 @@ int identity_make_ca(struct identity *identity, struct err *err)
         free_secret(&key);
         return rv;
     }
+    free(identity->ca_cert);
+    free_secret(&identity->ca_key);
     identity->ca_cert = cert;
     identity->ca_key = key;
     return 0;

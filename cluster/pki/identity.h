@@ -60,6 +60,11 @@ void identity_drop_ca_key(struct identity *identity);
  * identity_set_member() was done it is forgotten by the next identity_open(). */
 int identity_make_ca(struct identity *identity, struct err *err);
 
+/* As identity_make_ca(), but with the CA that has this certificate and key, or a new one if both
+ * are NULL. It replaces that of an earlier call. The node must not be in a cluster. */
+int identity_replace_ca(struct identity *identity, const char *given_cert, const char *given_key,
+                        struct err *err);
+
 /* Become node @node_id of cluster @uuid: writes `member` and a chain for our key with the names
  * "wherry" (what clients check) and "n@node_id". Needs the CA's key. */
 int identity_set_member(struct identity *identity, const char *uuid, int64_t node_id,

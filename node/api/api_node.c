@@ -242,6 +242,16 @@ void api_node_set(struct api_call *c, const void *request)
     change_or_warn(c, &warning, CHANGE_NODE_UPDATE, &change, on_changed);
 }
 
+void api_node_hold(struct api_call *c, const void *request)
+{
+    const struct node_hold_request *r = request;
+    cleanup_of(node) struct node node = {0};
+    if (api_get_node(c, r->name, &node))
+        api_propose(c, CHANGE_NODE_HOLD,
+                    &(struct change_node_hold){
+                        .node_id = node.id, .duration_ms = r->duration_ms, .pause = r->pause});
+}
+
 void api_node_remove(struct api_call *c, const void *request)
 {
     const struct node_remove_request *r = request;

@@ -245,6 +245,7 @@ static void describe_service(const struct picture *p, const struct service *s, b
         .revision = s->revision,
         .removed = s->removed,
         .stopped = s->stopped,
+        .left_stopped = s->stopped && s->stop_cause != STOP_MANUAL,
         .cause = str_copy(s->cause),
         .rollout = str_copy(rollout_state_names[s->rollout]),
         .rollout_message = str_copy(s->rollout_message),

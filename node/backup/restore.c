@@ -35,6 +35,7 @@ struct restoring {
     struct offsite_state *offsite; /* instead of @path; borrowed */
     char *dir;                     /* raft.restored */
     bool dry_run;
+    bool has_old_ca;
     struct buf site_key; /* as the user gave it */
     struct buf old_key;  /* likewise */
     struct change_key_set resealed;
@@ -116,6 +117,11 @@ static void work_offsite(void *arg)
 
 static void restoring_free(struct restoring *r)
 {
+    struct err err;
+    /* The next cluster that is created here must not get it by accident. */
+    if (r->has_old_ca && !identity_is_member(r->daemon->identity) &&
+        identity_replace_ca(r->daemon->identity, NULL, NULL, &err) < 0)
+        daemon_stop(r->daemon, err.code, &err);
     if (r->path)
         unlink(r->path);
     seal_wipe(&r->site_key);
@@ -197,6 +203,21 @@ static int inherit_keys(struct restoring *r, struct err *err)
     return keys_inherit(r->daemon, &old.keys, &r->offsite->key, &r->refound.cluster.keys, err);
 }
 
+/* A token names its cluster's CA, so its holder trusts no other. */
+static int inherit_ca(struct restoring *r, struct err *err)
+{
+    cleanup_of(cluster) struct cluster old = {0};
+    cleanup_secret struct buf key = BUF_INIT;
+    store_get(r->offsite->store, TABLE_CLUSTER, 1, &old);
+    if (seal_open(&r->offsite->key, "ca", "", &old.keys.ca_key, &key, err) < 0)
+        return err_wrap(err, "cannot keep the tokens");
+    r->refound.cluster.ca_old = steal(&old.ca_old);
+    r->refound.cluster.ca_cross = steal(&old.ca_cross);
+    r->has_old_ca = true;
+    return identity_replace_ca(r->daemon->identity, str_or_empty(old.ca), str_or_empty(key.data),
+                               err);
+}
+
 /* What CHANGE_CLUSTER_INIT has of a cluster that begins with nothing. */
 static int prepare(struct restoring *r, struct err *err)
 {
@@ -215,6 +236,8 @@ static int prepare(struct restoring *r, struct err *err)
     if (r->dry_run)
         return 0;
     int rv = *identity_ca_cert(d->identity) ? 0 : identity_make_ca(d->identity, err);
+    if (rv == 0 && r->offsite && r->refound.offsite->keep_tokens)
+        rv = inherit_ca(r, err);
     if (rv == 0)
         rv = r->offsite ? inherit_keys(r, err) : keys_found(d, &c->keys, err);
     if (rv == 0 && !r->offsite)

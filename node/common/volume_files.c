@@ -27,7 +27,11 @@ int volume_files_update(struct runtime *rt, const struct volume *volume, image_p
                                     .checkout = volume->checkout,
                                     .folder = folder,
                                     .stamp = stamp,
-                                    .only_empty = volume->files_ms == 0,
+                                    .only_empty =
+                                        volume->files_ms == 0 || volume_lacks_deploy(volume),
+                                    .restored_ms = volume->files_restored_ms,
+                                    .lacks_set = volume_lacks_deploy(volume),
+                                    .marks = true,
                                     .users_folder = *str_or_empty(volume->folder),
                                     .progress = progress,
                                     .arg = arg};

@@ -498,6 +498,9 @@ static int check_sender(struct store *store, const struct change *change, int64_
     if (change->kind == CHANGE_DISK_REPORT &&
         ((const struct change_disk_report *)change->body)->report.id != from)
         return err_set(err, ERR_DENIED, "n%lld cannot report for another node", (long long)from);
+    if (change->kind == CHANGE_DATA_FOUND &&
+        ((const struct change_data_found *)change->body)->node_id != from)
+        return err_set(err, ERR_DENIED, "n%lld cannot report for another node", (long long)from);
     if (change->kind == CHANGE_STORAGE_MARK &&
         ((const struct change_storage_mark *)change->body)->node_id != from)
         return err_set(err, ERR_DENIED, "n%lld cannot report for another node", (long long)from);

@@ -9,6 +9,7 @@
 #include "node/common/daemon.h"
 #include "node/offsite/offsite_repository.h"
 #include "node/restore/cluster_choice.h"
+#include "node/restore/cluster_survey.h"
 #include "node/trust/offsite_targets.h"
 #include "store/offsite_restores.h"
 #include "store/restored_cluster.h"
@@ -21,6 +22,7 @@ struct cluster_restore {
     struct offsite_repository *repository;
     struct offsite_state state;
     struct refound_offsite offsite;
+    struct change_data_found found; /* on this machine, in a dry run */
     struct err err;
     cluster_restore_cb cb;
     void *arg;
@@ -62,10 +64,25 @@ static void describe_items(struct store *store, int64_t created_index,
             .waits = offsite_restore_is_active(row) && offsite_restore_waits_for_user(store, row),
             .status = offsite_restore_status(store, row),
             .note = str_copy(row->note),
+            .survived = row->survived,
+            .kept = str_copy(row->kept),
             .error = str_copy(row->error)};
     }
     record_free_list(&offsite_image_type, images, images_n);
     record_free_list(&offsite_restore_type, rows, n);
+}
+
+static void offer_labels(const struct saved_labels *saved, struct cluster_restore_info *info)
+{
+    struct buf note = BUF_INIT;
+    buf_printf(&note,
+               "The labels of %s wait for a node with that name. To give them to another, run "
+               "'wherry node label NODE",
+               saved->node);
+    for (size_t i = 0; i < saved->labels_n; i++)
+        buf_printf(&note, " %s=%s", saved->labels[i].key, str_or_empty(saved->labels[i].value));
+    buf_puts(&note, "'.");
+    LIST_ADD(info->notes) = buf_take(&note);
 }
 
 int cluster_restore_describe(struct store *store, struct cluster_restore_info *ret, struct err *err)
@@ -83,12 +100,31 @@ int cluster_restore_describe(struct store *store, struct cluster_restore_info *r
                                          .url = steal(&target.url),
                                          .backup_ms = row.snapshot_ms,
                                          .held = row.phase == RESTORE_HELD,
+                                         .awaited = restored_cluster_awaited(store, &row),
                                          .stacks = store_count(store, TABLE_STACK),
                                          .services = store_count(store, TABLE_SERVICE)};
     for (char *rest = row.note; rest && *rest;)
         LIST_ADD(ret->notes) = str_copy(strsep(&rest, "\n"));
+    for (size_t i = 0; i < cluster.saved_labels_n; i++)
+        offer_labels(&cluster.saved_labels[i], ret);
     describe_items(store, row.created_index, ret);
     return 0;
+}
+
+static void note_found(const struct cluster_restore *r, struct cluster_restore_info *info)
+{
+    cleanup_buf struct buf line = BUF_INIT;
+    cleanup_of(names_note) struct names_note note = {
+        .before = str_copy("This machine still has data"),
+        .after = str_copy(r->offsite.goes_back
+                              ? "With --at, the backups are used instead. Volumes that they "
+                                "replace are kept as VOLUME.replaced-N."
+                              : "Such data is used on every node, unless its backup is newer.")};
+    for (size_t i = 0; i < r->found.found_n; i++)
+        LIST_ADD(note.names) = str_copy(r->found.found[i].name);
+    names_note_print(&note, &line);
+    if (line.len > 0)
+        LIST_ADD(info->notes) = str_printf("%.*s", (int)line.len - 1, line.data);
 }
 
 static void finish(struct cluster_restore *r)
@@ -98,6 +134,7 @@ static void finish(struct cluster_restore *r)
         cluster_restore_describe(r->state.store, &info, &r->err);
     if (r->request.dry_run)
         free(steal(&info.cluster));
+    note_found(r, &info);
     r->cb(r->arg, &r->err, &info);
     for (size_t i = 0; i < r->offsite.backups_n; i++) {
         free(r->offsite.backups[i].path);
@@ -105,6 +142,7 @@ static void finish(struct cluster_restore *r)
         record_release(&offsite_restore_type, &r->offsite.backups[i].snapshot);
     }
     free(r->offsite.backups);
+    record_release(&change_data_found_type, &r->found);
     record_release(&offsite_target_type, &r->offsite.target);
     offsite_state_release(&r->state);
     offsite_access_wipe(&r->request.access);
@@ -177,6 +215,8 @@ static void work_read(void *arg)
     } else if (state) {
         prepare_target(r, id);
         cluster_choice_backups(&choice, state, &r->offsite);
+        if (r->request.dry_run)
+            cluster_survey_run(r->daemon->runtime, r->state.store, &r->found, &r->err);
     }
     record_free_list(&restic_snapshot_type, snapshots, choice.snapshots_n);
 }
@@ -222,6 +262,8 @@ static void on_read(void *arg)
         return;
     r->offsite.nodes = r->request.alone ? &r->daemon->name : r->request.nodes;
     r->offsite.nodes_n = r->request.alone ? 1 : r->request.nodes_n;
+    r->offsite.goes_back = r->request.at_ms != 0;
+    r->offsite.keep_tokens = r->request.keep_tokens;
     restore_begin_offsite(r->daemon, &r->state, &r->offsite, r->request.dry_run, on_restored, r);
 }
 

@@ -114,6 +114,24 @@ bool restore_work_is_left(const struct runtime *rt)
     return file_exists(top);
 }
 
+bool restore_work_is_partial(const struct runtime *rt, const char *name)
+{
+    cleanup_free char *top = work_dir(rt, "");
+    cleanup_free char *prefix = str_printf("%.98s" VOLUME_REPLACED, name);
+    bool is_partial = false;
+    DIR *list = opendir(top);
+    if (!list)
+        return false;
+    for (struct dirent *e; (e = readdir(list));) {
+        cleanup_free char *dir = work_dir(rt, e->d_name);
+        cleanup_free char *finished = str_printf("%s/" FINISHED, dir);
+        is_partial |=
+            str_starts(e->d_name, prefix) && volume_swap_has_begun(dir) && !file_exists(finished);
+    }
+    closedir(list);
+    return is_partial;
+}
+
 void restore_work_sweep(struct runtime *rt, char *const *in_use, size_t n)
 {
     cleanup_free char *top = work_dir(rt, "");

@@ -72,6 +72,9 @@ int restore_work_load(struct restore_work *work, struct err *err);
 /* True when there may be work directories. Cheap. */
 bool restore_work_is_left(const struct runtime *rt);
 
+/* True when a restore has begun to replace the files of the volume @name, and has not finished. */
+bool restore_work_is_partial(const struct runtime *rt, const char *name);
+
 /* Delete the work directories except those in @in_use. Old files in them are kept as volumes. */
 void restore_work_sweep(struct runtime *rt, char *const *in_use, size_t n);
 

@@ -7,6 +7,7 @@
 #include "node/member/controller_propose.h"
 #include "node/member/heartbeat.h"
 #include "node/offsite/offsite_repository.h"
+#include "node/restore/cluster_survey.h"
 #include "node/restore/restore_run.h"
 #include "node/restore/restore_work.h"
 #include "node/task/daemon_parts.h"
@@ -14,6 +15,7 @@
 #include "runtime/image/image_store.h"
 #include "scheduler/filter.h"
 #include "store/offsite_restores.h"
+#include "store/restored_cluster.h"
 #include "store/volume_users.h"
 
 enum {
@@ -219,7 +221,9 @@ static size_t step_all(struct restores *r)
     names_release(&ours);
     for (size_t i = 0; i < active.restores_n && all_ended; i++)
         step_row(r, &active.restores[i]);
-    if (r->sweep_due && all_ended && !r->sweeping)
+    /* The survey needs the work directories to tell which volumes are half restored. */
+    if (r->sweep_due && all_ended && !r->sweeping &&
+        !restored_cluster_holds_tasks(r->daemon->store))
         sweep(r);
     return active.restores_n;
 }
@@ -229,7 +233,8 @@ static void step(void *self)
     struct restores *r = self;
     struct daemon *d = r->daemon;
     const bool may_act = daemon_is_synced(d) && reconcile_has_read(d->task->reconcile);
-    if (!may_act || step_all(r) > 0 || r->runs_n > 0 || r->sweep_due || r->sweeping || r->claiming)
+    if (!may_act || cluster_survey_step(r->controller) || step_all(r) > 0 || r->runs_n > 0 ||
+        r->sweep_due || r->sweeping || r->claiming)
         controller_wake_in(r->controller, STEP_MS);
     else
         end(r);

@@ -6,6 +6,7 @@
 #include "node/auth/rights.h"
 #include "node/status/diagnose.h"
 #include "store/offsite_restores.h"
+#include "store/restored_cluster.h"
 
 enum {
     STUCK_MS = 30 * 60 * 1000,    /* without a step or one percent of progress */
@@ -84,7 +85,12 @@ static void judge_failed(const struct subject *s)
 static void judge(const struct subject *s)
 {
     const struct offsite_restore *row = s->row;
-    if (row->phase == RESTORE_HELD && row->kind == OFFSITE_STATE)
+    cleanup_free char *awaited = row->survey.begun ? restored_cluster_awaited(s->store, row) : NULL;
+    if (awaited)
+        diagnose_add(s->to, REASON_RESTORING, FINDING_WARNING, "cluster", "",
+                     "if such a node is down, start it, or remove it with 'wherry node rm'",
+                     "the restore waits for %.200s to look for data that survived", awaited);
+    else if (row->phase == RESTORE_HELD && row->kind == OFFSITE_STATE)
         diagnose_add(s->to, REASON_RESTORING, FINDING_WARNING, "cluster", "",
                      "run 'wherry restore --start' once all nodes have joined",
                      "the restored cluster runs nothing yet");

@@ -191,7 +191,8 @@ static bool is_recorded(const struct agent *a, const struct slot_data *data)
     const struct slot_mounts *mounts = &a->slot.mounts;
     if (mounts->targets_n == 0)
         return data->id == 0 || data->unused;
-    bool all = owns(a, data) && !data->unused && is_same_machine(a, &data->current);
+    bool all =
+        owns(a, data) && !data->unused && !data->awaited && is_same_machine(a, &data->current);
     for (size_t i = 0; i < mounts->targets_n; i++)
         all &= slot_copy_has(&data->current, mounts->targets[i]);
     return all;
@@ -295,7 +296,9 @@ static void read_mounts(struct agent *a)
 static void on_missing(struct agent *a, const struct slot_job *job)
 {
     struct err err;
-    if (job->other_machine && !stateful_waits_for_data(&a->spec)) {
+    cleanup_of(slot_data) struct slot_data data = {0};
+    find_data(a, &data);
+    if (job->other_machine && !stateful_waits_for_data(&a->spec) && !data.awaited) {
         claim(a, SLOT_MISSED, &job->current);
         return;
     }
@@ -394,15 +397,15 @@ static void wait_for_predecessor(struct agent *a)
               "waits for the previous task to release its volumes");
 }
 
-/* The node with the data of a stateful task is down or was removed. Only its user can give up. */
+/* The node with data that must not be missed is down or gone. Only a user can give up. */
 static void wait_for_data(struct agent *a, const struct slot_data *data, const struct node *node)
 {
     cleanup_free char *text =
-        node->id
-            ? str_printf("its data is on %s, which is down", node->name)
-            : str_printf("its data was on %.40s, which was removed; restore it, or run 'wherry "
-                         "volume renew %.100s'",
-                         data->current.node, data->name);
+        node->id ? str_printf("its data is on %s, which is down", node->name)
+                 : str_printf("its data was on %.40s, which %s; restore it, or run 'wherry "
+                              "volume renew %.100s'",
+                              data->current.node,
+                              data->awaited ? "has not joined yet" : "was removed", data->name);
     if (is_restored(a, &data->current))
         claim(a, SLOT_RENEWED, &data->current);
     else
@@ -424,7 +427,7 @@ static void take_over(struct agent *a, const struct slot_data *data)
         wait_for_predecessor(a);
     } else if (up) {
         copy_from(a, &node, current);
-    } else if (stateful_waits_for_data(&a->spec)) {
+    } else if (stateful_waits_for_data(&a->spec) || data->awaited) {
         wait_for_data(a, data, &node);
     } else if (waits_for_node(a, &node)) {
         cleanup_free char *text = str_printf("its data is on %s, which is down", node.name);

@@ -10,6 +10,7 @@
 #include "node/volume/local_copy.h"
 #include "node/volume/standby_images.h"
 #include "runtime/replica/replica_guard.h"
+#include "store/restored_cluster.h"
 
 #include <link.h>
 #include <sys/mman.h>
@@ -83,7 +84,10 @@ static void step(void *self)
     cleanup_buf struct buf proc = BUF_INIT;
     bool dirty = copies->dirty;
     copies->dirty = false;
-    copies->acting = (copies->acting || daemon_is_synced(d) || d->removed) && !d->is_copy;
+    /* Until a restored cluster is started, its state does not know which copies have survived. */
+    const bool knows =
+        copies->acting || (daemon_is_synced(d) && !restored_cluster_holds_tasks(d->store));
+    copies->acting = (knows || d->removed) && !d->is_copy;
     if (dirty && !d->removed)
         store_each(d->store, TABLE_VOLUME, on_volume, copies);
     if (copies->list && !dirty)

@@ -17,6 +17,7 @@ enum {
     DATA_ENTRIES_MAX = 256, /* also limits the inotify watches of one tree */
     CHANGE_ENTRIES_MAX = 500000,
     DEPTH_MAX = 32,
+    CLOCK_ERROR_S = 24 * 3600,
     NS_PER_MS = 1000000,
 };
 
@@ -73,6 +74,7 @@ struct search {
     bool if_unsure; /* the result when the search cannot be finished */
     int inotify_fd;
     int64_t now_ms, window_ms;
+    int64_t *newest_ms;
 };
 
 static bool is_ignored(const char *name)
@@ -114,7 +116,7 @@ static bool search_in(struct search *search, int parent, const char *name, int d
             break;
         }
         if (statx(fd, entry->d_name, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | AT_STATX_DONT_SYNC,
-                  STATX_TYPE | STATX_CTIME, &st) < 0)
+                  STATX_TYPE | STATX_CTIME | STATX_MTIME, &st) < 0)
             continue;
         /* Another file system is not entered: its server may be gone. */
         if (st.stx_attributes & (STATX_ATTR_MOUNT_ROOT | STATX_ATTR_AUTOMOUNT))
@@ -155,4 +157,28 @@ bool directory_is_changing(const char *path, int64_t window_ms)
                             .now_ms = clock_wall_ms(),
                             .window_ms = window_ms};
     return search_in(&search, AT_FDCWD, path, 0);
+}
+
+static bool note_newest(const struct search *search, const struct statx *st)
+{
+    const bool is_future = st->stx_mtime.tv_sec > search->now_ms / 1000 + CLOCK_ERROR_S;
+    const int64_t ms = ms_of(is_future || st->stx_mtime.tv_sec < 0 ? st->stx_ctime : st->stx_mtime);
+    if (ms > *search->newest_ms)
+        *search->newest_ms = ms;
+    return false;
+}
+
+int64_t directory_modified_ms(const char *path)
+{
+    int64_t newest_ms = 0;
+    struct statx st;
+    struct search search = {.matches = note_newest,
+                            .entries_left = INT64_MAX,
+                            .inotify_fd = -1,
+                            .now_ms = clock_wall_ms(),
+                            .newest_ms = &newest_ms};
+    if (statx(AT_FDCWD, path, 0, STATX_CTIME | STATX_MTIME, &st) == 0)
+        note_newest(&search, &st);
+    search_in(&search, AT_FDCWD, path, 0);
+    return newest_ms;
 }

@@ -47,4 +47,8 @@ bool directory_has_data(const char *path, int inotify_fd);
  * searched only in part. */
 bool directory_is_changing(const char *path, int64_t window_ms);
 
+/* Return the latest modification time in the directory @path, or 0 if it is missing. Times that a
+ * program has set to the future do not count. This reads the whole tree. */
+int64_t directory_modified_ms(const char *path);
+
 #endif

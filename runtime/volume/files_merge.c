@@ -10,9 +10,11 @@
 #include <linux/openat2.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #define PART_NAME ".wherry-part"
+#define MARK_NAME "user.wherry.deployed"
 
 enum {
     KEPT_MAX = 1000,      /* versions of one file */
@@ -80,6 +82,42 @@ bool files_has(int root_fd, const struct fileset_entry *entry)
     return false;
 }
 
+void files_mark(int root_fd, const struct fileset *set)
+{
+    for (const struct fileset_entry *e = set->entries; e < set->entries + set->n; e++) {
+        cleanup_close int fd =
+            e->kind == FILESET_FILE ? open_regular(root_fd, e->path, O_RDONLY) : -1;
+        char mark[DIGEST_TEXT] = "";
+        if (fd >= 0 &&
+            (fgetxattr(fd, MARK_NAME, mark, sizeof(mark) - 1) < 0 || !str_equal(mark, e->content)))
+            fsetxattr(fd, MARK_NAME, e->content, strlen(e->content), 0);
+    }
+}
+
+struct marked {
+    struct fileset_entry entry;
+    char digest[DIGEST_TEXT];
+};
+
+/* Returns the version of @e that was deployed before, which may be stored in @marked, or NULL. */
+static const struct fileset_entry *find_before(int root, const struct fileset *old,
+                                               const struct fileset_entry *e, struct marked *marked)
+{
+    if (old->n > 0 || e->kind != FILESET_FILE)
+        return fileset_find(old, e->path);
+    cleanup_close int fd = open_regular(root, e->path, O_RDONLY);
+    struct stat st;
+    *marked = (struct marked){.entry = *e};
+    if (fd < 0 || fstat(fd, &st) < 0 ||
+        fgetxattr(fd, MARK_NAME, marked->digest, sizeof(marked->digest) - 1) < 0 ||
+        !fileset_is_digest(marked->digest))
+        return NULL;
+    marked->entry.content = marked->digest;
+    marked->entry.size = st.st_size;
+    marked->entry.mode = st.st_mode;
+    return &marked->entry;
+}
+
 static bool is_same(const struct fileset_entry *a, const struct fileset_entry *b)
 {
     return a && a->kind == b->kind && strcmp(a->content, b->content) == 0;
@@ -116,7 +154,9 @@ void files_foresee(int root_fd, const struct fileset *old, const struct fileset 
         if (old->entries[i].kind != FILESET_FOLDER && is_deleted(root_fd, &old->entries[i], new))
             cb(arg, old->entries[i].path, FILES_DELETED);
     for (size_t i = 1; i < new->n; i++) {
-        const struct fileset_entry *e = &new->entries[i], *before = fileset_find(old, e->path);
+        struct marked marked;
+        const struct fileset_entry *e = &new->entries[i];
+        const struct fileset_entry *before = find_before(root_fd, old, e, &marked);
         if (is_due(root_fd, before, e))
             cb(arg, e->path, is_conflict(root_fd, before, e) ? FILES_CONFLICT : FILES_WRITTEN);
         else if (is_chmod(before, e))
@@ -222,7 +262,8 @@ static bool is_empty_file(int dir, const char *name)
 static int write_entry(struct merge *m, const struct fileset_entry *e, struct err *err)
 {
     const struct fileset_entry *parent = fileset_parent(&m->new->set, e);
-    const struct fileset_entry *old = fileset_find(m->old, e->path);
+    struct marked marked;
+    const struct fileset_entry *old = find_before(m->root, m->old, e, &marked);
     if (!parent)
         return err_set(err, ERR_IO, "cannot open the directory");
     int rv = files_has(m->root, parent) ? 0 : write_entry(m, parent, err);
@@ -279,7 +320,9 @@ int files_merge(int root_fd, const struct fileset *old, const struct image_files
         if (is_deleted(root_fd, &old->entries[i - 1], &new->set))
             rv = delete_entry(&m, &old->entries[i - 1], err);
     for (size_t i = 1; i < new->set.n &&rv == 0; i++) {
-        const struct fileset_entry *e = &new->set.entries[i], *before = fileset_find(old, e->path);
+        struct marked marked;
+        const struct fileset_entry *e = &new->set.entries[i];
+        const struct fileset_entry *before = find_before(root_fd, old, e, &marked);
         if (progress && !progress(arg, "writing files"))
             return err_set(err, ERR_CANCELED, "canceled");
         if (is_due(root_fd, before, e))

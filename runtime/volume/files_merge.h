@@ -33,6 +33,11 @@ void files_foresee(int root_fd, const struct fileset *old, const struct fileset 
 int files_merge(int root_fd, const struct fileset *old, const struct image_files *new,
                 image_progress_cb progress, void *arg, struct err *err);
 
+/* Note on each file of @set, in an extended attribute, which version was deployed. That goes into
+ * backups with the file, and stands in for the old set where that is empty. Failures are ignored: a
+ * file without a mark counts as a program's. */
+void files_mark(int root_fd, const struct fileset *set);
+
 /* True when the folder @root_fd has @entry with the same content. */
 bool files_has(int root_fd, const struct fileset_entry *entry);
 

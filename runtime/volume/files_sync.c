@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -85,9 +86,14 @@ void files_stamp_read_for(const char *path, const char *checkout, const struct f
     files_checkout_split(ret_old, &sent, new, ret_kept);
 }
 
+static bool is_void(const struct files_sync *sync)
+{
+    return stamp_time_ms(sync->stamp) < sync->restored_ms && !files_stamp_is(sync->stamp, "");
+}
+
 static bool is_up_to_date(const struct files_sync *sync)
 {
-    if (!files_stamp_is(sync->stamp, sync->digest))
+    if (!files_stamp_is(sync->stamp, sync->digest) || is_void(sync))
         return false;
     if (!*str_or_empty(sync->checkout) || sync->only_empty)
         return true;
@@ -99,7 +105,8 @@ static int write_stamp(const struct files_sync *sync, const char *path, const st
                        struct err *err)
 {
     cleanup_buf struct buf text = BUF_INIT;
-    buf_printf(&text, "%s\n%0*lld\n", sync->digest, TIME_DIGITS, (long long)sync->sent_ms);
+    buf_printf(&text, "%s\n%0*lld\n", sync->digest, TIME_DIGITS,
+               (long long)MAX(sync->sent_ms, sync->restored_ms));
     fileset_format(set, &text);
     return file_write(path, text.data, text.len, 0600, err);
 }
@@ -187,7 +194,10 @@ static int merge(const struct files_sync *sync, const struct image_files *files,
         if (rv < 0)
             return rv;
     }
-    return files_merge(fd, &old, files, sync->progress, sync->arg, err);
+    int rv = files_merge(fd, &old, files, sync->progress, sync->arg, err);
+    if (rv == 0 && sync->marks)
+        files_mark(fd, &files->set);
+    return rv;
 }
 
 static int bring(struct runtime *rt, const struct files_sync *sync, struct err *err)
@@ -196,6 +206,8 @@ static int bring(struct runtime *rt, const struct files_sync *sync, struct err *
     bool newer =
         sync->only_empty && files_count(sync->folder, 1) > 0 && !files_stamp_is(sync->stamp, "");
     struct err why = {0};
+    if (newer && sync->lacks_set)
+        return 0;
     if (image_fileset_fetch(rt, sync->digest, sync->progress, sync->arg, &why) < 0 ||
         image_fileset_open(rt, sync->digest, files, &why) < 0)
         return newer || (sync->stamp && files_stamp_is(sync->stamp, sync->digest))
@@ -222,6 +234,8 @@ int files_sync(struct runtime *rt, const struct files_sync *sync, struct err *er
     cleanup_close int lock = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (lock < 0 || flock(lock, LOCK_EX) < 0)
         return err_errno(err, errno, "lock %s", dir);
+    if (is_void(sync) && unlink(sync->stamp) < 0 && errno != ENOENT)
+        return err_errno(err, errno, "delete %s", sync->stamp);
     return is_up_to_date(sync) || is_outdated(sync) ? 0 : bring(rt, sync, err);
 }
 

@@ -22,7 +22,10 @@ struct files_sync {
     /* The content was moved or restored to here, so it is newer than the set. Only an empty folder
      * is filled. */
     bool only_empty;
-    bool users_folder;          /* the folder itself keeps its owner and mode */
+    int64_t restored_ms; /* an older stamp does not describe the folder's content; 0: any does */
+    bool lacks_set;      /* with @only_empty: the content may be older than the set after all */
+    bool marks;          /* see files_mark() */
+    bool users_folder;   /* the folder itself keeps its owner and mode */
     image_progress_cb progress; /* may be NULL */
     void *arg;
 };

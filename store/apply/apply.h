@@ -252,6 +252,9 @@ bool slot_data_exists(struct apply *apply, const struct service *service);
 /* Tasks that are placed for the present revision of @service get new slot volumes. */
 void slot_data_renew(struct apply *apply, const struct service *service);
 
+/* Replace the tasks that wait elsewhere for slot data on @node, which has just joined. */
+void slot_data_return(struct apply *apply, const struct node *node);
+
 /* --- apply_content.c ----------------------------------------------------------------------- */
 
 /* Refuse (ERR_INVALID) configs and secrets that @spec of a service of @stack has and that are not

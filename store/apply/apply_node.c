@@ -13,6 +13,7 @@
 #include "store/apply/apply_offsite.h"
 #include "store/apply/saved_labels.h"
 #include "store/apply/storage_marks.h"
+#include "store/apply/surviving_data.h"
 #include "store/node_labels.h"
 #include "store/replication.h"
 
@@ -122,6 +123,7 @@ int apply_node_remove(struct apply *apply, const struct change_node_remove *chan
     if (node.status == NODE_DOWN)
         saved_labels_keep(apply, &node);
     take_out(apply, &node, 0);
+    surviving_data_decide(apply);
     return 0;
 }
 
@@ -235,8 +237,8 @@ int node_join(struct apply *apply, const struct node *given, struct err *err)
     cleanup_of(node) struct node node;
     record_copy(&node_type, given, &node);
     node.id = ++apply->store->meta.last_node_id;
-    node.raft_id = 0;
-    node.cut_off = false;
+    node.raft_id = node.hold_until_ms = 0;
+    node.cut_off = node.paused_by_hold = false;
     node.status = NODE_UP;
     node.status_ms = node.joined_ms = apply->now_ms;
     node.created_index = 0;
@@ -246,6 +248,7 @@ int node_join(struct apply *apply, const struct node *given, struct err *err)
     apply_event(apply, "node", node.name, "joined at %s%s", node.address,
                 node.witness ? " as a witness" : "");
     return_volumes(apply, &node);
+    slot_data_return(apply, &node);
     return 0;
 }
 
@@ -407,8 +410,10 @@ static int update_node(struct apply *apply, const struct change_node_update *cha
         node_assign(node, &change->node);
     else if (change->set_self)
         node_keep_assigned(node, &before);
-    if (change->set_availability)
+    if (change->set_availability) {
         node->availability = change->node.availability;
+        node->paused_by_hold = false;
+    }
     const struct label_edit edit = {.add = change->add_labels,
                                     .add_n = change->add_labels_n,
                                     .remove = change->remove_labels,
@@ -499,5 +504,32 @@ int apply_node_renew(struct apply *apply, const struct change_node_renew *change
     apply_put(apply, TABLE_NODE, &node);
     apply_event_as(apply, EVENT_WARNING, "node", node.name,
                    "lost its Raft log and is getting a new copy from the other nodes");
+    return 0;
+}
+
+int apply_node_hold(struct apply *apply, const struct change_node_hold *change, struct err *err)
+{
+    cleanup_of(node) struct node node = {0};
+    const bool holds = change->duration_ms > 0;
+    if (change->duration_ms < 0 || change->duration_ms > NODE_HOLD_MAX_MS)
+        return err_set(err, ERR_INVALID, "invalid duration: a node can be held for up to 7 days");
+    if (apply_get(apply, TABLE_NODE, change->node_id, &node, err) < 0)
+        return err->code;
+    if (change->expired_ms != 0 && change->expired_ms != node.hold_until_ms)
+        return 0;
+    if (holds != (node.hold_until_ms != 0))
+        apply_event(apply, "node", node.name, "%s",
+                    holds ? "is held for a restart, so its tasks with data wait for it"
+                    : change->expired_ms ? "is no longer held: the time for its restart has run out"
+                                         : "is no longer held for a restart");
+    node.hold_until_ms = holds ? apply->now_ms + change->duration_ms : 0;
+    if (holds && change->pause && node.availability == AVAILABLE_ACTIVE) {
+        node.availability = AVAILABLE_PAUSE;
+        node.paused_by_hold = true;
+    } else if (!(holds && change->pause) && node.paused_by_hold) {
+        node.availability = AVAILABLE_ACTIVE;
+        node.paused_by_hold = false;
+    }
+    apply_put(apply, TABLE_NODE, &node);
     return 0;
 }

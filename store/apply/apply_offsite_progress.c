@@ -5,7 +5,10 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/apply/apply_replication.h"
+#include "store/level.h"
 #include "store/offsite_restores.h"
+
+#include <sys/param.h>
 
 void offsite_restore_save(struct apply *apply, struct offsite_restore *row)
 {
@@ -125,6 +128,21 @@ void offsite_restore_keep_files(struct apply *apply, const struct offsite_restor
     apply_put(apply, TABLE_VOLUME, &volume);
 }
 
+/* Only of a backup is it known whether it was made after the last deploy. */
+static void doubt_deployed_files(struct apply *apply, const struct offsite_restore *row)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    cleanup_free char *name = offsite_item_volume(row->destination);
+    if (row->kind != OFFSITE_VOLUME || store_level(apply->store) < FILES_RESTORED_LEVEL ||
+        store_find(apply->store, TABLE_VOLUME, name, &volume) < 0 || !*str_or_empty(volume.files))
+        return;
+    const int64_t sent_ms = volume.files_sent_ms = volume.files_ms ?: volume.files_sent_ms;
+    if (row->origin != ORIGIN_BACKUP || !str_equal(row->source, row->destination) || sent_ms == 0 ||
+        row->snapshot_ms < sent_ms)
+        volume.files_restored_ms = MAX(apply->now_ms, sent_ms + 1);
+    apply_put(apply, TABLE_VOLUME, &volume);
+}
+
 static bool was_restored(struct store *store, const char *item, int64_t since_ms)
 {
     cleanup_of(offsite_restore) struct offsite_restore row = {0};
@@ -189,8 +207,10 @@ static int report(struct apply *apply, struct offsite_restore *row,
         return err_set(err, ERR_INVALID, "a restore cannot go from '%s' to '%s'",
                        offsite_restore_phase_names[row->phase],
                        offsite_restore_phase_names[next->phase]);
-    if (next->phase == RESTORE_LOADING || next->phase == RESTORE_DONE)
+    if (next->phase == RESTORE_LOADING || next->phase == RESTORE_DONE) {
+        doubt_deployed_files(apply, row);
         offsite_restore_keep_files(apply, row);
+    }
     row->fresh |= next->phase == RESTORE_FETCHING && row->phase > RESTORE_FETCHING;
     row->undoing |= next->undoing;
     row->phase = next->phase;

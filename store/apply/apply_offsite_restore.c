@@ -6,6 +6,7 @@
 #include "base/reason.h"
 #include "store/apply/restored_globals.h"
 #include "store/apply/storage_marks.h"
+#include "store/apply/surviving_data.h"
 #include "store/level.h"
 #include "store/offsite_paths.h"
 #include "store/offsite_restores.h"
@@ -411,6 +412,9 @@ int apply_offsite_restore(struct apply *apply, const struct change_offsite_resto
     case RESTORE_OP_CREATE:
         return create_all(apply, change, err);
     case RESTORE_OP_RELEASE:
+        if (change->restores_n > 0 || !surviving_data_ask(apply))
+            release_or_remove(apply, change);
+        break;
     case RESTORE_OP_REMOVE:
         release_or_remove(apply, change);
         break;

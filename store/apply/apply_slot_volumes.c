@@ -61,6 +61,22 @@ static void end_tasks(struct apply *apply, int64_t service_id, const struct slot
     record_free_list(&task_type, tasks, n);
 }
 
+void slot_data_return(struct apply *apply, const struct node *node)
+{
+    struct slot_data *rows;
+    size_t n;
+    store_list(apply->store, TABLE_SLOT_DATA, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        cleanup_of(service) struct service service = {0};
+        cleanup_free char *title = joined(rows[i].stack, '.', rows[i].service);
+        if (rows[i].awaited && slot_data_is_used(&rows[i]) &&
+            str_equal(rows[i].current.node, node->name) &&
+            store_find(apply->store, TABLE_SERVICE, title, &service) == 0)
+            end_tasks(apply, service.id, &rows[i], false, "the node with its data has joined");
+    }
+    record_free_list(&slot_data_type, rows, n);
+}
+
 static void drop_targets(struct slot_copy *copy)
 {
     for (size_t i = 0; i < copy->targets_n; i++)
@@ -208,6 +224,7 @@ int apply_slot_claim(struct apply *apply, const struct change_slot_claim *change
     }
     if (claim(apply, change, &task, &node, &data, err) < 0)
         return err->code;
+    data.awaited &= data.unused;
     apply_put(apply, TABLE_SLOT_DATA, &data);
     return 0;
 }

@@ -81,15 +81,19 @@ static void set_source(struct apply *apply, struct volume *volume,
         free(volume->source);
         volume->source = str_copy(given->source);
     }
-    /* Restored content (no files_ms) is newer than this set, whoever sends it again. */
+    /* Restored content (no files_ms) that is newer than this set stays, whoever sends that. */
     bool resent = volume->files_ms != 0 &&
                   !str_equal(str_or_empty(volume->checkout), str_or_empty(given->checkout));
-    if (*str_or_empty(given->files) && (resent || !str_equal(volume->files, given->files))) {
+    if (*str_or_empty(given->files) &&
+        (resent || volume_lacks_deploy(volume) || !str_equal(volume->files, given->files))) {
         free(volume->checkout);
         volume->checkout = str_copy(given->checkout);
         free(volume->files);
         volume->files = str_copy(given->files);
-        volume->files_ms = apply->now_ms;
+        volume->files_ms =
+            apply->now_ms > volume->files_restored_ms ? apply->now_ms : volume->files_restored_ms;
+        if (store_level(apply->store) >= FILES_RESTORED_LEVEL)
+            volume->files_sent_ms = volume->files_ms;
     }
 }
 

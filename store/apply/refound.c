@@ -44,14 +44,17 @@ static void drop_tasks(struct apply *apply, struct refound_result *result)
     record_free_list(&task_type, tasks, n);
 }
 
-static void drop_tokens(struct apply *apply, struct refound_result *result)
+static void drop_tokens(struct apply *apply, bool keep_clients, struct refound_result *result)
 {
     struct token *tokens;
     size_t n;
     store_list(apply->store, TABLE_TOKEN, BY_NONE, 0, &tokens, &n);
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < n; i++) {
+        if (keep_clients && tokens[i].kind == TOKEN_CALL)
+            continue;
         apply_delete(apply, TABLE_TOKEN, tokens[i].id);
-    result->tokens = (int64_t)n;
+        result->tokens++;
+    }
     record_free_list(&token_type, tokens, n);
 }
 
@@ -161,6 +164,40 @@ static void unsettle_volumes(struct apply *apply, const struct node *nodes, size
     record_free_list(&volume_type, volumes, n);
 }
 
+static void await_slots(struct apply *apply, bool forget_homes)
+{
+    struct slot_data *rows;
+    size_t n;
+    store_list(apply->store, TABLE_SLOT_DATA, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        cleanup_of(node) struct node node = {0};
+        store_find(apply->store, TABLE_NODE, str_or_empty(rows[i].current.node), &node);
+        rows[i].awaited = !forget_homes && (rows[i].awaited || node.id != 0);
+        apply_put(apply, TABLE_SLOT_DATA, &rows[i]);
+    }
+    record_free_list(&slot_data_type, rows, n);
+}
+
+/* A slot whose data is still on a target has no other record of it. Its tasks wait until that
+ * target has been added again. */
+static void drop_restores(struct apply *apply, bool forget_homes)
+{
+    struct offsite_restore *rows;
+    size_t n;
+    store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    for (struct offsite_restore *row = rows; n > 0 && row < rows + n; row++) {
+        if (forget_homes || !row->fresh || !offsite_restore_is_active(row) ||
+            row->origin != ORIGIN_BACKUP || !offsite_item_is_slot(row->destination)) {
+            apply_delete(apply, TABLE_OFFSITE_RESTORE, row->id);
+            continue;
+        }
+        row->phase = RESTORE_FETCHING;
+        row->node_id = row->percent = 0;
+        offsite_restore_save(apply, row);
+    }
+    record_free_list(&offsite_restore_type, rows, n);
+}
+
 /* A volume whose data was still on its way from a target has held data, although no node says so.
  */
 static void await_unfinished_restores(struct apply *apply)
@@ -225,7 +262,8 @@ static void refound_from_file(struct apply *apply, const struct refound *refound
                               struct err *err)
 {
     await_unfinished_restores(apply);
-    drop_rows(apply, TABLE_OFFSITE_RESTORE);
+    drop_restores(apply, refound->forget_homes);
+    await_slots(apply, refound->forget_homes);
     drop_logins(apply, result);
     notifiers_reseal(apply, NULL, err);
     offsite_targets_reseal(apply, NULL, err);
@@ -267,10 +305,13 @@ static int refound_all(struct apply *apply, const struct refound *refound,
         storage_marks_assume(apply, &nodes[i], level_of(old.level));
     if (refound->forget_homes)
         storage_marks_delete(apply, NULL);
+    /* What follows is written for the new cluster, however old the backup is. */
+    old.level = refound->cluster.level;
+    apply_put(apply, TABLE_CLUSTER, &old);
     int rv = refound->offsite ? refound_offsite(apply, refound, &old, nodes, n, err) : 0;
     drop_tasks(apply, result);
     git_sources_refound(apply, refound->offsite != NULL);
-    drop_tokens(apply, result);
+    drop_tokens(apply, refound->offsite && refound->offsite->keep_tokens, result);
     result->certificates = store_count(apply->store, TABLE_CERTIFICATE);
     if (!refound->offsite)
         refound_from_file(apply, refound, nodes, n, result, err);

@@ -36,6 +36,8 @@ struct refound_offsite {
     size_t backups_n;
     char **nodes; /* the names of all new nodes but witnesses; none: they are not known yet */
     size_t nodes_n;
+    bool goes_back;   /* the user chose a time, so newer data on the nodes is not wanted */
+    bool keep_tokens; /* of clients; the new cluster must then have the old one's CA */
 };
 
 struct refound {

@@ -8,6 +8,7 @@
 #include "store/offsite_images.h"
 #include "store/offsite_items.h"
 #include "store/replication.h"
+#include "store/restored_cluster.h"
 #include "store/storage.h"
 #include "store/volume_users.h"
 
@@ -21,8 +22,9 @@ struct plan {
     size_t items_n;
     struct service *services;
     size_t services_n;
-    struct name_list excluded, waiting, waiting_files, stopped, directories, one_copy, per_node,
-        unknown, unowned, newer, lost_paths, saved_paths, needed_paths, lost_images;
+    struct name_list excluded, waiting, waiting_files, waiting_slots, stopped, directories,
+        one_copy, per_node, unknown, unowned, newer, lost_paths, saved_paths, needed_paths,
+        lost_images;
 };
 
 static const struct offsite_item *find_item(const struct plan *p, enum offsite_kind kind,
@@ -83,6 +85,7 @@ static void unsettle(struct plan *p, struct volume *volume)
     free(steal(&volume->folder));
     free(steal(&volume->home_name));
     volume->home_node_id = 0;
+    volume->files_sent_ms = volume->files_ms ?: volume->files_sent_ms;
     volume->files_ms = 0;
 }
 
@@ -106,6 +109,9 @@ static void plan_volume(struct plan *p, struct volume *volume)
     cleanup_free char *old_key = storage_key_of_volume(volume);
     bool held_data = *home && (!old_key || volume_waits_for_data(p->store, volume, home)) &&
                      volume->replication.phase != REPLICATION_CREATING;
+    struct volume former = *volume; /* borrows */
+    former.home_name = home;
+    record_copy(&volume_type, &former, &LIST_ADD(p->r->survey.volumes));
     unsettle(p, volume);
     cleanup_free char *key = storage_key_of_volume(volume);
     if (backup || excluded || *home) {
@@ -150,25 +156,30 @@ static void plan_volumes(struct plan *p)
 
 /* --- slot volumes, and the volumes of global services ----------------------------------------- */
 
-/* The service that still has the slot of volume @name, or NULL. */
+/* The service that the slot volume @name belongs to, or NULL. */
 static struct service *slot_owner(const struct plan *p, const char *name)
 {
     for (struct service *s = p->services; s && s < p->services + p->services_n; s++) {
         int64_t slot = s->removed ? -1 : slot_volume_slot(name, s->stack, s->name);
-        if (mode_is_global(s->spec.mode) ? slot == 0 : slot > 0 && slot <= s->spec.replicas)
+        if (mode_is_global(s->spec.mode) ? slot == 0 : slot > 0)
             return s;
     }
     return NULL;
 }
 
-/* A slot has no home to wait for, so its service is stopped instead. */
+/* A service that would start without it now is stopped. A slot that is not in use waits later. */
 static void plan_missing_slot(struct plan *p, const struct offsite_item *item)
 {
     struct service *service = slot_owner(p, item->item);
     if (!service || item->writers_n == 0)
         return;
+    const int64_t slot = slot_volume_slot(item->item, service->stack, service->name);
     if (is_excluded(item)) {
         name_list_add(&p->excluded, item->item);
+    } else if (slot > service->spec.replicas ||
+               (service->stopped && service->stop_cause == STOP_MANUAL)) {
+        cleanup_free char *name = slot_data_name(service->stack, service->name, slot, NULL);
+        name_list_add(&p->waiting_slots, name);
     } else if (!service->stopped && !spec_is_solo(&service->spec)) {
         cleanup_free char *title = service_title(service);
         name_list_add(&p->stopped, title);
@@ -207,8 +218,8 @@ static void plan_backup(struct plan *p, const struct refound_backup *backup, con
         plan_unowned(p, backup, name);
         return;
     }
-    if (is_slot ? !slot_owner(p, name) || (item && item->writers_n == 0)
-                : !volume_exists(p, name)) {
+    /* The restore of a slot that has no task waits for one, even if its stack was removed. */
+    if (is_slot ? slot_owner(p, name) && item && item->writers_n == 0 : !volume_exists(p, name)) {
         name_list_add(&p->unknown, source);
         return;
     }
@@ -237,9 +248,15 @@ static void plan_slots(struct plan *p)
             (is_excluded(item) || !refounding_backup(p->r, OFFSITE_VOLUME, item->item)))
             plan_missing_slot(p, item);
     store_list(p->store, TABLE_SLOT_DATA, BY_NONE, 0, &rows, &n);
-    for (size_t i = 0; i < n; i++)
-        apply_delete(p->r->apply, TABLE_SLOT_DATA, rows[i].id);
-    record_free_list(&slot_data_type, rows, n);
+    for (size_t i = 0; i < n; i++) {
+        rows[i].awaited = true;
+        if (name_list_has(&p->waiting_slots, rows[i].name))
+            apply_put(p->r->apply, TABLE_SLOT_DATA, &rows[i]);
+        else
+            apply_delete(p->r->apply, TABLE_SLOT_DATA, rows[i].id);
+    }
+    p->r->survey.slots = rows;
+    p->r->survey.slots_n = n;
 }
 
 /* --- changed files and host paths ------------------------------------------------------------- */
@@ -344,44 +361,49 @@ static void plan_images(struct plan *p, bool of_revisions)
 
 /* --- all of it -------------------------------------------------------------------------------- */
 
+/* The survey gets it too, since what is found on the nodes' disks may prove it wrong. */
+static void add_note(struct plan *p, struct name_list *list, const char *before, const char *after)
+{
+    const struct names_note note = {str_copy(before), list->names, list->names_n, str_copy(after)};
+    *list = (struct name_list){0};
+    names_note_print(&note, &p->r->notes);
+    LIST_ADD(p->r->survey.notes) = note;
+}
+
 static void write_notes(struct plan *p)
 {
-    struct refounding *r = p->r;
-    refounding_note_names(r, &p->waiting, "Volumes held data but have no backup, so tasks wait",
-                          "Run 'wherry volume restore VOLUME FILE' if you have a copy, or else "
-                          "'wherry volume start-empty VOLUME'.");
-    refounding_note_names(r, &p->waiting_files, "Changed files have no backup, so tasks wait",
-                          "To start with the deployed version, run 'wherry path forget NAME'.");
-    refounding_note_names(r, &p->stopped,
-                          "Services are stopped because their anonymous volumes have no backup",
-                          "To start one without that data, run 'wherry start SERVICE'.");
-    refounding_note_names(r, &p->lost_paths,
-                          "Host paths held data and are not backed up, so tasks wait",
-                          "Copy the data to a node and run 'wherry path set-home PATH NODE', or "
-                          "run 'wherry path forget PATH'.");
-    refounding_note_names(r, &p->saved_paths, "Host paths have a backup, and tasks wait for them",
-                          "Run 'wherry volume restore PATH@NODE --from PATH@OLD-NODE --at latest' "
-                          "and 'wherry path set-home PATH NODE'.");
-    refounding_note_names(r, &p->needed_paths, "Services mount host paths, which are not backed up",
-                          "Make sure that the new nodes have them.");
-    refounding_note_names(r, &p->lost_images,
-                          "The images or deployed files of these services have no backup",
-                          "Deploy them again.");
-    refounding_note_names(r, &p->excluded,
-                          "These have 'backup: false' and start without their data", "");
-    refounding_note_names(r, &p->one_copy, "These volumes now have one copy",
-                          "Deploy them with 'copies: 2' to replicate them again.");
-    refounding_note_names(r, &p->directories,
-                          "Project directories on the old nodes are now volumes", "");
-    refounding_note_names(r, &p->per_node,
-                          "These are restored once a node has their old node's name",
-                          "'wherry machine add NAME=HOST' gives a machine that name.");
-    refounding_note_names(r, &p->unowned, "These volumes are newer than the backup of the state",
-                          "Deploy their stacks again, which then get this data.");
-    refounding_note_names(r, &p->unknown, "Not restored, since no service in this state uses them",
-                          "'wherry backup get' downloads their files.");
-    refounding_note_names(r, &p->newer, "These also have backups from after the chosen time",
-                          "'wherry volume restore VOLUME --at TIME' restores one.");
+    add_note(p, &p->waiting, "Volumes held data but have no backup, so tasks wait",
+             "Run 'wherry volume restore VOLUME FILE' if you have a copy, or else "
+             "'wherry volume start-empty VOLUME'.");
+    add_note(p, &p->waiting_files, "Changed files have no backup, so tasks wait",
+             "To start with the deployed version, run 'wherry path forget NAME'.");
+    add_note(p, &p->stopped, "Services are stopped because their anonymous volumes have no backup",
+             "To start one without that data, run 'wherry start SERVICE'.");
+    add_note(p, &p->waiting_slots,
+             "Tasks that do not run now have no backup of their volumes, and will wait",
+             "To start one without that data, run 'wherry volume renew TASK'.");
+    add_note(p, &p->lost_paths, "Host paths held data and are not backed up, so tasks wait",
+             "Copy the data to a node and run 'wherry path set-home PATH NODE', or "
+             "run 'wherry path forget PATH'.");
+    add_note(p, &p->saved_paths, "Host paths have a backup, and tasks wait for them",
+             "Run 'wherry volume restore PATH@NODE --from PATH@OLD-NODE --at latest' "
+             "and 'wherry path set-home PATH NODE'.");
+    add_note(p, &p->needed_paths, "Services mount host paths, which are not backed up",
+             "Make sure that the new nodes have them.");
+    add_note(p, &p->lost_images, "The images or deployed files of these services have no backup",
+             "Deploy them again.");
+    add_note(p, &p->excluded, "These have 'backup: false' and start without their data", "");
+    add_note(p, &p->one_copy, "These volumes now have one copy",
+             "Deploy them with 'copies: 2' to replicate them again.");
+    add_note(p, &p->directories, "Project directories on the old nodes are now volumes", "");
+    add_note(p, &p->per_node, "These are restored once a node has their old node's name",
+             "'wherry machine add NAME=HOST' gives a machine that name.");
+    add_note(p, &p->unowned, "These volumes are newer than the backup of the state",
+             "Deploy their stacks again, which then get this data.");
+    add_note(p, &p->unknown, "Not restored, since no service in this state uses them",
+             "'wherry backup get' downloads their files.");
+    add_note(p, &p->newer, "These also have backups from after the chosen time",
+             "'wherry volume restore VOLUME --at TIME' restores one.");
 }
 
 void refounding_plan_data(struct refounding *r)

@@ -3,10 +3,7 @@
 
 #include "base/base.h"
 #include "store/offsite_restores.h"
-
-enum {
-    NAMES_SHOWN = 20,
-};
+#include "store/restored_cluster.h"
 
 bool name_list_has(const struct name_list *list, const char *name)
 {
@@ -22,7 +19,7 @@ void name_list_add(struct name_list *list, const char *name)
         LIST_ADD(list->names) = str_copy(name);
 }
 
-static void name_list_release(struct name_list *list)
+void name_list_release(struct name_list *list)
 {
     for (size_t i = 0; i < list->names_n; i++)
         free(list->names[i]);
@@ -33,15 +30,10 @@ static void name_list_release(struct name_list *list)
 void refounding_note_names(struct refounding *r, struct name_list *list, const char *before,
                            const char *after)
 {
-    if (list->names_n == 0)
-        return;
-    buf_printf(&r->notes, "%s:", before);
-    for (size_t i = 0; i < list->names_n && i < NAMES_SHOWN; i++)
-        buf_printf(&r->notes, "%s %s", i > 0 ? "," : "", list->names[i]);
-    if (list->names_n > NAMES_SHOWN)
-        buf_printf(&r->notes, " and %zu more", list->names_n - NAMES_SHOWN);
-    buf_printf(&r->notes, ".%s%s\n", *after ? " " : "", after);
-    name_list_release(list);
+    cleanup_of(names_note) struct names_note note = {str_copy(before), list->names, list->names_n,
+                                                     str_copy(after)};
+    *list = (struct name_list){0};
+    names_note_print(&note, &r->notes);
 }
 
 const struct refound_backup *refounding_backup(const struct refounding *r, enum offsite_kind kind,
@@ -74,6 +66,8 @@ void refounding_add_restore(struct refounding *r, const struct refound_backup *b
     row.created_ms = row.updated_ms = r->apply->now_ms;
     if (kind == OFFSITE_STATE)
         row.note = str_copy(r->notes.data);
+    if (kind == OFFSITE_STATE && r->survey.wanted)
+        record_copy(&disk_survey_type, &r->survey, &row.survey);
     apply_put(r->apply, TABLE_OFFSITE_RESTORE, &row);
 }
 
@@ -153,11 +147,16 @@ static void find_named_token(void *names, const void *row)
 static void note_access(struct refounding *r, const struct cluster *old)
 {
     struct name_list tokens = {0};
-    store_each(r->apply->store, TABLE_TOKEN, find_named_token, &tokens);
-    if (tokens.names_n == 0)
+    if (!r->offsite->keep_tokens)
+        store_each(r->apply->store, TABLE_TOKEN, find_named_token, &tokens);
+    if (r->offsite->keep_tokens)
+        buf_puts(&r->notes, "The old cluster's client tokens work here, even if you revoked them "
+                            "after the backup. Check 'wherry token ls'.\n");
+    else if (tokens.names_n == 0)
         buf_puts(&r->notes, "The old cluster's tokens and logins no longer work.\n");
     refounding_note_names(r, &tokens, "The old cluster's tokens no longer work",
-                          "Create those that you need again with 'wherry token create'.");
+                          "Create those that you need again with 'wherry token create'. A restore "
+                          "with --keep-tokens keeps them.");
     if (str_starts(r->offsite->target.url, "sftp:"))
         buf_printf(
             &r->notes,
@@ -189,8 +188,10 @@ int refound_offsite(struct apply *apply, const struct refound *refound, const st
     refounding_move_constraints(&r);
     keep_sites(&r);
     note_access(&r, old);
+    r.survey.wanted = !r.offsite->goes_back && refound->cluster.level >= DISK_SURVEY_LEVEL;
     refounding_add_restore(&r, state, OFFSITE_STATE, old->uuid, "", false);
     name_list_release(&r.unfinished);
     buf_release(&r.notes);
+    record_release(&disk_survey_type, &r.survey);
     return 0;
 }

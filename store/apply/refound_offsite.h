@@ -26,6 +26,7 @@ struct refounding {
     const char *renamed_from, *renamed_to; /* NULL: no node has a successor of another name */
     struct name_list unfinished; /* paths of the backups that the old cluster was still restoring */
     struct buf notes;
+    struct disk_survey survey;
 };
 
 /* Do all of it for the cluster @old with its @nodes. */
@@ -39,6 +40,9 @@ bool name_list_has(const struct name_list *list, const char *name);
 
 /* Add a copy of @name unless it is there. */
 void name_list_add(struct name_list *list, const char *name);
+
+/* Free the names, and leave @list empty. */
+void name_list_release(struct name_list *list);
 
 /* Unless @list is empty, add the note "@before: NAMES. @after". Frees the names. */
 void refounding_note_names(struct refounding *r, struct name_list *list, const char *before,

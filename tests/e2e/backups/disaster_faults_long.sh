@@ -45,6 +45,8 @@ run_containers() {
 }
 
 export WORD=secret
+ci_token=$(w 1 token create -q --role viewer ci)
+as_ci() { in_host "$1" "$WHERRY" -H "$PREFIX.$1" --token "$ci_token" ls; }
 prepare() {
     push_image web team/pushed:1 && push_image redis team/unused:1 && run_containers && app && in_app 1 notes 'echo first >/data/note' &&
         in_app 1 agent 'echo own >/data/note' &&
@@ -108,6 +110,7 @@ test_case "a standalone container runs again" prints '^standalone$' on_docker 2 
 test_case "one that had exited does not" cmp "$LAB_DATA/2/volumes/once/runs" <(echo ran)
 test_case "the cluster is locked with the same key" cmp <(w 2 lock key) "$LAB_RUN/unlock"
 test_case "its key is not on the disk" not test -e "$LAB_DATA/2/identity/cluster.key"
+test_case "the old tokens do not work there" says 'CA|token' as_ci 2
 test_case "the rehearsal backs up" w 2 backup now state
 test_case "the real cluster backs up after it" w 1 backup now app_notes
 host_down 1
@@ -118,10 +121,11 @@ host_down 2
 host_up 3
 host_up 4
 test_case "clusters that ran side by side need a choice" says "${real:0:8}.*--cluster ID" restore 3
-restore 3 --cluster "${real:0:8}" >"$LAB_RUN/summary" 2>&1
+restore 3 --cluster "${real:0:8}" --keep-tokens >"$LAB_RUN/summary" 2>&1
 test_case "the chosen cluster is restored, and the next step is named" grep 'wherry restore --start' "$LAB_RUN/summary"
 test_case "status says that it waits for that" unwell 'restore --start' 3
 test_case "a second node joins" w 4 join "$PREFIX.3" --token "$(grep -oP -- '--token \K\S+' "$LAB_RUN/summary")"
+test_case "with --keep-tokens, an old token works on the new nodes" wait_for 20 "the token" prints app as_ci 4
 test_case "no task has been placed" jq -e "all(.id == 0)" <(w 3 ps --json)
 test_case "a volume without a backup keeps its service waiting" says 'app.late is not running' w 3 restore --start
 test_case "the summary says how to go on" prints 'tasks wait: app_late.*start-empty' w 3 restore --status
@@ -129,4 +133,21 @@ test_case "the other volume has the newest data" prints '^second$' in_app 3 note
 test_case "replicas are spread over both nodes" prints '^2$' eval "tasks 3 app.pushed | jq 'map(.node) | unique | length'"
 test_case "the lost volume can be given up" w 3 volume start-empty app_late
 test_case "its service then starts" wait_for 30 "app.late" running_is 3 app.late 1
+
+# --- only the state is lost -----------------------------------------------------------------------
+
+lose_state() {
+    local n
+    restored=$(w 3 status --format '{cluster}')
+    w 3 backup now state app_notes && in_app 3 notes 'echo third >/data/note' && in_app 3 late 'echo y >/data/y' || return 1
+    for n in 3 4; do daemon_stop $n && rm -r "$LAB_DATA/$n"/{identity,raft} || return 1; done
+}
+test_case "the nodes lose their state, but not their volumes" lose_state
+daemon_start 3
+daemon_start 4
+restore 4 --cluster "$restored" >"$LAB_RUN/summary" 2>&1
+test_case "they form a restored cluster" w 3 join "$PREFIX.4" --token "$(grep -oP -- '--token \K\S+' "$LAB_RUN/summary")"
+test_case "the summary names the data that they still had" says 'still had this data.*app_notes' w 4 restore --start
+test_case "a volume has what was written after its backup" prints '^third$' in_app 4 notes 'cat /data/note'
+test_case "a volume without a backup has its data" prints '^y$' in_app 4 late 'cat /data/y'
 finish

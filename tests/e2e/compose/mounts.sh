@@ -141,7 +141,11 @@ away=n2
 [ "$(tasks 2 blog.app | jq -r '.[0].node')" != n2 ] || away=n3
 test_case "the volume moves" w 2 volume move blog_dir.uploads $away
 test_case "with the program's changes" wait_for 20 "its task" reads blog.app /uploads/logo square
+put "$blog/uploads/page" first
+from_ci deploy >/dev/null
+wait_for 20 "the deployed page" reads blog.app /uploads/page first
 w 2 volume backup --node $away blog_dir.uploads "$LAB_RUN/uploads.tar" >/dev/null
+put "$blog/uploads/page" second
 put "$blog/uploads/more" files
 from_ci deploy >/dev/null
 wait_for 20 "the deployed file" grep -q more "$LAB_DATA/${away#n}/volumes/.files/blog_dir.uploads/stamp"
@@ -149,6 +153,10 @@ w 2 stop blog.app blog.front >/dev/null
 test_case "a backup is restored after a later deploy" w 2 volume restore --force --node $away blog_dir.uploads "$LAB_RUN/uploads.tar"
 w 2 start blog.app >/dev/null
 test_case "whose files do not replace the restored ones" reads blog.app /uploads/logo square
+test_case "the same project is deployed again without a question" from_ci deploy
+test_case "that brings back the file that was added after the backup" wait_for 20 "the file" reads blog.app /uploads/more files
+test_case "that updates the file that was changed after the backup" reads blog.app /uploads/page second
+test_case "that keeps the program's changes" reads blog.app /uploads/logo square
 
 # --- removal --------------------------------------------------------------------------------------
 test_case "a backup of a user's folder is not silently empty" says 'is the host directory' w 1 volume backup shop_dir.data "$LAB_RUN/data.tar"

@@ -69,4 +69,19 @@ test_case "no task was replaced" [ "$(task_ids)" = "$before" ]
 test_case "a VOLUME has its data" prints kept laptop exec app.image cat /data/note
 test_case "a host path has its data" prints kept laptop exec app.path cat /data/note
 test_case "the nodes are active and rebalancing is on" settings_are_back
+
+# Now the cluster itself holds the node, even against a service's own failover time.
+kill_upgrade() {
+    sed -i 's/^x-common: &common {/&x-wherry: {failover: 1ms}, /' "$home/app.yaml" && laptop deploy -f app.yaml || return 1
+    before=$(task_ids)
+    cp -r "$home/slow" "$home/again" && echo '# another build' >>"$home/again/wherry"
+    on 9 sh -c 'echo $$ >"$1" && exec wherry upgrade --from again --timeout 20s --monitor 15s b' - "$LAB_DATA/upgrade.pid" &
+    wait_for 60 "the restart" on 2 cmp /usr/local/lib/wherry/wherry "$home/again/wherry" &&
+        wait_for 60 "b to count as down" prints down on 1 wherry node ls --format '{status}' &&
+        wait_for 60 "the daemon" on 2 wherry node ls &&
+        on 9 sh -c 'kill -KILL "$(cat "$1")"' - "$LAB_DATA/upgrade.pid" && ! wait $! && settings_are_back
+}
+test_case "a killed upgrade of this release leaves no node paused" kill_upgrade
+test_case "the tasks with data have waited for their node" [ "$(task_ids)" = "$before" ]
+test_case "the hold ends by itself" wait_for 180 "its end" eval 'sleep 5; prints "b .*has run out" laptop events'
 finish

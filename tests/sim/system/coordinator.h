@@ -122,6 +122,9 @@ void machine_cut_power(int machine);
 /* Give @machine, which is off, an empty disk. */
 void machine_wipe(int machine);
 
+/* Delete the identity and the Raft log of @machine, which is off. Its volumes stay. */
+void machine_lose_state(int machine);
+
 /* Take a snapshot of the disk of @machine, which may be running. */
 void machine_save_disk(int machine);
 

@@ -50,14 +50,6 @@ static void roll_back_disk(const struct step *s)
 
 /* --- the whole cluster ------------------------------------------------------------------------ */
 
-static void lose_state(int machine)
-{
-    cleanup_free char *identity = machine_path(machine, DATA_DIR "/identity");
-    cleanup_free char *log = machine_path(machine, DATA_DIR "/raft");
-    replay("lose_state %d", machine + 1);
-    check(file_remove_tree(identity, NULL) == 0 && file_remove_tree(log, NULL) == 0);
-}
-
 static void lose_cluster(bool with_disks)
 {
     pass_time(DOWN_MS);
@@ -67,7 +59,7 @@ static void lose_cluster(bool with_disks)
         if (with_disks)
             machine_wipe(machine);
         else
-            lose_state(machine);
+            machine_lose_state(machine);
         machine_start(machine);
     }
     if (with_disks)

@@ -10,6 +10,7 @@
 #include "runtime/replica/drbd.h"
 #include "runtime/replica/replica_fs.h"
 #include "runtime/replica/replica_holder.h"
+#include "runtime/volume/directory_probe.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volume_adopt.h"
 
@@ -78,7 +79,7 @@ struct replica_info replica_inspect(const struct runtime *rt, const struct repli
     return (struct replica_info){.exists = true,
                                  .bytes = c->bytes,
                                  .reserved_bytes = MAX(c->bytes, c->reserved_bytes),
-                                 .written_ms = EPOCH_MS};
+                                 .written_ms = MAX(directory_modified_ms(image), EPOCH_MS)};
 }
 
 bool replica_is_usable(const struct runtime *rt, const struct replica *replica)

@@ -17,10 +17,6 @@ static const struct known_violation {
 } known_violations[] = {
     /* A plan runs other checks than a deploy. */
     {"plan-misses-refusal", 0, 45},
-    /* A restore replaces newer data, or leaves anonymous volumes out. */
-    {"loses-writes-*", RESTORED_ON_OLD_DISKS, 12},
-    {"loses-writes-*", RESTORED_FROM_FILE, 112},
-    {"loses-writes-*", RESTORED_ON_NEW_DISKS, 50},
     /* A new volume is created while the disk for volumes is not mounted. */
     {"disk-hides-writes-*", 0, 10070},
     /* A volume has no recorded owner. */

@@ -202,6 +202,14 @@ static void copy_disk(int machine, bool back)
     }
 }
 
+void machine_lose_state(int machine)
+{
+    cleanup_free char *identity = machine_path(machine, DATA_DIR "/identity");
+    cleanup_free char *log = machine_path(machine, DATA_DIR "/raft");
+    replay("lose_state %d", machine + 1);
+    check(file_remove_tree(identity, NULL) == 0 && file_remove_tree(log, NULL) == 0);
+}
+
 void machine_save_disk(int machine)
 {
     replay("save_disk %d", machine + 1);

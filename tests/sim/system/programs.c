@@ -12,6 +12,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum {
@@ -92,6 +93,9 @@ static void write_row(const struct box *b)
     world->processes[b->machine].poked |= lseek(fd, 0, SEEK_END) == 0;
     const char *row = data_next_row(b);
     check(write(fd, row, strlen(row)) > 0);
+    const int64_t wall_ms = EPOCH_MS + world->now_ms + world->machines[b->machine].skew_ms;
+    const struct timespec written = {wall_ms / 1000, wall_ms % 1000 * 1000000};
+    check(futimens(fd, (struct timespec[]){written, written}) == 0);
     data_on_write(b, copy && mirror_send(copy));
 }
 

@@ -84,6 +84,7 @@ static const struct {
     {"node.inspect", "yyyy"},
     {"node.discover", "nnnn"},
     {"node.remove", "nnnn"},
+    {"node.hold", "nnnn"},
     {"node.label", "nnnn"},
     {"stack.deploy", "yynn"},
     {"stack.plan", "yyyy"},

@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Restores of a whole cluster. The guarantees check the rows of shop.db at each of its starts. */
+#include "stage.h"
+
+#include "base/file.h"
+
+#define RESTORE "restore --from /server/backups --key-file /server/key"
+#define VOLUMES DATA_DIR "/volumes/"
+
+enum {
+    ALL_DISKS = 7,
+};
+
+/* Deploy shop.db on n2, so that it is not where the restore begins. */
+static void deploy_on_second(const char *keys, const char *volume)
+{
+    form_cluster_of(3);
+    compose("app",
+            "services: {db: {image: db, environment: {SERVICE: shop.db}, %s}}\n"
+            "volumes: {data: {%s}}",
+            keys, volume);
+    succeeds(N1, "node pause n1");
+    if (!strstr(volume, "copies: 2"))
+        succeeds(N1, "node pause n3");
+    succeeds(N2, "deploy --detach -f app/compose.yaml");
+    succeeds(N1, "node activate n3");
+    within(60, serving("shop.db") > 0);
+    succeeds(N1, "node activate n1");
+    succeeds(N1, "backup target set /server/backups --schedule off --key-out /server/key");
+    pass_time(3000);
+}
+
+static void back_up_all(void)
+{
+    data_on_backup_begun();
+    succeeds(N1, "backup now");
+    data_on_backup_done();
+    pass_time(5000);
+}
+
+/* All nodes lose their state, and those with a bit in @disks everything. */
+static void lose_nodes(int disks)
+{
+    for (int machine = N1; machine <= N3; machine++)
+        machine_cut_power(machine);
+    for (int machine = N1; machine <= N3; machine++) {
+        if (disks & 1 << machine)
+            machine_wipe(machine);
+        else
+            machine_lose_state(machine);
+        machine_start(machine);
+    }
+    if (disks)
+        data_on_lost_cluster();
+    pass_time(3000);
+}
+
+static void restore_nodes(const char *options)
+{
+    succeeds(N1, RESTORE "%s", options);
+    admit_node(N2, N1);
+    admit_node(N3, N1);
+}
+
+static int database_machine(void)
+{
+    within(60, serving("shop.db") == 1);
+    return next_running("shop.db", NULL)->machine;
+}
+
+STAGED_RUN(a_cluster_restore_uses_newer_data_where_it_has_moved_since_the_backup)
+{
+    deploy_on_second("volumes: ['data:/named']", "");
+    back_up_all();
+    succeeds(N1, "volume move app_data n3");
+    pass_time(5000);
+    lose_nodes(0);
+    expect(lines(succeeds(N3, RESTORE " --dry-run"), "still has data: app_data"));
+    restore_nodes("");
+    machine_cut_power(N3);
+    exits(1, N1, "restore --start --timeout 10s");
+    expect(lines(wherry(N1, "status")->output, "waits for n3 to look for data"));
+    machine_start(N3);
+    expect(lines(succeeds(N1, "restore --start"), "^app_data .* n3 still has the data"));
+    expect(database_machine() == N3);
+}
+
+STAGED_RUN(a_cluster_restore_prefers_a_backup_to_a_disk_from_before_it)
+{
+    deploy_on_second("volumes: ['data:/named']", "");
+    machine_cut_power(N2);
+    machine_save_disk(N2);
+    machine_start(N2);
+    pass_time(20000);
+    back_up_all();
+    machine_cut_power(N2);
+    machine_roll_back_disk(N2);
+    lose_nodes(1 << N1);
+    restore_nodes("");
+    expect(lines(succeeds(N1, "restore --start"), "^app_data .* restored on"));
+}
+
+STAGED_RUN(a_cluster_restore_to_a_chosen_time_replaces_newer_data_and_says_where_that_is)
+{
+    deploy_on_second("volumes: ['data:/named'],"
+                     " deploy: {placement: {constraints: [node.hostname == n2]}}",
+                     "");
+    back_up_all();
+    lose_nodes(1 << N1);
+    restore_nodes(" --at 1s");
+    expect(lines(succeeds(N1, "restore --start"), "n2 had are kept in volume app_data.replaced-"));
+}
+
+STAGED_RUN(a_cluster_restore_does_not_use_a_volume_that_was_half_restored)
+{
+    deploy_on_second("volumes: ['data:/named']", "");
+    back_up_all();
+    lose_nodes(1 << N1);
+    file_mkdirs(machine_path(N2, VOLUMES ".restores/app_data.replaced-7"), 0700, NULL);
+    file_write_fast(machine_path(N2, VOLUMES ".restores/app_data.replaced-7/token"), "", 0, 0600,
+                    NULL);
+    restore_nodes("");
+    pass_time(5000);
+    expect(lines(succeeds(N1, "restore --start"), "^app_data .* restored on"));
+}
+
+STAGED_RUN(a_cluster_restore_leaves_a_project_directory_in_its_place)
+{
+    deploy_on_second("volumes: ['./db:/project']", "");
+    back_up_all();
+    lose_nodes(0);
+    restore_nodes("");
+    expect(!lines(succeeds(N1, "restore --start"), "are now volumes"));
+    expect(str_equal(next_running("shop.db", NULL)->mount.source, "/root/app/db"));
+}
+
+STAGED_RUN(a_cluster_restore_asks_which_of_two_surviving_copies_to_use)
+{
+    deploy_on_second("volumes: ['data:/named']", "x-wherry: {copies: 2}");
+    const int primary = database_machine();
+    back_up_all();
+    lose_nodes(0);
+    restore_nodes("");
+    pass_time(5000);
+    expect(lines(exits(1, N1, "restore --start"), "tasks wait: app_data.*volume promote"));
+    succeeds(N1, "volume promote --accept-loss app_data n%d", primary + 1);
+    expect(database_machine() == primary);
+}
+
+STAGED_RUN(a_cluster_restore_fails_for_an_anonymous_volume_without_a_backup_unless_it_survived)
+{
+    deploy_on_second("volumes: [/anonymous]", "");
+    succeeds(N1, "backup now state");
+    lose_nodes(0);
+    restore_nodes("");
+    expect(!lines(succeeds(N1, "restore --start"), "no backup:"));
+    expect(database_machine() == N2);
+
+    lose_nodes(ALL_DISKS);
+    restore_nodes("");
+    expect(lines(exits(1, N1, "restore --start"), "app.db is not running: .*data is missing"));
+    expect(lines(exits(1, N1, "status"), "Wherry stopped it"));
+}
+
+STAGED_RUN(a_cluster_restore_brings_back_the_volumes_of_replicas_that_were_scaled_away)
+{
+    deploy_on_second("volumes: [/anonymous], deploy: {replicas: 2}", "");
+    succeeds(N1, "scale app.db=0");
+    succeeds(N1, "node label n3 disk=ssd");
+    back_up_all();
+    lose_nodes(ALL_DISKS);
+    expect(lines(succeeds(N1, RESTORE " --start"), "labels of n3 .* node label NODE disk=ssd"));
+    succeeds(N1, "scale app.db=2");
+    within(60, serving("shop.db") == 2);
+}
+
+STAGED_RUN(a_cluster_restore_from_a_file_waits_for_the_node_with_an_anonymous_volume)
+{
+    deploy_on_second("volumes: [/anonymous]", "");
+    succeeds(N1, "backup /server/state");
+    lose_nodes(0);
+    expect(lines(wherry(N1, "machine add --restore /server/state root@10.0.0.2")->output,
+                 "not a file.*'wherry restore state'"));
+    succeeds(N1, "restore /server/state");
+    within(90, lines(wherry(N1, "status")->output, "on n2, which has not joined yet"));
+    admit_node(N2, N1);
+    expect(database_machine() == N2);
+
+    lose_nodes(ALL_DISKS);
+    succeeds(N2, "restore /server/state");
+    within(90, lines(wherry(N2, "status")->output, "data is gone from n2"));
+    succeeds(N2, "volume renew app.db.1");
+    expect(database_machine() == N2);
+}
+
+/* Deploy as from a laptop, which has @pages in its project directory. */
+static void deploy_pages(int pages)
+{
+    char *token = must_succeed(user_command_run(N1, "token create -q"));
+    compose("site", "services: {web: {image: web, volumes: ['./html:/html']}}");
+    file_mkdirs(machine_path(N1, "/root/site/html"), 0755, NULL);
+    for (int i = 1; i <= pages; i++)
+        file_write_fast(machine_path(N1, str_printf("/root/site/html/%d", i)), "x", 1, 0644, NULL);
+    succeeds(N1, "-H 10.0.0.1 --token %s deploy -f site/compose.yaml", token);
+}
+
+STAGED_RUN(a_cluster_restore_from_before_a_deploy_lets_the_next_one_send_its_files_again)
+{
+    form_cluster_of(1);
+    const char *page = machine_path(N1, VOLUMES "site_dir.html/2");
+    deploy_pages(1);
+    succeeds(N1, "backup target set /server/backups --schedule off --key-out /server/key");
+    back_up_all();
+    deploy_pages(2);
+    succeeds(N1, "backup now state");
+    lose_nodes(ALL_DISKS);
+    succeeds(N1, RESTORE " --start");
+    expect(!file_exists(page));
+    deploy_pages(2);
+    expect(file_exists(page));
+
+    /* A backup from after the deploy has what the program made of its files. */
+    file_remove_tree(page, NULL);
+    back_up_all();
+    succeeds(N1, "volume restore site_dir.html --at latest");
+    deploy_pages(2);
+    expect(!file_exists(page));
+}
