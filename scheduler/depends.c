@@ -144,8 +144,8 @@ static bool are_there(const struct lookup *lookup, const struct service_tasks *s
                       bool for_update, char *ret_waits_for)
 {
     const struct service *row = service->service;
-    const bool is_rolled_back =
-        !mode_is_job(row->spec.mode) && cause_rollback_target(row->cause) != 0;
+    const bool is_rolled_back = !mode_is_job(row->spec.mode) &&
+                                (row->rolled_back || cause_rollback_target(row->cause) != 0);
     for (size_t i = 0; i < spec_dependencies_n(&row->spec); i++) {
         const struct depends_spec dependency = spec_dependency(&row->spec, i),
                                   *depends = &dependency;

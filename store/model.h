@@ -214,6 +214,8 @@ struct service {
     struct autoscale_state autoscale FIELD(.since = 10);
     struct author author FIELD(.since = 10); /* of the revision */
     enum stop_cause stop_cause FIELD(.since = 11);
+    /* Its release came from a rollback. Unlike @cause, this outlasts a restart. */
+    bool rolled_back FIELD(.since = 11);
 } RECORD(service);
 
 enum {

@@ -174,6 +174,9 @@ static void begin_rollout(struct apply *apply, struct service *service, const ch
 {
     if (rollout_is_settled(service->rollout))
         service->stable_revision = service->revision - 1;
+    const bool is_release = str_equal(cause, CAUSE_DEPLOYED) || str_equal(cause, CAUSE_AUTO_UPDATE);
+    service->rolled_back = store_level(apply->store) >= UNFINISHED_LEVEL && !is_release &&
+                           (service->rolled_back || cause_rollback_target(cause) != 0);
     free(service->cause);
     service->cause = str_copy(cause);
     author_set(&service->author, apply->author.name, apply->author.commit);

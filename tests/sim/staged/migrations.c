@@ -108,6 +108,21 @@ STAGED_RUN(a_rollback_does_not_wait_for_a_failed_migration)
     expect(serves_release(1));
 }
 
+STAGED_RUN(a_rolled_back_service_waits_for_no_migration_until_the_next_deploy)
+{
+    deploy_first_release(AS_SERVICE);
+    write_stack(2, AS_SERVICE, "fail", "");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    succeeds(N1, "rollback --timeout 30s app");
+    succeeds(N1, "restart --timeout 60s app.web");
+    succeeds(N1, "stop app.web");
+    succeeds(N1, "start --timeout 60s app.web");
+    expect(serves_release(1));
+    write_stack(3, AS_SERVICE, "fail", "");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    expect(serves_release(1));
+}
+
 STAGED_RUN(a_completed_migration_does_not_run_again_when_its_node_is_removed)
 {
     deploy_first_release(AS_SERVICE);
