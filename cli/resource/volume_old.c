@@ -43,9 +43,8 @@ static int find_old(struct cli *cli, const struct old_options *o, const char *na
     if (list_old(cli, o, name, &found, err) < 0)
         return err->code;
     if (found.volumes_n == 0)
-        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, name,
-                              "there is no old data named %.130s (see 'wherry volume old ls')",
-                              name);
+        return err_set(err, ERR_NOTFOUND,
+                       "there is no old data named %.130s (see 'wherry volume old ls')", name);
     if (found.volumes_n > 1)
         return err_set(err, ERR_INVALID,
                        "both %.40s and %.40s have old data named %.100s: add --node",

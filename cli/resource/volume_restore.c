@@ -58,7 +58,8 @@ const struct command command_volume_restore = {
                "the other services of its stack and its networks are stopped.\n\n"
                "With FILE, extract a tar archive (uncompressed, gzip or zstd) with its owners. A\n"
                "volume that is not empty requires --force. If the volume's node is permanently\n"
-               "lost, remove it with 'wherry node rm' before you restore an archive.",
+               "lost, remove it with 'wherry node rm' before you restore an archive. Ctrl-C\n"
+               "during the upload changes nothing. Only --node and --force apply to an archive.",
     .examples = "  wherry volume restore shop_db --at \"2 hours ago\"\n"
                 "  wherry volume restore shop_uploads --at latest --path 2026/logo.png\n"
                 "  wherry volume restore old_uploads --from shop_uploads --at 2026-11-27\n"
@@ -67,7 +68,7 @@ const struct command command_volume_restore = {
         (const struct arg_option[]){
             RESTORE_OPTIONS,
             RESTORE_OPTION(ARG_TEXT, path, 0, "path", "PATH",
-                           "restore only this file or directory"),
+                           "with --at, restore only this file or directory"),
             RESTORE_OPTION(ARG_TEXT, from, 0, "from", "VOLUME", "use the backups of this volume"),
             RESTORE_OPTION(ARG_TEXT, node, 0, "node", "NAME",
                            "node that gets the volume (default: its home)"),

@@ -68,6 +68,9 @@ brings_back() {
 }
 test_case "old data outlasts a prune, and comes back from the same node and from another" brings_back
 
+spares_live_volume() { ! w 1 volume old rm app_data 2>"$LAB_RUN/said" && grep 'no old data' "$LAB_RUN/said" && ! grep -e --node "$LAB_RUN/said"; }
+test_case "a volume in use is not taken for old data" spares_live_volume
+
 old_image() {
     local copy=$first/app_data.old-7
     mkdir "$copy" "$LAB_RUN/image" && truncate -s 300M "$copy/image" && mkfs.xfs -q "$copy/image" && mount -o loop "$copy/image" "$LAB_RUN/image" &&
