@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <execinfo.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/mount.h>
@@ -142,13 +143,12 @@ void machine_start(int machine)
 static void unmount_all(int machine)
 {
     cleanup_free char *run = machine_path(machine, "/run");
-    for (int stack = 0; stack < STACKS; stack++)
-        for (int service = 0; service < SERVICES; service++) {
-            cleanup_free char *volume =
-                str_printf(DATA_DIR "/volumes/%s_%s", stack_names[stack], service_names[service]);
-            cleanup_free char *path = machine_path(machine, volume);
-            umount2(path, MNT_DETACH);
-        }
+    cleanup_free char *pattern = machine_path(machine, DATA_DIR "/volumes/*");
+    glob_t volumes = {0};
+    glob(pattern, 0, NULL, &volumes);
+    for (size_t i = 0; i < volumes.gl_pathc; i++)
+        umount2(volumes.gl_pathv[i], MNT_DETACH);
+    globfree(&volumes);
     check(umount2(run, MNT_DETACH) == 0);
 }
 
