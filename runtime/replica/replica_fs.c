@@ -205,12 +205,14 @@ int replica_fs_copy_out(struct runtime *rt, const struct replica *replica, struc
 int replica_fs_install(struct runtime *rt, const struct replica *replica, struct err *err)
 {
     cleanup_free char *files = replica_path(rt, replica, "files");
-    if (!file_exists(files))
-        return 0;
+    cleanup_free char *key = str_copy(replica->volume);
     /* Forget the directory that the volume was before: this one may be empty. */
-    if (storage_identity_forget(rt, replica->volume, true, err) < 0)
+    if (file_exists(files) && (storage_identity_forget(rt, key, true, err) < 0 ||
+                               volume_adopt_directory(rt, files, key, err) < 0))
         return err->code;
-    return volume_adopt_directory(rt, files, replica->volume, err);
+    /* Its disk may go missing before any task has started on it. */
+    storage_identity_survey(rt, &(struct storage_use){.key = key}, -1);
+    return 0;
 }
 
 /* --- in use ----------------------------------------------------------------------------------- */

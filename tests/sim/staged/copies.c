@@ -272,3 +272,24 @@ STAGED_RUN(copies_have_their_min_size)
     write_shop("", "min-size: 8g");
     expect(lines(wherry(N1, "deploy -f shop/compose.yaml")->output, "over the disk quota"));
 }
+
+STAGED_RUN(a_volume_that_went_back_to_one_copy_is_missed_before_any_task_has_used_it)
+{
+    deploy_shop("");
+    succeeds(third, "stop shop.db");
+    compose("shop",
+            "services: {db: {image: db, environment: {SERVICE: shop.db}, volumes: ['db:/named']}}\n"
+            "volumes: {db: {x-wherry: {copies: 1}}}");
+    succeeds(N1, "deploy --yes -f shop/compose.yaml");
+    pass_time(5000);
+    machine_cut_power(primary);
+    cleanup_free char *volume = machine_path(primary, DATA_DIR "/volumes/shop_db");
+    cleanup_free char *away = machine_path(primary, DATA_DIR "/away");
+    expect(rename(volume, away) == 0);
+    machine_start(primary);
+    pass_time(10000);
+    wherry(third, "start --timeout 20s shop.db");
+    expect(serving("shop.db") == 0);
+    expect(rename(away, volume) == 0);
+    within(120, serves_on(primary));
+}
