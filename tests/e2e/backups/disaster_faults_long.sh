@@ -140,7 +140,7 @@ lose_state() {
     local n
     restored=$(w 3 status --format '{cluster}')
     w 3 backup now state app_notes && in_app 3 notes 'echo third >/data/note' && in_app 3 late 'echo y >/data/y' || return 1
-    for n in 3 4; do daemon_stop $n && rm -r "$LAB_DATA/$n"/{identity,raft} || return 1; done
+    for n in 3 4; do daemon_stop "$n" && rm -r "$LAB_DATA/$n"/{identity,raft} || return 1; done
 }
 test_case "the nodes lose their state, but not their volumes" lose_state
 daemon_start 3
