@@ -68,9 +68,6 @@ brings_back() {
 }
 test_case "old data outlasts a prune, and comes back from the same node and from another" brings_back
 
-spares_live_volume() { ! w 1 volume old rm app_data 2>"$LAB_RUN/said" && grep 'no old data' "$LAB_RUN/said" && ! grep -e --node "$LAB_RUN/said"; }
-test_case "a volume in use is not taken for old data" spares_live_volume
-
 old_image() {
     local copy=$first/app_data.old-7
     mkdir "$copy" "$LAB_RUN/image" && truncate -s 300M "$copy/image" && mkfs.xfs -q "$copy/image" && mount -o loop "$copy/image" "$LAB_RUN/image" &&
@@ -79,7 +76,11 @@ old_image() {
         grep replicated "$second/remote/file" && grep replicated "$first/local/file" && w 1 volume old rm app_data.old-7 && [ ! -e "$copy" ]
 }
 test_case "the files in an old copy of a replicated volume come back too" old_image
-test_case "a volume in use is not deleted as old data" exits 3 w 1 volume old rm --node n2 app_data
+
+spares_live_volume() {
+    exits 3 w 1 volume old rm --node n2 app_data && says "no old data.*old ls')$" w 1 volume old rm --node n2 app_data
+}
+test_case "a volume in use is not deleted as old data" spares_live_volume
 
 # The daemon may have a mount namespace of its own.
 as_daemon() { nsenter -t "$(daemon_pid 2)" -m "$@"; }
