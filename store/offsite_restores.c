@@ -310,6 +310,16 @@ static bool slot_gets_task(struct store *store, const struct offsite_restore *ro
     return false;
 }
 
+/* The node with the slot's data takes the restore on, with or without a task. */
+static bool slot_needs_task(struct store *store, const struct offsite_restore *row)
+{
+    cleanup_of(restore_place) struct restore_place place = {0};
+    cleanup_of(node) struct node node = {0};
+    place_slot(store, row, &place);
+    return (store_get(store, TABLE_NODE, place.node_id, &node) < 0 || node.status != NODE_UP) &&
+           !slot_gets_task(store, row);
+}
+
 static bool lacks_named_node(struct store *store, const struct offsite_restore *row)
 {
     cleanup_of(node) struct node node = {0};
@@ -324,7 +334,7 @@ bool offsite_restore_waits_for_user(struct store *store, const struct offsite_re
         return store_find(store, TABLE_SERVICE, str_or_empty(row->service), &loader) < 0 ||
                !gets_tasks(&loader);
     return row->phase == RESTORE_FETCHING && row->node_id == 0 &&
-           (lacks_named_node(store, row) || (is_slot(row) && !slot_gets_task(store, row)));
+           (lacks_named_node(store, row) || (is_slot(row) && slot_needs_task(store, row)));
 }
 
 bool offsite_restore_awaits_backup(struct store *store, const struct offsite_restore *row)
