@@ -136,16 +136,17 @@ test_case "its service then starts" wait_for 30 "app.late" running_is 3 app.late
 
 # --- only the state is lost -----------------------------------------------------------------------
 
+restored=$(w 3 status --format '{cluster}')
 lose_state() {
     local n
-    restored=$(w 3 status --format '{cluster}')
     w 3 backup now state app_notes && in_app 3 notes 'echo third >/data/note' && in_app 3 late 'echo y >/data/y' || return 1
     for n in 3 4; do daemon_stop "$n" && rm -r "$LAB_DATA/$n"/{identity,raft} || return 1; done
 }
 test_case "the nodes lose their state, but not their volumes" lose_state
 daemon_start 3
 daemon_start 4
-restore 4 --cluster "$restored" >"$LAB_RUN/summary" 2>&1
+restore_state() { restore 4 --cluster "$restored" >"$LAB_RUN/summary"; }
+test_case "one of them restores the state" restore_state
 test_case "they form a restored cluster" w 3 join "$PREFIX.4" --token "$(grep -oP -- '--token \K\S+' "$LAB_RUN/summary")"
 test_case "the summary names the data that they still had" says 'still had this data.*app_notes' w 4 restore --start
 test_case "a volume has what was written after its backup" prints '^third$' in_app 4 notes 'cat /data/note'
