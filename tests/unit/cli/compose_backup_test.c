@@ -33,9 +33,10 @@ static void a_service_has_a_schedule_commands_or_no_backup(void **state)
 static void a_volume_has_a_schedule_or_no_backup(void **state)
 {
     static const struct form forms[] = {
-        {VOLUME("x-wherry: {backup: '@hourly'}"), "\"backup\": \"@hourly\"}]"},
-        {VOLUME("x-wherry: {backup: {schedule: '@hourly'}}"), "\"backup\": \"@hourly\"}]"},
-        {VOLUME("x-wherry: {backup: false}"), "\"backup\": \"off\"}]"},
+        {VOLUME("x-wherry: {backup: '@hourly'}"), "\"backup\": \"@hourly\", \"min_bytes\""},
+        {VOLUME("x-wherry: {backup: {schedule: '@hourly'}}"),
+         "\"backup\": \"@hourly\", \"min_bytes\""},
+        {VOLUME("x-wherry: {backup: false}"), "\"backup\": \"off\", \"min_bytes\""},
         {VOLUME("x-wherry: {backup: true}"), "\"own_volumes\": []"},
     };
     (void)state;
