@@ -425,6 +425,20 @@ static void judge_releases(int index)
     }
 }
 
+/* The second task of a start-first update does not count. */
+static int64_t count_slots(const char *service)
+{
+    int64_t n = 0;
+    for (const struct box *b = NULL; (b = next_running(service, b));) {
+        const struct box *later = b;
+        while ((later = next_running(service, later)) &&
+               (later->slot != b->slot || later->does.release == b->does.release))
+            continue;
+        n += !later;
+    }
+    return n;
+}
+
 /* A quota does not take away what a stack has already, but it must not get more. */
 static void judge_quota(int index)
 {
@@ -432,7 +446,7 @@ static void judge_quota(int index)
     int64_t tasks = 0;
     for (int role = 0; role < SERVICES; role++) {
         cleanup_free char *name = str_printf("%s.%s", stack_names[index], service_names[role]);
-        tasks += role == JOB ? 0 : count_running(name);
+        tasks += role == JOB ? 0 : count_slots(name);
     }
     if (stack->tasks_max && tasks > stack->tasks_max)
         violation("grows-beyond-quota", "%s runs %lld tasks, and its quota is %lld",
