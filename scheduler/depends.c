@@ -3,10 +3,15 @@
 
 #include "base/mem.h"
 #include "store/lifecycle.h"
+#include "store/run_once.h"
 #include "store/task_standing.h"
 
 #include <stdio.h>
 #include <sys/param.h>
+
+enum {
+    MIGRATIONS_DEPTH_MAX = 4,
+};
 
 /* True when @task counts for those who depend on it: meant to run, on a node that is up. */
 static bool is_there(const struct lookup *lookup, const struct task *task)
@@ -139,21 +144,26 @@ static bool is_coming_up(const struct lookup *lookup, const struct service_tasks
     return is_rolling(on->service) || on->service->rollout == ROLLOUT_PAUSED || !has_run(on);
 }
 
-/* True when the dependencies of @service are there: all, or those that an update waits for. */
+/* True when the dependencies of @service are there: all, or those that an update waits for. A
+ * rollback runs no migration, and the last one may have failed. @depth counts those on the way. */
 static bool are_there(const struct lookup *lookup, const struct service_tasks *service,
-                      bool for_update, char *ret_waits_for)
+                      bool for_update, int depth, char *ret_waits_for)
 {
     const struct service *row = service->service;
-    const bool is_rolled_back = !mode_is_job(row->spec.mode) &&
-                                (row->rolled_back || cause_rollback_target(row->cause) != 0);
+    const bool skips_migrations = depth > 0 || service_is_rolled_back(row);
     for (size_t i = 0; i < spec_dependencies_n(&row->spec); i++) {
         const struct depends_spec dependency = spec_dependency(&row->spec, i),
                                   *depends = &dependency;
         const char *name = str_or_empty(depends->service);
         const struct service_tasks *on = lookup_service(lookup, row, name);
         const char *what = NULL;
-        if (depends->condition == DEPENDS_COMPLETED && is_rolled_back)
-            continue; /* a rollback runs no migration, and the last one may have failed */
+        if (depends->condition == DEPENDS_COMPLETED && skips_migrations) {
+            /* A file often names the database only for the migration. */
+            if (on && !for_update && depth < MIGRATIONS_DEPTH_MAX &&
+                !are_there(lookup, on, false, depth + 1, ret_waits_for))
+                return false;
+            continue;
+        }
         if (i >= row->spec.depends_on_n && (!on || on->service->removed))
             continue; /* a hook that its user has removed */
         if (!for_update || depends->condition == DEPENDS_COMPLETED)
@@ -177,13 +187,13 @@ bool depends_let_start(const struct lookup *lookup, const struct service_tasks *
 {
     if (spec_dependencies_n(&service->service->spec) == 0 || has_run(service))
         return true;
-    return are_there(lookup, service, false, ret_waits_for);
+    return are_there(lookup, service, false, 0, ret_waits_for);
 }
 
 bool depends_let_update(const struct lookup *lookup, const struct service_tasks *service,
                         char *ret_waits_for)
 {
-    return are_there(lookup, service, true, ret_waits_for);
+    return are_there(lookup, service, true, 0, ret_waits_for);
 }
 
 int64_t depends_progress_ms(const struct lookup *lookup, const struct service_tasks *service)

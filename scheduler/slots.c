@@ -11,6 +11,7 @@
 
 #include "base/base.h"
 #include "scheduler/ordered.h"
+#include "store/run_once.h"
 #include "store/task_standing.h"
 
 const struct service *slots_service(const struct slots *slots)
@@ -308,6 +309,13 @@ static bool may_still_write(const struct slots *slots, const struct task *task,
            slot_is_pinned_to(&slots->planner->lookup, slots_service(slots), task);
 }
 
+/* True if @task of a withdrawn migration is neither at work nor the result of its revision. */
+static bool is_withdrawn(const struct slots *slots, const struct task *task)
+{
+    return slots->withdrawn && task->desired != DESIRED_END && !task_may_be_working(task) &&
+           (!is_current(slots, task) || !task_is_terminal(task->state));
+}
+
 /* Put @task where it belongs, or dispose of it. */
 static void sort_task(struct slots *slots, const struct task *task)
 {
@@ -321,7 +329,9 @@ static void sort_task(struct slots *slots, const struct task *task)
     const struct node *node = &planner->view->nodes[place];
     if (slot && task->desired == DESIRED_END && task->run > 0)
         slot->former = task;
-    if (task->desired == DESIRED_RUN) {
+    if (is_withdrawn(slots, task)) {
+        planner_end(planner, slots_service(slots), task, "its release was rolled back");
+    } else if (task->desired == DESIRED_RUN) {
         seat(slots, task, node);
     } else if (task->desired == DESIRED_READY) {
         seat_held(slots, task, node);
@@ -361,7 +371,7 @@ static void judge(struct slots *slots, struct slot *slot, const struct node *nod
 {
     const struct task *task = slot->task;
     char reason[sizeof(((struct step *)0)->reason)];
-    if (!slot->wanted || (slot->completed && !task)) {
+    if (!slot->wanted || ((slot->completed || slots->withdrawn) && !task)) {
         slot->state = SLOT_CLOSED;
     } else if (!task) {
         bool closed = node && (node->status != NODE_UP || node->availability != AVAILABLE_ACTIVE);
@@ -390,7 +400,7 @@ static void judge(struct slots *slots, struct slot *slot, const struct node *nod
 /* A global service for which no node will do would be silent: say why. */
 static void explain_no_node(struct slots *slots)
 {
-    if (slots_service(slots)->stopped)
+    if (slots_service(slots)->stopped || slots->withdrawn)
         return;
     for (size_t i = 0; i < slots->n; i++)
         if (slots->list[i].task || slots->list[i].state != SLOT_CLOSED)
@@ -413,6 +423,8 @@ void slots_init(struct slots *slots, struct planner *planner, const struct servi
         list_nodes(slots);
     else
         list_replicas(slots);
+    slots->withdrawn =
+        service_is_withdrawn(service->service, planner->view->services, planner->view->services_n);
     slots->held_back = rollout_is_held_back(slots);
     for (size_t i = 0; i < service->n; i++)
         sort_task(slots, service->tasks[i]);

@@ -55,6 +55,7 @@ struct slots {
     struct slot *list;
     size_t n;
     bool held_back;        /* the service's revision may not spread (rollout_is_held_back()) */
+    bool withdrawn;        /* it gets no new task (service_is_withdrawn()) */
     size_t ordered_cursor; /* see ordered_holds_start() */
 };
 

@@ -86,11 +86,14 @@ static int64_t later(int64_t ms, int64_t by_ms)
     return __builtin_add_overflow(ms, by_ms, &sum) ? INT64_MAX : sum;
 }
 
-static bool would_rollback_repeat_work(const struct view *view, const struct service *service)
+/* True if a rollback would repeat work that runs once, or return to a revision that never worked.
+ */
+static bool is_rollback_harmful(const struct view *view, const struct service *service)
 {
     for (size_t i = 0; i < view->revisions_n; i++) {
         const struct revision *r = &view->revisions[i];
-        if (r->service_id == service->id && r->revision == service->stable_revision && r->completed)
+        if (r->service_id == service->id && r->revision == service->stable_revision &&
+            (r->completed || r->unfinished))
             return true;
     }
     return service_is_migration(service, view->services, view->services_n);
@@ -105,7 +108,7 @@ static bool on_failure(struct slots *slots, const char *reason)
     bool back = service->rollout == ROLLOUT_ROLLING_BACK;
     if (failure == FAILURE_PAUSE && str_equal(service->cause, CAUSE_AUTO_UPDATE))
         failure = FAILURE_ROLLBACK;
-    if (failure == FAILURE_ROLLBACK && would_rollback_repeat_work(view, service))
+    if (failure == FAILURE_ROLLBACK && is_rollback_harmful(view, service))
         failure = FAILURE_PAUSE;
     if (failure == FAILURE_CONTINUE)
         return true;

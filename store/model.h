@@ -216,6 +216,8 @@ struct service {
     enum stop_cause stop_cause FIELD(.since = 11);
     /* Its release came from a rollback. Unlike @cause, this outlasts a restart. */
     bool rolled_back FIELD(.since = 11);
+    /* No rollout has watched its revision, and no task of that is known to have worked. */
+    bool unproven FIELD(.since = 11);
 } RECORD(service);
 
 enum {
@@ -234,7 +236,7 @@ struct revision {
     int64_t modified_index;
     struct author author FIELD(.since = 10);
     /* How it stood when it was replaced: */
-    bool unfinished FIELD(.since = 11); /* its rollout had failed or not ended */
+    bool unfinished FIELD(.since = 11); /* it had never worked, or its rollout had not ended */
     bool completed FIELD(.since = 11);  /* all of its tasks had completed */
 } RECORD(revision);
 

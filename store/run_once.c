@@ -37,15 +37,42 @@ bool spec_may_be_one_shot(const struct spec *spec)
     return spec_may_complete(spec) || spec_completes(spec, false);
 }
 
+static bool waits_for(const struct service *dependent, const struct service *service)
+{
+    return dependent->stack_id == service->stack_id && !dependent->removed &&
+           spec_awaits_completion(&dependent->spec, service->name);
+}
+
 bool service_is_migration(const struct service *service, const struct service *others, size_t n)
 {
     if (spec_is_hook(&service->spec))
         return true;
     for (size_t i = 0; i < n && spec_may_complete(&service->spec); i++)
-        if (others[i].stack_id == service->stack_id && !others[i].removed &&
-            spec_awaits_completion(&others[i].spec, service->name))
+        if (waits_for(&others[i], service))
             return true;
     return false;
+}
+
+bool service_is_rolled_back(const struct service *service)
+{
+    /* Below feature level 11, only the cause says so. */
+    return !mode_is_job(service->spec.mode) &&
+           (service->rolled_back || cause_rollback_target(service->cause) != 0);
+}
+
+bool service_is_withdrawn(const struct service *service, const struct service *others, size_t n)
+{
+    bool is_withdrawn = false;
+    if (mode_is_job(service->spec.mode) || !spec_may_complete(&service->spec))
+        return false;
+    for (size_t i = 0; i < n; i++) {
+        if (!waits_for(&others[i], service))
+            continue;
+        if (!service_is_rolled_back(&others[i]))
+            return false;
+        is_withdrawn |= others[i].revision_ms > service->revision_ms;
+    }
+    return is_withdrawn;
 }
 
 bool spec_runs_once(const struct spec *spec)

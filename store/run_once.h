@@ -10,7 +10,8 @@
  * - If its node goes silent, it gets RUN_ONCE_PATIENCE_MS to come back before a second attempt.
  * - A run that has completed counts, whatever was asked of its task meanwhile. One that was stopped
  *   has failed, even if it exits with 0, and is never started again as if nothing had happened.
- * - Rollbacks leave it out.
+ * - Rollbacks leave it out. Once the services that wait for a migration are rolled back, it is
+ *   withdrawn: it starts again only with the next deploy, or if a person restarts it by name.
  *
  * Pure.
  */
@@ -42,6 +43,13 @@ bool spec_may_be_one_shot(const struct spec *spec);
 
 /* Return true if @service is a migration. The @n @others may be of any stack. */
 bool service_is_migration(const struct service *service, const struct service *others, size_t n);
+
+/* Return true if the release of @service came from a rollback, so that it waits for no migration.
+ */
+bool service_is_rolled_back(const struct service *service);
+
+/* Return true if @service is a withdrawn migration that is no job. The @n @others are as above. */
+bool service_is_withdrawn(const struct service *service, const struct service *others, size_t n);
 
 /* Return true if tasks of @spec run once whether or not another service waits for them. */
 bool spec_runs_once(const struct spec *spec);

@@ -52,8 +52,10 @@ static void add_name(struct names *names, const char *name)
     ARRAY_ADD(names->items, names->n) = str_copy(name);
 }
 
-/* A service, or all of a stack but jobs, which run once. */
-static int add_word(struct cli *cli, const char *word, struct names *names, struct err *err)
+/* A service, or all of a stack but jobs, which run once. A restart would also run a migration
+ * that was rolled back. */
+static int add_word(struct cli *cli, const char *word, const char *action, struct names *names,
+                    struct err *err)
 {
     struct service_list_reply reply;
     cleanup_free char *name = NULL;
@@ -69,7 +71,8 @@ static int add_word(struct cli *cli, const char *word, struct names *names, stru
         return err->code;
     bool one = strchr(name, '.') != NULL;
     for (size_t i = 0; i < reply.services_n; i++)
-        if (one || !str_ends(reply.services[i].mode, "-job"))
+        if (one || !(str_ends(reply.services[i].mode, "-job") ||
+                     (reply.services[i].withdrawn && str_equal(action, "restart"))))
             add_name(names, reply.services[i].name);
     record_release(&service_list_reply_type, &reply);
     return 0;
@@ -111,7 +114,7 @@ static int act_on_all(struct cli *cli, const struct hand_options *o, const char 
         stop_on_full_disks(cli, words_n, words, false,
                            o->timeout_ms ? o->timeout_ms : TIMEOUT_DEFAULT_MS);
     for (int i = 0; i < words_n && rv == 0; i++)
-        rv = add_word(cli, words[i], &names, err);
+        rv = add_word(cli, words[i], action, &names, err);
     if (rv == 0 && is_stop(action))
         dependents_first(cli, names.items, names.n);
     for (size_t i = 0; i < names.n && rv == 0; i++) {
@@ -261,10 +264,11 @@ static int add_stack(struct cli *cli, char *stack, struct rollbacks *all, struct
         return rv;
     add_all_but_sidecars(services, choices, n, all);
     if (all->names.n == 0)
-        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, stack,
-                              "nothing to roll back: no service of stack %.63s is at an update "
-                              "from its last deploy; name a service instead",
-                              stack);
+        return err_set_reason(
+            err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, stack,
+            "nothing to roll back: stack %.63s has no earlier deploy that worked, "
+            "or is at that one already; name a service instead",
+            stack);
     for (size_t i = 0; i < n; i++)
         warn_of_mix(services[i]->name, choices[i].fit);
     all->stack = list;

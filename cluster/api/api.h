@@ -469,6 +469,7 @@ struct service_info {
     char *git_error;  /* the last error of that source */
     struct autoscale_state autoscale;
     bool migration;    /* another service or a deploy waits for it to complete */
+    bool withdrawn;    /* it is a migration whose release was rolled back */
     bool left_stopped; /* a cluster restore has stopped it, because it lacks its data */
 } RECORD(service_info);
 

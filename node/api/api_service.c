@@ -172,6 +172,8 @@ static const char *state_of(const struct service *s, const struct service_info *
     if (s->stopped || (!old && info->running == 0 && s->stopped_slots_n > 0 &&
                        (int64_t)s->stopped_slots_n >= info->replicas))
         return "stopped";
+    if (info->withdrawn && !failed && info->running + info->complete == 0)
+        return "stopped";
     if (s->rollout == ROLLOUT_PAUSED || s->rollout == ROLLOUT_ROLLBACK_PAUSED)
         return "paused";
     if (failed)
@@ -261,6 +263,7 @@ static void describe_service(const struct picture *p, const struct service *s, b
             unplaced_explain(u, &why);
         waiting = true;
     }
+    info->withdrawn = service_is_withdrawn(s, p->view.services, p->view.services_n);
     const struct job_run *run = diagnose_job_last_run(&p->view, s);
     bool job = mode_is_job(s->spec.mode) && !s->removed && !s->stopped;
     info->state = str_copy(job ? job_state_of(s, run, info, waiting)

@@ -16,6 +16,7 @@
 #include "runtime/image/format/image_tag_version.h"
 #include "store/held_task.h"
 #include "store/replication.h"
+#include "store/run_once.h"
 #include "store/task_standing.h"
 #include "store/task_summary.h"
 
@@ -403,6 +404,13 @@ static void say_stopped(const struct looked *l, struct health_reply *to)
     }
 }
 
+static void say_withdrawn(const struct looked *l, struct health_reply *to)
+{
+    cleanup_free char *advice = str_printf("deploy again, or run 'wherry restart %s'", l->name);
+    diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", l->name, advice,
+                 "this migration does not run, because its release was rolled back");
+}
+
 static void say_stopped_tasks(const struct looked *l, struct health_reply *to)
 {
     if (l->paused > 0)
@@ -444,8 +452,12 @@ void diagnose_service(const struct view *view, const struct plan *plan, const st
         say_stopped(&l, to);
         return;
     }
-    to->services_wanted++;
     look(plan, &l);
+    if (l.running == 0 && !l.failing && service_is_withdrawn(s, view->services, view->services_n)) {
+        say_withdrawn(&l, to);
+        return;
+    }
+    to->services_wanted++;
     if (!has_paused_rollout(&l))
         say_rollout(&l, to);
     if (*str_or_empty(s->spec.auto_update.schedule) && *str_or_empty(s->auto_update.problem))

@@ -14,7 +14,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "store/apply/apply_worker.h"
+#include "store/apply/apply_evidence.h"
 #include "store/level.h"
 
 enum {
@@ -158,7 +158,7 @@ static void observe(struct apply *apply, const struct node *node,
     if (is_news(&task, node, seen)) {
         const struct task before = task; /* only its numbers are used */
         if (seen->state != TASK_COMPLETE)
-            worker_note(apply, &task, clamp_time(seen->state_ms, apply->now_ms));
+            evidence_note(apply, &task, clamp_time(seen->state_ms, apply->now_ms));
         take_observation(&task, seen, apply->now_ms);
         apply_put(apply, TABLE_TASK, &task);
         report_event(apply, node, &before, &task);

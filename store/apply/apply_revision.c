@@ -9,7 +9,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "store/apply/apply_worker.h"
+#include "store/apply/apply_evidence.h"
 #include "store/level.h"
 #include "store/run_once.h"
 #include "store/spec_change.h"
@@ -75,8 +75,9 @@ int revision_spec(struct apply *apply, const struct service *service, int64_t re
 struct task_census {
     size_t wanted, held;
     size_t completed, serving; /* of the wanted ones */
-    bool any_lasted;           /* see apply_worker.h */
+    bool any_lasted;           /* see apply_evidence.h */
     bool current_lasted;       /* the same, of the service's own revision */
+    bool worked;               /* a task of that revision has */
 };
 
 static struct task_census take_census(struct apply *apply, const struct service *service)
@@ -87,9 +88,10 @@ static struct task_census take_census(struct apply *apply, const struct service 
     store_list(apply->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
     for (size_t i = 0; i < n; i++) {
         const struct task *t = &tasks[i];
-        const bool has_lasted = worker_has_lasted(apply, &service->spec, t, apply->now_ms);
+        const bool has_lasted = evidence_has_lasted(apply, &service->spec, t, apply->now_ms);
         census.any_lasted |= has_lasted;
         census.current_lasted |= has_lasted && t->revision == service->revision;
+        census.worked |= evidence_has_worked(apply, service, t, apply->now_ms);
         census.held += t->desired == DESIRED_READY;
         if (t->desired != DESIRED_RUN)
             continue;
@@ -113,8 +115,8 @@ static void keep_revision(struct apply *apply, const struct service *service,
                                 .cause = service->cause,
                                 .revision_ms = service->revision_ms,
                                 .author = service->author};
-    revision.unfinished =
-        store_level(apply->store) >= UNFINISHED_LEVEL && !rollout_is_settled(service->rollout);
+    revision.unfinished = store_level(apply->store) >= UNFINISHED_LEVEL &&
+                          (!rollout_is_settled(service->rollout) || service->unproven);
     revision.completed = store_level(apply->store) >= UNFINISHED_LEVEL &&
                          spec_may_be_one_shot(&service->spec) && census->completed > 0 &&
                          census->completed == census->wanted;
@@ -170,9 +172,12 @@ static bool is_only_monitored(struct apply *apply, const struct service *service
            census->serving == census->wanted + census->held;
 }
 
-static void begin_rollout(struct apply *apply, struct service *service, const char *cause)
+/* @is_new: the revision needs other tasks than the one before. */
+static void begin_rollout(struct apply *apply, struct service *service, const char *cause,
+                          bool is_new)
 {
-    if (rollout_is_settled(service->rollout))
+    /* If none has worked, a person may still roll back to the one before. */
+    if (rollout_is_settled(service->rollout) && (!service->unproven || !service->stable_revision))
         service->stable_revision = service->revision - 1;
     const bool is_release = str_equal(cause, CAUSE_DEPLOYED) || str_equal(cause, CAUSE_AUTO_UPDATE);
     service->rolled_back = store_level(apply->store) >= UNFINISHED_LEVEL && !is_release &&
@@ -186,6 +191,10 @@ static void begin_rollout(struct apply *apply, struct service *service, const ch
     bool job = mode_is_job(service->spec.mode);
     bool any = take_over(apply, service) > 0;
     service->rollout = any && !job ? ROLLOUT_UPDATING : ROLLOUT_DONE;
+    if (any)
+        service->unproven = false;
+    else if (is_new || service->unproven)
+        evidence_await(apply, service);
     service->rollout_ms = apply->now_ms;
 }
 
@@ -227,6 +236,7 @@ bool service_revise_among(struct apply *apply, struct service *service, const st
         const struct task_census census = take_census(apply, service);
         if (str_equal(cause, CAUSE_DEPLOYED) && is_only_monitored(apply, service, &census))
             service->rollout = ROLLOUT_DONE;
+        service->unproven &= !census.worked && census.serving == 0;
         keep_revision(apply, service, &census);
         files_times_revise(apply, service, spec, siblings, siblings_n);
         service->revision++;
@@ -235,7 +245,7 @@ bool service_revise_among(struct apply *apply, struct service *service, const st
         if (census.any_lasted && !cause_rollback_target(cause))
             service->spec.restart.implicit = false;
         apply_event(apply, "service", title, "updated to revision %" PRId64, service->revision);
-        begin_rollout(apply, service, cause);
+        begin_rollout(apply, service, cause, change == SPEC_REPLACE);
         if (change < SPEC_REPLACE)
             runs_take_over(apply, service);
     }

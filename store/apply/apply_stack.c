@@ -10,6 +10,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/apply/apply_evidence.h"
 #include "store/apply/apply_git.h"
 #include "store/apply/apply_offsite.h"
 #include "store/apply/apply_replication.h"
@@ -315,6 +316,7 @@ static void service_create(struct deploy *deploy, const struct deploy_service *g
         service->stopped = partner->stopped;
         service->stop_cause = partner->stop_cause;
     }
+    evidence_await(apply, service);
     if (!deploy->write_late)
         apply_put(apply, TABLE_SERVICE, service);
     apply_event(apply, "service", title, "created");

@@ -3,8 +3,8 @@
 #include "store/apply/address.h"
 #include "store/apply/address6.h"
 #include "store/apply/apply.h"
+#include "store/apply/apply_evidence.h"
 #include "store/apply/apply_host_path.h"
-#include "store/apply/apply_worker.h"
 
 #include "base/base.h"
 #include "base/reason.h"
@@ -223,7 +223,7 @@ static int place(struct apply *apply, const struct service *service, const struc
         apply_put(apply, TABLE_TASK, &task);
         apply_event(apply, "task", title, "assigned to %s", node->name);
         host_paths_on_placed(apply, service, node);
-        worker_on_placed(apply, service, task.slot);
+        evidence_on_placed(apply, service, task.slot);
         apply->made = task.id;
     }
     record_release(&task_type, &task);
@@ -270,7 +270,7 @@ int apply_task_end(struct apply *apply, const struct change_task_end *change, st
         return err->code;
     if (task.desired != DESIRED_END) {
         cleanup_free char *title = task_title(&task);
-        worker_note(apply, &task, apply->now_ms);
+        evidence_note(apply, &task, apply->now_ms);
         task.desired = DESIRED_END;
         apply_put(apply, TABLE_TASK, &task);
         const char *reason = str_or_empty(change->reason);
@@ -284,7 +284,7 @@ int apply_task_end(struct apply *apply, const struct change_task_end *change, st
 
 void task_delete(struct apply *apply, const struct task *task)
 {
-    worker_note(apply, task, apply->now_ms);
+    evidence_note(apply, task, apply->now_ms);
     addresses_return(apply->store, task->addresses, task->addresses_n, task->id);
     apply_delete(apply, TABLE_TASK, task->id);
     sqlite3_stmt *stmt = sql(&apply->store->sql, SQL_REVISION_FIND);

@@ -246,3 +246,82 @@ STAGED_RUN(a_service_that_is_deployed_again_during_its_removal_waits_for_its_mig
     succeeds(N1, "deploy -d -f app/compose.yaml");
     expect_one_whole_run();
 }
+
+static void fail_and_roll_back(bool is_stopped_meanwhile)
+{
+    deploy_first_release(AS_SERVICE);
+    write_stack(2, AS_SERVICE, "", "fail");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    if (is_stopped_meanwhile)
+        succeeds(N1, "stop app");
+    succeeds(N1, "rollback app");
+}
+
+STAGED_RUN(a_restart_or_start_of_the_stack_leaves_out_a_migration_that_was_rolled_back)
+{
+    fail_and_roll_back(false);
+    succeeds(N1, "restart app");
+    succeeds(N1, "stop app");
+    succeeds(N1, "start app");
+    pass_time(CALM_MS);
+    expect(serves_release(1) && migrations[2] == 1);
+    expect(lines(succeeds(N1, "status"), "its release was rolled back"));
+    succeeds(N1, "restart app.migrate");
+    within(30, migrations[2] == 2);
+}
+
+STAGED_RUN(a_migration_that_was_rolled_back_while_stopped_runs_with_the_next_deploy)
+{
+    fail_and_roll_back(true);
+    succeeds(N1, "start app");
+    pass_time(CALM_MS);
+    expect(serves_release(1) && migrations[2] == 1);
+    write_stack(2, AS_SERVICE, "", "");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    expect(serves_release(2) && migrations[2] == 2);
+}
+
+static void write_stack_with_database(int release, const char *db_does)
+{
+    programs_on_start = count_migrations;
+    compose("app",
+            "services:\n"
+            "  db:\n"
+            "    image: db\n"
+            "    environment: {SERVICE: db, STARTS_MS: 8000, DOES: it %s}\n"
+            "    healthcheck: {test: [CMD, check], interval: 1s, start_period: 1m}\n"
+            "  migrate:\n"
+            "    {image: migrate, restart: 'no', depends_on: {db: {condition: service_healthy}},"
+            " environment: {SERVICE: migrate, RELEASE: %d, DOES: once}}\n"
+            "  web:\n"
+            "    {image: web, environment: {SERVICE: web, RELEASE: %d},"
+            " depends_on: {migrate: {condition: service_completed_successfully}}}\n",
+            db_does, release, release);
+}
+
+STAGED_RUN(a_rolled_back_service_still_waits_for_what_its_migration_needs)
+{
+    form_cluster_of(1);
+    for (int release = 1; release <= 2; release++) {
+        write_stack_with_database(release, "");
+        succeeds(N1, "deploy -f app/compose.yaml");
+    }
+    succeeds(N1, "rollback app");
+    succeeds(N1, "stop app");
+    succeeds(N1, "start -d app");
+    within(30, running("web") == 1);
+    expect(serving("db") == 1);
+}
+
+STAGED_RUN(a_migration_that_has_not_begun_does_not_run_after_the_rollback)
+{
+    form_cluster_of(1);
+    write_stack_with_database(1, "");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    write_stack_with_database(2, "hang");
+    exits(8, N1, "deploy --timeout 20s -f app/compose.yaml");
+    succeeds(N1, "rollback app");
+    pass_time(CALM_MS);
+    expect(serves_release(1) && migrations[1] == 1 && migrations[2] == 0);
+    succeeds(N1, "status");
+}

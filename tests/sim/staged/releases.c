@@ -161,6 +161,27 @@ STAGED_RUN(a_stack_does_not_go_back_to_a_first_deploy_that_failed)
     form_cluster_of(1);
     deploy(1, 1, "fail", "pause");
     deploy(0, 2, "", "pause");
-    wherry(N1, "rollback app");
-    known_violation_of(serves_release(2));
+    expect(lines(exits(3, N1, "rollback app"), "no earlier deploy that worked"));
+    expect(serves_release(2));
+}
+
+STAGED_RUN(no_automatic_rollback_goes_to_a_first_deploy_that_failed)
+{
+    form_cluster_of(1);
+    deploy(1, 1, "fail", "rollback");
+    deploy(1, 2, "fail", "rollback");
+    expect(!lines(succeeds(N1, "history app.web"), "rolled back to"));
+}
+
+STAGED_RUN(a_stack_goes_back_to_a_first_deploy_that_broke_only_later)
+{
+    form_cluster_of(1);
+    deploy(0, 1, "", "pause");
+    succeeds(N1, "kill app.web");
+    succeeds(N1, "stop app");
+    write_stack(2, "", "pause");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    succeeds(N1, "start app");
+    succeeds(N1, "rollback app");
+    expect(serves_release(1));
 }

@@ -52,12 +52,6 @@ _Noreturn void stage_play(void (*run)(void), uint64_t seed, int fd);
 #define expect(condition)                                                                          \
     ((condition) ? (void)0 : stage_fail("%s:%d: %s", __FILE__, __LINE__, #condition))
 
-/* As expect(), for a rule that today's code breaks (docs/reference/guarantees.md). */
-#define known_violation_of(condition)                                                              \
-    (!(condition)                                                                                  \
-         ? (void)0                                                                                 \
-         : stage_fail("%s:%d: this is fixed, so expect() it from now on", __FILE__, __LINE__))
-
 /* Time passes until @condition holds, but at most @seconds. */
 #define within(seconds, condition)                                                                 \
     for (const int64_t end_ms = world->now_ms + INT64_C(1000) * (seconds); !(condition);)          \
