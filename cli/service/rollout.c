@@ -38,6 +38,11 @@ static bool is_state(const struct task_info *task, const char *state)
     return str_equal(task->state, state);
 }
 
+static bool is_stopped(const struct service_info *s)
+{
+    return str_equal(s->state, "stopped");
+}
+
 static bool has_message(const struct task_info *task)
 {
     return *str_or_empty(task->message);
@@ -101,8 +106,8 @@ static void count_steady(const struct rollout *r, const struct task_info *t, boo
     e->fresh += healthy && !again && current;
 }
 
-static void weigh(const struct rollout *r, const struct task_info *t, bool current,
-                  struct evidence *e)
+static void weigh(const struct rollout *r, const struct service_info *s, const struct task_info *t,
+                  bool current, struct evidence *e)
 {
     bool ready = legacy_task_reason(t->reason, t->message) == REASON_READY;
     const int waits_for = reason_parse(t->reason);
@@ -124,7 +129,8 @@ static void weigh(const struct rollout *r, const struct task_info *t, bool curre
     if (current && legacy_task_reason(t->reason, t->message) == REASON_STOPPED &&
         str_equal(t->desired, "run"))
         return;
-    if (t->away) /* another takes its place, or nothing is asked for there now */
+    const bool has_failed = current && is_state(t, "failed") && str_equal(s->state, "failed");
+    if (t->away && !has_failed) /* another takes its place, or nothing is asked for there now */
         return;
     bool held = str_equal(t->desired, "ready");
     if (held && current && is_state(t, "waiting") && has_message(t) && !ready)
@@ -202,7 +208,8 @@ static void judge_stuck(struct rollout *r, const struct evidence *e, int64_t now
 static void judge_state(struct rollout *r, const struct service_info *s)
 {
     bool paused = str_equal(s->state, "paused");
-    bool back = s->revision > r->revision && str_starts(str_or_empty(s->rollout), "roll");
+    bool back = s->revision > r->revision && str_starts(str_or_empty(s->rollout), "roll") &&
+                (r->is_deploy || !is_stopped(s));
     if (!paused && !back)
         return;
     r->verdict = VERDICT_FAILED;
@@ -300,7 +307,7 @@ static void judge_deadline(struct rollout *r, const struct service_info *s,
     if (e->steady > r->most_steady)
         r->most_steady = e->steady;
     if (!r->patient || r->verdict != VERDICT_GOING || str_ends(s->mode, "-job") || is_rolling(s) ||
-        (r->excused && !r->starting) || now_ms - r->progress_ms < deadline_ms)
+        is_stopped(s) || (r->excused && !r->starting) || now_ms - r->progress_ms < deadline_ms)
         return;
     r->verdict = VERDICT_FAILED;
     snprintf(r->reason, sizeof(r->reason), "%.130s: no progress for %" PRId64 " s%s%.200s", r->name,
@@ -361,7 +368,7 @@ static bool is_good(const struct rollout *r, const struct service_info *s, const
 {
     bool global = str_equal(s->mode, "global");
     bool job = str_ends(s->mode, "-job");
-    if (str_equal(s->state, "stopped"))
+    if (is_stopped(s))
         return s->running == 0 && e->ending == 0;
     if (s->removed || e->old > 0 || e->unfit || e->depends)
         return false;
@@ -378,8 +385,8 @@ static bool is_good(const struct rollout *r, const struct service_info *s, const
 
 static bool is_done(struct rollout *r, const struct service_info *s, bool good, int64_t now_ms)
 {
-    bool sure = health_is_checked(&s->spec.health) || str_equal(s->state, "stopped") ||
-                s->replicas == 0 || str_ends(s->mode, "-job") || service_state_is_complete(s);
+    bool sure = health_is_checked(&s->spec.health) || is_stopped(s) || s->replicas == 0 ||
+                str_ends(s->mode, "-job") || service_state_is_complete(s);
     int64_t steady_ms = r->ends ? ROLLOUT_STEADY_AGAIN_MS : ROLLOUT_STEADY_MS;
     if (!good) {
         r->good_since_ms = 0;
@@ -420,7 +427,7 @@ static void describe(struct rollout *r, const struct service_info *s, const stru
     bool job = str_ends(s->mode, "-job");
     bool going = r->verdict == VERDICT_GOING;
     cleanup_buf struct buf line = BUF_INIT;
-    if (str_equal(s->state, "stopped")) {
+    if (is_stopped(s)) {
         buf_puts(&line, r->verdict == VERDICT_DONE ? "stopped" : "stopping");
     } else if (is_scheduled(s)) {
         buf_printf(&line, "scheduled (%.60s)", s->spec.job.schedule);
@@ -486,17 +493,20 @@ void rollout_judge(struct rollout *r, const struct service_info *s, const struct
         const bool current = is_current(&tasks[i], s->revision);
         if (current)
             note_start(r, s, &tasks[i]);
-        weigh(r, &tasks[i], current, &e);
+        weigh(r, s, &tasks[i], current, &e);
     }
     if (is_idle(s))
         e = (struct evidence){.ending = e.ending};
+    else if (is_stopped(s))
+        e = (struct evidence){.ending = e.ending, .waiting = e.waiting};
     judge_ended(r, &e);
     r->updating |= e.old > 0;
     judge_tasks(r, str_ends(s->mode, "-job"), &e, now_ms);
     judge_run(r, s, &e);
     judge_unhealthy(r, s, e.unhealthy, now_ms);
     judge_state(r, s);
-    note_culprit(r, &e);
+    if (!r->back) /* or the current tasks are those of the revision before */
+        note_culprit(r, &e);
     bool good = r->verdict == VERDICT_GOING && is_good(r, s, &e, now_ms);
     if (is_done(r, s, good, now_ms))
         r->verdict = VERDICT_DONE;

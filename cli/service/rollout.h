@@ -18,7 +18,8 @@
  * health do not count at all: it fails when its rollout does, or without one at the same deadline.
  *
  * The node says which tasks count (store/task_standing.h). A job with a schedule is done at once,
- * since a deploy starts none of its runs.
+ * since a deploy starts none of its runs. A stopped service is done when its tasks have ended,
+ * whatever had failed before.
  *
  * A task that has never been healthy is not restarted, so that has failed after
  * ROLLOUT_UNHEALTHY_MS of being unhealthy.
@@ -73,7 +74,7 @@ struct rollout {
     enum rollout_verdict verdict;
     bool back;        /* VERDICT_FAILED: the revision before has come back */
     bool replaced;    /* VERDICT_FAILED: a later deploy came before this one was done */
-    int64_t culprit;  /* VERDICT_FAILED: the task whose log may say why; 0: none */
+    int64_t culprit;  /* VERDICT_FAILED: the task whose log may say why; 0: none was seen */
     char reason[400]; /* why it is not done; "" for no special reason */
     char cause[400];  /* the reason of the line, which stays when a task starts anew */
     char line[600];   /* "app.web  2/3 running (starting)  reason" without the name */
