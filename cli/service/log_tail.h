@@ -9,8 +9,9 @@
 
 struct cli;
 
-/* Print the last few lines of task @task_id of @service to stderr. Prints nothing if the log is
+/* Print the last few lines of task @task_id of @service to stderr, even if that task is gone. If
+ * @task_id is 0, take the task of @revision that has fared worst. Prints nothing if the log is
  * empty or cannot be read. */
-void log_tail_print(struct cli *cli, int64_t task_id, const char *service);
+void log_tail_print(struct cli *cli, const char *service, int64_t revision, int64_t task_id);
 
 #endif

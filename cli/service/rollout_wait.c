@@ -224,8 +224,8 @@ static void explain_failure(struct waiting *w, const struct look *look, const st
 {
     const struct service_info *s = find_service(look, r->name);
     cli_warn("%s", r->reason);
-    if (r->culprit != 0)
-        log_tail_print(w->cli, r->culprit, r->name);
+    if (r->culprit != 0 || r->back)
+        log_tail_print(w->cli, r->name, r->revision, r->culprit);
     if (s && (str_equal(s->rollout, "paused") || str_equal(s->rollout, "updating")))
         cli_warn("run 'wherry rollback %s' to return to the previous revision", r->name);
 }
@@ -275,7 +275,7 @@ static int say_timeout(struct waiting *w, struct err *err)
         if (r->verdict == VERDICT_GOING && (r->reason[0] || r->cause[0]))
             cli_warn("%s", r->reason[0] ? r->reason : r->cause);
         if (r->verdict == VERDICT_GOING && r->culprit != 0)
-            log_tail_print(w->cli, r->culprit, r->name);
+            log_tail_print(w->cli, r->name, r->revision, r->culprit);
     }
     return err_set(err, ERR_TIMEOUT,
                    "timed out after %s. %s continues in the background; run 'wherry why' to see "

@@ -84,6 +84,29 @@ STAGED_RUN(history_has_the_log_of_a_release_that_was_rolled_back)
     expect(lines(succeeds(N3, "ps"), "^app.web.1") == 1);
 }
 
+static void fail_in_second_slot(struct box *box)
+{
+    box->does.fails = box->does.release > 1 && box->slot == 2;
+    box->does.release = box->does.release * 10 + box->slot;
+    write_log(box);
+}
+
+STAGED_RUN(a_deploy_that_is_rolled_back_shows_the_log_of_the_task_that_failed)
+{
+    form_cluster_of(3);
+    programs_on_start = fail_in_second_slot;
+    for (int release = 1; release <= 7; release++) {
+        compose("app",
+                "services: {web: {image: web, environment: {SERVICE: web, RELEASE: %d}, deploy:"
+                " {replicas: 3, update_config: {failure_action: rollback, parallelism: 3},"
+                " restart_policy: {condition: %s}}}}",
+                release, release % 2 ? "any" : "none");
+        const char *output = exits(release > 1, release % 3, "deploy -f app/compose.yaml");
+        expect(release == 1 || lines(output, "app.web [|] release %d2$", release) == 1);
+        pass_time(30000);
+    }
+}
+
 STAGED_RUN(history_shows_the_attempt_of_a_job_on_a_node_that_was_down)
 {
     form_cluster_of(3);
