@@ -161,10 +161,17 @@ static void look_at_unplaced(struct asking *a, const struct service *s)
 
 /* --- tasks ------------------------------------------------------------------------------------ */
 
+/* The result of a task that has completed or failed stands, whatever its node does. */
+static bool needs_lost_node(const struct task *t, const struct node *node)
+{
+    const bool is_final = task_is_terminal(t->state) && t->desired == DESIRED_RUN;
+    return !is_final && (!node || node->status == NODE_DOWN);
+}
+
 static char *cause_of(const struct task *t, const struct node *node)
 {
     const char *message = str_or_empty(t->message);
-    if (!node || node->status == NODE_DOWN)
+    if (needs_lost_node(t, node))
         return str_copy("its node is down");
     if (t->desired == DESIRED_END)
         return str_printf("it is being stopped%s%s", *message ? ": " : "", message);
@@ -184,7 +191,7 @@ static char *cause_of(const struct task *t, const struct node *node)
 /* The reason that goes with cause_of(). */
 static int reason_of(const struct task *t, const struct node *node)
 {
-    if (!node || node->status == NODE_DOWN)
+    if (needs_lost_node(t, node))
         return REASON_NODE_DOWN;
     if (t->desired == DESIRED_END)
         return REASON_STOPPING;
@@ -237,7 +244,7 @@ static void look_at_tasks(struct asking *a, const struct service *s)
     for (size_t i = 0; i < a->view.tasks_n; i++) {
         const struct task *t = &a->view.tasks[i];
         const struct node *node = node_of(a, t->node_id);
-        bool down = !node || node->status == NODE_DOWN;
+        bool down = needs_lost_node(t, node);
         bool well = task_is_healthy(t) || t->state == TASK_COMPLETE || t->state == TASK_ENDED;
         if (t->service_id != s->id || (a->name.slot && t->slot != a->name.slot) ||
             t->state == TASK_ENDED || task_standing(s, last_run, t) == STANDING_HISTORY)
@@ -246,13 +253,15 @@ static void look_at_tasks(struct asking *a, const struct service *s)
         /* Between two runs, and when it is unhealthy, its state says that it is not well. */
         bool hidden = t->state != TASK_WAITING && t->health != HEALTH_UNHEALTHY &&
                       (condition == CONDITION_FAILING || condition == CONDITION_DEGRADED);
-        if (hidden && !down && t->desired == DESIRED_RUN) {
+        if (hidden && node && t->desired == DESIRED_RUN) {
             add_failing_task(a, s, t, node, condition);
             continue;
         }
         if (well && !down && t->desired == DESIRED_RUN) {
-            look_at_path(a, s, t, node);
-            look_at_sleep(a, s, t, node);
+            if (node) { /* a completed task outlives its node */
+                look_at_path(a, s, t, node);
+                look_at_sleep(a, s, t, node);
+            }
             continue;
         }
         bool ran = t->run > 0 && t->desired == DESIRED_RUN && !down;

@@ -90,10 +90,10 @@ enum task_condition task_condition(const struct view *view, const struct task *t
 {
     if (task->state == TASK_COMPLETE)
         return CONDITION_WELL;
-    if (!is_up(view, task->node_id))
-        return CONDITION_AWAY;
     if (task->state == TASK_FAILED)
         return CONDITION_FAILED;
+    if (!is_up(view, task->node_id))
+        return CONDITION_AWAY;
     if (waits_for_storage(task))
         return CONDITION_NO_DATA;
     if (task_is_held(task))

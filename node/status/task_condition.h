@@ -12,7 +12,7 @@
 enum task_condition {
     CONDITION_WELL,     /* it serves, or has completed */
     CONDITION_STARTING, /* it is on its way */
-    CONDITION_AWAY,     /* its node is down */
+    CONDITION_AWAY,     /* its node is down, and it has neither completed nor failed */
     CONDITION_DEGRADED, /* it serves, but not with all its ports or processes */
     CONDITION_NO_DATA,  /* it waits for storage that has held data */
     CONDITION_FAILING,
