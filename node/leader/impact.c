@@ -8,6 +8,7 @@
 #include "node/mesh/routing.h"
 #include "scheduler/companion.h"
 #include "scheduler/patience.h"
+#include "scheduler/replace.h"
 #include "store/dataset.h"
 #include "store/families.h"
 #include "store/replication.h"
@@ -217,14 +218,18 @@ void impact_of_shape(struct daemon *d, struct buf *out)
 /* --- tasks -------------------------------------------------------------------------------------
  */
 
-static bool had_slot(const struct task *tasks, size_t n, const struct unplaced *u, int64_t node_id)
+/* The task that the slot of @u has on that node, or NULL. */
+static const struct task *task_in_slot(const struct view *view, const struct unplaced *u,
+                                       int64_t node_id)
 {
-    for (size_t i = 0; i < n; i++)
-        if (tasks[i].service_id == u->service_id && tasks[i].slot == u->slot &&
-            tasks[i].node_id == node_id && tasks[i].desired == DESIRED_RUN &&
-            !task_is_terminal(tasks[i].state))
-            return true;
-    return false;
+    for (size_t i = 0; i < view->tasks_n; i++) {
+        const struct task *task = &view->tasks[i];
+        if (task->service_id == u->service_id && task->slot == u->slot &&
+            task->node_id == node_id && task->desired == DESIRED_RUN &&
+            !task_is_terminal(task->state))
+            return task;
+    }
+    return NULL;
 }
 
 static const struct service *service_of(const struct view *view, int64_t id)
@@ -235,13 +240,30 @@ static const struct service *service_of(const struct view *view, int64_t id)
     return NULL;
 }
 
-static void explain(const struct view *view, const struct unplaced *u, struct buf *out)
+static bool finishes_first(const struct view *view, const struct service *s,
+                           const struct task *task)
+{
+    struct planner planner = {.view = view};
+    lookup_init(&planner.lookup, view);
+    const bool finishes = replace_must_finish(&planner, s, task, REPLACE_MOVE);
+    lookup_release(&planner.lookup);
+    return finishes;
+}
+
+/* Say what becomes of the task of @u, if that is on @node. */
+static void explain(const struct view *view, const struct node *node, const struct unplaced *u,
+                    struct buf *out)
 {
     const struct service *s = service_of(view, u->service_id);
-    if (!s || spec_is_solo(&s->spec))
+    const struct task *task = task_in_slot(view, u, node->id);
+    if (!s || !task || spec_is_solo(&s->spec))
         return;
-    buf_printf(out, "%s.%s.%" PRId64 " would stop and cannot be rescheduled: ", s->stack, s->name,
-               u->slot);
+    cleanup_free char *name = str_printf("%s.%s.%" PRId64, s->stack, s->name, u->slot);
+    if (node->status == NODE_UP && finishes_first(view, s, task))
+        buf_printf(out,
+                   "The drain would wait for %s to finish, and no node could run it again: ", name);
+    else
+        buf_printf(out, "%s would stop and cannot be rescheduled: ", name);
     unplaced_explain(u, out);
     buf_puts(out, ".\n");
 }
@@ -368,9 +390,8 @@ void impact_of_drain(struct daemon *d, const struct node *node, struct buf *out)
     plan_release(&plan);
     scheduler_plan(&then, &plan);
     for (size_t i = 0; i < plan.unplaced_n; i++)
-        if (had_slot(view.tasks, view.tasks_n, &plan.unplaced[i], node->id) &&
-            !follows_host(&view, &plan, &plan.unplaced[i]))
-            explain(&view, &plan.unplaced[i], out);
+        if (!follows_host(&view, &plan, &plan.unplaced[i]))
+            explain(&view, node, &plan.unplaced[i], out);
     if (node->status != NODE_UP)
         say_stranded_slots(&view, node, out);
     say_solos(d, node, false, "will not be moved, and keeps running on", out);
