@@ -19,7 +19,10 @@ static void add_revision(struct table *table, const struct revision_info *r, boo
     table_add(table, *str_or_empty(r->by) ? r->by : "-");
     if (commits)
         table_addf(table, "%.7s", *str_or_empty(r->commit) ? r->commit : "-");
-    table_add(table, str_equal(r->state, "none") ? "" : str_or_empty(r->state));
+    if (!r->current)
+        table_add(table, r->unfinished ? "unfinished" : "");
+    else
+        table_add(table, str_equal(r->state, "none") ? "" : str_or_empty(r->state));
     table_add(table, r->image);
     table_add(table, changes);
 }
@@ -90,7 +93,9 @@ const struct command command_history = {
     .summary = "show the revisions of a service",
     .details = "List the last ten revisions of a service, and any that tasks still run. The\n"
                "current one is marked with *. BY is who made it, and COMMIT the git commit that\n"
-               "it was deployed from. With REVISION, print that revision as JSON.",
+               "it was deployed from. An earlier revision is unfinished if its rollout had\n"
+               "failed, or had not ended when it was replaced. With REVISION, print that\n"
+               "revision as JSON.",
     .examples = "  wherry history app.web\n"
                 "  wherry history app.web 3\n",
     .words_min = 1,
