@@ -928,6 +928,11 @@ void agent_on_signalled(struct agent *a, const struct err *err, const struct con
                  "%s does not reach its process: it will be killed in %llds (try 'init: true')",
                  stop->signal, (long long)(left + 500) / 1000);
         agent_say(a, TASK_RUNNING, a->note_reason, a->note);
+    } else if (err->code == 0 && a->ending && left > GRACE_DEFAULT_MS) {
+        a->note_reason = REASON_STOPPING;
+        snprintf(a->note, sizeof(a->note), "waiting for it to exit, for up to %llds",
+                 (long long)(left + 500) / 1000);
+        agent_say(a, TASK_RUNNING, a->note_reason, a->note);
     }
     agent_look(a);
 }
