@@ -194,6 +194,26 @@ int rights_check_volume(const struct caller *caller, const struct volume *volume
     return is_admin(caller) ? 0 : host_access_check_volume(volume, err);
 }
 
+static bool is_named_after(const char *name, const char *stack)
+{
+    return str_starts(name, stack) && name[strlen(stack)] == '_';
+}
+
+/* A stack that is created later would take a volume called "STACK_NAME" for its own. */
+static int check_new_volume(const struct caller *caller, const char *stack, const char *name,
+                            struct err *err)
+{
+    bool is_allowed =
+        caller->token.stacks_n == 0 || !strchr(name, '_') || is_named_after(name, stack);
+    for (size_t i = 0; i < caller->token.stacks_n; i++)
+        is_allowed |= is_named_after(name, caller->token.stacks[i]);
+    return is_allowed ? 0
+                      : err_set(err, ERR_DENIED,
+                                "this token cannot create volume %.100s, whose name may be that of "
+                                "another stack's; begin it with '%.63s_'",
+                                name, stack);
+}
+
 /* A volume with a scoped token: one of its stacks', a new one, or one that outlived its stack and
  * is called as those of @stack are. */
 static int check_volume(struct store *store, const struct caller *caller, const char *stack,
@@ -202,14 +222,13 @@ static int check_volume(struct store *store, const struct caller *caller, const 
     cleanup_of(volume) struct volume volume = {0};
     struct stack owner;
     if (store_find(store, TABLE_VOLUME, str_or_empty(name), &volume) < 0)
-        return 0;
+        return check_new_volume(caller, stack, str_or_empty(name), err);
     bool sees;
     if (store_get(store, TABLE_STACK, volume.stack_id, &owner) == 0) {
         sees = caller_sees(caller, owner.name);
         record_release(&stack_type, &owner);
     } else {
-        size_t len = strlen(stack);
-        sees = caller->token.stacks_n == 0 || (strncmp(name, stack, len) == 0 && name[len] == '_');
+        sees = caller->token.stacks_n == 0 || is_named_after(name, stack);
     }
     return sees ? host_access_check_volume(&volume, err)
                 : err_set(err, ERR_DENIED,
