@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/log.h"
 #include "runtime/bundle/idmap.h"
 #include "runtime/bundle/seccomp.h"
 #include "runtime/bundle/seccomp_bpf.h"
@@ -17,6 +18,7 @@
 #include "runtime/image/image.h"
 #include "runtime/image/index/index.h"
 #include "runtime/volume/volume_snapshot.h"
+#include "runtime/volume/volumes_disk.h"
 
 #include <errno.h>
 #include <sys/stat.h>
@@ -122,6 +124,9 @@ static int open_parts(struct runtime *rt, const struct runtime_config *config, s
     if ((rv = index_open(index, &rt->index, err)) < 0)
         return rv;
     rt->trash = trash_open(rt->data_dir);
+    struct err why;
+    if (volumes_disk_check(rt, &why) < 0)
+        log_warn("volume", "%s", why.msg);
     container_sweep(rt);
     volume_snapshot_recover(rt);
     image_forget_lost(rt);

@@ -20,6 +20,7 @@
 #include "node/task/task_storage.h"
 #include "runtime/volume/files_sync.h"
 #include "runtime/volume/volume.h"
+#include "runtime/volume/volumes_disk.h"
 #include "store/level.h"
 #include "store/storage.h"
 
@@ -128,7 +129,8 @@ static void work_give_up(void *arg)
         err_set(&g->err, ERR_CONFLICT,
                 "%.120s is not missing any data on %.63s: nothing was changed", g->reply.name,
                 g->reply.node);
-    } else if (why.reason != REASON_STORAGE_MISSING) {
+    } else if (why.reason != REASON_STORAGE_MISSING ||
+               (volumes_disk_is_at(rt, why.object) && !volumes_disk_is_at(rt, g->use.key))) {
         g->err = why;
     } else if (*g->reply.name == '/' || files_volume_forget(rt, g->reply.name, &g->err) == 0) {
         if (create_directory(rt, g->use.key, &g->err) == 0)

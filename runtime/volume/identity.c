@@ -9,6 +9,7 @@
 #include "runtime/common/internal.h"
 #include "runtime/container/mount_probe.h"
 #include "runtime/volume/volume.h"
+#include "runtime/volume/volumes_disk.h"
 
 #include <pthread.h>
 
@@ -103,7 +104,10 @@ int storage_identity_check(const struct runtime *rt, const struct storage_use *u
     if (rv < 0)
         return rv;
     const char *problem = find_problem(rt, use, path, &found);
-    return problem ? refuse(use->key, path, problem, err) : 0;
+    if (problem)
+        return refuse(use->key, path, problem, err);
+    const bool is_on_disk = *use->key != '/' || volumes_disk_is_at(rt, use->key);
+    return is_on_disk ? volumes_disk_check(rt, err) : 0;
 }
 
 bool storage_identity_is_lost(const struct runtime *rt, const struct storage_use *use)
@@ -199,6 +203,8 @@ void storage_identity_expect(const struct runtime *rt, const char *key)
 int storage_identity_accept(const struct runtime *rt, const char *key, struct err *err)
 {
     cleanup_free char *copy = str_copy(key);
+    if (volumes_disk_is_at(rt, key))
+        return volumes_disk_accept(rt, err);
     return observe(rt, &(struct storage_use){.key = copy}, ON_ACCEPT, -1, err);
 }
 

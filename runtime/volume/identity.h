@@ -9,7 +9,8 @@
  *     the same directory, even if it was emptied;
  *     another directory that contains data, such as a copy;
  *
- * but not on a missing one, another empty one, or the one that its disk normally covers.
+ * but not on a missing one, another empty one, or the one that its disk normally covers. No volume
+ * may be used while the disk for all of them is missing (volumes_disk.h).
  *
  *     storage_identity_check → (create what is missing) → storage_identity_note → start
  *

@@ -27,7 +27,7 @@ static char *record_path(const struct runtime *rt, const char *key)
     return str_printf("%s/storage/%s", rt->data_dir, digest + strlen("sha256:"));
 }
 
-static bool load(const char *path, struct identity_record *ret)
+bool identity_record_read(const char *path, struct identity_record *ret)
 {
     cleanup_buf struct buf data = BUF_INIT;
     cleanup_of(identity_record) struct identity_record record = {0};
@@ -44,18 +44,23 @@ static bool load(const char *path, struct identity_record *ret)
 bool identity_record_load(const struct runtime *rt, const char *key, struct identity_record *ret)
 {
     cleanup_free char *path = record_path(rt, key);
-    return load(path, ret);
+    return identity_record_read(path, ret);
+}
+
+int identity_record_write(const char *path, const struct identity_record *record, struct err *err)
+{
+    cleanup_free char *dir = str_printf("%.*s", (int)(strrchr(path, '/') - path), path);
+    cleanup_buf struct buf data = BUF_INIT;
+    record_encode(&identity_record_type, record, &data);
+    int rv = file_write(path, data.data, data.len, 0600, err);
+    return rv < 0 ? rv : file_sync_parent(dir, err); /* the directory may be new too */
 }
 
 int identity_record_save(const struct runtime *rt, const struct identity_record *record,
                          struct err *err)
 {
-    cleanup_free char *dir = identity_record_dir(rt);
     cleanup_free char *path = record_path(rt, record->key);
-    cleanup_buf struct buf data = BUF_INIT;
-    record_encode(&identity_record_type, record, &data);
-    int rv = file_write(path, data.data, data.len, 0600, err);
-    return rv < 0 ? rv : file_sync_parent(dir, err); /* the directory may be new too */
+    return identity_record_write(path, record, err);
 }
 
 void identity_record_delete(const struct runtime *rt, const char *key)
@@ -72,7 +77,7 @@ void identity_record_list(const struct runtime *rt, struct identity_record **ret
     DIR *dir = opendir(parent);
     for (struct dirent *entry; dir && (entry = readdir(dir));) {
         cleanup_free char *path = str_printf("%s/%s", parent, entry->d_name);
-        if (strlen(entry->d_name) == DIGEST_HEX && load(path, &record))
+        if (strlen(entry->d_name) == DIGEST_HEX && identity_record_read(path, &record))
             ARRAY_ADD(records, n) = record;
     }
     if (dir)

@@ -34,6 +34,12 @@ bool identity_record_load(const struct runtime *rt, const char *key, struct iden
 int identity_record_save(const struct runtime *rt, const struct identity_record *record,
                          struct err *err);
 
+/* As identity_record_load(), from the file @path. */
+bool identity_record_read(const char *path, struct identity_record *ret);
+
+/* As identity_record_save(), to the file with the absolute @path. */
+int identity_record_write(const char *path, const struct identity_record *record, struct err *err);
+
 /* Delete the record of @key, if there is one. */
 void identity_record_delete(const struct runtime *rt, const char *key);
 

@@ -12,6 +12,7 @@
 #include "runtime/volume/files_sync.h"
 #include "runtime/volume/identity.h"
 #include "runtime/volume/old_data.h"
+#include "runtime/volume/volumes_disk.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -43,7 +44,7 @@ int volume_ensure(struct runtime *rt, const char *name, char **ret_path, struct 
         return rv;
     cleanup_free char *parent = str_printf("%s/volumes", rt->data_dir);
     cleanup_free char *path = str_printf("%s/%s", parent, name);
-    if ((rv = mount_probe(path, err)) < 0)
+    if ((rv = mount_probe(path, err)) < 0 || (rv = volumes_disk_check(rt, err)) < 0)
         return rv;
     if (mkdir(path, 0755) == 0) {
         if ((rv = file_sync_dir(parent, err)) < 0)

@@ -14,6 +14,7 @@
 #include "runtime/volume/identity.h"
 #include "runtime/volume/old_data.h"
 #include "runtime/volume/volume.h"
+#include "runtime/volume/volumes_disk.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -31,6 +32,8 @@ int volume_check_room(const struct runtime *rt, int64_t bytes, struct err *err)
 {
     cleanup_free char *path = volume_folder(rt, "");
     struct statvfs fs;
+    if (volumes_disk_check(rt, err) < 0)
+        return err->code;
     if (statvfs(path, &fs) < 0)
         return err_errno(err, errno, "stat %s", path);
     const int64_t room = (int64_t)(fs.f_bavail * fs.f_frsize) -

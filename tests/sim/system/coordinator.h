@@ -18,8 +18,9 @@
 
 #include <stdio.h>
 
-#define ROOTS           "/tmp"    /* of the machines; hidden by a file system of ours */
-#define CHILD_ARGUMENTS "git-job" /* of the only child that daemons start */
+#define VOLUMES_AWAY    "/.volumes" /* a missing disk for volumes, or the directory that it covers */
+#define ROOTS           "/tmp"      /* of the machines; hidden by a file system of ours */
+#define CHILD_ARGUMENTS "git-job"   /* of the only child that daemons start */
 
 /* --- processes.c ------------------------------------------------------------------------------ */
 
@@ -124,6 +125,12 @@ void machine_wipe(int machine);
 
 /* Delete the identity and the Raft log of @machine, which is off. Its volumes stay. */
 void machine_lose_state(int machine);
+
+/* Take the disk for volumes away from @machine, which is off. Calls may be nested. */
+void machine_remove_volumes_disk(int machine);
+
+/* Undo that. The disk hides what was written in its place meanwhile. */
+void machine_return_volumes_disk(int machine);
 
 /* Take a snapshot of the disk of @machine, which may be running. */
 void machine_save_disk(int machine);

@@ -5,7 +5,6 @@
 #include "base/file.h"
 
 #include <ftw.h>
-#include <glob.h>
 #include <sys/param.h>
 
 enum {
@@ -28,11 +27,8 @@ static struct dataset {
     int machine;                   /* of the last write */
     int lost_disks;                /* since its last write */
     bool mirrored;
-    bool is_foreign;      /* it was given another stack's volume, whatever its own file says */
-    bool lacked_disk;     /* at its last start, the disk for volumes was missing */
-    bool has_hidden_copy; /* that disk was mounted over one of its copies */
-    bool left_rows;       /* a fault has made it start without its rows */
-    bool promised;        /* a command has promised it old data */
+    bool left_rows; /* a fault has made it start without its rows */
+    bool promised;  /* a command has promised it old data */
 } datasets[STACKS * SERVICES * SLOTS];
 
 /* The last rows of data that a task had to start without. */
@@ -99,23 +95,21 @@ static void report(const char *what, const char *target, const char *who, const 
 /* --- what programs do ------------------------------------------------------------------------- */
 
 /* How many rows of @d below @end are in @rows. */
-static int64_t count_rows(struct dataset *d, const char *rows, int64_t end)
+static int64_t count_rows(const struct dataset *d, const char *rows, int64_t end)
 {
     const size_t len = strlen(d->name);
     int64_t n = 0;
     for (const char *row = rows; *row; row = strchr(row, '\n') + 1) {
         const int64_t number = strncmp(row, d->name, len) == 0 ? strtoll(row + len, NULL, 10) : -1;
-        if (strncmp(row, d->name, strcspn(row, ".") + 1) != 0) {
-            d->is_foreign = true;
+        if (strncmp(row, d->name, strcspn(row, ".") + 1) != 0)
             violation("stack-reads-another", "%s reads what %.*s wrote", d->service,
                       (int)strcspn(row, " "), row);
-        }
         n += number >= d->first_row && number < end;
     }
     return n;
 }
 
-static bool lacks_rows(struct dataset *d, const char *rows, int64_t end)
+static bool lacks_rows(const struct dataset *d, const char *rows, int64_t end)
 {
     return count_rows(d, rows, end) < MIN(end, d->next_row) - d->first_row;
 }
@@ -126,19 +120,9 @@ static void begin_anew(struct dataset *d)
     d->promised = d->mirrored = false;
 }
 
-static bool lacks_disk(int machine)
-{
-    cleanup_free char *data = machine_path(machine, DATA_DIR);
-    cleanup_free char *volumes = machine_path(machine, DATA_DIR "/volumes");
-    struct stat outer, inner;
-    return stat(data, &outer) == 0 && stat(volumes, &inner) == 0 && outer.st_dev != inner.st_dev;
-}
-
 void data_on_start(const struct box *b, const char *rows)
 {
     struct dataset *d = dataset_of(b);
-    const bool lacked_disk = d->lacked_disk;
-    d->lacked_disk = str_starts(b->mount.source, DATA_DIR "/volumes/") && lacks_disk(b->machine);
     str_fill(d->source, sizeof(d->source), b->mount.source);
     if (d->promised && d->left_rows && !*rows && !(guarantees_effects() & FAULT))
         report("recovers-nothing", d->target, d->service, "starts empty after 'volume recover'");
@@ -147,21 +131,14 @@ void data_on_start(const struct box *b, const char *rows)
     /* An anonymous volume does not wait for a node that seems lost. */
     const bool failed_over = kind_of(d->target) == ANONYMOUS && guarantees_effects() & FAULT;
     if (lacks_rows(d, rows, d->needed) && !failed_over && !d->promised)
-        report(lacked_disk || d->has_hidden_copy               ? "disk-hides-writes"
-               : d->is_foreign && kind_of(d->target) == SHARED ? "foreign-volume-hides-writes"
-                                                               : "loses-writes",
-               d->target, d->service, *rows ? "lacks acknowledged rows" : "starts empty");
+        report("loses-writes", d->target, d->service,
+               *rows ? "lacks acknowledged rows" : "starts empty");
     else if (d->needed == NEVER && orphans_n < ORPHANS_MAX) {
         orphans[orphans_n] = (struct orphan){.target = d->target, .machine = d->machine};
         write_row(d, d->next_row - 1, orphans[orphans_n++].row);
     }
     d->left_rows = (guarantees_effects() & FAULT) != 0;
     begin_anew(d);
-}
-
-bool data_lacked_disk(const struct box *b)
-{
-    return *b->mount.source && dataset_of(b)->lacked_disk;
 }
 
 const char *data_next_row(const struct box *b)
@@ -251,28 +228,21 @@ void data_on_backup_done(void)
 
 static bool is_on_server(const struct dataset *d)
 {
-    return kind_of(d->target) == SHARED && !d->is_foreign;
+    return kind_of(d->target) == SHARED;
 }
 
-static bool has_copy_in(const struct dataset *d, const char *volumes)
-{
-    cleanup_free char *pattern =
-        str_printf("%s/.copies%s.*/image", volumes, str_or_empty(strrchr(d->source, '/')));
-    glob_t found = {0};
-    const bool has_copy = glob(pattern, 0, NULL, &found) == 0;
-    globfree(&found);
-    return has_copy;
-}
-
-/* True if the disk with the other copy of @d was lost before, and no new copy has been made. */
+/* True if the other copy of @d was lost or damaged before, and no new one has been made. */
 static bool loses_both_copies(struct dataset *d, int machine)
 {
-    bool is_left = false;
-    for (int other = 0; other < NODES; other++) {
-        cleanup_free char *volumes = machine_path(other, DATA_DIR "/volumes");
-        is_left |= other != machine && has_copy_in(d, volumes);
+    const char *volume = strrchr(d->source, '/') + 1;
+    bool is_left = false, is_damaged = false;
+    for (const struct copy *c = world->copies; c < world->copies + COPIES; c++) {
+        if (c->machine == machine || !str_equal(c->replica.volume, volume))
+            continue;
+        is_left |= !c->device.unmountable;
+        is_damaged |= c->device.unmountable;
     }
-    return ++d->lost_disks > 1 && !is_left;
+    return (++d->lost_disks > 1 || is_damaged) && !is_left;
 }
 
 void data_on_lost_disk(int machine)
@@ -283,12 +253,6 @@ void data_on_lost_disk(int machine)
     for (struct dataset *d = NULL; (d = next_dataset(d));)
         if (d->mirrored ? loses_both_copies(d, machine) : d->machine == machine && !is_on_server(d))
             allow_loss(d, 0);
-}
-
-void data_on_hidden(const char *volumes)
-{
-    for (struct dataset *d = NULL; (d = next_dataset(d));)
-        d->has_hidden_copy |= has_copy_in(d, volumes);
 }
 
 void data_on_lost_cluster(void)
@@ -317,7 +281,6 @@ static void check_kept(const char *row, const char *target)
     if (all_rows.len == 0) {
         buf_putc(&all_rows, '\n');
         nftw(ROOTS "/server", read_rows, DEPTH_MAX, FTW_PHYS);
-        nftw(ROOTS "/hidden", read_rows, DEPTH_MAX, FTW_PHYS);
         for (int i = 0; i < NODES * (int)ARRAY_SIZE(places); i++) {
             cleanup_free char *place = machine_path(i % NODES, places[i / NODES]);
             nftw(place, read_rows, DEPTH_MAX, FTW_PHYS);

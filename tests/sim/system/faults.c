@@ -2,11 +2,9 @@
 /* What goes wrong for a while. A step's <node> is the victim. */
 #include "guarantees.h"
 
-#include "base/file.h"
 #include "shutdown.h"
 
 #include <signal.h>
-#include <sys/mount.h>
 
 enum {
     FAILING_PERMILLE = 200,
@@ -76,22 +74,14 @@ static void free_port(const struct step *s)
 
 static void lose_disk(const struct step *s)
 {
-    cleanup_free char *volumes = machine_path(s->about.node, DATA_DIR "/volumes");
     cut_power(s);
-    replay("lose_volumes %d 1", s->about.node + 1);
-    check(mount("tmpfs", volumes, "tmpfs", 0, NULL) == 0);
+    machine_remove_volumes_disk(s->about.node);
     start_again(s);
 }
 
-/* What was written meanwhile is hidden, but not gone. */
 static void find_disk(const struct step *s)
 {
-    cleanup_free char *volumes = machine_path(s->about.node, DATA_DIR "/volumes");
-    cleanup_free char *hidden = str_printf(ROOTS "/hidden/%p", (const void *)s);
-    replay("lose_volumes %d 0", s->about.node + 1);
-    check(file_mkdirs(hidden, 0755, NULL) == 0);
-    check(mount(volumes, hidden, NULL, MS_MOVE, NULL) == 0);
-    data_on_hidden(hidden);
+    machine_return_volumes_disk(s->about.node);
 }
 
 static void fill_disk(const struct step *s)

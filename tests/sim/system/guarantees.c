@@ -332,9 +332,8 @@ void guarantees_on_exit(const struct box *b, int exit_code)
     if (b->signal && b->serves && b->does.port && !b->asleep_run && !is_asked(stack) &&
         !(effects & (FAULT | DRAINS)) && !find_serving(b->does.service, b) &&
         !has_stopped_sleeper(b->does.service) && !takes_backup_stop(&stack->services[role]))
-        violation(data_lacked_disk(b) ? "disk-hides-writes-in-use" : "stops-last-task-unasked",
-                  "%s on n%d is stopped, and no other task serves", b->does.service,
-                  b->machine + 1);
+        violation("stops-last-task-unasked", "%s on n%d is stopped, and no other task serves",
+                  b->does.service, b->machine + 1);
 }
 
 /* --- at rest ---------------------------------------------------------------------------------- */

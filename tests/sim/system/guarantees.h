@@ -74,9 +74,6 @@ int64_t guarantees_schema(int stack);
 /* At its start, the program of @box finds @rows. */
 void data_on_start(const struct box *box, const char *rows);
 
-/* True if @box was started on a volume while the disk for volumes was missing. */
-bool data_lacked_disk(const struct box *box);
-
 /* The row that the program of @box writes next. */
 const char *data_next_row(const struct box *box);
 
@@ -93,9 +90,6 @@ void data_on_backup_done(void);
 
 /* What was only on the disk of @machine is lost. */
 void data_on_lost_disk(int machine);
-
-/* A disk that was missing now hides what was written meanwhile, which is kept in @volumes. */
-void data_on_hidden(const char *volumes);
 
 /* All disks are lost, but the file server is not. */
 void data_on_lost_cluster(void);

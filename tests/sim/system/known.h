@@ -17,11 +17,6 @@ static const struct known_violation {
 } known_violations[] = {
     /* A plan runs other checks than a deploy. */
     {"plan-misses-refusal", 0, 45},
-    /* A new volume is created while the disk for volumes is not mounted. */
-    {"disk-hides-writes-*", 0, 10070},
-    /* A volume has no recorded owner. */
-    {"stack-reads-another", 0, 37},
-    {"foreign-volume-hides-writes-*", 0, 20443},
 };
 
 #endif

@@ -122,6 +122,18 @@ void machines_create(int n)
 
 /* --- power ------------------------------------------------------------------------------------ */
 
+static bool mounts_volumes(int machine)
+{
+    return world->machines[machine].has_volumes_disk && !world->machines[machine].volumes_disk_gone;
+}
+
+static void mount_volumes(int machine)
+{
+    cleanup_free char *volumes = machine_path(machine, DATA_DIR "/volumes");
+    if (mounts_volumes(machine))
+        mount_on(machine, DATA_DIR "/volumes", volumes);
+}
+
 static void power_on(int machine)
 {
     cleanup_free char *boot_id =
@@ -129,6 +141,7 @@ static void power_on(int machine)
     world->machines[machine].powered = true;
     replay("power_on %d", machine + 1);
     mount_on(machine, "/run", NULL);
+    mount_volumes(machine);
     put_machine_file(machine, "/proc/sys/kernel/random/boot_id", boot_id);
 }
 
@@ -139,7 +152,7 @@ void machine_start(int machine)
     daemon_start(machine);
 }
 
-/* The file server's shares, and /run. */
+/* The file server's shares, the disk for volumes, and /run. */
 static void unmount_all(int machine)
 {
     cleanup_free char *run = machine_path(machine, "/run");
@@ -149,6 +162,8 @@ static void unmount_all(int machine)
     for (size_t i = 0; i < volumes.gl_pathc; i++)
         umount2(volumes.gl_pathv[i], MNT_DETACH);
     globfree(&volumes);
+    cleanup_free char *disk = machine_path(machine, DATA_DIR "/volumes");
+    check(!mounts_volumes(machine) || umount2(disk, MNT_DETACH) == 0);
     check(umount2(run, MNT_DETACH) == 0);
 }
 
@@ -186,6 +201,33 @@ void machine_wipe(int machine)
     replay("wipe %d", machine + 1);
     make_root(machine);
     forget_containers(machine);
+}
+
+/* The disk and the directory that it covers change places. */
+static void exchange_volumes(int machine)
+{
+    cleanup_free char *volumes = machine_path(machine, DATA_DIR "/volumes");
+    cleanup_free char *away = machine_path(machine, VOLUMES_AWAY);
+    make_directory(machine, VOLUMES_AWAY);
+    check(renameat2(AT_FDCWD, volumes, AT_FDCWD, away, RENAME_EXCHANGE) == 0);
+}
+
+void machine_remove_volumes_disk(int machine)
+{
+    check(!world->machines[machine].powered);
+    replay("lose_volumes %d 1", machine + 1);
+    if (world->machines[machine].volumes_disk_gone++ == 0)
+        exchange_volumes(machine);
+}
+
+void machine_return_volumes_disk(int machine)
+{
+    if (--world->machines[machine].volumes_disk_gone > 0)
+        return;
+    replay("lose_volumes %d 0", machine + 1);
+    exchange_volumes(machine);
+    if (world->machines[machine].powered)
+        mount_volumes(machine);
 }
 
 static void copy_disk(int machine, bool back)

@@ -93,8 +93,10 @@ void admit_tenant(void)
 
 static void form_cluster(void)
 {
-    for (int machine = 0; machine < NODES; machine++)
+    for (int machine = 0; machine < NODES; machine++) {
+        world->machines[machine].has_volumes_disk = true;
         machine_start(machine);
+    }
     pass_time(BOOT_MS);
     free(must_succeed(user_command_run(0, "init --encrypt off")));
     for (int machine = 1; machine < NODES; machine++)

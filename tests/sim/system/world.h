@@ -104,6 +104,8 @@ struct wire {
 struct machine {
     bool powered;
     bool disk_full;
+    bool has_volumes_disk;  /* from its next boot on, its volumes are on a mount of their own */
+    int volumes_disk_gone;  /* how many faults keep that away */
     bool unreachable;       /* container traffic does not get to it, but its daemon is connected */
     uint64_t hoarded_bytes; /* all else on its disk is too small to count */
     bool listens, takes_calls, takes_remote_calls;

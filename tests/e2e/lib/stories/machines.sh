@@ -29,6 +29,8 @@ lose_state() {
     mount -o loop "$(disk_of "$1")" "$LAB_DATA/$1" && rm -rf "$LAB_DATA/$1"/{identity,raft} && umount "$LAB_DATA/$1"
 }
 
+mount_volumes() { on "$1" mount --bind "$LAB_DATA/$1/volumes-disk" "$LAB_DATA/$1/volumes"; }
+
 # Its mounts are in a namespace of its own, which ends with its power.
 power_on() {
     local n=$1 data=$LAB_DATA/$1
@@ -41,12 +43,12 @@ power_on() {
         mount --make-rshared /
         mount --rbind $LAB_DATA $LAB_DATA
         mount -o loop $(disk_of "$n") $data
-        mkdir -p $data/srv $data/volumes
+        mkdir -p $data/srv $data/volumes $data/volumes-disk
         mount --bind $data/srv /srv
         mount --bind $LAB_RUN/$n /run/wherry
         mount -t tmpfs tmpfs /tmp
         mount -o remount,bind,ro /"
-    [ -z "${volumes_missing[n]:-}" ] || on "$n" mount -t tmpfs tmpfs "$data/volumes"
+    [ -n "${volumes_missing[n]:-}" ] || mount_volumes "$n"
 }
 
 cut_power() {
@@ -77,7 +79,7 @@ daemon_has_ended() { wait_for 20 "the daemon of n$1 to exit" not daemon_alive "$
 
 lose_volumes() {
     volumes_missing[$1]=${2#0}
-    [ "$2" = 1 ] || on "$1" umount -l "$LAB_DATA/$1/volumes"
+    [ "$2" = 1 ] || ! mountpoint -q "/run/mounts/$1" || mount_volumes "$1"
 }
 
 fill_disk() {
