@@ -5,6 +5,7 @@
 #include "runtime/replica/replica_fs.h"
 #include "runtime/replica/replica_holder.h"
 #include "runtime/volume/identity.h"
+#include "runtime/volume/volumes_disk.h"
 
 #include <sys/param.h>
 
@@ -86,8 +87,10 @@ static int run(struct copy_work *w, struct err *err)
         return err->code;
     switch (w->step) {
     case COPY_STEP_CREATE:
-        return replica_create(rt, replica, w->row.size_bytes, err) < 0 ? err->code
-                                                                       : raise_stamp(w, err);
+        if (volumes_disk_check(rt, err) < 0 ||
+            replica_create(rt, replica, w->row.size_bytes, err) < 0)
+            return err->code;
+        return raise_stamp(w, err);
     case COPY_STEP_WRITE_STAMP:
         return raise_stamp(w, err);
     case COPY_STEP_VERIFY:

@@ -8,7 +8,6 @@
 #include "runtime/replica/loop_device.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volume_adopt.h"
-#include "runtime/volume/volumes_disk.h"
 
 #include <dirent.h>
 #include <endian.h>
@@ -172,8 +171,6 @@ int replica_create(struct runtime *rt, const struct replica *replica, int64_t by
     cleanup_free char *scratch = scratch_path(rt, replica);
     cleanup_free char *dir = replica_path(rt, replica, "");
     cleanup_free char *volumes = str_printf("%s/volumes", rt->data_dir);
-    if (volumes_disk_check(rt, err) < 0)
-        return err->code;
     int rv = create_in(rt, replica, scratch, bytes, err);
     /* Somebody has deleted the image alone. */
     if (rv == 0 && !replica_inspect(rt, replica).exists)

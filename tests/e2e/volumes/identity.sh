@@ -64,7 +64,7 @@ host_boot 2
 test_case "after a reboot without the disks, the tasks wait" each service_waits
 test_case "a container of 'docker run' waits too" wait_for 20 "the container" waits docker-run
 test_case "nothing is created on the bare mount point" is "$(ls -A "$disk")" ""
-test_case "a volume that never held anything starts" wait_for 20 "its task" is_empty unused
+test_case "a volume that never held anything waits for the disk too" wait_for 20 "its task" service_waits unused
 test_case "status names the path and the way out" unwell "$disk/path has held data but is missing.*wherry volume start-empty $disk/path" 1
 test_case "why names the path" prints "$volumes/shop_named has held data.*wherry volume restore" w 1 why shop.named
 test_case "volume ls shows the volume as missing" prints '^shop_named +n2 \(home\) +missing' w 1 volume ls
@@ -74,9 +74,11 @@ test_case "so is one without a network" says "has held data" w 2 container run -
 mount_disks
 test_case "the tasks start by themselves when the disks are back" each has_data
 test_case "so does the container" wait_for 20 "its second line" grep -qzP 'solo\nsolo' "$disk/solo/rows"
+test_case "and the task of the empty volume" wait_for 20 "its task" is_empty unused
 docker rm -f solo >/dev/null
 
 # --- a directory that is replaced under its task --------------------------------------------------
+mount -t tmpfs tmpfs "$volumes/shop_unused"
 test_case "status reports a volume that was mounted over" unwell "shop_unused was replaced" 1
 replace() { mv "$1" "$1.old" && mkdir "$1" && echo new >"$1/rows"; }
 for dir in "$project/data" "$disk/path" "$disk/bound"; do replace "$dir"; done
