@@ -34,12 +34,16 @@
 #include "node/session/tunnel.h"
 #include "node/swap/swap.h"
 #include "node/task/daemon_parts.h"
+#include "node/task/data_watch.h"
 #include "node/task/lease.h"
-#include "node/task/mount_watch.h"
 #include "node/task/netsync.h"
 #include "node/task/reconcile.h"
 #include "node/task/standalone.h"
 #include "node/task/task_history.h"
+#include "node/task/watch_mounts.h"
+#include "node/task/watch_paths.h"
+#include "node/task/watch_records.h"
+#include "node/task/watch_servers.h"
 #include "node/trust/certs.h"
 #include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
@@ -184,7 +188,8 @@ static const struct part {
     {STAGE_MACHINE, NO_WITNESS, .start = tunnels_start},
     {STAGE_MACHINE, NO_WITNESS, .start = start_container_waiters},
     {STAGE_MACHINE, NO_WITNESS, .start = standalone_start},
-    {STAGE_MACHINE, NO_WITNESS, .start = mount_watch_start},
+    {STAGE_MACHINE, NO_WITNESS, .start = data_watch_start},
+    {STAGE_MACHINE, NO_WITNESS, .start = watch_servers_start},
     /* Before the core, where proposals end that read the catalog of pushed images. */
     {STAGE_NODE, NO_WITNESS, .start = start_replication, .on_change = replication_on_change},
     {STAGE_NODE, ALL_NODES, .start = core_start, .on_change = core_on_watch},
@@ -206,6 +211,9 @@ static const struct part {
     {STAGE_NODE, NO_WITNESS, .start = floating_ip_start},
     {STAGE_NODE, NO_WITNESS, .start = task_history_start},
     {STAGE_NODE, NO_WITNESS, .start = reconcile_start},
+    {STAGE_NODE, NO_WITNESS, .start = watch_records_start},
+    {STAGE_NODE, NO_WITNESS, .start = watch_mounts_start},
+    {STAGE_NODE, NO_WITNESS, .start = watch_paths_start},
     {STAGE_NODE, NO_WITNESS, .start = lease_start},
     {STAGE_NODE, NO_WITNESS, .start = copies_start},
     {STAGE_NODE, NO_WITNESS, .start = disk_watch_start},

@@ -3,7 +3,7 @@
  * host_path - the absolute paths and devices that services mount: rows, changes, and what a spec
  * asks of them.
  *
- * Every node reports what it has at each such path (node/task/path_watch.h), and the scheduler
+ * Every node reports what it has at each such path (node/task/watch_paths.h), and the scheduler
  * places by that (scheduler/affinity.h). The node where a service may have written to a path is its
  * home for that path:
  *

@@ -46,7 +46,7 @@
 #include "node/task/daemon_parts.h"
 #include "node/task/netsync.h"
 #include "node/task/standalone.h"
-#include "node/task/storage_watch.h"
+#include "node/task/watch_mounts.h"
 #include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
 #include "runtime/container/mount_probe.h"
@@ -540,7 +540,7 @@ void api_health(struct api_call *c, const void *request)
     bool looks = d->task->netsync && !is_scoped(&c->caller);
     size_t settled = looks ? sort_settled(d, nodes, n) : 0;
     a->waiting++;
-    storage_watch_refresh(d, on_checked, a);
+    watch_mounts_refresh(d, on_checked, a);
     portcheck_run(d, nodes, settled, on_ports, a);
     record_free_list(&node_type, nodes, n);
 }

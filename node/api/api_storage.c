@@ -16,8 +16,8 @@
 #include "node/task/agent.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
-#include "node/task/storage_watch.h"
 #include "node/task/task_storage.h"
+#include "node/task/watch_mounts.h"
 #include "runtime/volume/files_sync.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volumes_disk.h"
@@ -406,7 +406,7 @@ static void ask_nodes(struct checking *checking, const char *name)
                                   .token = c->caller.secret};
         checking->waiting++;
         if (nodes[i] == d->id)
-            storage_watch_refresh(d, on_checked, checking);
+            watch_mounts_refresh(d, on_checked, checking);
         else
             forward_call(d->reach->forward, nodes[i], &call, CHECK_ANSWER_MS, on_answer, checking);
     }
@@ -418,7 +418,7 @@ void api_storage_check(struct api_call *c, const void *request)
     struct checking *checking = mem_alloc(1, sizeof(*checking));
     *checking = (struct checking){.call = c, .waiting = 1};
     if (c->from != 0) {
-        storage_watch_refresh(c->daemon, on_checked, checking);
+        watch_mounts_refresh(c->daemon, on_checked, checking);
         return;
     }
     ask_nodes(checking, str_or_empty(r->name));

@@ -82,11 +82,16 @@ void controller_wake(struct controller *c)
     controller_wake_in(c, c->ops->gather_ms);
 }
 
-void controller_tick(struct controller *c, int64_t period_ms)
+int64_t controller_next_tick_ms(const struct controller *c, int64_t period_ms)
 {
     check(period_ms > 0);
     const int64_t in_ms = period_ms - (int64_t)uv_now(c->timer.loop) % period_ms;
-    controller_wake_in(c, in_ms < period_ms / 4 ? in_ms + period_ms : in_ms);
+    return in_ms < period_ms / 4 ? in_ms + period_ms : in_ms;
+}
+
+void controller_tick(struct controller *c, int64_t period_ms)
+{
+    controller_wake_in(c, controller_next_tick_ms(c, period_ms));
 }
 
 int64_t controller_due_in_ms(const struct controller *c)

@@ -93,6 +93,9 @@ void controller_wake_in(struct controller *c, int64_t ms);
  * work wakes an idle daemon only once. Choose periods that divide one another: 250, 1000, 10000. */
 void controller_tick(struct controller *c, int64_t period_ms);
 
+/* Return how long controller_tick() would wait. */
+int64_t controller_next_tick_ms(const struct controller *c, int64_t period_ms);
+
 /* The time until the next step, or -1 if none has been asked for. */
 int64_t controller_due_in_ms(const struct controller *c);
 

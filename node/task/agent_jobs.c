@@ -12,7 +12,6 @@
 #include "node/task/agent_steps.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/docker_socket.h"
-#include "node/task/file_watch.h"
 #include "node/task/image_healthcheck.h"
 #include "node/task/quota_keeper.h"
 #include "node/task/reconcile.h"
@@ -23,6 +22,7 @@
 #include "node/task/task_history.h"
 #include "node/task/task_pod.h"
 #include "node/task/task_storage.h"
+#include "node/task/watch_files.h"
 #include "node/trust/contents.h"
 #include "runtime/container/inspect.h"
 #include "runtime/container/machine_stop.h"
@@ -599,7 +599,7 @@ static void work_files(void *arg)
 
 static void done_files(struct agent_job *job)
 {
-    file_watch_on_start(job->agent->daemon->task->files, job->agent); /* they may be new ones */
+    watch_files_on_start(job->agent); /* they may be new ones */
     agent_on_filed(job->agent, &job->err);
 }
 
@@ -669,7 +669,7 @@ static void done_start(struct agent_job *job)
     if (job->step != 0 && job->err.code != 0)
         agent_steps_describe(job->agent, job->err.msg, sizeof(job->err.msg));
     health_learn(job->agent, &job->spec.health);
-    file_watch_on_start(job->agent->daemon->task->files, job->agent);
+    watch_files_on_start(job->agent);
     agent_on_started(job->agent, &job->err);
 }
 
@@ -772,7 +772,7 @@ static void work_remove(void *arg)
 static void done_remove(struct agent_job *job)
 {
     task_history_finish(job->agent->daemon, &job->earlier);
-    file_watch_on_removed(job->agent->daemon->task->files, job->agent);
+    watch_files_on_removed(job->agent);
     agent_on_removed(job->agent, &job->err);
 }
 

@@ -20,9 +20,9 @@ struct task_parts {
     drain_ingress_cb ask_ingress;
     struct report *report;
     struct task_history *history;
-    struct standalone *standalone;   /* containers of no stack */
-    struct file_watch *files;        /* reconcile makes and ends it */
-    struct device_watch *devices;    /* likewise */
+    struct standalone *standalone; /* containers of no stack */
+    struct data_watch *data_watch;
+    struct device_watch *devices;    /* reconcile makes and ends it */
     struct quota_keeper *quotas;     /* likewise */
     struct sleepers *sleepers;       /* NULL until the first task with sleep */
     struct heard_sleep *heard_sleep; /* sleep_status.h's; a witness has it too */

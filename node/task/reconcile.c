@@ -10,17 +10,15 @@
 #include "node/task/container_poll.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/device_watch.h"
-#include "node/task/file_watch.h"
 #include "node/task/lease_gate.h"
 #include "node/task/netsync.h"
-#include "node/task/path_watch.h"
 #include "node/task/quota_keeper.h"
 #include "node/task/restore_gate.h"
 #include "node/task/sleep.h"
 #include "node/task/standalone.h"
-#include "node/task/storage_survey.h"
-#include "node/task/storage_watch.h"
 #include "node/task/task_history.h"
+#include "node/task/watch_files.h"
+#include "node/task/watch_mounts.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
 #include "runtime/volume/files_copy.h"
@@ -49,8 +47,7 @@ struct reconcile {
     int64_t started_ms, acting_ms;
     struct found *found;
     size_t found_n;
-    size_t removing;             /* jobs that remove strays */
-    struct storage_watch *watch; /* NULL once it stops */
+    size_t removing; /* jobs that remove strays */
 };
 
 /* --- what is here at the start --------------------------------------------------------------- */
@@ -194,7 +191,7 @@ static void add_agent(struct reconcile *r, const struct task *task)
     struct found *f = take_found(r, a->id);
     if (f) {
         agent_adopt(a, &f->state);
-        file_watch_on_start(r->daemon->task->files, a);
+        watch_files_on_start(a);
         free(f->id);
         f->id = NULL;
     } else {
@@ -224,7 +221,7 @@ static void read_tasks(struct reconcile *r)
         if (a->row_gone)
             agent_set_task(a, NULL);
     record_free_list(&task_type, tasks, n);
-    storage_watch_wake(r->watch);
+    watch_mounts_wake(r->daemon);
     if (!r->has_read) {
         r->has_read = true;
         netsync_request(d->task->netsync);
@@ -400,7 +397,6 @@ static void on_change(void *self, uint64_t tables)
 static void stop(void *self)
 {
     struct reconcile *r = self;
-    r->watch = NULL;
     uv_close((uv_handle_t *)&r->exits, NULL);
 }
 
@@ -435,9 +431,6 @@ void reconcile_start(struct daemon *d)
     r->dirty = true;
     r->controller = controller_new(d, &ops, r);
     d->task->looks = container_poll_new(d);
-    r->watch = storage_watch_new(d, storage_survey_new(d));
-    path_watch_start(d);
-    d->task->files = file_watch_new(d);
     d->task->devices = device_watch_new(d);
     d->task->quotas = quota_keeper_new(d);
     uv_fs_event_init(&d->loop, &r->exits);
@@ -471,9 +464,4 @@ int64_t reconcile_age_ms(const struct reconcile *r)
 const struct agent *reconcile_agents(const struct reconcile *r)
 {
     return r->agents;
-}
-
-struct storage_watch *reconcile_storage_watch(const struct reconcile *r)
-{
-    return r ? r->watch : NULL;
 }

@@ -60,7 +60,4 @@ const struct agent *reconcile_agents(const struct reconcile *r);
 /* The agent of task @task_id; NULL if there is none. */
 struct agent *reconcile_find(struct reconcile *r, int64_t task_id);
 
-/* What watches the storage of running tasks. NULL once it stops, or if @r is NULL. Borrowed. */
-struct storage_watch *reconcile_storage_watch(const struct reconcile *r);
-
 #endif

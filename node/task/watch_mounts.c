@@ -1,22 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/task/storage_watch.h"
+#include "node/task/watch_mounts.h"
 
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/shorten.h"
-#include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/common/waiters.h"
 #include "node/task/agent.h"
 #include "node/task/daemon_parts.h"
+#include "node/task/data_watch.h"
 #include "node/task/reconcile.h"
-#include "node/task/storage_survey.h"
 #include "node/task/task_storage.h"
 #include "runtime/container/mount_replaced.h"
 #include "store/host_path.h"
-
-#include <fcntl.h>
-#include <unistd.h>
 
 enum {
     PERIOD_MS = 10000,
@@ -24,8 +20,10 @@ enum {
     PATH_SHOWN_MAX = 80,
 };
 
+#define KEY "mounts of tasks"
+
 /* One run of a task. */
-struct watched {
+struct task_run {
     int64_t task_id, run;
     char id[sizeof(((struct agent *)0)->id)];
     struct task_storage storage;
@@ -34,18 +32,16 @@ struct watched {
     int64_t sequence;               /* of its last report about that */
 };
 
-struct storage_watch {
+struct watch_mounts {
     struct daemon *daemon;
-    struct storage_survey *survey;
-    struct controller *controller;
-    struct watched *tasks; /* the job's while it runs */
+    struct task_run *tasks; /* the job's while it runs */
     size_t n;
-    int inotify_fd;          /* the job's own copy of the survey's */
     int64_t begun, finished; /* checks */
 };
 
-static void release_tasks(struct storage_watch *w)
+static void release_tasks(void *data)
 {
+    struct watch_mounts *w = data;
     for (size_t i = 0; i < w->n; i++) {
         task_storage_release(&w->tasks[i].storage);
         free(w->tasks[i].seen);
@@ -53,13 +49,13 @@ static void release_tasks(struct storage_watch *w)
     free(w->tasks);
 }
 
-static struct watched take_watched(struct storage_watch *w, const struct agent *a)
+static struct task_run take_run(struct watch_mounts *w, const struct agent *a)
 {
-    struct watched task = {.task_id = a->task_id, .run = a->run};
+    struct task_run task = {.task_id = a->task_id, .run = a->run};
     for (size_t i = 0; i < w->n; i++)
         if (w->tasks[i].task_id == a->task_id && w->tasks[i].run == a->run) {
             task = w->tasks[i];
-            w->tasks[i] = (struct watched){0};
+            w->tasks[i] = (struct task_run){0};
             return task;
         }
     memcpy(task.id, a->id, sizeof(task.id));
@@ -69,13 +65,13 @@ static struct watched take_watched(struct storage_watch *w, const struct agent *
 }
 
 /* Returns how many mounts there are to check. */
-static size_t read_tasks(struct storage_watch *w)
+static size_t read_tasks(struct watch_mounts *w)
 {
-    struct watched *tasks = NULL;
+    struct task_run *tasks = NULL;
     size_t n = 0, mounts = 0;
     for (const struct agent *a = reconcile_agents(w->daemon->task->reconcile); a; a = a->next)
         if (a->phase == AGENT_RUN && a->step == 0 && a->spec.mounts_n > 0) {
-            ARRAY_ADD(tasks, n) = take_watched(w, a);
+            ARRAY_ADD(tasks, n) = take_run(w, a);
             mounts += tasks[n - 1].storage.mounts_n;
         }
     release_tasks(w);
@@ -84,7 +80,7 @@ static size_t read_tasks(struct storage_watch *w)
     return mounts;
 }
 
-static void check_task(struct runtime *rt, struct watched *task, int inotify_fd)
+static void check_task(struct runtime *rt, struct task_run *task, int inotify_fd)
 {
     task->replaced[0] = '\0';
     for (size_t i = 0; i < task->storage.mounts_n; i++) {
@@ -105,16 +101,14 @@ static void check_task(struct runtime *rt, struct watched *task, int inotify_fd)
     }
 }
 
-static void work_check(void *arg)
+static void check_tasks(struct watched *item)
 {
-    struct storage_watch *w = arg;
+    struct watch_mounts *w = item->data;
     for (size_t i = 0; i < w->n; i++)
-        check_task(w->daemon->runtime, &w->tasks[i], w->inotify_fd);
-    if (w->inotify_fd >= 0)
-        close(w->inotify_fd);
+        check_task(w->daemon->runtime, &w->tasks[i], item->inotify_fd);
 }
 
-static void tell_agent(struct storage_watch *w, struct watched *task)
+static void tell_agent(struct watch_mounts *w, struct task_run *task)
 {
     struct agent *a = reconcile_find(w->daemon->task->reconcile, task->task_id);
     if (!a || a->phase != AGENT_RUN || a->run != task->run)
@@ -133,70 +127,57 @@ static void tell_agent(struct storage_watch *w, struct watched *task)
         task->sequence = a->sequence;
 }
 
-static void done_check(void *arg)
+static void report(struct watched *item)
 {
-    struct storage_watch *w = arg;
+    struct watch_mounts *w = item->data;
     w->finished = w->begun;
-    if (controller_is_stopped(w->controller))
-        return;
     for (size_t i = 0; i < w->n; i++)
         tell_agent(w, &w->tasks[i]);
-    controller_tick(w->controller, PERIOD_MS);
+    watched_tick(item, PERIOD_MS);
     waiters_wake(w->daemon->waiters);
 }
 
-static void step(void *self)
+static bool prepare(struct watched *item)
 {
-    struct storage_watch *w = self;
+    struct watch_mounts *w = item->data;
     w->begun++;
-    if (read_tasks(w) == 0) {
-        w->finished = w->begun;
-        return;
-    }
-    int fd = storage_survey_fd(w->survey);
-    w->inotify_fd = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 0);
-    controller_job(w->controller, POOL_CHECKS, work_check, done_check, w);
+    if (read_tasks(w) > 0)
+        return true;
+    w->finished = w->begun;
+    return false;
 }
 
-static void release(void *self)
-{
-    struct storage_watch *w = self;
-    release_tasks(w);
-    free(w);
-}
-
-static const struct controller_ops ops = {
-    .flags = CONTROLLER_SERIAL,
-    .gather_ms = GATHER_MS,
-    .step = step,
-    .release = release,
+static const struct watch_kind kind = {
+    .data_bytes = sizeof(struct watch_mounts),
+    .pool = POOL_CHECKS,
+    .prepare = prepare,
+    .work = check_tasks,
+    .report = report,
+    .release = release_tasks,
 };
 
-struct storage_watch *storage_watch_new(struct daemon *d, struct storage_survey *survey)
+void watch_mounts_start(struct daemon *d)
 {
-    struct storage_watch *w = mem_alloc(1, sizeof(*w));
-    w->daemon = d;
-    w->survey = survey;
-    w->controller = controller_new(d, &ops, w);
-    return w;
+    ((struct watch_mounts *)watched_add(d, &kind, KEY)->data)->daemon = d;
 }
 
-void storage_watch_wake(struct storage_watch *w)
+void watch_mounts_wake(struct daemon *d)
 {
-    if (w && controller_due_in_ms(w->controller) < 0)
-        controller_wake(w->controller);
+    struct watched *item = watched_find(d, KEY);
+    if (item && !watched_is_due(item))
+        watched_check_in(item, GATHER_MS);
 }
 
 /* --- for callers ------------------------------------------------------------------------------ */
 
 struct refresh {
-    struct daemon *daemon;
+    const struct watch_mounts *mounts;
     int64_t check; /* the first that began after the call */
     void (*done)(void *arg);
     void *arg;
 };
 
-static bool is_reported(const struct storage_watch *w)
+static bool is_reported(const struct watch_mounts *w)
 {
     for (size_t i = 0; i < w->n; i++) {
         cleanup_of(task) struct task row = {0};
@@ -211,28 +192,24 @@ static bool is_reported(const struct storage_watch *w)
 static bool poll_refresh(void *arg, bool last)
 {
     struct refresh *r = arg;
-    const struct storage_watch *w = reconcile_storage_watch(r->daemon->task->reconcile);
-    if (w && !last && (w->finished < r->check || !is_reported(w)))
+    const struct watch_mounts *w = r->mounts;
+    if (!last && (w->finished < r->check || !is_reported(w)))
         return false;
     r->done(r->arg);
     free(r);
     return true;
 }
 
-void storage_watch_refresh(struct daemon *d, void (*done)(void *arg), void *arg)
+void watch_mounts_refresh(struct daemon *d, void (*done)(void *arg), void *arg)
 {
-    struct storage_watch *w = reconcile_storage_watch(d->task->reconcile);
-    if (!w) {
+    struct watched *item = d->stopping ? NULL : watched_find(d, KEY);
+    if (!item) {
         done(arg);
         return;
     }
+    const struct watch_mounts *w = item->data;
     struct refresh *r = mem_alloc(1, sizeof(*r));
-    *r = (struct refresh){.daemon = d, .check = w->begun + 1, .done = done, .arg = arg};
-    if (controller_is_busy(w->controller)) {
-        controller_wake_in(w->controller, 0);
-    } else {
-        controller_rest(w->controller);
-        step(w);
-    }
+    *r = (struct refresh){.mounts = w, .check = w->begun + 1, .done = done, .arg = arg};
+    watched_check_now(item);
     waiters_add(d->waiters, STORAGE_REFRESH_MS, poll_refresh, r);
 }
