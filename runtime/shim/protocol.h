@@ -130,7 +130,8 @@ enum shim_fd {
 /* Boot time in milliseconds at which the container is killed; there before the start, and written
  * anew when the end is put off. */
 #define SHIM_FILE_DEADLINE "deadline"
-/* For a shutdown without a daemon: a stop signal other than SIGTERM, and a longer SHIM_HALT_MS. */
+/* For a shutdown without a daemon: a stop signal other than SIGTERM, and a longer SHIM_HALT_MS.
+ * The OS image's stop-containers reads the latter too. */
 #define SHIM_FILE_HALT_SIGNAL "halt-signal"
 #define SHIM_FILE_HALT_MS     "halt-ms"
 /* There while it is frozen as a sleeper: the text that thaws it, then the absolute path to write

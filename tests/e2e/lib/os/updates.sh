@@ -7,15 +7,19 @@
 # shellcheck disable=SC2034
 PATIENCE=(--timeout 10m --trial-timeout 20m)
 
-# Sets $old and $new to the versions of $os and of the update in $home/new, and seeds $home/attic.img.
-prepare_images() {
+# Seeds $home/attic.img from $os.
+prepare_disk() {
     os_image
-    old=$(sed -n 's/^VERSION=//p' "$os/manifest") new=second
-    {
-        os_build "$home/new" --tag $new &&
-            "$WHERRY" os seed "$os/disk.img" --name attic --init --ssh-key "$home/.ssh/id_ed25519.pub" -o "$home/attic.img"
-    } >>"$LAB_RUN/build.log" 2>&1 || { failed=$((failed + 1)) && exit; }
+    "$WHERRY" os seed "$os/disk.img" --name attic --init --ssh-key "$home/.ssh/id_ed25519.pub" -o "$home/attic.img" \
+        >>"$LAB_RUN/build.log" 2>&1 || { failed=$((failed + 1)) && exit; }
     truncate -s 6G "$home/attic.img"
+}
+
+# Does that, and sets $old and $new to the versions of $os and of the update in $home/new.
+prepare_images() {
+    prepare_disk
+    old=$(sed -n 's/^VERSION=//p' "$os/manifest") new=second
+    os_build "$home/new" --tag $new >>"$LAB_RUN/build.log" 2>&1 || { failed=$((failed + 1)) && exit; }
 }
 
 has_leader_now() { [ "$(guest 1 "wherry status --format '{leader}'")" = attic ]; }
