@@ -11,11 +11,14 @@
 #include "node/task/reconcile.h"
 #include "runtime/container/sleep.h"
 #include "runtime/net/netns.h"
+#include "store/storage.h"
 
 enum {
     EARLY_IDLE_MS = 2000,
     ATTEMPT_AGAIN_MS = 5000,
     FAILURE_AGAIN_MS = 60000,
+    SAVE_FIRST_MS = 300000, /* until a frozen task may save its data; it doubles each time */
+    SAVES = 6,
     WINDOW_MAX_MS = 500, /* between the two readings of CPU time */
     LEARN_MS = 100,      /* after a wake-up: its first request is done, and little else */
     PORTS_STEP_MS = 10,
@@ -128,6 +131,7 @@ static void step_awake(struct sleeper *s, int64_t now)
         reset_filter(s);
     if (s->watch && traffic_watch_take(s->watch)) {
         s->traffic_ms = now;
+        s->saves = 0;
         stay_awake(s, AWAKE_TRAFFIC, 0);
     }
     if (a->health == HEALTH_STARTING)
@@ -166,7 +170,11 @@ void sleeper_on_measured(struct sleeper *s, const struct sleep_result *result)
 
 static void rest_frozen(struct sleeper *s, const struct idle_verdict *verdict)
 {
-    s->due_ms = verdict->recheck_ms ? clock_boot_ms() + verdict->recheck_ms : 0;
+    const struct agent *a = s->agent;
+    const bool may_save =
+        s->saves < SAVES && (spec_writes_storage(&a->spec) || a->slot.mounts.targets_n > 0);
+    s->save_ms = may_save ? clock_boot_ms() + ((int64_t)SAVE_FIRST_MS << s->saves) : 0;
+    s->due_ms = verdict->recheck_ms ? clock_boot_ms() + verdict->recheck_ms : s->save_ms;
     s->swapped = sleepers_room(s->all)->swap_free_bytes > 0;
     sleeper_await(s, s->watch->fd);
     if (s->swapped)
@@ -239,6 +247,7 @@ static void wake_frozen(struct sleeper *s)
 void sleeper_want(struct sleeper *s)
 {
     sleeper_stop_awaiting(s);
+    s->saves = 0;
     if (s->wanted_ms)
         return;
     s->wanted_ms = clock_boot_ms();
@@ -280,17 +289,31 @@ void sleeper_on_admitted(struct sleeper *s)
         reconcile_wake(s->all->daemon->task->reconcile);
 }
 
-/* A client may be waiting for a timer of the task. Unless it responds, it sleeps again at once. */
-void sleeper_on_rechecked(struct sleeper *s, const struct sleep_result *result)
+/* Unless it then responds or works, it sleeps again at once. */
+static void let_timers_fire(struct sleeper *s)
 {
     const int64_t now = clock_boot_ms();
-    if (s->state != SLEEPER_FROZEN) {
+    wake_frozen(s);
+    s->traffic_ms = now - s->agent->spec.sleep.after_ms;
+    s->due_ms = now + WINDOW_MAX_MS;
+}
+
+/* A client may be waiting for a timer of the task. */
+void sleeper_on_rechecked(struct sleeper *s, const struct sleep_result *result)
+{
+    if (s->state != SLEEPER_FROZEN)
         reset_filter(s); /* it woke while the job had its watch */
-    } else if (!s->wanted_ms && (result->err.code != 0 || result->verdict.recheck_ms)) {
-        wake_frozen(s);
-        s->traffic_ms = now - s->agent->spec.sleep.after_ms;
-        s->due_ms = now + WINDOW_MAX_MS;
-    }
+    else if (!s->wanted_ms && (result->err.code != 0 || result->verdict.recheck_ms))
+        let_timers_fire(s);
+    else
+        s->due_ms = s->save_ms;
+}
+
+/* Programs such as Redis write what they have in memory only after a while. */
+static void let_save(struct sleeper *s)
+{
+    s->saves++;
+    let_timers_fire(s);
 }
 
 static void step_frozen(struct sleeper *s, bool ending, int64_t now)
@@ -306,6 +329,8 @@ static void step_frozen(struct sleeper *s, bool ending, int64_t now)
     else if (!a->spec.sleep.after_ms || is_filter_outdated(s) || has_companion(a) ||
              s->mode != a->spec.sleep.mode)
         sleeper_want(s);
+    else if (s->save_ms && now >= s->save_ms && !s->wanted_ms)
+        let_save(s);
     else if (s->due_ms && now >= s->due_ms && !s->wanted_ms)
         sleeper_run_recheck(s);
 }

@@ -39,6 +39,8 @@ struct sleeper {
     bool ending;
     int64_t since_ms; /* of @state */
     int64_t due_ms;   /* of the next attempt to sleep, look at its ports, or recheck */
+    int64_t save_ms;  /* when it is thawed to save its data; 0: it is not */
+    int saves;        /* how often that was done since its last request */
 
     struct traffic_watch *watch;  /* NULL: not open yet, or it is stopped */
     int guard_fd;                 /* to its shim; -1: none */

@@ -85,3 +85,32 @@ STAGED_RUN(a_frozen_task_is_thawed_to_stop_for_a_restore_or_a_move)
     pass_time(2000);
     succeeds(N1, "volume move --timeout 10s app_data n%d", 2 - next_running("app", NULL)->machine);
 }
+
+static void sleep_frozen(const char *volumes)
+{
+    form_cluster_of(1);
+    compose("app",
+            "services: {app: {image: app, environment: {SERVICE: app, PORT: 80},"
+            " volumes: [%s], x-wherry: {sleep: {after: 4s, mode: freeze}}}}\n",
+            volumes);
+    succeeds(N1, "deploy -f app/compose.yaml");
+    within(60, !app_is_awake());
+}
+
+STAGED_RUN(a_frozen_task_with_storage_wakes_to_save_its_data)
+{
+    sleep_frozen("/data");
+    within(310, app_is_awake());
+    within(5, !app_is_awake());
+    const int64_t since_ms = world->now_ms;
+    within(610, app_is_awake());
+    expect(world->now_ms - since_ms > 500000);
+}
+
+STAGED_RUN(a_frozen_task_without_storage_sleeps_on)
+{
+    sleep_frozen("");
+    const int64_t since_ms = world->now_ms;
+    within(330, app_is_awake() || world->now_ms - since_ms > LONG_SLEEP_MS);
+    expect(!app_is_awake());
+}
