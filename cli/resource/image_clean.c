@@ -54,6 +54,7 @@ const struct command command_image_save = {
 struct prune_options {
     const char *node;
     bool all;
+    bool pushed;
     bool dry_run;
 };
 
@@ -72,8 +73,10 @@ static int run_prune(struct cli *cli, const void *options, int words_n, char **w
                      struct err *err)
 {
     const struct prune_options *o = options;
-    struct image_prune_request request = {
-        .all = o->all, .dry_run = o->dry_run, .node = (char *)(uintptr_t)o->node};
+    struct image_prune_request request = {.all = o->all,
+                                          .pushed = o->pushed,
+                                          .dry_run = o->dry_run,
+                                          .node = (char *)(uintptr_t)o->node};
     struct job_progress done;
     char size[UNITS_TEXT];
     (void)words_n;
@@ -94,17 +97,21 @@ static int run_prune(struct cli *cli, const void *options, int words_n, char **w
 
 const struct command command_image_prune = {
     .name = "prune",
-    .usage = "[--all] [--dry-run] [--node NODE] [--json]",
+    .usage = "[--all] [--pushed] [--dry-run] [--node NODE] [--json]",
     .summary = "remove unused images",
     .details = "Remove images that no container uses and that no service or earlier revision\n"
                "needs. By default, this removes images stored only by digest (as services pull\n"
-               "them) and data left by failed pulls. With --all, it also removes named images.",
+               "them) and data left by failed pulls. With --all, it also removes named images.\n\n"
+               "What was pushed to the cluster may exist nowhere else, so it stays unless you\n"
+               "pass --pushed. That removes it if it has no tag, and with --all in any case.",
     .examples = "  wherry image prune --dry-run\n"
                 "  wherry image prune --all\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct prune_options, ARG_FLAG, all, 'a', "all", NULL,
                        "also remove named images"),
+            ARG_OPTION(struct prune_options, ARG_FLAG, pushed, 0, "pushed", NULL,
+                       "also remove this node's copies of pushed images"),
             ARG_OPTION(struct prune_options, ARG_FLAG, dry_run, 0, "dry-run", NULL,
                        "only show what would be removed"),
             IMAGE_NODE_OPTION(struct prune_options),

@@ -119,6 +119,7 @@ struct image_prune_request {
     bool dry_run;
     char *node;
     bool builds; /* only the cache of builds */
+    bool pushed; /* also what was pushed to the cluster */
 } RECORD(image_prune_request);
 
 struct image_check_request {

@@ -47,7 +47,7 @@ struct image_job {
     char *url;              /* … whose archive is still to be downloaded, or NULL */
     char **reserved;        /* names that a load must not give */
     char **plain_http;      /* NULL-terminated */
-    bool all;               /* of a prune */
+    unsigned flags;         /* of a prune */
     bool builds;
     bool dry_run;
     bool members_only; /* of a pull */
@@ -105,10 +105,10 @@ static void work_prune(struct image_job *j)
         j->bytes = builder_prune(j->runtime, j->dry_run);
         return;
     }
-    if (image_prune(j->runtime, j->all, j->dry_run, &pruned, &j->err) < 0)
+    if (image_prune(j->runtime, j->flags, j->dry_run, &pruned, &j->err) < 0)
         return;
     j->names = steal(&pruned.images);
-    j->bytes = pruned.bytes + (j->all ? builder_prune(j->runtime, j->dry_run) : 0);
+    j->bytes = pruned.bytes + (j->flags & PRUNE_NAMED ? builder_prune(j->runtime, j->dry_run) : 0);
     image_pruned_release(&pruned);
 }
 
@@ -277,7 +277,7 @@ int image_job_prune(struct daemon *d, const struct image_prune_request *request,
         return rv;
     struct image_job *j = mem_alloc(1, sizeof(*j));
     j->kind = KIND_PRUNE;
-    j->all = request->all;
+    j->flags = (request->all ? PRUNE_NAMED : 0U) | (request->pushed ? PRUNE_PUSHED : 0U);
     j->builds = request->builds;
     j->dry_run = request->dry_run;
     start(d, j, id);

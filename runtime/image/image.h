@@ -192,16 +192,21 @@ struct image_pruned {
 /* Free what @pruned holds and zero it. */
 void image_pruned_release(struct image_pruned *pruned);
 
+enum prune_flags {
+    PRUNE_NAMED = 1 << 0,
+    PRUNE_PUSHED = 1 << 1, /* the copies that this node holds for the cluster's registry */
+};
+
 /* Delete the images that no container is made from and that image_keep() does not name: those with
- * no other name than by digest ("app@sha256:…"), with @all the others too. @dry_run only tells. */
-int image_prune(struct runtime *rt, bool all, bool dry_run, struct image_pruned *ret_pruned,
+ * no other name than by digest ("app@sha256:…"), and what @flags add. @dry_run only tells. */
+int image_prune(struct runtime *rt, unsigned flags, bool dry_run, struct image_pruned *ret_pruned,
                 struct err *err);
 
 /* When less is free on the disk of images than a mark (a tenth, at most 20 GiB; but 2 GiB, at most
- * a fifth), delete what image_prune() with @all would, in the order in which it was used, from
- * registries first and from archives last, until half as much again is free; none that was used
- * within @min_age_ms. @urgent: also above that mark, and when half as much again is free already
- * all of them. Each is logged. */
+ * a fifth), delete what image_prune() with PRUNE_NAMED would, in the order in which it was used,
+ * from registries first and from archives last, until half as much again is free; none that was
+ * used within @min_age_ms. @urgent: also above that mark, and when half as much again is free
+ * already all of them. Each is logged. */
 int image_make_room(struct runtime *rt, int64_t min_age_ms, bool urgent,
                     struct image_pruned *ret_pruned, struct err *err);
 

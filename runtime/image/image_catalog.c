@@ -125,3 +125,19 @@ bool image_catalog_tags(struct runtime *rt, const char *digest)
     image_strings_free(names);
     return tagged;
 }
+
+bool image_catalog_holds(struct runtime *rt, const char *digest)
+{
+    char **names = NULL;
+    bool holds = false;
+    index_names_of(rt->index, digest, &names, NULL);
+    for (size_t i = 0; names && names[i] && !holds; i++) {
+        struct index_image row = {0};
+        struct image_listing listed;
+        holds = strchr(names[i], '@') && index_name_find(rt->index, names[i], &row, NULL) == 0 &&
+                row.loaded && image_catalog_lookup(rt, names[i], &listed);
+        free(row.name);
+    }
+    image_strings_free(names);
+    return holds;
+}

@@ -54,4 +54,8 @@ int image_catalog_follow(struct runtime *rt, const char *name, struct err *err);
 /* True when a pushed tag stands for this machine's manifest @digest, or for its index. Blocks. */
 bool image_catalog_tags(struct runtime *rt, const char *digest);
 
+/* True when this machine has the manifest @digest as one of the registry's copies, and not merely
+ * because it has pulled it. Blocks. */
+bool image_catalog_holds(struct runtime *rt, const char *digest);
+
 #endif

@@ -222,13 +222,21 @@ static int forecast(struct runtime *rt, const struct index_image *images, size_t
     return 0;
 }
 
-/* Leave those that have a user's name out. */
-static size_t without_named(struct runtime *rt, struct index_image *images, size_t n)
+static bool is_spared(struct runtime *rt, const struct index_image *image, unsigned flags)
+{
+    if (!(flags & PRUNE_PUSHED) && image_catalog_holds(rt, image->digest))
+        return true;
+    return !(flags & PRUNE_NAMED) && (image->named || image_catalog_tags(rt, image->digest));
+}
+
+/* Move those that @flags do not cover to the end, and return how many others there are. */
+static size_t without_spared(struct runtime *rt, unsigned flags, struct index_image *images,
+                             size_t n)
 {
     size_t kept = 0;
     for (size_t i = 0; i < n; i++) {
         struct index_image image = images[i];
-        if (image.named || image_catalog_tags(rt, image.digest))
+        if (is_spared(rt, &image, flags))
             continue;
         images[i] = images[kept];
         images[kept++] = image;
@@ -236,7 +244,7 @@ static size_t without_named(struct runtime *rt, struct index_image *images, size
     return kept;
 }
 
-static int prune(struct runtime *rt, bool all, bool dry_run, struct image_pruned *pruned,
+static int prune(struct runtime *rt, unsigned flags, bool dry_run, struct image_pruned *pruned,
                  struct err *err)
 {
     struct index_image *images;
@@ -244,7 +252,7 @@ static int prune(struct runtime *rt, bool all, bool dry_run, struct image_pruned
     int rv = index_unused(rt->index, &images, &all_n, err);
     if (rv < 0)
         return rv;
-    size_t n = all ? all_n : without_named(rt, images, all_n);
+    size_t n = without_spared(rt, flags, images, all_n);
     if (dry_run)
         rv = forecast(rt, images, n, pruned, err);
     for (size_t i = 0; rv == 0 && !dry_run && i < n; i++)
@@ -255,14 +263,14 @@ static int prune(struct runtime *rt, bool all, bool dry_run, struct image_pruned
     return rv;
 }
 
-int image_prune(struct runtime *rt, bool all, bool dry_run, struct image_pruned *ret_pruned,
+int image_prune(struct runtime *rt, unsigned flags, bool dry_run, struct image_pruned *ret_pruned,
                 struct err *err)
 {
     struct image_listener listener = {.label = "prune"};
     struct image_pruned pruned = {.images = mem_alloc(1, sizeof(char *))};
     int rv = image_store_begin(rt, &listener, err);
     if (rv == 0) {
-        rv = prune(rt, all, dry_run, &pruned, err);
+        rv = prune(rt, flags, dry_run, &pruned, err);
         image_store_end(rt);
     }
     if (rv < 0)
@@ -312,7 +320,7 @@ static int make_room(struct runtime *rt, int64_t min_age_ms, bool urgent,
         if (!all && disk.free >= high)
             break;
         int64_t age_ms = now_ms - images[i].used_ms;
-        if (age_ms >= 0 && age_ms < min_age_ms)
+        if ((age_ms >= 0 && age_ms < min_age_ms) || is_spared(rt, &images[i], PRUNE_NAMED))
             continue;
         size_t before = pruned->n;
         int64_t bytes = pruned->bytes;

@@ -18,7 +18,7 @@ static int put(struct apply *apply, struct pushed *row, struct err *err)
     if (!exists && store_count(apply->store, TABLE_PUSHED) >= PUSHED_MAX)
         return err_set(err, ERR_TOOBIG,
                        "too many pushed manifests and tags (limit %d); remove some with 'wherry "
-                       "image rm --pushed' or 'wherry image prune'",
+                       "image rm --pushed' or 'wherry image prune --pushed'",
                        PUSHED_MAX);
     row->id = exists ? old.id : apply_next_id(apply);
     row->created_index = old.created_index;

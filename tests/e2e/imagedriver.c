@@ -218,7 +218,8 @@ static bool has_word(char **args, int n, const char *word)
 static int prune(struct runtime *rt, char **args, int n, struct err *err)
 {
     struct image_pruned pruned;
-    int rv = image_prune(rt, has_word(args, n, "all"), has_word(args, n, "dry"), &pruned, err);
+    int rv = image_prune(rt, has_word(args, n, "all") ? PRUNE_NAMED : 0, has_word(args, n, "dry"),
+                         &pruned, err);
     return rv < 0 ? rv : print_pruned(&pruned);
 }
 

@@ -115,6 +115,14 @@ referrers() {
         jq -e '.manifests | map([.artifactType, .annotations.by]) == [["text/plain", "ci"]]' body &&
         ask 200 3 GET "data/referrers/$(sum artifact)?artifactType=a/b" && jq -e '.manifests == []' body
 }
+survives() {
+    jq '.annotations = {untagged: "yes"}' artifact >untagged &&
+        ask 201 1 PUT "data/manifests/$(sum untagged)" --data-binary @untagged || return
+    for n in 1 2 3; do w $n image prune && w $n image prune --all || return; done
+    ask 200 3 GET "data/manifests/$(sum untagged)" && ask 200 3 GET data/manifests/a && copies "$(sum noise)" 2 &&
+        ask 202 1 DELETE "data/manifests/$(sum untagged)"
+}
+test_case "what was pushed outlives a prune, with a tag or without" survives
 test_case "a referrer is listed, and stays as long as its subject" referrers
 
 deletes() {
@@ -212,11 +220,11 @@ idle=$(compose idle <<<'services: {app: {image: "team/app:1", pull_policy: never
 kept() { w "$1" image ls --json | jq -e 'all(.[]; .kept or (.name | contains("team/app") | not))'; }
 pruned() {
     w 1 deploy -f "$idle" && listed 1 shop:3 || return
-    for n in 1 2 3; do wait_for 10 "n$n to keep it" kept $n && w $n image prune --all || return; done
+    for n in 1 2 3; do wait_for 10 "n$n to keep it" kept $n && w $n image prune --all --pushed || return; done
     # Copies are counted after a push, and else only once a minute.
     w 1 push -f v4.tar shop:2 && wait_for 70 "the tag to go" not listed 1 shop:3 && pull 2 shop:2
 }
-test_case "unused images are pruned, and their tags go" pruned
+test_case "unused images are pruned with --pushed, and their tags go" pruned
 
 app=$(listed 1 team/app:1)
 host_kill 1
