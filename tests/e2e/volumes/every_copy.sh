@@ -39,6 +39,7 @@ is_kept() { grep -x "$1" "$second"/app_data.replaced-*/newer; }
 fill() {
     w 1 node pause n2 && w 1 deploy -f "$file" && w 1 node activate n2 &&
         tree make "$first/app_data" && tree list "$first/app_data" >"$LAB_RUN/named" &&
+        tree list-backup "$first/app_data" >"$LAB_RUN/saved" &&
         tree make "$first"/_app.anonymous.* && tree list "$first"/_app.anonymous.* >"$LAB_RUN/anonymous"
 }
 test_case "two volumes get the tree" fill
@@ -60,6 +61,13 @@ unpacks() {
         is_same "$second/app_data" && is_kept archive
 }
 test_case "so is an archive" unpacks
+
+comes_back() {
+    w 1 backup target set --schedule off --key-out "$LAB_RUN/key" "$LAB_DATA/backups" && w 1 backup now app_data && spoil backup &&
+        w 1 volume restore app_data --at latest && is_kept backup &&
+        tree list-backup "$second/app_data" | diff "$LAB_RUN/saved" - && w 1 volume restore --force app_data "$LAB_RUN/data.tar"
+}
+test_case "so is an off-site backup" comes_back
 
 old() { w 1 volume old ls --json | jq -er --arg why "$1" '.[] | select(.old.reason == $why and (.anonymous | not)) | .name'; }
 brings_back() {

@@ -1,12 +1,16 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""every_file.py make|list DIRECTORY: a tree with every kind of file and attribute, and all that a copy must keep of it."""
+"""every_file.py make|list|list-backup DIRECTORY: a tree with every kind of file and attribute, and all that a copy must keep of it.
+
+list-backup leaves out what restic cannot keep: trusted.* attributes, hard links to other things than files, and in 0.14 holes.
+"""
 import hashlib
 import os
 import stat
 import struct
 import sys
 
+BACKUP = sys.argv[1] == "list-backup"
 NOBODY = 0xFFFFFFFF
 ACL = struct.pack("<I" + "HHI" * 5, 2, 1, 6, NOBODY, 2, 6, 1234, 4, 0, NOBODY, 16, 6, NOBODY, 32, 0, NOBODY)
 NET_RAW = struct.pack("<5I", 0x02000001, 1 << 13, 0, 0, 0)
@@ -57,13 +61,14 @@ def make():
 def describe(name):
     st = os.lstat(name)
     attributes = [(key, os.getxattr(name, key, follow_symlinks=False).hex())
-                  for key in sorted(os.listxattr(name, follow_symlinks=False)) if not key.startswith("trusted.SGI_")]
-    facts = [name[-40:], oct(st.st_mode), st.st_uid, st.st_gid, st.st_rdev, st.st_nlink, st.st_mtime_ns, attributes]
+                  for key in sorted(os.listxattr(name, follow_symlinks=False)) if not key.startswith("trusted." if BACKUP else "trusted.SGI_")]
+    links = st.st_nlink if stat.S_ISREG(st.st_mode) or not BACKUP else None
+    facts = [name[-40:], oct(st.st_mode), st.st_uid, st.st_gid, st.st_rdev, links, st.st_mtime_ns, attributes]
     if stat.S_ISLNK(st.st_mode):
         facts.append(os.readlink(name))
     if stat.S_ISREG(st.st_mode):
         with open(name, "rb") as file:
-            facts += [hashlib.sha256(file.read()).hexdigest()[:16], f"{st.st_blocks >> 11} MB on disk"]
+            facts += [hashlib.sha256(file.read()).hexdigest()[:16], None if BACKUP else f"{st.st_blocks >> 11} MB on disk"]
     return ascii(facts)
 
 
