@@ -9,7 +9,6 @@
 #include "base/base.h"
 #include "base/container/device_request.h"
 #include "base/fileset.h"
-#include "store/written_file.h"
 
 /* The verdicts of one tenant while the rules are applied. The arrays have one entry a node. */
 struct sieve {
@@ -91,15 +90,11 @@ static void keep_none(struct sieve *s)
     memset(s->keep, 0, s->view->nodes_n * sizeof(bool));
 }
 
-/* False when the cluster has no node of that name. */
-static bool find_node(const struct view *view, const char *name, size_t *ret_place)
+/* False when the cluster has no node to look for @copy on. */
+static bool find_node(const struct sieve *s, const struct dataset_copy *copy, size_t *ret_place)
 {
-    for (size_t i = 0; i < view->nodes_n; i++)
-        if (str_equal(view->nodes[i].name, name)) {
-            *ret_place = i;
-            return true;
-        }
-    return false;
+    const struct node *node = dataset_copy_node(copy);
+    return node && lookup_node(s->tenant->lookup, node->id, ret_place);
 }
 
 /* True when the replicas need more than these @kept nodes, and have filled them. */
@@ -143,24 +138,22 @@ static enum path_state state_on(const struct sieve *s, const struct host_path *r
 /* --- 1: its own homes ------------------------------------------------------------------------- */
 
 struct homes {
-    size_t n;          /* kept in the sieve, or not in the cluster now */
-    const char *first; /* the name of one of them */
-    const char *left;  /* one with data that its constraints no longer allow */
+    size_t n;           /* kept in the sieve, or not in the cluster now */
+    const char *first;  /* the name of one of them */
+    size_t first_place; /* and its place; SIZE_MAX: it is not in the cluster */
+    const char *left;   /* one with data that its constraints no longer allow */
 };
 
-static bool is_own(const struct path_home *home, const struct service *service)
+/* @place is SIZE_MAX for a node that is not in the cluster. */
+static void keep_home(struct sieve *s, struct homes *homes, const char *name, size_t place)
 {
-    const char *title = str_or_empty(home->service), *stack = str_or_empty(service->stack);
-    return str_starts(title, stack) && title[strlen(stack)] == '.' &&
-           str_equal(title + strlen(stack) + 1, service->name);
-}
-
-static void keep_home(struct sieve *s, struct homes *homes, size_t place)
-{
-    homes->n += !s->keep[place];
-    s->keep[place] = true;
-    if (!homes->first)
-        homes->first = s->view->nodes[place].name;
+    homes->n += place == SIZE_MAX || !s->keep[place];
+    if (place != SIZE_MAX)
+        s->keep[place] = true;
+    if (!homes->first) {
+        homes->first = name;
+        homes->first_place = place;
+    }
 }
 
 /* Until its node has reported the path, a task from an older release stands for its home. */
@@ -172,28 +165,25 @@ static bool has_unrecorded_home(const struct sieve *s, const struct host_path *r
 /* Set s->keep to the homes that the service has for @use. */
 static struct homes find_own_homes(struct sieve *s, const struct path_use *use)
 {
-    const struct host_path *row = colocation_path(s->tenant->lookup, use->path);
+    const struct host_path *row = data_index_path(s->tenant->lookup->data, use->path);
+    const struct dataset *data = datasets_find(&s->tenant->data, DATASET_HOST_PATH, use->path);
     struct homes homes = {0};
-    size_t place;
     keep_none(s);
     if (!path_use_gives_home(s->spec, use))
         return homes;
-    for (size_t i = 0; row && i < row->homes_n; i++) {
-        const struct path_home *home = &row->homes[i];
-        if (!is_own(home, s->tenant->service))
-            continue;
-        if (!find_node(s->view, home->node, &place)) {
-            homes.n++;
-            homes.first = homes.first ? homes.first : home->node;
-        } else if (filter_machine(s->spec, &s->view->nodes[place]) != REFUSED_MAX) {
-            homes.left = home->held_data ? home->node : homes.left;
-        } else if (home->held_data || use->create || state_on(s, row, place) != PATH_MISSING) {
-            keep_home(s, &homes, place);
-        }
+    for (size_t i = 0; data && i < data->copies_n; i++) {
+        const struct dataset_copy *home = &data->copies[i];
+        size_t place = SIZE_MAX;
+        const bool is_here = find_node(s, home, &place);
+        if (is_here && filter_machine(s->spec, &s->view->nodes[place]) != REFUSED_MAX)
+            homes.left = home->is_unwritten ? homes.left : home->node_name;
+        else if (!is_here || !home->is_unwritten || use->create ||
+                 state_on(s, row, place) != PATH_MISSING)
+            keep_home(s, &homes, home->node_name, place);
     }
     for (size_t i = 0; i < s->view->nodes_n; i++)
         if ((s->tenant->planned && s->tenant->planned[i] > 0) || has_unrecorded_home(s, row, i))
-            keep_home(s, &homes, i);
+            keep_home(s, &homes, s->view->nodes[i].name, i);
     return homes;
 }
 
@@ -205,11 +195,13 @@ static void keep_one_home(struct sieve *s, struct homes *homes)
         const struct task *task = s->tenant->tasks->tasks[i];
         if (task->slot == 1 && lookup_node(s->tenant->lookup, task->node_id, &place) &&
             s->keep[place])
-            homes->first = s->view->nodes[place].name;
+            homes->first_place = place;
     }
     keep_none(s);
-    if (find_node(s->view, homes->first, &place))
-        s->keep[place] = true;
+    if (homes->first_place == SIZE_MAX)
+        return;
+    homes->first = s->view->nodes[homes->first_place].name;
+    s->keep[homes->first_place] = true;
 }
 
 static void keep_to_homes(struct sieve *s, struct homes *homes, const char *path)
@@ -225,7 +217,7 @@ static void keep_to_homes(struct sieve *s, struct homes *homes, const char *path
 /* Returns false when the service has no home for @use. */
 static bool stay_home(struct sieve *s, const struct path_use *use)
 {
-    const struct host_path *row = colocation_path(s->tenant->lookup, use->path);
+    const struct host_path *row = data_index_path(s->tenant->lookup->data, use->path);
     struct homes homes = find_own_homes(s, use);
     if (homes.n == 0 && homes.left) {
         /* A new constraint moves it once the data is there too. */
@@ -238,26 +230,16 @@ static bool stay_home(struct sieve *s, const struct path_use *use)
     return homes.n > 0;
 }
 
-static void stay_with_written_file(struct sieve *s, const struct mount_spec *mount)
+static void stay_with_written_file(struct sieve *s, const struct dataset *file)
 {
-    cleanup_free char *name = written_file_name(s->tenant->service->stack, mount->source);
-    const struct host_path *row = colocation_path(s->tenant->lookup, name);
     struct homes homes = {0};
-    size_t place;
     keep_none(s);
-    for (size_t i = 0; row && i < row->homes_n; i++) {
-        const struct path_home *home = &row->homes[i];
-        if (!str_equal(home->digest, mount->digest))
-            continue;
-        if (find_node(s->view, home->node, &place)) {
-            keep_home(s, &homes, place);
-        } else {
-            homes.n++;
-            homes.first = homes.first ? homes.first : home->node;
-        }
+    for (size_t i = 0; i < file->copies_n; i++) {
+        size_t place = SIZE_MAX;
+        find_node(s, &file->copies[i], &place);
+        keep_home(s, &homes, file->copies[i].node_name, place);
     }
-    if (homes.n > 0)
-        keep_to_homes(s, &homes, row->path);
+    keep_to_homes(s, &homes, file->name);
 }
 
 /* --- 2 and 5: the homes of others ------------------------------------------------------------- */
@@ -269,10 +251,11 @@ static void follow_homes(struct sieve *s, const struct host_path *row, bool same
     keep_none(s);
     for (size_t i = 0; row && i < row->homes_n; i++) {
         const struct path_home *home = &row->homes[i];
-        if (is_own(home, s->tenant->service) &&
+        if (path_home_belongs_to(home, s->tenant->service) &&
             path_use_gives_home(s->spec, path_uses_find(&s->tenant->uses, row->path)))
             continue;
-        if (!find_node(s->view, home->node, &place)) {
+        const struct dataset_copy copy = data_index_locate_home(s->tenant->lookup->data, home);
+        if (!find_node(s, &copy, &place)) {
             away = home->node;
         } else if (home->held_data || state_on(s, row, place) != PATH_MISSING) {
             s->keep[place] = true;
@@ -313,7 +296,7 @@ static void follow_overlapping(struct sieve *s, const struct path_use *use)
 
 static void refuse_state(struct sieve *s, const struct path_use *use, enum path_state state)
 {
-    const struct host_path *row = colocation_path(s->tenant->lookup, use->path);
+    const struct host_path *row = data_index_path(s->tenant->lookup->data, use->path);
     for (size_t i = 0; i < s->view->nodes_n; i++)
         s->keep[i] = state_on(s, row, i) != state;
     refuse_others(s, (struct verdict){.refusal = REFUSED_PATH, .path = use->path, .state = state},
@@ -330,7 +313,7 @@ static void refuse_without_devices(struct sieve *s)
 /* A node that is down or hangs counts too: an empty directory must not stand in for its data. */
 static void prefer_data(struct sieve *s, const struct path_use *use)
 {
-    const struct host_path *row = colocation_path(s->tenant->lookup, use->path);
+    const struct host_path *row = data_index_path(s->tenant->lookup->data, use->path);
     int64_t shared = host_path_shared_identity(row);
     struct verdict why = {.refusal = REFUSED_PATH_DATA, .path = use->path};
     find_own_homes(s, use);
@@ -352,7 +335,7 @@ static void prefer_data(struct sieve *s, const struct path_use *use)
 /* Better a directory that somebody prepared than a new one. */
 static void prefer_existing(struct sieve *s, const struct path_use *use)
 {
-    const struct host_path *row = colocation_path(s->tenant->lookup, use->path);
+    const struct host_path *row = data_index_path(s->tenant->lookup->data, use->path);
     for (size_t i = 0; i < s->view->nodes_n; i++)
         s->keep[i] = state_on(s, row, i) > PATH_MISSING && is_usable(&s->view->nodes[i]);
     prefer(s, (struct verdict){.refusal = REFUSED_PATH, .path = use->path, .state = PATH_MISSING},
@@ -365,15 +348,15 @@ static void apply_own_rules(struct sieve *s)
     size_t n = s->tenant->uses.n;
     bool bound = spec_has_affinity(s->spec);
     cleanup_free bool *homeless = mem_alloc(n, sizeof(bool));
-    for (size_t i = 0; i < s->spec->mounts_n; i++)
-        if (written_file_may_have_home(s->spec, &s->spec->mounts[i]))
-            stay_with_written_file(s, &s->spec->mounts[i]);
+    for (size_t i = 0; i < s->tenant->data.list_n; i++)
+        if (s->tenant->data.list[i].kind == DATASET_FILE)
+            stay_with_written_file(s, &s->tenant->data.list[i]);
     for (size_t i = 0; i < n && bound; i++)
         homeless[i] =
             colocation_path_is_local(s->tenant->lookup, &uses[i]) && !stay_home(s, &uses[i]);
     for (size_t i = 0; i < n; i++)
         if (homeless[i])
-            follow_homes(s, colocation_path(s->tenant->lookup, uses[i].path), true);
+            follow_homes(s, data_index_path(s->tenant->lookup->data, uses[i].path), true);
     for (size_t i = 0; i < n; i++) {
         if (uses[i].create)
             continue;
@@ -488,7 +471,7 @@ static struct awaited_report awaited_by(const struct tenant *tenant)
         return (struct awaited_report){0};
     for (size_t i = 0; i < tenant->uses.n; i++) {
         const char *path = tenant->uses.list[i].path;
-        const struct host_path *row = colocation_path(tenant->lookup, path);
+        const struct host_path *row = data_index_path(tenant->lookup->data, path);
         for (size_t k = 0; k < view->nodes_n; k++) {
             const struct node *node = &view->nodes[k];
             if (node->status == NODE_UP && !node->witness &&
@@ -549,11 +532,16 @@ void affinity_on_placed(struct tenant *tenant, int64_t node_id)
     tenant->lookup->tenants->version++;
 }
 
+bool affinity_stays_with(const struct tenant *tenant, const struct path_use *use)
+{
+    const struct dataset *data = datasets_find(&tenant->data, DATASET_HOST_PATH, use->path);
+    return data && data->on_drain == ON_DRAIN_WAIT;
+}
+
 bool affinity_writes_locally(const struct tenant *tenant)
 {
     for (size_t i = 0; i < tenant->uses.n; i++)
-        if (path_use_gives_home(&tenant->service->spec, &tenant->uses.list[i]) &&
-            colocation_path_is_local(tenant->lookup, &tenant->uses.list[i]))
+        if (affinity_stays_with(tenant, &tenant->uses.list[i]))
             return true;
     return false;
 }

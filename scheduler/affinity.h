@@ -45,6 +45,9 @@ const struct verdict *affinity_own_verdicts(struct tenant *tenant);
 /* The plan has placed a task of @tenant on node @node_id. */
 void affinity_on_placed(struct tenant *tenant, int64_t node_id);
 
+/* True when @use, which is one of @tenant, gives it a home. */
+bool affinity_stays_with(const struct tenant *tenant, const struct path_use *use);
+
 /* True when @tenant writes to a path that gives it a home. */
 bool affinity_writes_locally(const struct tenant *tenant);
 

@@ -19,7 +19,7 @@ static struct verdict plainest(struct tenant *tenant, const struct node *node)
     for (size_t i = 0; i < tenant->uses.n; i++) {
         const struct path_use *use = &tenant->uses.list[i];
         enum path_state state =
-            host_path_status(colocation_path(tenant->lookup, use->path), node->id).state;
+            host_path_status(data_index_path(tenant->lookup->data, use->path), node->id).state;
         if (state == PATH_UNRESPONSIVE || (state == PATH_MISSING && !use->create))
             return (struct verdict){.refusal = REFUSED_PATH, .path = use->path, .state = state};
     }

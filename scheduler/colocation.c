@@ -6,38 +6,11 @@
 #include "base/base.h"
 #include "store/storage.h"
 
-static int compare_paths(const void *a, const void *b)
-{
-    const struct host_path *x = *(const struct host_path *const *)a;
-    const struct host_path *y = *(const struct host_path *const *)b;
-    return strcmp(x->path, y->path);
-}
-
-const struct host_path *colocation_path(const struct lookup *lookup, const char *path)
-{
-    struct tenants *tenants = lookup->tenants;
-    size_t n = lookup->view->paths_n;
-    const struct host_path wanted = {.path = (char *)(uintptr_t)path}, *key = &wanted;
-    if (!tenants->paths) {
-        tenants->paths = mem_alloc(n, sizeof(const struct host_path *));
-        for (size_t i = 0; i < n; i++)
-            tenants->paths[i] = &lookup->view->paths[i];
-        qsort(tenants->paths, n, sizeof(const struct host_path *), compare_paths);
-    }
-    const struct host_path **found =
-        bsearch(&key, tenants->paths, n, sizeof(const struct host_path *), compare_paths);
-    return found ? *found : NULL;
-}
-
 bool colocation_path_is_local(const struct lookup *lookup, const struct path_use *use)
 {
-    if (use->kind == PATH_KIND_SYSTEM)
-        return false;
-    const struct host_path *row = colocation_path(lookup, use->path);
-    for (size_t i = 0; row && i < row->statuses_n; i++)
-        if (row->statuses[i].state == PATH_SPECIAL)
-            return false;
-    return host_path_shared_identity(row) == 0;
+    const struct host_path *row = data_index_path(lookup->data, use->path);
+    return use->kind != PATH_KIND_SYSTEM && !host_path_is_special(row) &&
+           host_path_shared_identity(row) == 0;
 }
 
 /* --- what a single mount can tie -------------------------------------------------------------- */
@@ -105,6 +78,9 @@ struct tenant *tenant_at(const struct lookup *lookup, size_t at)
     tenant->service = tenant->tasks->service;
     if (lookup->view->paths_reported)
         tenant->uses = path_uses_of(&tenant->service->spec);
+    if (tenant->service->spec.mounts_n > 0)
+        tenant->data = datasets_of(lookup->data, tenant->service, &tenant->service->spec,
+                                   mode_is_global(tenant->service->spec.mode) ? 0 : 1);
     tenant->may_be_tied = may_be_tied(tenant);
     return tenant;
 }
@@ -135,12 +111,12 @@ void tenants_free(struct tenants *tenants, const struct view *view)
             group[k]->group = NULL;
         free(group);
         path_uses_release(&tenant->uses);
+        datasets_release(&tenant->data);
         free(tenant->planned);
         free(tenant->own);
         free(tenant->verdicts);
     }
     free(tenants->list);
-    free(tenants->paths);
     free(tenants);
 }
 

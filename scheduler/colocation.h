@@ -9,6 +9,7 @@
 #define WHERRY_SCHEDULER_COLOCATION_H
 
 #include "scheduler/lookup.h"
+#include "store/dataset.h"
 
 enum tie_kind {
     TIE_NONE,
@@ -35,6 +36,7 @@ struct tenant {
     const struct service_tasks *tasks;
     const struct service *service;
     struct path_uses uses; /* none while nodes do not report their paths */
+    struct datasets data;  /* of its mounts, as its first replica has them */
     bool may_be_tied;
     bool follows;          /* it has a tie of the second sort; valid once @group is */
     struct tenant **group; /* all that it is tied to, directly or not, and itself */
@@ -47,9 +49,8 @@ struct tenant {
 
 /* All tenants of a plan; lookup_init() makes it. */
 struct tenants {
-    struct tenant *list;            /* in the order of the view's services */
-    const struct host_path **paths; /* by path */
-    uint64_t version;               /* counts the placements that may change a verdict */
+    struct tenant *list; /* in the order of the view's services */
+    uint64_t version;    /* counts the placements that may change a verdict */
 };
 
 /* Free @tenants, which belong to @view. */
@@ -69,9 +70,6 @@ struct tie tie_between(const struct tenant *a, const struct tenant *b);
 
 /* True when a task of @old, an earlier spec of @tenant, already had all that ties it now. */
 bool colocation_are_as_in(const struct tenant *tenant, const struct spec *old);
-
-/* The row of the clean @path; NULL if there is none. */
-const struct host_path *colocation_path(const struct lookup *lookup, const char *path);
 
 /* False for what binds nobody: system paths, sockets, and files that the nodes share. */
 bool colocation_path_is_local(const struct lookup *lookup, const struct path_use *use);

@@ -99,6 +99,11 @@ const struct slot_data *data_index_slot(const struct data_index *index, const ch
     return row_named(index, TABLE_SLOT_DATA, name);
 }
 
+const struct host_path *data_index_path(const struct data_index *index, const char *name)
+{
+    return row_named(index, TABLE_HOST_PATH, name);
+}
+
 bool slot_copy_is_on(const struct slot_copy *copy, const struct node *node)
 {
     return str_equal(node->name, copy->node) && node->joined_ms == copy->node_joined_ms;
@@ -113,6 +118,15 @@ struct dataset_copy data_index_locate(const struct data_index *index, const stru
                                  .namesake = is_same ? NULL : node,
                                  .node_name = str_or_empty(copy->node),
                                  .is_current = copy == &row->current};
+}
+
+struct dataset_copy data_index_locate_home(const struct data_index *index,
+                                           const struct path_home *home)
+{
+    return (struct dataset_copy){.node = row_named(index, TABLE_NODE, home->node),
+                                 .node_name = str_or_empty(home->node),
+                                 .is_current = true,
+                                 .is_unwritten = !home->held_data};
 }
 
 /* --- the kinds -------------------------------------------------------------------------------- */
@@ -134,9 +148,8 @@ static const struct node *own_node(const struct data_query *q)
 /* Returns NULL if the task mounts it twice. */
 static struct dataset *add_dataset(struct data_query *q, enum dataset_kind kind, const char *name)
 {
-    for (size_t i = 0; i < q->found.list_n; i++)
-        if (q->found.list[i].kind == kind && str_equal(q->found.list[i].name, name))
-            return NULL;
+    if (datasets_find(&q->found, kind, name))
+        return NULL;
     struct dataset *d = &LIST_ADD(q->found.list);
     *d = (struct dataset){
         .kind = kind, .name = str_copy(name), .on_drain = ON_DRAIN_WAIT, .on_loss = ON_LOSS_WAIT};
@@ -237,22 +250,12 @@ static void find_slot_volumes(struct data_query *q)
 /* With a @digest, the homes of that version of a project file; otherwise those of the service. */
 static void add_homes(struct data_query *q, struct dataset *d, const char *digest)
 {
-    cleanup_free char *title = str_printf("%s.%s", q->service->stack, q->service->name);
-    d->path = row_named(q->index, TABLE_HOST_PATH, d->name);
+    d->path = data_index_path(q->index, d->name);
     for (size_t i = 0; d->path && i < d->path->homes_n; i++) {
         const struct path_home *home = &d->path->homes[i];
-        if (digest ? str_equal(home->digest, digest)
-                   : !*str_or_empty(home->service) || str_equal(home->service, title))
-            add_copy(d, row_named(q->index, TABLE_NODE, home->node), home->node, true);
+        if (digest ? str_equal(home->digest, digest) : path_home_belongs_to(home, q->service))
+            LIST_ADD(d->copies) = data_index_locate_home(q->index, home);
     }
-}
-
-static bool is_special_file(const struct host_path *row)
-{
-    for (size_t i = 0; row && i < row->statuses_n; i++)
-        if (row->statuses[i].state == PATH_SPECIAL)
-            return true;
-    return false;
 }
 
 static void find_host_paths(struct data_query *q)
@@ -260,11 +263,10 @@ static void find_host_paths(struct data_query *q)
     cleanup_path_uses struct path_uses uses = path_uses_of(q->spec);
     for (size_t i = 0; i < uses.n; i++) {
         const struct path_use *use = &uses.list[i];
-        struct dataset *d =
-            use->writable && use->kind == PATH_KIND_DATA &&
-                    !is_special_file(row_named(q->index, TABLE_HOST_PATH, use->path))
-                ? add_dataset(q, DATASET_HOST_PATH, use->path)
-                : NULL;
+        struct dataset *d = use->writable && use->kind == PATH_KIND_DATA &&
+                                    !host_path_is_special(data_index_path(q->index, use->path))
+                                ? add_dataset(q, DATASET_HOST_PATH, use->path)
+                                : NULL;
         if (!d)
             continue;
         add_copy(d, own_node(q), NULL, true);
@@ -278,7 +280,7 @@ static void find_host_paths(struct data_query *q)
 static void find_written_file(struct data_query *q, const struct mount_spec *mount)
 {
     cleanup_free char *name = written_file_name(q->service->stack, mount->source);
-    const struct host_path *row = row_named(q->index, TABLE_HOST_PATH, name);
+    const struct host_path *row = data_index_path(q->index, name);
     struct dataset *d =
         written_file_has_home(row, mount->digest, NULL) ? add_dataset(q, DATASET_FILE, name) : NULL;
     if (d)
@@ -317,10 +319,24 @@ struct datasets datasets_of_slot(const struct data_index *index, const struct se
     return sum_up(q.found);
 }
 
+const struct dataset *datasets_find(const struct datasets *datasets, enum dataset_kind kind,
+                                    const char *name)
+{
+    for (size_t i = 0; i < datasets->list_n; i++)
+        if (datasets->list[i].kind == kind && str_equal(datasets->list[i].name, name))
+            return &datasets->list[i];
+    return NULL;
+}
+
+const struct node *dataset_copy_node(const struct dataset_copy *copy)
+{
+    return copy->node ?: copy->namesake;
+}
+
 const struct node *dataset_home(const struct dataset *dataset)
 {
     const struct dataset_copy *first = dataset->copies;
-    return dataset->copies_n > 0 && first->is_current ? first->node ?: first->namesake : NULL;
+    return dataset->copies_n > 0 && first->is_current ? dataset_copy_node(first) : NULL;
 }
 
 void datasets_release(struct datasets *datasets)

@@ -48,7 +48,8 @@ struct dataset_copy {
      * Homes of paths and volumes pass to such a node, where storage_mark.h guards them. */
     const struct node *namesake;
     const char *node_name;
-    bool is_current; /* false: it is behind, or a task has gone on without it */
+    bool is_current;   /* false: it is behind, or a task has gone on without it */
+    bool is_unwritten; /* a task was placed at this host path, but no data has been seen there */
 };
 
 /* It borrows from its index. */
@@ -103,11 +104,25 @@ struct datasets datasets_of(const struct data_index *index, const struct service
 struct datasets datasets_of_slot(const struct data_index *index, const struct service *service,
                                  const struct spec *spec, int64_t slot);
 
+/* Return the one of @datasets that has this @kind and @name, or NULL. */
+const struct dataset *datasets_find(const struct datasets *datasets, enum dataset_kind kind,
+                                    const char *name);
+
+/* Return the node on which a task would look for @copy, or NULL. It may be a namesake. */
+const struct node *dataset_copy_node(const struct dataset_copy *copy);
+
 /* Return the node on which a task would look for the current data of @dataset, or NULL. */
 const struct node *dataset_home(const struct dataset *dataset);
 
 /* Return the row with this slot_data_name(), even if its service is gone, or NULL. */
 const struct slot_data *data_index_slot(const struct data_index *index, const char *name);
+
+/* Return the row of the clean host path or written_file_name() @name, or NULL. */
+const struct host_path *data_index_path(const struct data_index *index, const char *name);
+
+/* Return where @home is, whichever service it belongs to. */
+struct dataset_copy data_index_locate_home(const struct data_index *index,
+                                           const struct path_home *home);
 
 /* Return where @copy is, which is the current or the previous one of @row. */
 struct dataset_copy data_index_locate(const struct data_index *index, const struct slot_data *row,

@@ -165,6 +165,21 @@ struct path_status host_path_status(const struct host_path *row, int64_t node_id
     return (struct path_status){.node_id = node_id};
 }
 
+bool host_path_is_special(const struct host_path *row)
+{
+    for (size_t i = 0; row && i < row->statuses_n; i++)
+        if (row->statuses[i].state == PATH_SPECIAL)
+            return true;
+    return false;
+}
+
+bool path_home_belongs_to(const struct path_home *home, const struct service *service)
+{
+    const char *title = str_or_empty(home->service), *stack = str_or_empty(service->stack);
+    return str_starts(title, stack) && title[strlen(stack)] == '.' &&
+           str_equal(title + strlen(stack) + 1, service->name);
+}
+
 int64_t host_path_shared_identity(const struct host_path *row)
 {
     enum path_state best = PATH_EMPTY;

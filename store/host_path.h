@@ -138,6 +138,12 @@ bool path_use_gives_home(const struct spec *spec, const struct path_use *use);
 /* What node @node_id has reported: PATH_UNKNOWN if nothing, or if @row is NULL. */
 struct path_status host_path_status(const struct host_path *row, int64_t node_id);
 
+/* True if a node has a device, socket or FIFO at the path of @row, which may be NULL. */
+bool host_path_is_special(const struct host_path *row);
+
+/* True if @home was given to @service. */
+bool path_home_belongs_to(const struct path_home *home, const struct service *service);
+
 /* The identity of the files if the nodes share them, as on a network file system; else 0. Nodes
  * that lack the path, or have an empty mount point while others have data, do not count. */
 int64_t host_path_shared_identity(const struct host_path *row);

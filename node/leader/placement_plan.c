@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/container/device_request.h"
 #include "node/leader/leader.h"
+#include "scheduler/affinity.h"
 #include "scheduler/affinity_explain.h"
 #include "scheduler/device_fit.h"
 #include "store/replication.h"
@@ -97,7 +98,7 @@ static void warn_of_os_image(const struct subject *s, const struct path_use *use
 static void describe_path(const struct subject *s, const struct path_use *use)
 {
     const struct lookup *lookup = s->tenant->lookup;
-    const struct host_path *row = colocation_path(lookup, use->path);
+    const struct host_path *row = data_index_path(lookup->data, use->path);
     cleanup_buf struct buf text = BUF_INIT;
     size_t data = list_nodes(s->view, row, PATH_DATA, "has data", &text);
     size_t present = data + list_nodes(s->view, row, PATH_SPECIAL, "exists", &text) +
@@ -111,8 +112,7 @@ static void describe_path(const struct subject *s, const struct path_use *use)
         buf_puts(&text, "; it will be created");
     if (host_path_shared_identity(row) != 0)
         buf_puts(&text, "; the nodes share it");
-    else if (s->nodes_n > 0 && path_use_gives_home(&s->tenant->service->spec, use) &&
-             colocation_path_is_local(lookup, use))
+    else if (s->nodes_n > 0 && affinity_stays_with(s->tenant, use))
         buf_printf(&text, "; its tasks stay on %s", s->nodes.data);
     cleanup_free char *detail = str_printf("%s: %s", use->path, str_or_empty(text.data));
     add(s->reply, "path", s->title, s->nodes.data, detail);

@@ -299,7 +299,7 @@ static bool is_suitable(const struct subject *s, const struct node *node)
 {
     cleanup_path_uses struct path_uses uses = path_uses_of(s->spec);
     for (size_t i = 0; i < uses.n; i++) {
-        const struct host_path *row = colocation_path(s->lookup, uses.list[i].path);
+        const struct host_path *row = data_index_path(s->lookup->data, uses.list[i].path);
         if (!uses.list[i].create && host_path_status(row, node->id).state == PATH_MISSING)
             return false;
     }

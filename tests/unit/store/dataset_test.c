@@ -23,8 +23,8 @@ static const struct volume volumes[] = {
 };
 static const struct host_path paths[] = {
     {.path = "/srv/db",
-     .homes = &(struct path_home){.service = "app.db", .node = "n1"},
-     .homes_n = 1},
+     .homes = (struct path_home[]){{.node = "n2"}, {.service = "app.db", .node = "n1"}},
+     .homes_n = 2},
     {.path = "/srv/fifo", .statuses = &(struct path_status){1, PATH_SPECIAL, 0}, .statuses_n = 1},
     {.path = "/srv/nas",
      .statuses = (struct path_status[]){{1, PATH_DATA, PATH_IDENTITY_NETWORK},
