@@ -82,24 +82,25 @@ void demand_init(struct demand *demand, const struct lookup *lookup, const struc
         demand->copy_bytes = 0;
 }
 
-bool filter_home_is_away(const struct lookup *lookup, const struct spec *spec, char *out,
+bool filter_home_is_away(const struct lookup *lookup, const struct service *service, char *out,
                          size_t size)
 {
-    if (spec->mode == MODE_GLOBAL)
-        return false;
-    for (size_t i = 0; i < spec->mounts_n; i++) {
-        const struct volume_home *volume = volume_affinity_volume(lookup, &spec->mounts[i]);
-        const char *holds = volume ? replication_holds_tasks(volume->row) : NULL;
+    const bool may_wait = service->spec.mode != MODE_GLOBAL && service->spec.mounts_n > 0;
+    const struct tenant *tenant = may_wait ? tenant_of(lookup, service) : NULL;
+    for (size_t i = 0; tenant && i < tenant->data.list_n; i++) {
+        const struct dataset *data = &tenant->data.list[i];
+        const char *holds = data->volume ? replication_holds_tasks(data->volume) : NULL;
         if (holds) {
-            snprintf(out, size, "volume %.60s to %s", volume->name, holds);
+            snprintf(out, size, "volume %.60s to %s", data->name, holds);
             return true;
         }
-        if (!volume || volume->node_id != 0 || *volume->away == '\0')
+        if (!data->volume || data->copies_n == 0 || dataset_copy_node(data->copies))
             continue;
+        const char *away = data->copies->node_name;
         /* A shortened name would be useless in a command. */
-        if ((size_t)snprintf(out, size, "%.40s, which has volume %s, to join", volume->away,
-                             volume->name) >= size)
-            snprintf(out, size, "%.40s, which has its volume, to join", volume->away);
+        if ((size_t)snprintf(out, size, "%.40s, which has volume %s, to join", away, data->name) >=
+            size)
+            snprintf(out, size, "%.40s, which has its volume, to join", away);
         return true;
     }
     return false;

@@ -35,9 +35,9 @@ struct demand {
 void demand_init(struct demand *demand, const struct lookup *lookup, const struct service *service,
                  const struct spec *spec);
 
-/* True when a volume of @spec waits for the member that was its home before a restore, or is
+/* True when a volume of @service waits for the node that was its home before a restore, or is
  * replicated and cannot be used now: what it waits for, to @out. */
-bool filter_home_is_away(const struct lookup *lookup, const struct spec *spec, char *out,
+bool filter_home_is_away(const struct lookup *lookup, const struct service *service, char *out,
                          size_t size);
 
 /* True when placing a replica may change which nodes fit the next: call demand_settle() then. */

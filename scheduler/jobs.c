@@ -266,7 +266,7 @@ static void fill(struct round *r)
     char waits_for[WAITS_FOR_BYTES] = "";
     bool any = false;
     bool may_start =
-        !filter_home_is_away(&r->planner->lookup, spec, waits_for, sizeof(waits_for)) &&
+        !filter_home_is_away(&r->planner->lookup, service_of(r), waits_for, sizeof(waits_for)) &&
         depends_let_start(&r->planner->lookup, r->service, waits_for);
     for (size_t i = 0; i < r->n; i++) {
         struct seat *seat = &r->seats[i];

@@ -135,8 +135,7 @@ void lookup_init(struct lookup *lookup, const struct view *view)
             .in_memory = storage_of_volume(&view->volumes[i]) == STORAGE_MEMORY,
             .row = &view->volumes[i],
             .name = str_or_empty(view->volumes[i].name),
-            .node_id = view->volumes[i].home_node_id,
-            .away = str_or_empty(view->volumes[i].home_name)};
+            .node_id = view->volumes[i].home_node_id};
     qsort(lookup->volumes, view->volumes_n, sizeof(*lookup->volumes), compare_volumes);
     lookup->runs = mem_alloc(view->runs_n, sizeof(*lookup->runs));
     for (size_t i = 0; i < view->runs_n; i++)

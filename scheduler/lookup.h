@@ -23,8 +23,7 @@ struct volume_home {
     bool in_memory;
     const struct volume *row;
     const char *name;
-    int64_t node_id;  /* 0: none yet */
-    const char *away; /* after a restore: the member it waits for, else "" */
+    int64_t node_id; /* 0: none yet */
 };
 
 struct lookup {

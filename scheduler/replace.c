@@ -432,7 +432,7 @@ static bool may_fill(struct slots *slots, const struct slot *slot, int64_t revis
     const struct lookup *lookup = &slots->planner->lookup;
     const struct service *service = slots_service(slots);
     char waits_for[WAITS_FOR_BYTES];
-    if (filter_home_is_away(lookup, &service->spec, waits_for, sizeof(waits_for)) ||
+    if (filter_home_is_away(lookup, service, waits_for, sizeof(waits_for)) ||
         (revision == service->revision && !depends_let_start(lookup, slots->service, waits_for))) {
         slots_note_wait(slots, slot, waits_for)->waits_for_data =
             replication_is_busy(lookup, &service->spec);
