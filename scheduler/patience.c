@@ -7,9 +7,19 @@
 #include "base/base.h"
 #include "store/dataset.h"
 #include "store/run_once.h"
-#include "store/storage.h"
 
 #include <sys/param.h>
+
+/* Tasks that only read from a file server can run side by side. */
+static bool has_data(const struct lookup *lookup, const struct service *service, int64_t slot)
+{
+    cleanup_datasets struct datasets data =
+        datasets_of(lookup->data, service, &service->spec, slot);
+    for (size_t i = 0; i < data.list_n; i++)
+        if (!data.list[i].is_shared || !data.list[i].is_read_only)
+            return true;
+    return false;
+}
 
 static bool writes_host_path(const struct spec *spec)
 {
@@ -18,6 +28,11 @@ static bool writes_host_path(const struct spec *spec)
         if (path_use_gives_home(spec, &uses.list[i]))
             return true;
     return false;
+}
+
+bool patience_keeps_data_on(const struct node *node)
+{
+    return node->hold_until_ms != 0;
 }
 
 static int64_t down_before_this_leader_ms(const struct view *view, const struct node *node)
@@ -34,7 +49,7 @@ int64_t patience_for_slot_volumes(const struct spec *spec, const struct node *no
         return -1;
     if (node->availability == AVAILABLE_DRAIN)
         return 0;
-    if (node->hold_until_ms != 0)
+    if (patience_keeps_data_on(node))
         return -1;
     return spec->failover_ms == 0 && node->planned_stop ? PATIENCE_REBOOT_MS : spec->failover_ms;
 }
@@ -46,8 +61,7 @@ static int64_t patience_for_data(const struct lookup *lookup, const struct servi
     if (node->availability == AVAILABLE_DRAIN)
         return slot_is_pinned_to(lookup, service, task) ? -1 : 0;
     int64_t failover_ms = stateful_waits_for_data(&service->spec) ? -1 : service->spec.failover_ms;
-    if (node->hold_until_ms != 0 &&
-        (slot_has_data(lookup, service, task->slot) || spec_writes_storage(&service->spec)))
+    if (patience_keeps_data_on(node) && has_data(lookup, service, task->slot))
         return -1;
     if (failover_ms == 0 && view->upgrading)
         return writes_host_path(&service->spec) ? -1 : SLOT_RESTART_WAIT_MS;

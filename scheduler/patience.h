@@ -27,6 +27,10 @@ enum {
     PATIENCE_REBOOT_MS = 300000,
 };
 
+/* True while @node is being restarted on purpose. No data fails over from it then: neither slot
+ * volumes, nor a volume with two copies, nor the writer of a file server. */
+bool patience_keeps_data_on(const struct node *node);
+
 /* The time that a task of @spec waits for its slot volumes on @node, which is down, before it
  * starts without them; negative: without a limit. */
 int64_t patience_for_slot_volumes(const struct spec *spec, const struct node *node);

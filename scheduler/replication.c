@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/replication.h"
 
+#include "scheduler/patience.h"
 #include "scheduler/replace.h"
 #include "scheduler/volume_affinity.h"
 #include "scheduler/volume_groups.h"
@@ -176,7 +177,7 @@ static bool may_fail_over(const struct subject *s)
 {
     if (requested_node(s) == s->second->id)
         return true;
-    if (s->home && s->home->hold_until_ms != 0)
+    if (s->home && patience_keeps_data_on(s->home))
         return false;
     for (size_t i = 0; i < s->view->services_n && s->home; i++) {
         int64_t wait_ms = s->view->services[i].spec.failover_ms;

@@ -179,6 +179,9 @@ static void find_volume(struct data_query *q, const struct mount_spec *mount)
         return;
     d->mount = mount;
     d->volume = volume;
+    d->is_read_only = true;
+    for (const struct mount_spec *m = mount; m < q->spec->mounts + q->spec->mounts_n; m++)
+        d->is_read_only &= m->read_only || m->kind != mount->kind || !str_equal(m->source, d->name);
     d->is_shared = class == STORAGE_REMOTE;
     if (d->is_shared)
         untie(d);

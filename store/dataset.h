@@ -60,7 +60,8 @@ struct dataset {
     enum on_loss on_loss;
     struct dataset_copy *copies; /* the one in use comes first; none until a task has been placed */
     size_t copies_n;
-    bool is_shared;                 /* it is on a file server, so it outlasts any node */
+    bool is_shared;    /* it is on a file server, so it outlasts any node */
+    bool is_read_only; /* it is a named volume, and no mount of the task can write to it */
     const struct mount_spec *mount; /* the first one of a named volume */
     /* Its row, by its kind; NULL while it has none. */
     const struct volume *volume;

@@ -4,6 +4,8 @@
 #include "scheduler/supervise.h"
 #include "world.h"
 
+#include "scheduler/patience.h"
+
 static struct world *world_of(int nodes, int64_t replicas)
 {
     struct world *w = world_new();
@@ -621,6 +623,30 @@ static void a_task_that_waits_for_a_backup_does_not_fail_its_rollout(void **stat
     assert_int_equal(tally.newest_ms, 1000);
 }
 
+static void a_node_that_is_held_keeps_only_tasks_with_data(void **state)
+{
+    static const struct {
+        char *type;
+        bool read_only, waits;
+    } cases[] = {
+        {"nfs", false, true}, {"nfs", true, false}, {"tmpfs", false, false}, {"", true, true}};
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        struct node node = {.id = 1, .name = "n1", .status = NODE_DOWN, .hold_until_ms = 1};
+        struct mount_spec mount = {.source = "data", .read_only = cases[i].read_only};
+        struct volume volume = {
+            .name = "data", .options = &(struct pair){"type", cases[i].type}, .options_n = 1};
+        struct service web = {
+            .stack = "app", .name = "web", .spec = {.mounts = &mount, .mounts_n = 1}};
+        struct view view = {.nodes = &node, .nodes_n = 1, .volumes = &volume, .volumes_n = 1};
+        struct lookup lookup;
+        lookup_init(&lookup, &view);
+        assert_int_equal(patience_of(&lookup, &web, &(struct task){.slot = 1}, &node),
+                         cases[i].waits ? -1 : 0);
+        lookup_release(&lookup);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -653,6 +679,7 @@ int main(void)
         cmocka_unit_test(nothing_moves_where_it_is_not_wanted),
         cmocka_unit_test(a_task_that_may_write_to_a_project_file_is_not_rebalanced),
         cmocka_unit_test(single_tasks_of_many_services_are_shared_out),
+        cmocka_unit_test(a_node_that_is_held_keeps_only_tasks_with_data),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
