@@ -4,6 +4,7 @@
 #include "scheduler/companion.h"
 
 #include "base/base.h"
+#include "store/dataset.h"
 
 #include <stdarg.h>
 
@@ -168,5 +169,6 @@ void plan_release(struct plan *plan)
 {
     free(plan->steps);
     free(plan->unplaced);
+    data_index_free(plan->data);
     *plan = (struct plan){0};
 }

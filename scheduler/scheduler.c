@@ -87,5 +87,6 @@ void scheduler_plan(const struct view *view, struct plan *plan)
     rebalance(&planner);
     affinity_explain_unplaced(&planner);
     ledger_release(&planner.ledger);
+    plan->data = steal(&planner.lookup.data);
     lookup_release(&planner.lookup);
 }

@@ -286,8 +286,10 @@ static void find_written_file(struct data_query *q, const struct mount_spec *mou
     const struct host_path *row = data_index_path(q->index, name);
     struct dataset *d =
         written_file_has_home(row, mount->digest, NULL) ? add_dataset(q, DATASET_FILE, name) : NULL;
-    if (d)
-        add_homes(q, d, str_or_empty(mount->digest));
+    if (!d)
+        return;
+    d->mount = mount;
+    add_homes(q, d, str_or_empty(mount->digest));
 }
 
 static struct datasets sum_up(struct datasets found)

@@ -62,7 +62,7 @@ struct dataset {
     size_t copies_n;
     bool is_shared;    /* it is on a file server, so it outlasts any node */
     bool is_read_only; /* it is a named volume, and no mount of the task can write to it */
-    const struct mount_spec *mount; /* the first one of a named volume */
+    const struct mount_spec *mount; /* the first one of a named volume or a file */
     /* Its row, by its kind; NULL while it has none. */
     const struct volume *volume;
     const struct slot_data *slot;

@@ -40,20 +40,6 @@ char *diagnose_copies_way_out(const struct volume *volume, const struct node *se
     return NULL;
 }
 
-const struct volume *diagnose_copies_find_failed(const struct view *view, const struct spec *spec)
-{
-    for (size_t i = 0; i < view->volumes_n; i++) {
-        const struct volume *volume = &view->volumes[i];
-        if (!volume->replication.primary.failed || replication_uses_directory(volume))
-            continue;
-        for (size_t k = 0; k < spec->mounts_n; k++)
-            if (spec->mounts[k].kind == MOUNT_VOLUME &&
-                str_equal(spec->mounts[k].source, volume->name))
-                return volume;
-    }
-    return NULL;
-}
-
 static void judge_lost_primary(const struct subject *s)
 {
     cleanup_buf struct buf text = BUF_INIT, advice = BUF_INIT;

@@ -20,7 +20,4 @@ void diagnose_copies(const struct view *view, diagnose_wants_cb wants, const voi
  * continues a sentence. NULL if it cannot, or if @second is NULL. */
 char *diagnose_copies_way_out(const struct volume *volume, const struct node *second);
 
-/* Return a volume of @spec whose primary copy cannot be used, or NULL. */
-const struct volume *diagnose_copies_find_failed(const struct view *view, const struct spec *spec);
-
 #endif

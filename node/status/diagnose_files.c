@@ -3,20 +3,20 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/dataset.h"
 #include "store/task_standing.h"
-#include "store/written_file.h"
 
-static const struct host_path *find_row(const struct view *view, const char *name)
+static bool has_copy_on(const struct dataset *file, const struct node *node)
 {
-    for (size_t i = 0; i < view->paths_n; i++)
-        if (str_equal(view->paths[i].path, name))
-            return &view->paths[i];
-    return NULL;
+    for (size_t i = 0; i < file->copies_n; i++)
+        if (dataset_copy_node(&file->copies[i]) == node)
+            return true;
+    return false;
 }
 
-/* The node of a task of @service that runs on no home of @digest, or NULL. */
+/* The node of a task of @service that runs on no home of @file, or NULL. */
 static const char *find_stray(const struct view *view, const struct service *service,
-                              const struct host_path *row, const char *digest)
+                              const struct dataset *file)
 {
     for (size_t i = 0; i < view->tasks_n; i++) {
         const struct task *task = &view->tasks[i];
@@ -24,43 +24,33 @@ static const char *find_stray(const struct view *view, const struct service *ser
             task->state != TASK_RUNNING || task_is_outdated(service, task))
             continue;
         for (size_t k = 0; k < view->nodes_n; k++)
-            if (view->nodes[k].id == task->node_id &&
-                !written_file_has_home(row, digest, view->nodes[k].name))
+            if (view->nodes[k].id == task->node_id && !has_copy_on(file, &view->nodes[k]))
                 return view->nodes[k].name;
     }
     return NULL;
 }
 
-static const char *first_home(const struct host_path *row, const char *digest)
+void diagnose_files(const struct view *view, const struct data_index *index,
+                    const struct service *service, struct health_reply *to)
 {
-    for (size_t i = 0; row && i < row->homes_n; i++)
-        if (str_equal(row->homes[i].digest, digest))
-            return row->homes[i].node;
-    return NULL;
-}
-
-void diagnose_files(const struct view *view, const struct service *service, struct health_reply *to)
-{
-    const struct spec *spec = &service->spec;
     /* Replicas on different nodes never saw each other's changes. */
-    for (size_t i = 0; i < spec->mounts_n && spec->replicas == 1 && !service->removed; i++) {
-        const struct mount_spec *mount = &spec->mounts[i];
-        if (!written_file_may_have_home(spec, mount))
-            continue;
-        cleanup_free char *file = written_file_name(service->stack, mount->source);
-        const struct host_path *row = find_row(view, file);
-        const char *home = first_home(row, mount->digest);
-        const char *node = home ? find_stray(view, service, row, mount->digest) : NULL;
+    if (service->spec.replicas != 1 || service->spec.mounts_n == 0)
+        return;
+    cleanup_datasets struct datasets all = datasets_of(index, service, &service->spec, 1);
+    for (size_t i = 0; i < all.list_n; i++) {
+        const struct dataset *file = &all.list[i];
+        const char *node = file->kind == DATASET_FILE ? find_stray(view, service, file) : NULL;
         if (!node)
             continue;
+        const char *home = file->copies->node_name;
         cleanup_free char *name = str_printf("%s.%s", service->stack, service->name);
         cleanup_free char *advice =
             str_printf("run 'wherry restart %s' to go back to %s; if the changes do not matter, "
                        "run 'wherry path forget %s'",
-                       name, home, file);
+                       name, home, file->name);
         diagnose_add(to, REASON_STARTED_WITHOUT_DATA, FINDING_WARNING, "service", name, advice,
                      "%s runs on %s without its changes to %s, which are on %s", name, node,
-                     mount->source, home);
+                     file->mount->source, home);
         return;
     }
 }

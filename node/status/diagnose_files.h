@@ -11,7 +11,7 @@
 
 /* Add at most one finding for @service. It lasts until the task has gone back, or the home is
  * forgotten. */
-void diagnose_files(const struct view *view, const struct service *service,
-                    struct health_reply *to);
+void diagnose_files(const struct view *view, const struct data_index *index,
+                    const struct service *service, struct health_reply *to);
 
 #endif

@@ -14,6 +14,7 @@
 #include "node/status/task_condition.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/format/image_tag_version.h"
+#include "store/dataset.h"
 #include "store/held_task.h"
 #include "store/replication.h"
 #include "store/run_once.h"
@@ -23,6 +24,7 @@
 /* One service, looked at. */
 struct looked {
     const struct view *view;
+    const struct data_index *index;
     const struct service *service;
     const char *name; /* "shop.web" */
     int64_t wanted;   /* tasks that are to run */
@@ -46,12 +48,6 @@ static const struct node *node_of(const struct view *view, int64_t id)
         if (view->nodes[i].id == id)
             return &view->nodes[i];
     return NULL;
-}
-
-static bool is_up(const struct view *view, int64_t node_id)
-{
-    const struct node *node = node_of(view, node_id);
-    return node && node->status == NODE_UP;
 }
 
 /* Returns true if @t is one of the tasks that are to run. */
@@ -134,21 +130,24 @@ static void put_count(const struct looked *l, struct buf *out)
         buf_printf(out, "%" PRId64 " of %" PRId64 " tasks running: ", l->running, l->wanted);
 }
 
-/* The volume that keeps the service on a member that is down, and that one's name; NULL: none. */
-static const struct volume *find_lost_volume(const struct looked *l, const char **ret_home)
+static struct datasets data_of(const struct looked *l, int64_t slot)
 {
-    const struct spec *spec = &l->service->spec;
-    for (size_t i = 0; i < spec->mounts_n; i++)
-        for (size_t k = 0; k < l->view->volumes_n; k++) {
-            const struct volume *v = &l->view->volumes[k];
-            if (spec->mounts[i].kind != MOUNT_VOLUME || v->home_node_id == 0 ||
-                volume_is_anywhere(v) || !str_equal(spec->mounts[i].source, v->name) ||
-                is_up(l->view, v->home_node_id))
-                continue;
-            const struct node *home = node_of(l->view, v->home_node_id);
-            *ret_home = home ? home->name : "a removed node";
-            return v;
-        }
+    return datasets_of(l->index, l->service, &l->service->spec, slot);
+}
+
+static const struct node *volume_home_of(const struct dataset *data)
+{
+    return data->volume ? dataset_home(data) : NULL;
+}
+
+/* The volume that keeps the service on a node that is down, or NULL. */
+static const struct dataset *find_lost_volume(const struct datasets *all)
+{
+    for (size_t i = 0; i < all->list_n; i++) {
+        const struct node *home = volume_home_of(&all->list[i]);
+        if (home && home->status != NODE_UP)
+            return &all->list[i];
+    }
     return NULL;
 }
 
@@ -161,59 +160,46 @@ static char *advise_on_lost(const struct view *view, const struct volume *volume
         return str_printf("it resumes when %s is back%s", home, way_out);
     if (second && r->second_state == COPY_CURRENT)
         return str_printf("it resumes when %s or %s is back", home, second->name);
-    if (!node_of(view, volume->home_node_id))
-        return str_copy("restore the volume from a backup");
     return str_printf("it resumes when %s is back; if it is permanently lost, run 'wherry node rm "
                       "%s' and restore the volume from a backup",
                       home, home);
 }
 
-/* Find two volumes of the service that have one copy each, on different nodes. */
-static bool find_separated(const struct looked *l, const struct volume *ret[2])
-{
-    const struct spec *spec = &l->service->spec;
-    ret[0] = NULL;
-    for (size_t i = 0; i < spec->mounts_n && !mode_is_global(spec->mode); i++)
-        for (size_t k = 0; k < l->view->volumes_n; k++) {
-            const struct volume *v = ret[1] = &l->view->volumes[k];
-            if (spec->mounts[i].kind != MOUNT_VOLUME ||
-                !str_equal(spec->mounts[i].source, v->name) || volume_is_anywhere(v) ||
-                volume_is_replicated(v) || !node_of(l->view, v->home_node_id))
-                continue;
-            if (!ret[0])
-                ret[0] = v;
-            if (ret[0]->home_node_id != v->home_node_id)
-                return true;
-        }
-    return false;
-}
-
-static void say_separated(const struct looked *l, const struct volume *pair[2],
+/* Returns true if two volumes of the service have one copy each, on different nodes. */
+static bool say_separated(const struct looked *l, const struct datasets *all,
                           struct health_reply *to)
 {
     cleanup_buf struct buf count = BUF_INIT;
-    const struct node *first = node_of(l->view, pair[0]->home_node_id);
-    const struct node *second = node_of(l->view, pair[1]->home_node_id);
-    check(first && second);
-    put_count(l, &count);
-    diagnose_add(to, REASON_UNSCHEDULABLE, level_of_outage(l), "service", l->name,
-                 "put them on one node with 'wherry volume move VOLUME NODE'",
-                 "%sits volumes are on different nodes: %s on %s, and %s on %s",
-                 str_or_empty(count.data), pair[0]->name, first->name, pair[1]->name, second->name);
-    set_condition(l, "waiting", to);
+    const struct dataset *first = NULL;
+    for (size_t i = 0; i < all->list_n; i++) {
+        const struct dataset *data = &all->list[i];
+        if (!volume_home_of(data) || volume_is_replicated(data->volume))
+            continue;
+        first = first ?: data;
+        if (dataset_home(first) == dataset_home(data))
+            continue;
+        put_count(l, &count);
+        diagnose_add(to, REASON_UNSCHEDULABLE, level_of_outage(l), "service", l->name,
+                     "put them on one node with 'wherry volume move VOLUME NODE'",
+                     "%sits volumes are on different nodes: %s on %s, and %s on %s",
+                     str_or_empty(count.data), first->name, first->copies->node_name, data->name,
+                     data->copies->node_name);
+        set_condition(l, "waiting", to);
+        return true;
+    }
+    return false;
 }
 
 static void say_waits(const struct looked *l, struct health_reply *to)
 {
-    const char *home = "";
-    const struct volume *lost = find_lost_volume(l, &home), *pair[2];
-    if (!lost && find_separated(l, pair)) {
-        say_separated(l, pair, to);
+    cleanup_datasets struct datasets all = data_of(l, l->waits->slot);
+    const struct dataset *lost = find_lost_volume(&all);
+    if (!lost && say_separated(l, &all, to))
         return;
-    }
+    const char *home = lost ? lost->copies->node_name : NULL;
     cleanup_buf struct buf text = BUF_INIT;
     cleanup_free char *advice =
-        lost ? advise_on_lost(l->view, lost, home)
+        lost ? advise_on_lost(l->view, lost->volume, home)
              : str_printf("run 'wherry why %s' to see the reason for each node", l->name);
     put_count(l, &text);
     if (lost) {
@@ -230,8 +216,12 @@ static void say_waits(const struct looked *l, struct health_reply *to)
 /* Returns true if the service waits for a replicated volume that has failed. */
 static bool say_volume_failed(const struct looked *l, struct health_reply *to)
 {
-    const struct volume *volume =
-        l->well < l->wanted ? diagnose_copies_find_failed(l->view, &l->service->spec) : NULL;
+    cleanup_datasets struct datasets all = data_of(l, 0);
+    const struct volume *volume = NULL;
+    for (size_t i = 0; i < all.list_n && !volume; i++) {
+        const struct volume *v = all.list[i].volume;
+        volume = v && v->replication.primary.failed && !replication_uses_directory(v) ? v : NULL;
+    }
     if (!volume)
         return false;
     diagnose_add(to, REASON_VOLUME_UNAVAILABLE, level_of_outage(l), "service", l->name,
@@ -442,11 +432,11 @@ void diagnose_service(const struct view *view, const struct plan *plan, const st
                       struct health_reply *to)
 {
     cleanup_free char *name = str_printf("%s.%s", s->stack, s->name);
-    struct looked l = {.view = view, .service = s, .name = name};
+    struct looked l = {.view = view, .index = plan->data, .service = s, .name = name};
     if (s->removed || (s->stopped && spec_is_solo(&s->spec)) || was_watched(view, s))
         return;
-    diagnose_slots(view, s, to);
-    diagnose_files(view, s, to);
+    diagnose_slots(view, plan->data, s, to);
+    diagnose_files(view, plan->data, s, to);
     diagnose_os_image_paths(view, s, to);
     if (s->stopped) {
         say_stopped(&l, to);
@@ -469,7 +459,7 @@ void diagnose_service(const struct view *view, const struct plan *plan, const st
     say_stopped_tasks(&l, to);
     bool job = mode_is_job(s->spec.mode);
     bool job_failed = job && diagnose_job_result(view, s, to);
-    if (say_volume_failed(&l, to))
+    if (l.well < l.wanted && say_volume_failed(&l, to))
         return;
     if (l.waits)
         say_waits(&l, to);

@@ -4,7 +4,6 @@
 #include "base/base.h"
 #include "base/plural.h"
 #include "base/reason.h"
-#include "scheduler/lookup.h"
 #include "store/dataset.h"
 
 enum {
@@ -33,7 +32,8 @@ static void put_place(const struct slot_data *data, const struct dataset_copy *p
         buf_puts(text, node ? ", which is down" : ", which is not in the cluster");
 }
 
-void diagnose_slots(const struct view *view, const struct service *service, struct health_reply *to)
+void diagnose_slots(const struct view *view, const struct data_index *index,
+                    const struct service *service, struct health_reply *to)
 {
     const struct slot_data *first = NULL;
     int64_t others = 0;
@@ -53,9 +53,7 @@ void diagnose_slots(const struct view *view, const struct service *service, stru
     if (others > 0)
         buf_printf(&text, ", as did %" PRId64 " other task%s", others, plural(others));
     buf_puts(&text, "; ");
-    struct data_index *index = lookup_index_data(view);
     const struct dataset_copy place = data_index_locate(index, first, &first->previous);
-    data_index_free(index);
     put_place(first, &place, &text);
     if (first->previous.targets_n > 0 && place.namesake)
         buf_printf(&advice,

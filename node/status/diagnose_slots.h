@@ -9,7 +9,7 @@
 
 /* Add at most one finding for @service. It lasts until the old data is recovered or deleted, or the
  * loss is dismissed. */
-void diagnose_slots(const struct view *view, const struct service *service,
-                    struct health_reply *to);
+void diagnose_slots(const struct view *view, const struct data_index *index,
+                    const struct service *service, struct health_reply *to);
 
 #endif

@@ -8,6 +8,8 @@
 #include "base/reason.h"
 #include "cluster/api/api.h"
 #include "node/status/diagnose_encryption.h"
+#include "scheduler/lookup.h"
+#include "store/dataset.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -278,6 +280,14 @@ static struct task task_of(int64_t service_id, int64_t slot, int64_t node_id, en
                          .run = 1};
 }
 
+static void diagnose_all(const struct view *view, struct plan plan, const char *stack,
+                         struct health_reply *to)
+{
+    plan.data = lookup_index_data(view);
+    diagnose_services(view, &plan, sees, stack, to);
+    data_index_free(plan.data);
+}
+
 static void test_volumes_of_one_service_on_different_nodes_are_named(void **state)
 {
     struct health_reply reply = {0};
@@ -299,7 +309,7 @@ static void test_volumes_of_one_service_on_different_nodes_are_named(void **stat
                         .volumes = volumes,
                         .volumes_n = ARRAY_SIZE(volumes)};
     (void)state;
-    diagnose_services(&view, &plan, sees, "app", &reply);
+    diagnose_all(&view, plan, "app", &reply);
     assert_found(&reply, "broken",
                  "broken service app.web: no tasks running: its volumes are on different nodes: "
                  "app_a on n1, and app_b on n2 -> put them on one node with 'wherry volume move "
@@ -355,7 +365,7 @@ static void test_services(void **state)
                         .runs = runs,
                         .runs_n = ARRAY_SIZE(runs)};
     (void)state;
-    diagnose_services(&view, &plan, sees, "app", &reply);
+    diagnose_all(&view, plan, "app", &reply);
     assert_int_equal(reply.services_wanted, 6);
     assert_int_equal(reply.services_well, 2); /* "stuck" has all its tasks */
     assert_found(&reply, "broken",
@@ -372,7 +382,7 @@ static void test_services(void **state)
                  "note service app.off: stopped manually -> run 'wherry start app.off'\n"
                  "note service app.starts: starting\n");
 
-    diagnose_services(&view, &plan, sees, "none", &reply);
+    diagnose_all(&view, plan, "none", &reply);
     assert_int_equal(reply.services_wanted, 0);
     assert_found(&reply, "well", "");
 }
@@ -402,10 +412,19 @@ static void one_init(struct one *o)
                             .tasks_n = 1};
 }
 
+static void diagnose_one(const struct view *view, struct unplaced *waits,
+                         const struct service *service, struct health_reply *to)
+{
+    const struct plan plan = {
+        .unplaced = waits, .unplaced_n = waits != NULL, .data = lookup_index_data(view)};
+    diagnose_service(view, &plan, service, to);
+    data_index_free(plan.data);
+}
+
 static void assert_one(const struct one *o, const char *health, const char *expected)
 {
     struct health_reply reply = {0};
-    diagnose_service(&o->view, &(struct plan){0}, &o->service, &reply);
+    diagnose_one(&o->view, NULL, &o->service, &reply);
     assert_found(&reply, health, expected);
 }
 
@@ -622,8 +641,7 @@ static void a_dependency_that_will_never_be_met_is_reported(void **state)
         o.view.services_n = ARRAY_SIZE(services);
         o.view.runs = &run;
         o.view.runs_n = mode_is_job(rows[i].mode);
-        diagnose_service(&o.view, &(struct plan){.unplaced = &waits, .unplaced_n = 1}, &services[1],
-                         &reply);
+        diagnose_one(&o.view, &waits, &services[1], &reply);
         assert_int_equal(reply.findings_n, 1);
         assert_string_equal(reply.findings[0].level, rows[i].cause ? "broken" : "note");
         assert_true(!rows[i].cause || strstr(reply.findings[0].text, rows[i].cause));
@@ -666,6 +684,22 @@ static void a_broken_wireguard_device_explains_its_missing_handshakes(void **sta
     assert_found(&reply, "broken", "broken network n1: failed\nbroken network n10, n2: silent\n");
 }
 
+static void a_global_service_does_not_wait_for_the_home_of_its_volume(void **state)
+{
+    cleanup_of(health_reply) struct health_reply reply = {0};
+    struct unplaced waits = {.service_id = 1, .slot = 1, .nodes = 1, .refused[REFUSED_MEMORY] = 1};
+    struct mount_spec mount = {.source = "data"};
+    struct volume volume = {.name = "data", .home_node_id = 2};
+    struct one o;
+    (void)state;
+    one_init(&o);
+    o.service.spec = (struct spec){.mode = MODE_GLOBAL, .mounts = &mount, .mounts_n = 1};
+    o.view.volumes = &volume;
+    o.view.volumes_n = 1;
+    diagnose_one(&o.view, &waits, &o.service, &reply);
+    assert_non_null(strstr(reply.findings[0].text, "waiting for a node"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -688,6 +722,7 @@ int main(void)
         cmocka_unit_test(runs_that_are_always_replaced_are_reported),
         cmocka_unit_test(a_missed_run_is_reported_until_the_next_one_starts),
         cmocka_unit_test(a_dependency_that_will_never_be_met_is_reported),
+        cmocka_unit_test(a_global_service_does_not_wait_for_the_home_of_its_volume),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
