@@ -64,6 +64,11 @@ struct data_index *data_index_read(struct store *store)
     return index;
 }
 
+const struct data_rows *data_index_rows(const struct data_index *index)
+{
+    return &index->rows;
+}
+
 void data_index_free(struct data_index *index)
 {
     if (!index)

@@ -93,6 +93,9 @@ struct data_index *data_index_new(const struct data_rows *rows);
 /* Create an index of a copy of the rows that @store has now. */
 struct data_index *data_index_read(struct store *store);
 
+/* Return the rows of @index, for those who list data whether or not a task has it. */
+const struct data_rows *data_index_rows(const struct data_index *index);
+
 /* Free @index, which may be NULL. */
 void data_index_free(struct data_index *index);
 

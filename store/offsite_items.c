@@ -3,34 +3,31 @@
 
 #include "base/base.h"
 #include "base/cron.h"
+#include "store/dataset.h"
 #include "store/offsite_database.h"
 #include "store/offsite_images.h"
 #include "store/offsite_paths.h"
 #include "store/per_replica.h"
-#include "store/slot_data.h"
 #include "store/storage.h"
 #include "store/storage_mark.h"
 #include "store/store.h"
-#include "store/written_file.h"
 
 struct listing {
     struct store *store;
-    struct node *nodes;
-    size_t nodes_n;
+    struct data_index *index;
+    const struct data_rows *rows; /* of @index */
     struct service *services;
     size_t services_n;
-    struct slot_data *slots;
-    size_t slots_n;
     struct offsite_item *items;
     size_t items_n;
 };
 
-static const struct node *node_named(const struct listing *l, const char *name)
+/* A namesake is asked too. It refuses to save storage whose data is missing. */
+static void locate(struct offsite_item *item, const struct dataset_copy *copy)
 {
-    for (size_t i = 0; i < l->nodes_n; i++)
-        if (str_equal(l->nodes[i].name, name))
-            return &l->nodes[i];
-    return NULL;
+    const struct node *node = dataset_copy_node(copy);
+    item->node_id = node ? node->id : 0;
+    item->lost_node = node ? NULL : str_copy(copy->node_name);
 }
 
 static bool is_service(const struct service *service, const char *stack, const char *name)
@@ -63,7 +60,8 @@ static const char *main_target(const struct listing *l, const struct service *se
             storage_of_volume(&volume) == STORAGE_VOLUME)
             consider(spec, spec->mounts[i].target, &best);
     }
-    for (const struct slot_data *slot = l->slots; slot && slot < l->slots + l->slots_n; slot++)
+    for (const struct slot_data *slot = l->rows->slots;
+         slot && slot < l->rows->slots + l->rows->slots_n; slot++)
         if (is_service(service, slot->stack, slot->service) && slot_data_is_used(slot))
             for (size_t i = 0; i < slot->current.targets_n; i++)
                 consider(spec, per_replica_mount_point(spec, slot->current.targets[i]), &best);
@@ -130,8 +128,8 @@ static void find_writers(const struct listing *l, const struct volume *volume,
             /* Where an init container has it says nothing of what is in it. */
             add_volume_writer(l, item, s, mount->step == 0 ? mount->target : "",
                               *str_or_empty(volume->backup));
-            for (size_t k = 0; k < l->nodes_n && mode_is_global(s->spec.mode); k++)
-                on_node[k] = on_node[k] || has_task_on(l, s, l->nodes[k].id);
+            for (size_t k = 0; k < l->rows->nodes_n && mode_is_global(s->spec.mode); k++)
+                on_node[k] = on_node[k] || has_task_on(l, s, l->rows->nodes[k].id);
         }
 }
 
@@ -142,8 +140,8 @@ static size_t add_copies(struct listing *l, const struct volume *volume,
     cleanup_free char *key = storage_key_of_volume(volume);
     bool has_home = volume->home_node_id != 0 || *str_or_empty(volume->home_name);
     size_t added = 0;
-    for (size_t i = 0; i < l->nodes_n; i++) {
-        const struct node *node = &l->nodes[i];
+    for (size_t i = 0; i < l->rows->nodes_n; i++) {
+        const struct node *node = &l->rows->nodes[i];
         if (node->id == volume->home_node_id ||
             (!on_node[i] && (has_home || !storage_is_marked(l->store, node->name, key))))
             continue;
@@ -160,7 +158,7 @@ static size_t add_copies(struct listing *l, const struct volume *volume,
 static void add_volume(struct listing *l, const struct volume *volume)
 {
     cleanup_of(stack) struct stack stack = {0};
-    cleanup_free bool *on_node = mem_alloc(l->nodes_n + 1, sizeof(*on_node));
+    cleanup_free bool *on_node = mem_alloc(l->rows->nodes_n + 1, sizeof(*on_node));
     store_get(l->store, TABLE_STACK, volume->stack_id, &stack);
     struct offsite_item item = {.kind = OFFSITE_VOLUME,
                                 .item = str_copy(volume->name),
@@ -179,23 +177,21 @@ static void add_volume(struct listing *l, const struct volume *volume)
         record_release(&offsite_item_type, &item);
 }
 
-/* --- slot volumes and files ------------------------------------------------------------------- */
+/* --- slot volumes ----------------------------------------------------------------------------- */
 
 static void add_slot_volume(struct listing *l, const struct slot_data *slot, const char *target)
 {
     const struct slot_copy *copy = &slot->current;
-    const struct node *node = node_named(l, copy->node);
+    const struct dataset_copy place = data_index_locate(l->index, slot, copy);
     cleanup_free char *name = slot_volume_name(slot->stack, slot->service, slot->slot, 0, target);
     struct offsite_item item = {
         .kind = OFFSITE_VOLUME,
         .item = slot->slot == 0 ? str_printf("%s@%s", name, copy->node) : str_copy(name),
         .storage =
             slot_volume_name(slot->stack, slot->service, slot->slot, copy->generation, target),
-        .stack = str_copy(slot->stack),
-        .node_id = node ? node->id : 0};
-    if (!node)
-        item.lost_node = str_copy(copy->node);
-    else if (slot->lost_ms != 0 && slot_copy_has(&slot->previous, target))
+        .stack = str_copy(slot->stack)};
+    locate(&item, &place);
+    if (item.node_id != 0 && slot->lost_ms != 0 && slot_copy_has(&slot->previous, target))
         item.lost_node = str_copy(slot->previous.node);
     for (const struct service *s = l->services; s && s < l->services + l->services_n; s++)
         if (!s->removed && !slot->unused && is_service(s, slot->stack, slot->service))
@@ -203,68 +199,52 @@ static void add_slot_volume(struct listing *l, const struct slot_data *slot, con
     LIST_ADD(l->items) = item;
 }
 
-static struct offsite_item *find_file(const struct listing *l, const char *name)
+/* --- host paths and files --------------------------------------------------------------------- */
+
+static struct offsite_item *find_or_add(struct listing *l, const struct service *service,
+                                        const struct dataset *data, const struct dataset_copy *copy)
 {
-    for (size_t i = l->items_n; i > 0 && l->items[i - 1].kind == OFFSITE_FILE; i--)
+    const bool is_file = data->kind == DATASET_FILE;
+    const enum offsite_kind kind = is_file ? OFFSITE_FILE : OFFSITE_VOLUME;
+    cleanup_free char *name =
+        is_file ? str_copy(data->name) : str_printf("%s@%s", data->name, copy->node_name);
+    for (size_t i = l->items_n; i > 0 && l->items[i - 1].kind == kind; i--)
         if (str_equal(l->items[i - 1].item, name))
             return &l->items[i - 1];
-    return NULL;
-}
-
-static void add_file(struct listing *l, const struct service *service,
-                     const struct mount_spec *mount)
-{
-    cleanup_free char *name = written_file_name(service->stack, mount->source);
-    cleanup_of(host_path) struct host_path row = {0};
-    struct offsite_item *item = find_file(l, name);
-    store_find(l->store, TABLE_HOST_PATH, name, &row);
-    for (size_t i = 0; i < row.homes_n && !item; i++) {
-        if (!str_equal(row.homes[i].digest, mount->digest))
-            continue;
-        const struct node *node = node_named(l, row.homes[i].node);
-        item = &LIST_ADD(l->items);
-        *item = (struct offsite_item){.kind = OFFSITE_FILE,
-                                      .item = str_copy(name),
-                                      .storage = str_copy(name),
-                                      .stack = str_copy(service->stack),
-                                      .node_id = node ? node->id : 0,
-                                      .lost_node = node ? NULL : str_copy(row.homes[i].node)};
-    }
-    if (item)
-        add_writer(item, service, false);
-}
-
-/* --- host paths ------------------------------------------------------------------------------- */
-
-static struct offsite_item *find_or_add_path(struct listing *l, const char *path, const char *home,
-                                             const char *stack)
-{
-    cleanup_free char *name = str_printf("%s@%s", path, home);
-    const struct node *node = node_named(l, home);
-    for (size_t i = l->items_n; i > 0 && offsite_is_host_path(l->items[i - 1].item); i--)
-        if (str_equal(l->items[i - 1].item, name))
-            return &l->items[i - 1];
-    LIST_ADD(l->items) = (struct offsite_item){.kind = OFFSITE_VOLUME,
-                                               .item = steal(&name),
-                                               .storage = str_copy(path),
-                                               .stack = str_copy(stack),
-                                               .node_id = node ? node->id : 0,
-                                               .lost_node = node ? NULL : str_copy(home)};
-    return &l->items[l->items_n - 1];
+    struct offsite_item *item = &LIST_ADD(l->items);
+    *item = (struct offsite_item){.kind = kind,
+                                  .item = steal(&name),
+                                  .storage = str_copy(data->name),
+                                  .stack = str_copy(service->stack)};
+    locate(item, copy);
+    return item;
 }
 
 static void add_host_path(struct listing *l, const struct service *service,
-                          const struct mount_spec *mount)
+                          const struct datasets *all, const struct mount_spec *mount)
 {
     cleanup_free char *path = offsite_path_of_mount(l->store, &service->spec, mount);
-    cleanup_of(host_path) struct host_path row = {0};
-    if (!path || store_find(l->store, TABLE_HOST_PATH, path, &row) < 0)
-        return;
-    for (size_t i = 0; i < row.homes_n; i++) {
-        struct offsite_item *item = find_or_add_path(l, path, row.homes[i].node, service->stack);
+    const struct dataset *data = path ? datasets_find(all, DATASET_HOST_PATH, path) : NULL;
+    for (size_t i = 0; data && i < data->copies_n; i++) {
+        struct offsite_item *item = find_or_add(l, service, data, &data->copies[i]);
         if (!str_equal(item->stack, service->stack))
             free(steal(&item->stack));
         add_volume_writer(l, item, service, mount->step == 0 ? mount->target : "", false);
+    }
+}
+
+/* @kind is DATASET_HOST_PATH or DATASET_FILE. */
+static void add_homes(struct listing *l, enum dataset_kind kind)
+{
+    for (const struct service *s = l->services; s && s < l->services + l->services_n; s++) {
+        if (s->removed || s->spec.mounts_n == 0)
+            continue;
+        cleanup_datasets struct datasets all = datasets_of(l->index, s, &s->spec, 1);
+        for (size_t i = 0; i < s->spec.mounts_n && kind == DATASET_HOST_PATH; i++)
+            add_host_path(l, s, &all, &s->spec.mounts[i]);
+        for (size_t i = 0; i < all.list_n && kind == DATASET_FILE; i++)
+            if (all.list[i].kind == kind)
+                add_writer(find_or_add(l, s, &all.list[i], all.list[i].copies), s, false);
     }
 }
 
@@ -285,16 +265,13 @@ static void add_images(struct listing *l)
 
 static void add_volumes(struct listing *l)
 {
-    struct volume *volumes;
-    size_t n;
-    store_list(l->store, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);
-    for (size_t i = 0; i < n; i++)
-        if (storage_of_volume(&volumes[i]) == STORAGE_VOLUME)
-            add_volume(l, &volumes[i]);
-    record_free_list(&volume_type, volumes, n);
-    for (size_t i = 0; i < l->slots_n; i++)
-        for (size_t k = 0; k < l->slots[i].current.targets_n; k++)
-            add_slot_volume(l, &l->slots[i], l->slots[i].current.targets[k]);
+    const struct data_rows *rows = l->rows;
+    for (size_t i = 0; i < rows->volumes_n; i++)
+        if (storage_of_volume(&rows->volumes[i]) == STORAGE_VOLUME)
+            add_volume(l, &rows->volumes[i]);
+    for (size_t i = 0; i < rows->slots_n; i++)
+        for (size_t k = 0; k < rows->slots[i].current.targets_n; k++)
+            add_slot_volume(l, &rows->slots[i], rows->slots[i].current.targets[k]);
 }
 
 static void fill_empty(char **text)
@@ -305,20 +282,14 @@ static void fill_empty(char **text)
 
 void offsite_items_list(struct store *store, struct offsite_item **ret, size_t *ret_n)
 {
-    struct listing l = {.store = store};
-    store_list(store, TABLE_NODE, BY_NONE, 0, &l.nodes, &l.nodes_n);
+    struct listing l = {.store = store, .index = data_index_read(store)};
+    l.rows = data_index_rows(l.index);
     store_list(store, TABLE_SERVICE, BY_NONE, 0, &l.services, &l.services_n);
-    store_list(store, TABLE_SLOT_DATA, BY_NONE, 0, &l.slots, &l.slots_n);
     int64_t coordinator = offsite_coordinator(store);
     LIST_ADD(l.items) = (struct offsite_item){.kind = OFFSITE_STATE, .node_id = coordinator};
     add_volumes(&l);
-    for (const struct service *s = l.services; s && s < l.services + l.services_n; s++)
-        for (size_t i = 0; i < s->spec.mounts_n && !s->removed; i++)
-            add_host_path(&l, s, &s->spec.mounts[i]);
-    for (const struct service *s = l.services; s && s < l.services + l.services_n; s++)
-        for (size_t i = 0; i < s->spec.mounts_n && !s->removed; i++)
-            if (written_file_may_have_home(&s->spec, &s->spec.mounts[i]))
-                add_file(&l, s, &s->spec.mounts[i]);
+    add_homes(&l, DATASET_HOST_PATH);
+    add_homes(&l, DATASET_FILE);
     add_images(&l);
     for (struct offsite_item *item = l.items; item && item < l.items + l.items_n; item++) {
         char **texts[] = {&item->item,      &item->storage,      &item->stack,   &item->schedule,
@@ -326,9 +297,8 @@ void offsite_items_list(struct store *store, struct offsite_item **ret, size_t *
         for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
             fill_empty(texts[i]);
     }
-    record_free_list(&node_type, l.nodes, l.nodes_n);
+    data_index_free(l.index);
     record_free_list(&service_type, l.services, l.services_n);
-    record_free_list(&slot_data_type, l.slots, l.slots_n);
     *ret = l.items;
     *ret_n = l.items_n;
 }

@@ -4,6 +4,7 @@
 
 #include "store/offsite_database.h"
 #include "store/offsite_items.h"
+#include "store/offsite_paths.h"
 #include "store/slot_data.h"
 #include "store/written_file.h"
 
@@ -201,6 +202,23 @@ static void a_backup_is_due_by_its_own_schedule_or_else_by_the_targets(void **st
     assert_int_equal(offsite_due_ms(&target, &own, good_ms), good_ms + 900000);
 }
 
+static void a_host_path_has_only_the_writers_on_its_node(void **state)
+{
+    struct mount_spec mount = {.kind = MOUNT_BIND, .source = "/srv/db", .target = "/data"};
+    const struct spec spec = {.image = "i", .replicas = 1, .mounts = &mount, .mounts_n = 1};
+    struct deploy_service services[] = {{.name = "a", .spec = spec}, {.name = "b", .spec = spec}};
+    struct change_offsite_set set = {.target = get_target(*state)};
+    set.target.settings.host_paths = true;
+    must(*state, CHANGE_LEVEL_RAISE, &(struct change_level_raise){.level = OFFSITE_PATHS_LEVEL});
+    must(*state, CHANGE_OFFSITE_SET, &set);
+    record_release(&offsite_target_type, &set.target);
+    deploy_with(*state, services, 2, NULL, 0);
+    start_task(*state, "app.a", 1, 1);
+    start_task(*state, "app.b", 1, 2);
+    cleanup_of(offsite_item) struct offsite_item item = get_item(*state, "/srv/db@n2");
+    assert_string_equal(item.writers_n == 1 ? item.writers[0] : "", "app.b");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -213,6 +231,7 @@ int main(void)
         cmocka_unit_test(databases_are_known_by_path_image_or_environment),
         OFFSITE_TEST(the_oldest_node_that_is_up_coordinates),
         cmocka_unit_test(a_backup_is_due_by_its_own_schedule_or_else_by_the_targets),
+        OFFSITE_TEST(a_host_path_has_only_the_writers_on_its_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
