@@ -91,12 +91,18 @@ static const void *row_named(const struct data_index *index, enum table table, c
     return found ? found->row : NULL;
 }
 
+static int compare_node_id(const void *id, const void *node)
+{
+    const int64_t a = *(const int64_t *)id, b = ((const struct node *)node)->id;
+    return (a > b) - (a < b);
+}
+
 static const struct node *node_with_id(const struct data_index *index, int64_t id)
 {
-    for (size_t i = 0; i < index->rows.nodes_n && id != 0; i++)
-        if (index->rows.nodes[i].id == id)
-            return &index->rows.nodes[i];
-    return NULL;
+    const struct data_rows *rows = &index->rows;
+    return rows->nodes_n > 0
+               ? bsearch(&id, rows->nodes, rows->nodes_n, sizeof(*rows->nodes), compare_node_id)
+               : NULL;
 }
 
 const struct slot_data *data_index_slot(const struct data_index *index, const char *name)
@@ -194,8 +200,10 @@ static void find_volume(struct data_query *q, const struct mount_spec *mount)
         return;
     const struct replication *r = &volume->replication;
     const struct node *second = node_with_id(q->index, r->second_node_id);
-    add_copy(d, own_node(q) ?: node_with_id(q->index, volume->home_node_id), volume->home_name,
-             true);
+    if (mode_is_global(q->spec->mode))
+        add_copy(d, own_node(q), NULL, true);
+    else
+        add_copy(d, node_with_id(q->index, volume->home_node_id), volume->home_name, true);
     if (!second || !replication_has_data(r))
         return;
     add_copy(d, second, NULL, r->second_state == COPY_CURRENT);

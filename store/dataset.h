@@ -78,7 +78,7 @@ struct datasets {
 
 /* The rows that say where data is. */
 struct data_rows {
-    const struct node *nodes;
+    const struct node *nodes; /* sorted by ID */
     const struct volume *volumes;
     const struct slot_data *slots;
     const struct host_path *paths;
