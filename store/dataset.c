@@ -120,24 +120,29 @@ bool slot_copy_is_on(const struct slot_copy *copy, const struct node *node)
     return str_equal(node->name, copy->node) && node->joined_ms == copy->node_joined_ms;
 }
 
+static struct dataset_copy copy_on(const struct node *node, bool is_same, const char *name,
+                                   bool is_current)
+{
+    return (struct dataset_copy){.node = is_same ? node : NULL,
+                                 .namesake = is_same ? NULL : node,
+                                 .node_name = str_or_empty(node ? node->name : name),
+                                 .is_current = is_current};
+}
+
 struct dataset_copy data_index_locate(const struct data_index *index, const struct slot_data *row,
                                       const struct slot_copy *copy)
 {
     const struct node *node = row_named(index, TABLE_NODE, copy->node);
-    const bool is_same = node && slot_copy_is_on(copy, node);
-    return (struct dataset_copy){.node = is_same ? node : NULL,
-                                 .namesake = is_same ? NULL : node,
-                                 .node_name = str_or_empty(copy->node),
-                                 .is_current = copy == &row->current};
+    return copy_on(node, node && slot_copy_is_on(copy, node), copy->node, copy == &row->current);
 }
 
 struct dataset_copy data_index_locate_home(const struct data_index *index,
                                            const struct path_home *home)
 {
-    return (struct dataset_copy){.node = row_named(index, TABLE_NODE, home->node),
-                                 .node_name = str_or_empty(home->node),
-                                 .is_current = true,
-                                 .is_unwritten = !home->held_data};
+    const struct node *node = row_named(index, TABLE_NODE, home->node);
+    struct dataset_copy copy = copy_on(node, node && path_home_is_on(home, node), home->node, true);
+    copy.is_unwritten = !home->held_data;
+    return copy;
 }
 
 /* --- the kinds -------------------------------------------------------------------------------- */
@@ -173,11 +178,10 @@ static void untie(struct dataset *d)
     d->on_loss = ON_LOSS_MOVE;
 }
 
-static void add_copy(struct dataset *d, const struct node *node, const char *name, bool is_current)
+static void add_copy(struct dataset *d, const struct node *node, bool is_current)
 {
-    if (node || *str_or_empty(name))
-        LIST_ADD(d->copies) = (struct dataset_copy){
-            .node = node, .node_name = node ? node->name : name, .is_current = is_current};
+    if (node)
+        LIST_ADD(d->copies) = copy_on(node, true, NULL, is_current);
 }
 
 static void find_volume(struct data_query *q, const struct mount_spec *mount)
@@ -199,14 +203,16 @@ static void find_volume(struct data_query *q, const struct mount_spec *mount)
     if (d->is_shared || !volume)
         return;
     const struct replication *r = &volume->replication;
+    const struct node *home = node_with_id(q->index, volume->home_node_id);
     const struct node *second = node_with_id(q->index, r->second_node_id);
     if (mode_is_global(q->spec->mode))
-        add_copy(d, own_node(q), NULL, true);
-    else
-        add_copy(d, node_with_id(q->index, volume->home_node_id), volume->home_name, true);
+        add_copy(d, own_node(q), true);
+    else if (home || *str_or_empty(volume->home_name))
+        LIST_ADD(d->copies) =
+            copy_on(home, volume->home_node_id != volume->namesake_id, volume->home_name, true);
     if (!second || !replication_has_data(r))
         return;
-    add_copy(d, second, NULL, r->second_state == COPY_CURRENT);
+    add_copy(d, second, r->second_state == COPY_CURRENT);
     d->on_drain = ON_DRAIN_SWITCH;
     if (r->second_state == COPY_CURRENT && q->spec->failover_ms >= 0)
         d->on_loss = ON_LOSS_PROMOTE;
@@ -285,7 +291,7 @@ static void find_host_paths(struct data_query *q)
                                 : NULL;
         if (!d)
             continue;
-        add_copy(d, own_node(q), NULL, true);
+        add_copy(d, own_node(q), true);
         add_homes(q, d, NULL);
         d->is_shared = host_path_shared_identity(d->path) != 0;
         if (d->is_shared || (!own_node(q) && !path_use_gives_home(q->spec, use)))

@@ -44,8 +44,8 @@ enum on_loss {
 struct dataset_copy {
     const struct node *node; /* NULL if it is no longer in the cluster */
     /* Then the node that has joined under its name, if any. That is a new machine, or the old one
-     * after a restore of the cluster. Only its disk can tell, so ask it before you rely on it.
-     * Homes of paths and volumes pass to such a node, where storage_mark.h guards them. */
+     * after a restore of the cluster. Only its disk can tell, so a task is placed there, and the
+     * node holds it back until the data is there (storage_mark.h). Then it becomes @node. */
     const struct node *namesake;
     const char *node_name;
     bool is_current;   /* false: it is behind, or a task has gone on without it */

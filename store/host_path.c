@@ -173,6 +173,12 @@ bool host_path_is_special(const struct host_path *row)
     return false;
 }
 
+bool path_home_is_on(const struct path_home *home, const struct node *node)
+{
+    return str_equal(home->node, node->name) &&
+           (home->node_joined_ms == 0 || home->node_joined_ms == node->joined_ms);
+}
+
 bool path_home_belongs_to(const struct path_home *home, const struct service *service)
 {
     const char *title = str_or_empty(home->service), *stack = str_or_empty(service->stack);

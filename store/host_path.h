@@ -23,6 +23,7 @@
 
 enum {
     HOST_PATH_LEVEL = 10,      /* the feature level from which nodes report paths */
+    HOME_IDENTITY_LEVEL = 11,  /* that from which a home tells a node from its namesake */
     PATH_IDENTITY_NETWORK = 1, /* the identity of whatever is on a network file system */
     PATH_REPORT_MAX = 128,     /* observations in one report */
 };
@@ -43,12 +44,14 @@ struct path_status {
     int64_t identity; /* equal on nodes that see the same files; 0: not known */
 } RECORD(path_status);
 
-/* Nodes are named, so that a home outlasts a restore and the replacement of its node. */
+/* A home outlasts a restore and the removal of its node. A later node of that name takes it over
+ * once it is seen to have the data. */
 struct path_home {
     char *service; /* "app.web"; it may have been removed since. "": set by a user before any ran */
     char *node;
     bool held_data; /* or a user chose it */
     char *digest;   /* of a project file (written_file.h): the version that was changed */
+    int64_t node_joined_ms FIELD(.since = 11); /* with the name, the identity; 0: not known */
 } RECORD(path_home);
 
 /* A row exists while it has a status or a home. */
@@ -140,6 +143,9 @@ struct path_status host_path_status(const struct host_path *row, int64_t node_id
 
 /* True if a node has a device, socket or FIFO at the path of @row, which may be NULL. */
 bool host_path_is_special(const struct host_path *row);
+
+/* True if @home is on @node, and not merely on a node of that name. */
+bool path_home_is_on(const struct path_home *home, const struct node *node);
 
 /* True if @home was given to @service. */
 bool path_home_belongs_to(const struct path_home *home, const struct service *service);

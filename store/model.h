@@ -488,6 +488,8 @@ struct volume {
     int64_t files_sent_ms FIELD(.since = 11);
     /* When it was last restored to content that may be from before that; 0: never. */
     int64_t files_restored_ms FIELD(.since = 11);
+    /* The node that became its home by taking the old one's name, until a task has run there. */
+    int64_t namesake_id FIELD(.since = 11);
 } RECORD(volume);
 
 enum {

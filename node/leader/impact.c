@@ -43,7 +43,7 @@ static void say_paths(struct daemon *d, const struct node *node, struct buf *out
     for (size_t i = 0; i < n; i++) {
         bool here = false;
         for (size_t k = 0; k < rows[i].homes_n; k++)
-            here |= rows[i].homes[k].held_data && str_equal(rows[i].homes[k].node, node->name);
+            here |= rows[i].homes[k].held_data && path_home_is_on(&rows[i].homes[k], node);
         if (here && host_path_shared_identity(&rows[i]) == 0)
             buf_printf(out,
                        "The data in %s is on %s: its tasks would wait until you run 'wherry path "

@@ -135,6 +135,33 @@ static struct datasets data_of(const struct looked *l, int64_t slot)
     return datasets_of(l->index, l->service, &l->service->spec, slot);
 }
 
+/* Extend the last finding if the task of @slot waits for data that a namesake lacks. The task is on
+ * node @node_id, or with 0, not placed. */
+static void blame_namesake(const struct looked *l, int64_t slot, int64_t node_id,
+                           struct health_reply *to)
+{
+    cleanup_datasets struct datasets all = data_of(l, slot);
+    struct health_finding *f = &to->findings[to->findings_n - 1];
+    if (!str_equal(f->about, l->name)) /* there were too many */
+        return;
+    for (const struct dataset *data = all.list; data && data < all.list + all.list_n; data++)
+        for (size_t i = 0; i < data->copies_n; i++) {
+            const struct dataset_copy *copy = &data->copies[i];
+            if (!copy->is_current || !copy->namesake || copy->is_unwritten)
+                continue;
+            /* A task fetches its slot volumes from wherever they are. */
+            const int64_t id = copy->namesake->id;
+            if (node_id != 0 ? node_id != id && !data->slot
+                             : host_path_status(data->path, id).state != PATH_MISSING)
+                continue;
+            cleanup_free char *advice = steal(&f->advice);
+            f->advice = str_printf(
+                "its data was on an earlier machine named %s, so put it on the new one; %s",
+                copy->node_name, advice);
+            return;
+        }
+}
+
 static const struct node *volume_home_of(const struct dataset *data)
 {
     return data->volume ? dataset_home(data) : NULL;
@@ -211,6 +238,7 @@ static void say_waits(const struct looked *l, struct health_reply *to)
     diagnose_add(to, lost ? REASON_VOLUME_UNAVAILABLE : REASON_UNSCHEDULABLE, level_of_outage(l),
                  "service", l->name, advice, "%s", text.data);
     set_condition(l, "waiting", to);
+    blame_namesake(l, l->waits->slot, 0, to);
 }
 
 /* Returns true if the service waits for a replicated volume that has failed. */
@@ -276,6 +304,8 @@ static void say_fails(const struct looked *l, struct health_reply *to)
                  "service", l->name, advice, "%s%s", text.data,
                  paused ? "; its rollout is paused" : "");
     set_condition(l, paused ? "paused" : word, to);
+    if (cause == REASON_STORAGE_MISSING)
+        blame_namesake(l, t->slot, t->node_id, to);
 }
 
 /* Waiting is a note only while its end is on the way. Returns true if it is more than that. */

@@ -62,6 +62,25 @@ static void remove_homes_without_data(struct host_path *row, const char *node)
             remove_home(row, i);
 }
 
+static struct path_home new_home(struct apply *apply, const struct node *node, bool held_data)
+{
+    const bool has_identity = store_level(apply->store) >= HOME_IDENTITY_LEVEL;
+    return (struct path_home){.node = str_copy(node->name),
+                              .node_joined_ms = has_identity ? node->joined_ms : 0,
+                              .held_data = held_data};
+}
+
+/* @node has the data, so the homes of its name are its own. A file's are those of @digest. */
+static void take_over(struct apply *apply, struct host_path *row, const struct node *node,
+                      const char *digest)
+{
+    for (size_t i = 0; i < row->homes_n; i++)
+        if (str_equal(row->homes[i].node, node->name) &&
+            str_equal(str_or_empty(row->homes[i].digest), digest) &&
+            store_level(apply->store) >= HOME_IDENTITY_LEVEL)
+            row->homes[i].node_joined_ms = node->joined_ms;
+}
+
 /* With @node NULL: anywhere. */
 static bool has_home(const struct host_path *row, const char *service, const char *node)
 {
@@ -80,20 +99,22 @@ static bool service_exists(struct apply *apply, const char *title)
 
 /* It takes over the homes that removed services had on @node, so that the list stays short. */
 static void add_home(struct apply *apply, struct host_path *row, const char *service,
-                     const char *node)
+                     const struct node *node)
 {
-    bool held_data = false;
-    if (has_home(row, service, node))
+    if (has_home(row, service, node->name))
         return;
+    struct path_home home = new_home(apply, node, false);
+    home.service = str_copy(service);
     for (size_t i = row->homes_n; i-- > 0;) {
-        if (!str_equal(row->homes[i].node, node))
+        if (!str_equal(row->homes[i].node, node->name))
             continue;
-        held_data |= row->homes[i].held_data;
+        home.held_data |= row->homes[i].held_data;
+        if (!path_home_is_on(&row->homes[i], node))
+            home.node_joined_ms = row->homes[i].node_joined_ms;
         if (!service_exists(apply, row->homes[i].service))
             remove_home(row, i);
     }
-    LIST_ADD(row->homes) = (struct path_home){
-        .service = str_copy(service), .node = str_copy(node), .held_data = held_data};
+    LIST_ADD(row->homes) = home;
 }
 
 void host_paths_on_placed(struct apply *apply, const struct service *service,
@@ -111,8 +132,42 @@ void host_paths_on_placed(struct apply *apply, const struct service *service,
         for (size_t k = row.homes_n; service->spec.replicas <= 1 && k-- > 0;)
             if (str_equal(row.homes[k].service, title) && !str_equal(row.homes[k].node, node->name))
                 remove_home(&row, k);
-        add_home(apply, &row, title, node->name);
+        add_home(apply, &row, title, node);
         save(apply, &row);
+    }
+}
+
+static void take_over_named(struct apply *apply, const char *name, const struct node *node,
+                            const char *digest)
+{
+    cleanup_of(host_path) struct host_path row = load(apply, name);
+    if (row.id == 0)
+        return;
+    take_over(apply, &row, node, digest);
+    save(apply, &row);
+}
+
+void homes_on_task_started(struct apply *apply, const struct task *task, const struct node *node)
+{
+    cleanup_of(spec) struct spec spec = {0};
+    if (store_level(apply->store) < HOME_IDENTITY_LEVEL ||
+        store_task_spec(apply->store, task, &spec) < 0)
+        return;
+    for (const struct mount_spec *m = spec.mounts; m && m < spec.mounts + spec.mounts_n; m++) {
+        cleanup_of(volume) struct volume volume = {0};
+        const enum storage_class class = storage_of_mount(m, NULL);
+        if (class == STORAGE_HOST) {
+            cleanup_free char *path = host_path_clean(m->source);
+            take_over_named(apply, path, node, "");
+        } else if (written_file_may_have_home(&spec, m)) {
+            cleanup_free char *name = written_file_name(task->stack, m->source);
+            take_over_named(apply, name, node, str_or_empty(m->digest));
+        } else if (class == STORAGE_VOLUME &&
+                   store_find(apply->store, TABLE_VOLUME, m->source, &volume) == 0 &&
+                   volume.namesake_id != 0 && volume.home_node_id == node->id) {
+            volume.namesake_id = 0;
+            apply_put(apply, TABLE_VOLUME, &volume);
+        }
     }
 }
 
@@ -126,6 +181,21 @@ void host_paths_on_marked(struct apply *apply, const struct node *node, const ch
     save(apply, &row);
 }
 
+/* A node of the same name must wait for the data, even if @node failed before it could mark it. */
+static void leave_homes(struct apply *apply, struct host_path *row, const struct node *node)
+{
+    cleanup_free char *key = storage_key_of_path(row->path);
+    for (size_t i = 0; i < row->homes_n && store_level(apply->store) >= HOME_IDENTITY_LEVEL; i++) {
+        struct path_home *home = &row->homes[i];
+        if (!home->held_data || !path_home_is_on(home, node))
+            continue;
+        home->node_joined_ms = node->joined_ms;
+        if (host_path_status(row, node->id).state == PATH_DATA && key &&
+            !storage_key_is_temporary(key))
+            storage_marks_add(apply, node->name, key);
+    }
+}
+
 void host_paths_on_node_removed(struct apply *apply, const struct node *node)
 {
     struct host_path *rows;
@@ -135,6 +205,7 @@ void host_paths_on_node_removed(struct apply *apply, const struct node *node)
         bool shared = host_path_shared_identity(&rows[i]) != 0;
         for (size_t k = 0; k < rows[i].homes_n && shared; k++)
             rows[i].homes[k].held_data &= !str_equal(rows[i].homes[k].node, node->name);
+        leave_homes(apply, &rows[i], node);
         set_status(&rows[i], (struct path_status){.node_id = node->id});
         remove_homes_without_data(&rows[i], node->name);
         save(apply, &rows[i]);
@@ -172,10 +243,12 @@ static void observe(struct apply *apply, const struct node *node,
         const struct path_writer *writer = &writers->list[i];
         if (!writer->ending && str_equal(writer->path, path) &&
             (first || !has_home(&row, writer->service, NULL)))
-            add_home(apply, &row, writer->service, node->name);
+            add_home(apply, &row, writer->service, node);
     }
     for (size_t i = 0; i < row.homes_n && has_held; i++)
         row.homes[i].held_data |= str_equal(row.homes[i].node, node->name);
+    if (seen->state == PATH_DATA)
+        take_over(apply, &row, node, "");
     if (seen->state != PATH_UNRESPONSIVE && seen->state != PATH_MISSING && !seen->in_use &&
         !path_writers_have(writers, path))
         remove_homes_without_data(&row, node->name);
@@ -221,11 +294,14 @@ int apply_file_written(struct apply *apply, const struct change_file_written *ch
     if (!written_file_is_name(name) || !fileset_is_digest(str_or_empty(change->digest)))
         return err_set(err, ERR_INVALID, "invalid project file '%.150s'", name);
     cleanup_of(host_path) struct host_path row = load(apply, name);
-    if (written_file_has_home(&row, change->digest, node.name))
+    if (written_file_has_home(&row, change->digest, node.name)) {
+        take_over_named(apply, name, &node, change->digest);
         return 0;
+    }
     remove_old_versions(&row, change->digest);
-    LIST_ADD(row.homes) = (struct path_home){
-        .node = str_copy(node.name), .held_data = true, .digest = str_copy(change->digest)};
+    struct path_home home = new_home(apply, &node, true);
+    home.digest = str_copy(change->digest);
+    LIST_ADD(row.homes) = home;
     save(apply, &row);
     apply_event(apply, "volume", name, "was changed on %s, where its tasks now stay", node.name);
     return 0;
@@ -278,17 +354,21 @@ static void disregard_lost_nodes(struct apply *apply, struct host_path *row)
                 (struct path_status){.node_id = row->statuses[i].node_id, .state = PATH_MISSING};
 }
 
-static void move_homes(struct host_path *row, const char *node, bool even_without)
+static void move_homes(struct apply *apply, struct host_path *row, const struct node *node,
+                       bool even_without)
 {
     struct path_home *old = steal(&row->homes);
     size_t n = row->homes_n;
     row->homes_n = 0;
-    for (size_t i = 0; i < n; i++)
-        if (!has_home(row, old[i].service, node))
-            LIST_ADD(row->homes) = (struct path_home){
-                .service = steal(&old[i].service), .node = str_copy(node), .held_data = true};
+    for (size_t i = 0; i < n; i++) {
+        if (has_home(row, old[i].service, node->name))
+            continue;
+        struct path_home home = new_home(apply, node, true);
+        home.service = steal(&old[i].service);
+        LIST_ADD(row->homes) = home;
+    }
     if (n == 0 && even_without)
-        LIST_ADD(row->homes) = (struct path_home){.node = str_copy(node), .held_data = true};
+        LIST_ADD(row->homes) = new_home(apply, node, true);
     record_free_list(&path_home_type, old, n);
 }
 
@@ -307,7 +387,8 @@ static void expect_data(struct apply *apply, const struct host_path *row, const 
     }
 }
 
-static size_t set_home(struct apply *apply, const char *path, const char *node)
+/* With a zeroed @node, the homes are forgotten. */
+static size_t set_home(struct apply *apply, const char *path, const struct node *node)
 {
     struct host_path *rows;
     size_t n, found = 0;
@@ -316,9 +397,9 @@ static size_t set_home(struct apply *apply, const char *path, const char *node)
         if (!fileset_below(rows[i].path, path))
             continue;
         found++;
-        if (*node) {
-            expect_data(apply, &rows[i], node);
-            move_homes(&rows[i], node, str_equal(rows[i].path, path));
+        if (node->id != 0) {
+            expect_data(apply, &rows[i], node->name);
+            move_homes(apply, &rows[i], node, str_equal(rows[i].path, path));
         } else {
             remove_homes(&rows[i]);
             disregard_lost_nodes(apply, &rows[i]);
@@ -363,7 +444,7 @@ int apply_path_home(struct apply *apply, const struct change_path_home *change, 
         return err_set(err, ERR_INVALID, "node %s is a witness and runs no tasks", node.name);
     if (check_unused(apply, path, node.id, err) < 0)
         return err->code;
-    if (set_home(apply, path, name) == 0)
+    if (set_home(apply, path, &node) == 0)
         return err_set(err, ERR_NOTFOUND, "no such host path: %.150s (see 'wherry path ls')", path);
     if (*name)
         apply_event(apply, "volume", path, "now on %s", name);

@@ -13,6 +13,10 @@
 void host_paths_on_placed(struct apply *apply, const struct service *service,
                           const struct node *node);
 
+/* @task has started on @node, which has checked that its data is there or was given up. So @node is
+ * the home of its paths, files and volumes from now on, and no longer only a namesake. */
+void homes_on_task_started(struct apply *apply, const struct task *task, const struct node *node);
+
 /* @node is being removed. Its homes that held data stay: their tasks wait for a user's decision. */
 void host_paths_on_node_removed(struct apply *apply, const struct node *node);
 

@@ -63,6 +63,13 @@ static void delete_tasks(struct apply *apply, const struct node *node)
     record_free_list(&task_type, tasks, n);
 }
 
+/* Node @id, if any, gets @volume for its name alone. */
+static void give_home(struct apply *apply, struct volume *volume, int64_t id)
+{
+    volume->home_node_id = id;
+    volume->namesake_id = store_level(apply->store) >= HOME_IDENTITY_LEVEL ? id : 0;
+}
+
 /* Their content went with the machine. They go to node @heir; with 0, those that have held data
  * wait for a node of the same name, and the others are created again anywhere. */
 static void release_volumes(struct apply *apply, const struct node *node, int64_t heir)
@@ -81,7 +88,7 @@ static void release_volumes(struct apply *apply, const struct node *node, int64_
             free(volumes[i].home_name);
             volumes[i].home_name = str_copy(node->name);
         }
-        volumes[i].home_node_id = heir;
+        give_home(apply, &volumes[i], heir);
         volumes[i].files_ms = 0;
         apply_put(apply, TABLE_VOLUME, &volumes[i]);
         if (heir == 0)
@@ -216,7 +223,7 @@ static void return_volumes(struct apply *apply, const struct node *node)
             continue;
         free(v->home_name);
         v->home_name = NULL;
-        v->home_node_id = node->id;
+        give_home(apply, v, node->id);
         apply_put(apply, TABLE_VOLUME, v);
         apply_event(apply, "volume", v->name, "assigned to node %s again", node->name);
     }

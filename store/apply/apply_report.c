@@ -15,6 +15,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/apply/apply_evidence.h"
+#include "store/apply/apply_host_path.h"
 #include "store/level.h"
 
 enum {
@@ -162,6 +163,8 @@ static void observe(struct apply *apply, const struct node *node,
         take_observation(&task, seen, apply->now_ms);
         apply_put(apply, TABLE_TASK, &task);
         report_event(apply, node, &before, &task);
+        if (task.state == TASK_RUNNING && before.state != TASK_RUNNING)
+            homes_on_task_started(apply, &task, node);
         report_problem(apply, &before.problem, &task);
         if (task.ready && task.desired == DESIRED_RUN)
             docker_run_on_ready(apply, &task);

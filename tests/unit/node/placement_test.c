@@ -5,6 +5,7 @@
 #include "node/leader/stackplan.h"
 #include "scheduler/why.h"
 #include "store/apply/refound.h"
+#include "store/dataset.h"
 #include "store/storage_mark.h"
 
 #define DL           "/srv/dl"
@@ -823,6 +824,35 @@ static void no_sequence_of_operations_separates_tasks_from_their_data(void **sta
     }
 }
 
+static bool is_home_on_namesake(void)
+{
+    cleanup_of(service) struct service writer = {0};
+    struct data_index *index = data_index_read(lab.store);
+    assert_int_equal(store_find_service(lab.store, "app", "writer", &writer), 0);
+    cleanup_datasets struct datasets data = datasets_of(index, &writer, &writer.spec, 1);
+    const bool is_namesake = data.list->copies->namesake != NULL;
+    data_index_free(index);
+    return is_namesake;
+}
+
+/* The old node has failed between reporting its data and marking it. */
+static void a_namesake_takes_a_home_over_once_it_reports_data(void **state)
+{
+    (void)state;
+    deploy_writer_and_reader();
+    settle();
+    set_stopped("writer", true);
+    set_stopped("reader", true);
+    change(CHANGE_NODE_REMOVE, &(struct change_node_remove){.node_id = 1, .force = true});
+    put(DL, "Deee");
+    join("n1", 4);
+    assert_true(is_home_on_namesake());
+    assert_true(storage_is_marked(lab.store, "n1", DL));
+    put(DL, "DeeD");
+    settle();
+    assert_false(is_home_on_namesake());
+}
+
 int main(void)
 {
 #define TEST(fn) cmocka_unit_test_setup_teardown(fn, cluster_setup, cluster_teardown)
@@ -871,6 +901,7 @@ int main(void)
         TEST(new_driver_options_replace_the_tasks_that_mount_the_volume),
         TEST(a_one_off_command_keeps_the_options_of_a_removed_stacks_volume),
         TEST(no_sequence_of_operations_separates_tasks_from_their_data),
+        TEST(a_namesake_takes_a_home_over_once_it_reports_data),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
