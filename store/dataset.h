@@ -31,7 +31,7 @@ enum on_drain {
     ON_DRAIN_COPY,   /* the data is copied to its new node */
     ON_DRAIN_SWITCH, /* it goes to the second copy */
     ON_DRAIN_WAIT,
-};
+} WORDS(on_drain);
 
 /* The same when that node is lost, once the service's failover time is over. */
 enum on_loss {

@@ -174,19 +174,6 @@ static int has_settled(struct machine *m, const void *arg, struct err *err)
     return 0;
 }
 
-/* Moving one of these would stop it first, leave its data behind, or go against its file. */
-static bool must_stay(const struct spec *spec)
-{
-    for (size_t i = 0; i < spec->mounts_n; i++)
-        if (!spec->mounts[i].read_only)
-            return true;
-    for (size_t i = 0; i < spec->ports_n; i++)
-        if (spec->ports[i].mode == PORT_HOST)
-            return true;
-    return spec->mode != MODE_REPLICATED || spec->single || spec->no_rebalance ||
-           *spec_beside(spec);
-}
-
 /* Release 0.9.0 keeps a VOLUME in the container, and a later one would stop the task to copy it. An
  * image that cannot be inspected may have one. */
 static bool may_have_volume(struct cli *cli, const struct task_info *t, const struct spec *spec)
@@ -238,11 +225,26 @@ int restart_safety_has_unbound_data(struct machine *m, int64_t level, bool reboo
     return 0;
 }
 
-/* A reboot stops every task, so only its data is a reason to leave one where it is. */
-static bool must_stay_for_reboot(const struct spec *spec)
+/* An older daemon does not say, so any writable mount may have data. */
+static bool has_data(const struct service_info *service)
 {
-    return writes_unbound(spec, true) || spec->mode != MODE_REPLICATED ||
-           *str_or_empty(spec->network_of);
+    return *str_or_empty(service->on_drain) ? !str_equal(service->on_drain, "move")
+                                            : writes_unbound(&service->spec, true);
+}
+
+/* A reboot stops every task, so only its data is a reason to leave one where it is. Otherwise one
+ * also stays if moving it would stop it first, or go against its file. */
+static bool must_stay(const struct service_info *service, bool reboot)
+{
+    const struct spec *spec = &service->spec;
+    if (has_data(service) || spec->mode != MODE_REPLICATED)
+        return true;
+    if (reboot)
+        return *str_or_empty(spec->network_of);
+    for (size_t i = 0; i < spec->ports_n; i++)
+        if (spec->ports[i].mode == PORT_HOST)
+            return true;
+    return writes_unbound(spec, true) || spec->single || spec->no_rebalance || *spec_beside(spec);
 }
 
 static int move(struct machine *m, const struct task_info *t, bool reboot, struct err *err)
@@ -251,7 +253,7 @@ static int move(struct machine *m, const struct task_info *t, bool reboot, struc
     cleanup_of(service_info) struct service_info service = {0};
     if (cli_call(cli, "service.inspect", &(struct name_request){t->service}, &service, err) < 0)
         return err->code;
-    if (reboot ? must_stay_for_reboot(&service.spec) : must_stay(&service.spec))
+    if (must_stay(&service, reboot))
         return 0;
     if (may_have_volume(cli, t, &service.spec)) {
         machine_say(m, "leaving %s in place: its image has a VOLUME", t->name);

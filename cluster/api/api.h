@@ -471,6 +471,9 @@ struct service_info {
     bool migration;    /* another service or a deploy waits for it to complete */
     bool withdrawn;    /* it is a migration whose release was rolled back */
     bool left_stopped; /* a cluster restore has stopped it, because it lacks its data */
+    /* What a drain does to its tasks, by their data: "move", "copy", "switch" or "wait". It is
+     * empty in a brief answer, and in that of release 0.10.0 or earlier. */
+    char *on_drain;
 } RECORD(service_info);
 
 /* In a brief answer (struct call) specs have only `job`, `health` and `autoscale`. A caller of

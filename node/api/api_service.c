@@ -13,6 +13,7 @@
 #include "node/status/task_condition.h"
 #include "node/task/sleep_status.h"
 #include "scheduler/filter.h"
+#include "store/dataset.h"
 #include "store/run_once.h"
 #include "store/task_standing.h"
 #include "store/task_summary.h"
@@ -288,6 +289,10 @@ static void describe_service(const struct picture *p, const struct service *s, b
         .network_of = s->spec.sidecar ? s->spec.network_of : NULL};
     record_copy(&autoscale_state_type, &s->autoscale, &info->autoscale);
     record_copy(&spec_type, brief ? &some : &s->spec, &info->spec);
+    if (brief)
+        return;
+    cleanup_datasets struct datasets data = datasets_of(p->plan.data, s, &s->spec, 1);
+    info->on_drain = str_copy(on_drain_names[data.on_drain]);
 }
 
 /* A list of everything that a client of release 0.8.0 could not take whole: its tables, and what it

@@ -152,3 +152,15 @@ STAGED_RUN(a_drain_and_the_status_say_how_to_end_an_endless_one_off_command)
     expect(drained->status == 0);
     expect(lines(drained->output, "endless.* before it leaves n%d; 'wherry kill'", node) == 1);
 }
+
+/* An upgrade asks this before it moves a task off a node. */
+STAGED_RUN(a_service_says_what_a_drain_does_to_its_data)
+{
+    form_cluster_of(1);
+    compose("app", "{services: {db: {image: db, volumes: ['data:/data:ro']},"
+                   " web: {image: web, volumes: ['cache:/cache']}},"
+                   " volumes: {data: {}, cache: {driver_opts: {type: tmpfs, device: tmpfs}}}}");
+    succeeds(N1, "deploy -d -f app/compose.yaml");
+    expect(lines(succeeds(N1, "inspect --json app.db"), "on_drain.*wait"));
+    expect(lines(succeeds(N1, "inspect --json app.web"), "on_drain.*move"));
+}
