@@ -106,7 +106,7 @@ static void return_to_data(struct planner *planner, const struct service_tasks *
         const struct task *task = tasks->tasks[i];
         struct demand demand;
         size_t home;
-        if (task->attempts < ELSEWHERE_ATTEMPTS || task->desired != DESIRED_RUN ||
+        if (task->attempts < ELSEWHERE_ATTEMPTS || task->desired == DESIRED_END ||
             task->move_to != 0 || reason_parse(task->reason) != REASON_VOLUME_MOVE_FAILED ||
             !slot_home(&planner->lookup, service, task->slot, &home))
             continue;
@@ -114,7 +114,9 @@ static void return_to_data(struct planner *planner, const struct service_tasks *
         ledger_focus(&planner->ledger, &planner->lookup, tasks);
         demand_init(&demand, &planner->lookup, service,
                     lookup_spec(&planner->lookup, service, task));
-        if (page->node->id != task->node_id && filter_fits_undrained(&demand, page))
+        /* The task that a held one was to follow is still there. */
+        if (page->node->id != task->node_id &&
+            (task->desired == DESIRED_READY || filter_fits_undrained(&demand, page)))
             planner_move(planner, service, task, page->node->id, "%s", str_or_empty(task->message));
     }
 }

@@ -9,7 +9,8 @@
  * volume stays; so does one that gave up: that is what its restart policy asked for.
  *
  * A task that was stopped for its node's shutdown leaves in the same way. So does one that cannot
- * copy its slot volumes: it goes back to them, which cancels a drain of their node.
+ * copy its slot volumes: it goes back to them, which cancels a drain of their node. If it is still
+ * held, it ends instead, and the old task stays.
  */
 #ifndef WHERRY_SCHEDULER_ELSEWHERE_H
 #define WHERRY_SCHEDULER_ELSEWHERE_H

@@ -3,8 +3,8 @@
  * slot_home - the node that has a slot's volumes (store/dataset.h).
  *
  * That node is preferred, not required: a task that is placed elsewhere copies the data before it
- * starts. A copy stops the task meanwhile, so the scheduler never moves such a task of its own
- * accord, and never runs two tasks of the slot at once.
+ * starts. A copy is costly and interrupts the task, so the scheduler never moves such a task of its
+ * own accord, and never runs two tasks of the slot at once.
  */
 #ifndef WHERRY_SCHEDULER_SLOT_HOME_H
 #define WHERRY_SCHEDULER_SLOT_HOME_H

@@ -14,6 +14,8 @@
 
 static bool has_failed(const struct task *task, int64_t now_ms)
 {
+    if (task->desired == DESIRED_READY && reason_parse(task->reason) == REASON_VOLUME_MOVE_FAILED)
+        return false; /* that says nothing about its revision */
     if (task->desired == DESIRED_READY || task_cannot_pull(task))
         return task->state == TASK_FAILED || (task->state == TASK_WAITING && !task->ready &&
                                               now_ms - task->created_ms >= HELD_PATIENCE_MS);

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "cli/common/cli.h"
+#include "cli/common/task_data.h"
 #include "cli/text/confirm.h"
 #include "cli/text/progress.h"
 #include "cli/text/units.h"
@@ -26,6 +27,7 @@ struct mover {
     bool waits;            /* for a node */
     int64_t held_since_ms; /* since when it is here and waits; 0: it does not */
     bool is_explained;
+    char *copying; /* what its successor last said about copying its data; NULL: it does not */
 };
 
 struct draining {
@@ -37,6 +39,7 @@ struct draining {
     struct slot_list_reply slots; /* as of the last look that found no task left */
     struct progress progress;
     int64_t index;
+    int64_t progress_ms;   /* when a copy last made progress */
     int64_t away_since_ms; /* 0: the member answers */
     bool knows_solo, solo; /* SOLO_STACK holds single containers */
 };
@@ -85,6 +88,16 @@ static char *describe(const struct task_info *t)
                       message);
 }
 
+static void note_copy(struct draining *d, struct mover *m, const struct task_list_reply *tasks)
+{
+    cleanup_free char *before = steal(&m->copying);
+    for (const struct task_info *t = tasks->tasks; t < tasks->tasks + tasks->tasks_n; t++)
+        if (!m->copying && str_equal(t->name, m->name) && task_is_getting_data(t))
+            m->copying = str_printf("%s on %s: %s", t->name, t->node, str_or_empty(t->message));
+    if (m->copying && !str_equal(m->copying, before))
+        d->progress_ms = clock_boot_ms();
+}
+
 static void look(struct draining *d, const struct task_list_reply *tasks)
 {
     for (size_t i = 0; i < d->n; i++)
@@ -107,8 +120,10 @@ static void look(struct draining *d, const struct task_list_reply *tasks)
         }
     }
     d->left = 0;
-    for (size_t i = 0; i < d->n; i++)
+    for (size_t i = 0; i < d->n; i++) {
         d->left += d->movers[i].here;
+        note_copy(d, &d->movers[i], tasks);
+    }
 }
 
 /* A task has not left until its successor has copied its anonymous volumes. */
@@ -139,7 +154,7 @@ static void explain_waits(struct draining *d)
     const int64_t now = clock_boot_ms();
     for (size_t i = 0; i < d->n; i++) {
         struct mover *m = &d->movers[i];
-        m->held_since_ms = m->here && m->waits ? m->held_since_ms ?: now : 0;
+        m->held_since_ms = m->here && m->waits && !m->copying ? m->held_since_ms ?: now : 0;
         if (m->is_explained || m->held_since_ms == 0 || now - m->held_since_ms < EXPLAIN_MS)
             continue;
         m->is_explained = true;
@@ -150,11 +165,16 @@ static void explain_waits(struct draining *d)
 
 static void show(struct draining *d)
 {
-    char *line = d->left ? str_printf("%s: %zu of %zu task%s left", d->node, d->left, d->n,
-                                      d->n == 1 ? "" : "s")
-                         : str_printf("%s: empty", d->node);
-    progress_show(&d->progress, &line, 1);
-    free(line);
+    cleanup_free char *line = d->left ? str_printf("%s: %zu of %zu task%s left", d->node, d->left,
+                                                   d->n, d->n == 1 ? "" : "s")
+                                      : str_printf("%s: empty", d->node);
+    cleanup_free char **lines = mem_alloc(d->n + 1, sizeof(*lines));
+    size_t n = 0;
+    lines[n++] = line;
+    for (size_t i = 0; i < d->n; i++)
+        if (d->movers[i].copying)
+            lines[n++] = d->movers[i].copying;
+    progress_show(&d->progress, lines, n);
 }
 
 static void sleep_ms(int64_t ms)
@@ -255,16 +275,18 @@ static void say_only_copies(const struct draining *d)
     }
 }
 
-static int wait_until_empty(struct draining *d, int64_t timeout_ms, struct err *err)
+/* Without @given_ms, it waits for as long as a copy makes progress. */
+static int wait_until_empty(struct draining *d, int64_t given_ms, struct err *err)
 {
-    int64_t end = clock_boot_ms() + timeout_ms;
+    const int64_t timeout_ms = given_ms ?: DRAIN_TIMEOUT_MS, start_ms = clock_boot_ms();
     char after[UNITS_TEXT];
     int rv = 0;
     bool looked = false;
     progress_init(&d->progress, stdout);
     while (rv == 0 && !(looked && d->left == 0)) {
         rv = turn(d, &looked, err);
-        if (rv == 0 && !(looked && d->left == 0) && clock_boot_ms() >= end)
+        const int64_t since_ms = given_ms ? start_ms : d->progress_ms ?: start_ms;
+        if (rv == 0 && !(looked && d->left == 0) && clock_boot_ms() - since_ms >= timeout_ms)
             rv = err_set(err, ERR_TIMEOUT,
                          "%s still has tasks after %s; the drain continues, see 'wherry ps'",
                          d->node, units_duration(timeout_ms, after));
@@ -305,10 +327,11 @@ int drain_node(struct cli *cli, const char *name, bool yes, int64_t timeout_ms, 
     if (rv < 0)
         return rv;
     struct draining d = {.cli = cli, .node = node.name};
-    rv = wait_until_empty(&d, timeout_ms ? timeout_ms : DRAIN_TIMEOUT_MS, err);
+    rv = wait_until_empty(&d, timeout_ms, err);
     for (size_t i = 0; i < d.n; i++) {
         free(d.movers[i].name);
         free(d.movers[i].line);
+        free(d.movers[i].copying);
     }
     free(d.movers);
     record_release(&slot_list_reply_type, &d.slots);

@@ -56,7 +56,7 @@ const struct command node_drain = {
             ARG_OPTION(struct drain_options, ARG_FLAG, dry_run, 0, "dry-run", NULL,
                        "only show what would happen to the node's tasks"),
             ARG_OPTION(struct drain_options, ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",
-                       "how long to wait (default 5m)"),
+                       "how long to wait (default 5m without progress of a copy)"),
             ARG_END,
         },
     .options_size = sizeof(struct drain_options),

@@ -13,7 +13,6 @@
 #include "cli/resource/volume_operation.h"
 #include "cli/text/part_file.h"
 #include "cli/text/units.h"
-#include "store/slot_data.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -52,13 +51,6 @@ static int pack(struct cli *cli, const char *node, char *volume, const char *sna
     return rv;
 }
 
-/* The state is told of it, too. */
-static int create_destination(struct cli *cli, const char *node, char *volume, struct err *err)
-{
-    const struct volume_request request = {.node = TEXT(node), .volume = volume};
-    return cli_call(cli, "volume.create", &request, &(struct empty){0}, err);
-}
-
 static int unpack(struct cli *cli, const char *node, char *volume, int fd, bool replace,
                   struct err *err)
 {
@@ -75,8 +67,6 @@ static int unpack(struct cli *cli, const char *node, char *volume, int fd, bool 
         .node = TEXT(node), .volume = volume, .upload = upload, .digest = digest, .force = replace};
     if (volume_replace_by_cluster(cli, &by_cluster, &rv, err))
         return rv;
-    if (slot_volume_is_name(volume) && create_destination(cli, node, volume, err) < 0)
-        return err->code;
     struct volume_copy_request request = {.node = TEXT(node),
                                           .volume = volume,
                                           .upload = upload,
@@ -232,6 +222,8 @@ int volume_restore_archive(struct cli *cli, const char *on_node, bool force, cha
     routed.node = node;
     cleanup_close int opened = -1;
     int fd = STDIN_FILENO;
+    struct volume_request create = {.node = TEXT(o->node), .volume = words[0]};
+    struct empty reply;
     if (strcmp(words[1], "-") != 0) {
         if (check_archive(words[0], words[1], err) < 0)
             return err->code;
@@ -245,8 +237,8 @@ int volume_restore_archive(struct cli *cli, const char *on_node, bool force, cha
     bool home_down = known.home && str_equal(known.status, VOLUME_NODE_DOWN);
     if (home_down && str_equal(node, known.node))
         return explain_down_home(&known, err);
-    /* A task that waits for its slot's volume would start on an empty one. */
-    int rv = slot_volume_is_name(words[0]) ? 0 : create_destination(cli, o->node, words[0], err);
+    /* The state is told of it, too. */
+    int rv = cli_call(cli, "volume.create", &create, &reply, err);
     if (rv == 0)
         rv = unpack(cli, o->node, words[0], fd, o->force, err);
     if (rv == 0)

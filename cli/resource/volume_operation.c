@@ -132,7 +132,7 @@ const struct command command_volume_move = {
     .options =
         (const struct arg_option[]){
             RESTORE_OPTION(ARG_FLAG, force, 'f', "force", NULL,
-                           "set aside a volume of the same name on NODE"),
+                           "set aside an unrelated volume of the same name on NODE"),
             RESTORE_OPTION(ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",
                            "how long to wait for services (default 5m)"),
             ARG_END,

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
+#include "cli/common/task_data.h"
 #include "cli/text/progress.h"
 #include "cli/text/units.h"
 
@@ -25,6 +26,8 @@ struct moving {
     char *name;
     int64_t task_id; /* of the one that goes */
     char *from;
+    char *copying;       /* what its successor last said about copying its data */
+    int64_t progress_ms; /* when that was new */
     struct progress progress;
 };
 
@@ -65,6 +68,11 @@ static int look(struct moving *m, const struct task_list_reply *tasks, bool *ret
         return err_set(err, ERR_FAILED,
                        "%s could not move, and runs on %s again; see 'wherry events'", m->name,
                        m->from);
+    if (held && task_is_getting_data(held) && !str_equal(held->message, m->copying)) {
+        free(m->copying);
+        m->copying = str_copy(held->message);
+        m->progress_ms = clock_boot_ms();
+    }
     if (*ret_done)
         line = str_printf("%s is running on %s", m->name, next->node);
     else if (held)
@@ -77,8 +85,10 @@ static int look(struct moving *m, const struct task_list_reply *tasks, bool *ret
     return 0;
 }
 
-static int await(struct moving *m, int64_t timeout_ms, struct err *err)
+/* Without @given_ms, it waits for as long as a copy makes progress. */
+static int await(struct moving *m, int64_t given_ms, struct err *err)
 {
+    const int64_t timeout_ms = given_ms ?: TIMEOUT_DEFAULT_MS;
     int64_t start_ms = clock_boot_ms(), answered_ms = start_ms;
     bool done = false;
     int rv = 0;
@@ -95,7 +105,8 @@ static int await(struct moving *m, int64_t timeout_ms, struct err *err)
             rv = 0;
         }
         char after[UNITS_TEXT];
-        if (rv == 0 && !done && now_ms - start_ms >= timeout_ms)
+        const int64_t since_ms = given_ms ? start_ms : m->progress_ms ?: start_ms;
+        if (rv == 0 && !done && now_ms - since_ms >= timeout_ms)
             rv = err_set(
                 err, ERR_TIMEOUT,
                 "%s has not moved after %s; the move continues in the background, see 'wherry ps'",
@@ -167,10 +178,11 @@ static int run_move(struct cli *cli, const void *options, int words_n, char **wo
         printf("%s is moving%s%s; run 'wherry ps' to check progress.\n", words[0],
                words_n > 1 ? " to " : "", words_n > 1 ? words[1] : "");
     else if (rv == 0)
-        rv = await(&m, o->timeout_ms ? o->timeout_ms : TIMEOUT_DEFAULT_MS, err);
+        rv = await(&m, o->timeout_ms, err);
     if (rv == ERR_CONFLICT && m.from)
         advise(&m, request.node, err);
     free(m.from);
+    free(m.copying);
     return rv;
 }
 
@@ -180,14 +192,14 @@ const struct command command_move = {
     .summary = "move a task to another node",
     .details = "The replacement starts first, and the old task stops once the new one is\n"
                "serving. Without NODE, the scheduler picks a node. If the task does not fit,\n"
-               "it stays where it is and the reason is shown. A task with anonymous volumes\n"
-               "stops first, and they are copied to its new node.",
+               "it stays where it is and the reason is shown. Anonymous and per-replica volumes\n"
+               "are copied while the task runs, and it stops first for the last changes.",
     .examples = "  wherry move app.web.2 n3\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct move_options, ARG_FLAG, detach, 'd', "detach", NULL, "do not wait"),
             ARG_OPTION(struct move_options, ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",
-                       "how long to wait (default 5m)"),
+                       "how long to wait (default 5m without progress of a copy)"),
             ARG_END,
         },
     .options_size = sizeof(struct move_options),

@@ -16,7 +16,7 @@ struct daemon;
 
 /* Pools stop in this order, so the end of a job may start another only in a later pool. */
 enum job_pool {
-    POOL_OFFSITE,     /* restic */
+    POOL_OFFSITE,     /* restic, restores and moves */
     POOL_NOTIFY,      /* notifications */
     POOL_UPDATES,     /* searches for newer images */
     POOL_GIT,         /* polls of git sources, and their deploys */

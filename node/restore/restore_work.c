@@ -14,6 +14,7 @@
 #include "runtime/container/mount_probe.h"
 #include "runtime/volume/files_sync.h"
 #include "runtime/volume/identity.h"
+#include "runtime/volume/old_data.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volume_adopt.h"
 #include "runtime/volume/volume_replace.h"
@@ -322,8 +323,19 @@ static int fetch_other(struct restore_work *work, struct err *err)
 
 static char *key_of(const struct restore_work *work)
 {
+    if (slot_volume_is_name(str_or_empty(work->in.row.storage)))
+        return str_copy(work->in.row.storage);
     return work->in.volume.id ? storage_key_of_volume(&work->in.volume)
                               : storage_key_of_path(work->in.row.storage);
+}
+
+/* A volume that returns to a node finds the copy that it left there, which is old data already. */
+static bool returns_to_old_copy(const struct restore_work *work)
+{
+    cleanup_of(old_note) struct old_note note = {0};
+    if (work->in.row.origin == ORIGIN_MOVE)
+        old_data_read(work->rt, work->in.row.storage, &note);
+    return note.was_copied;
 }
 
 /* Whatever would make the swap fail is found here, while the tasks still run. */
@@ -337,7 +349,8 @@ static int check_destination(const struct restore_work *work, struct err *err)
     cleanup_free char *own = path_of(work, "");
     const struct volume_swap swap = {
         .directory = dir, .work = own, .entry = str_or_empty(row->entry)};
-    if ((row->needs_empty && volume_check_empty(work->rt, row->storage, err) < 0) ||
+    if ((row->needs_empty && !returns_to_old_copy(work) &&
+         volume_check_empty(work->rt, row->storage, err) < 0) ||
         mount_probe(dir, err) < 0 || volume_check_idle(work->rt, row->storage, dir, true, err) < 0)
         return err->code;
     return volume_swap_check(&swap, err);
@@ -391,6 +404,10 @@ static int swap_files(struct restore_work *work, const char *dir, struct err *er
     cleanup_free char *own = path_of(work, "");
     const struct volume_swap swap = {
         .directory = dir, .work = own, .entry = str_or_empty(row->entry)};
+    /* If the move fails from here on, these files are an old copy like the one that it leaves. */
+    if (row->origin == ORIGIN_MOVE &&
+        old_data_note(work->rt, row->storage, row->storage, "copied here by a move", err) < 0)
+        return err->code;
     if (key && storage_identity_set_restoring(work->rt, key, true, err) < 0)
         return err->code;
     if ((row->undoing ? volume_swap_undo(&swap, err) : volume_swap_run(&swap, err)) < 0)

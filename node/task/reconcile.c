@@ -15,6 +15,7 @@
 #include "node/task/quota_keeper.h"
 #include "node/task/restore_gate.h"
 #include "node/task/sleep.h"
+#include "node/task/slot_move.h"
 #include "node/task/standalone.h"
 #include "node/task/task_history.h"
 #include "node/task/watch_files.h"
@@ -431,6 +432,7 @@ void reconcile_start(struct daemon *d)
     r->dirty = true;
     r->controller = controller_new(d, &ops, r);
     d->task->looks = container_poll_new(d);
+    slot_move_sweep(d);
     d->task->devices = device_watch_new(d);
     d->task->quotas = quota_keeper_new(d);
     uv_fs_event_init(&d->loop, &r->exits);

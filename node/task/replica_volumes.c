@@ -6,18 +6,11 @@
 #include "runtime/volume/volume.h"
 
 int replica_volumes_prepare(struct runtime *rt, const struct slot_owner *owner,
-                            const struct stateful *volumes, const char *id,
-                            const struct slot_copy *expected, struct err *err)
+                            const struct stateful *volumes, const char *id, struct err *err)
 {
     if (volumes->volumes_n == 0)
         return 0;
     int rv = slot_mounts_check_alone(rt, owner, volumes, id, err);
-    for (size_t i = 0; i < volumes->volumes_n && rv == 0; i++) {
-        cleanup_free char *name = slot_owner_volume(owner, volumes->volumes[i]);
-        cleanup_free char *path = volume_folder(rt, name);
-        if (slot_copy_has(expected, volumes->volumes[i]) && !file_exists(path))
-            rv = err_set(err, ERR_NOTFOUND, "%s is missing", path);
-    }
     for (size_t i = 0; i < volumes->volumes_n && rv == 0; i++) {
         cleanup_free char *name = slot_owner_volume(owner, volumes->volumes[i]);
         cleanup_free char *path = NULL;

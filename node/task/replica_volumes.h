@@ -16,8 +16,7 @@
 /* Create the @volumes of @owner before container @id starts. Fails as slot_mounts_prepare() does,
  * and must be called before it. */
 int replica_volumes_prepare(struct runtime *rt, const struct slot_owner *owner,
-                            const struct stateful *volumes, const char *id,
-                            const struct slot_copy *expected, struct err *err);
+                            const struct stateful *volumes, const char *id, struct err *err);
 
 /* The directory that the per-replica @mount has, as a new string in *@ret_path. Its subpath is
  * checked and created if the mount @is_due and the volume exists; the volume itself is not created.

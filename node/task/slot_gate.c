@@ -7,23 +7,21 @@
 #include "base/reason.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/images/blobs.h"
-#include "node/images/daemon_parts.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 #include "node/task/agent.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 #include "node/task/replica_volumes.h"
-#include "node/task/slot_copy.h"
+#include "node/task/slot_move.h"
+#include "node/task/task_storage.h"
 #include "node/transfer/transfer.h"
 #include "scheduler/patience.h"
 #include "store/dataset.h"
 #include "store/level.h"
 #include "store/offsite_restores.h"
 #include "store/per_replica.h"
-
-#include <stdatomic.h>
+#include "store/storage_mark.h"
 
 enum {
     OPEN_MS = 30000, /* for the gates that come later */
@@ -38,12 +36,9 @@ struct slot_job {
     bool never_ran;
     bool discarded; /* the container was removed, to be created again */
     struct slot_mounts mounts;
-    struct stateful stateful; /* for its volumes */
-    struct slot_copy current; /* the slot's, when the job began */
-    bool other_machine;       /* … whose node's name another machine has now */
-    struct slot_source source;
-    atomic_bool cancelled;
-    const atomic_bool *giving_up;
+    struct stateful stateful;             /* for its volumes */
+    struct slot_copy current;             /* the slot's, when the job began */
+    struct task_storage expected, others; /* the task's volumes that it lists, and the rest */
     struct err err;
     void (*done)(struct agent *a, struct slot_job *job);
 };
@@ -221,12 +216,13 @@ static void on_done(void *arg)
     struct slot_job *job = arg;
     struct agent *a = job->agent;
     a->busy = false;
-    a->slot.job = NULL;
     if (!a->daemon->stopping) {
         job->done(a, job);
         agent_step(a);
     }
     slot_mounts_release(&job->mounts);
+    task_storage_release(&job->expected);
+    task_storage_release(&job->others);
     record_release(&stateful_type, &job->stateful);
     record_release(&slot_copy_type, &job->current);
     free(job);
@@ -243,14 +239,10 @@ static struct slot_job *new_job(struct agent *a, const struct slot_copy *current
     str_fill(job->id, sizeof(job->id), a->id);
     record_copy(&stateful_type, &a->spec.stateful, &job->stateful);
     job->never_ran = a->run == 0;
-    job->giving_up = &a->daemon->giving_up;
     job->done = done;
-    if (current && current->targets_n > 0) {
+    if (current && current->targets_n > 0)
         record_copy(&slot_copy_type, current, &job->current);
-        job->other_machine = !is_same_machine(a, current);
-    }
     a->busy = true;
-    a->slot.job = job;
     return job;
 }
 
@@ -262,6 +254,11 @@ static void work_read(void *arg)
         return;
     for (size_t i = 0; i < job->stateful.volumes_n; i++)
         LIST_ADD(job->mounts.targets) = str_copy(job->stateful.volumes[i]);
+    /* Earlier releases recorded none of them. */
+    for (size_t i = 0; i < job->mounts.targets_n && !job->never_ran; i++) {
+        cleanup_free char *key = slot_owner_volume(&job->owner, job->mounts.targets[i]);
+        storage_identity_survey(job->runtime, &(struct storage_use){.key = key}, -1);
+    }
     if (!job->mounts.legacy)
         return;
     if (job->never_ran)
@@ -292,93 +289,215 @@ static void read_mounts(struct agent *a)
     daemon_job(a->daemon, POOL_GENERAL, work_read, on_done, new_job(a, NULL, done_read));
 }
 
-/* The slot's data is not on the node that should have it. */
-static void on_missing(struct agent *a, const struct slot_job *job)
+/* Not so if the disk for all volumes is missing: then the remedy is another one. */
+static bool is_missing_volume(const struct err *err)
 {
+    return err->reason == REASON_NO_SUCH_VOLUME ||
+           (err->reason == REASON_STORAGE_MISSING && slot_volume_is_name(err->object));
+}
+
+/* The slot's data, @current, is not on the node that should have it. */
+static void on_missing(struct agent *a, const struct slot_copy *current, const struct err *why)
+{
+    const struct slot_owner owner = slot_owner_of(&a->task, &a->spec);
     struct err err;
     cleanup_of(slot_data) struct slot_data data = {0};
     find_data(a, &data);
-    if (job->other_machine && !stateful_waits_for_data(&a->spec) && !data.awaited) {
-        claim(a, SLOT_MISSED, &job->current);
+    if (!is_same_machine(a, current) && !stateful_waits_for_data(&a->spec) && !data.awaited) {
+        claim(a, SLOT_MISSED, current);
         return;
     }
-    cleanup_free char *name =
-        job->owner.slot != 0
-            ? slot_data_name(job->owner.stack, job->owner.service, job->owner.slot, NULL)
-            : str_printf("%s.%s", job->owner.stack, job->owner.service);
+    cleanup_free char *name = owner.slot != 0
+                                  ? slot_data_name(owner.stack, owner.service, owner.slot, NULL)
+                                  : str_printf("%s.%s", owner.stack, owner.service);
     err_set_reason(&err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, name,
-                   "its data is gone from %.40s (%.110s); restore it, or run 'wherry volume renew "
-                   "%.60s'",
-                   job->current.node, job->err.msg, name);
+                   "its data is gone from %.40s (volume %.100s); restore it, or run 'wherry volume "
+                   "renew %.60s'",
+                   current->node, why->object, name);
     agent_on_created(a, &err);
+}
+
+/* Once it is known to be missing, an empty directory must not make up for it. */
+static int check_expected(struct slot_job *job)
+{
+    if (task_storage_check(job->runtime, &job->expected, &job->err) == 0)
+        return 0;
+    if (is_missing_volume(&job->err))
+        storage_identity_expect(job->runtime, job->err.object);
+    return job->err.code;
 }
 
 static void work_prepare(void *arg)
 {
     struct slot_job *job = arg;
-    if (replica_volumes_prepare(job->runtime, &job->owner, &job->stateful, job->id, &job->current,
-                                &job->err) == 0)
-        slot_mounts_prepare(job->runtime, &job->owner, job->id, &job->current, &job->err);
+    struct runtime *rt = job->runtime;
+    if (check_expected(job) < 0 ||
+        replica_volumes_prepare(rt, &job->owner, &job->stateful, job->id, &job->err) < 0 ||
+        slot_mounts_prepare(rt, &job->owner, job->id, &job->err) < 0)
+        return;
+    /* The cluster has given up what an earlier volume of such a name held. */
+    for (size_t i = 0; i < job->others.mounts_n; i++) {
+        const struct storage_use *use = &job->others.mounts[i].use;
+        if (storage_identity_is_lost(rt, use) &&
+            storage_identity_accept(rt, use->key, &job->err) < 0)
+            return;
+    }
+    task_storage_note(rt, &job->expected);
+    task_storage_note(rt, &job->others);
 }
 
 static void done_prepare(struct agent *a, struct slot_job *job)
 {
+    a->slot.lacks_data = is_missing_volume(&job->err);
     if (job->err.code == 0)
         a->slot.open_until_ms = clock_boot_ms() + OPEN_MS;
-    else if (job->err.code == ERR_NOTFOUND && job->current.targets_n > 0)
-        on_missing(a, job);
+    else if (a->slot.lacks_data)
+        on_missing(a, &job->current, &job->err);
     else
         agent_on_created(a, &job->err);
 }
 
-static bool on_progress(void *arg, const char *text)
-{
-    struct slot_job *job = arg;
-    (void)text;
-    return !atomic_load(&job->cancelled) && !atomic_load(job->giving_up);
-}
-
-static void work_copy(void *arg)
-{
-    struct slot_job *job = arg;
-    struct slot_owner former = job->owner;
-    former.generation = job->current.generation;
-    for (size_t i = 0; i < job->current.targets_n && job->err.code == 0; i++) {
-        cleanup_free char *from = slot_owner_volume(&former, job->current.targets[i]);
-        cleanup_free char *to = slot_owner_volume(&job->owner, job->current.targets[i]);
-        slot_copy_volume(&job->source, from, to, &job->err);
-    }
-}
-
-static void done_copy(struct agent *a, struct slot_job *job)
-{
-    if (job->err.code == 0) {
-        claim(a, SLOT_COPIED, &job->current);
-    } else if (job->err.reason == REASON_NO_SUCH_VOLUME) {
-        on_missing(a, job);
-    } else if (job->err.code != ERR_CANCELED || on_progress(job, "")) {
-        err_wrap(&job->err, "cannot copy its data from %s", job->current.node);
-        /* This sends the task back (scheduler/elsewhere.h), which older nodes would refuse. */
-        if (job->source.level >= TRANSFER_LEVEL)
-            job->err.reason = REASON_VOLUME_MOVE_FAILED;
-        agent_on_created(a, &job->err);
-    }
-}
-
-static void copy_from(struct agent *a, const struct node *node, const struct slot_copy *current)
+/* Check and create the task's volumes. @current, which may be NULL, lists those that must exist. */
+static void prepare_volumes(struct agent *a, const struct slot_copy *current)
 {
     struct daemon *d = a->daemon;
-    cleanup_free char *text = str_printf("copying its data from %s", node->name);
-    agent_say(a, TASK_WAITING, REASON_WAITING_FOR_DATA, text);
-    struct slot_job *job = new_job(a, current, done_copy);
-    job->source = (struct slot_source){.runtime = d->runtime,
-                                       .exchanges = blobs_exchanges(d->images->blobs),
-                                       .node_id = node->id == d->id ? 0 : node->id,
-                                       .level = store_level(d->store),
-                                       .progress = on_progress,
-                                       .arg = job};
-    /* Not POOL_COPIES: two nodes that copy from each other need that to pack. */
-    daemon_job(d, POOL_IMAGES, work_copy, on_done, job);
+    struct slot_job *job = new_job(a, current, done_prepare);
+    for (size_t i = 0; i < a->slot.mounts.targets_n; i++) {
+        const char *target = a->slot.mounts.targets[i];
+        const bool is_expected = slot_copy_has(&job->current, target);
+        struct storage_use *use = &task_storage_add(is_expected ? &job->expected : &job->others,
+                                                    slot_owner_volume(&job->owner, target))
+                                       ->use;
+        use->marked = storage_is_marked(d->store, d->name, use->key);
+        use->existed = is_expected;
+        use->settle = is_expected && a->slot.lacks_data;
+    }
+    daemon_job(d, POOL_GENERAL, work_prepare, on_done, job);
+}
+
+/* --- moves ------------------------------------------------------------------------------------ */
+
+static void end_move(struct agent *a)
+{
+    slot_move_end(steal(&a->slot.move));
+    a->busy &= !a->slot.awaits_move;
+    a->slot.awaits_move = false;
+}
+
+static void say_copying(struct agent *a)
+{
+    const struct slot_move_status *status = slot_move_status(a->slot.move);
+    char percent[32] = "";
+    if (status->percent > 0)
+        snprintf(percent, sizeof(percent), ", %" PRId64 "%%", status->percent);
+    cleanup_free char *text = str_printf("copying its data from %s%s", status->from.node, percent);
+    /* Rollouts wait for the second reason as long as it takes (store/held_task.h). */
+    agent_say(a, TASK_WAITING, a->slot.awaits_move ? REASON_WAITING_FOR_DATA : REASON_VOLUME_MOVING,
+              text);
+}
+
+static void on_copy_failed(struct agent *a, const struct slot_copy *from, struct err err)
+{
+    err_wrap(&err, "cannot copy its data from %s", from->node);
+    /* This gives the move up (scheduler/elsewhere.h), which older nodes would refuse. */
+    if (store_level(a->daemon->store) >= TRANSFER_LEVEL)
+        err.reason = REASON_VOLUME_MOVE_FAILED;
+    a->ready = false;
+    agent_on_created(a, &err);
+}
+
+static void on_move_status(void *arg)
+{
+    struct agent *a = arg;
+    const struct slot_move_status *status = slot_move_status(a->slot.move);
+    const bool was_awaited = a->slot.awaits_move;
+    const bool is_held = a->task.desired == DESIRED_READY && !a->busy;
+    if (status->state == SLOT_MOVE_COPYING && (was_awaited || is_held))
+        say_copying(a);
+    if (status->state >= SLOT_MOVE_DONE)
+        end_move(a);
+    if (a->daemon->stopping)
+        return;
+    if (status->state == SLOT_MOVE_DONE)
+        claim(a, SLOT_COPIED, &status->from);
+    else if (was_awaited && is_missing_volume(&status->err))
+        on_missing(a, &status->from, &status->err);
+    else if (status->err.reason == REASON_NO_SUCH_VOLUME)
+        a->slot.follows_legacy = true; /* lost data has another reason */
+    else if (status->state == SLOT_MOVE_FAILED && (was_awaited || is_held))
+        on_copy_failed(a, &status->from, status->err);
+    agent_step(a);
+}
+
+static bool moves_from(const struct agent *a, const struct slot_copy *current)
+{
+    return a->slot.move &&
+           record_equal(&slot_copy_type, &slot_move_status(a->slot.move)->from, current);
+}
+
+static void begin_move(struct agent *a, int64_t node_id, const struct slot_copy *current)
+{
+    const struct slot_owner owner = slot_owner_of(&a->task, &a->spec);
+    if (moves_from(a, current))
+        return;
+    end_move(a);
+    a->slot.move = slot_move_new(a->daemon, node_id, current, &owner, on_move_status, a);
+}
+
+static void finish_move(struct agent *a, int64_t node_id, const struct slot_copy *current)
+{
+    begin_move(a, node_id, current);
+    slot_move_finish(a->slot.move);
+    a->busy = a->slot.awaits_move = true;
+    say_copying(a);
+}
+
+/* If @a is held to follow a task that has the slot's data on another node, get that node and the
+ * data. */
+static bool follows_data(const struct agent *a, struct node *ret_node, struct slot_data *ret_data)
+{
+    struct store *store = a->daemon->store;
+    struct task *tasks;
+    size_t n;
+    bool found = false;
+    if (a->task.desired != DESIRED_READY || a->task.renews_volumes || a->slot.follows_legacy ||
+        store_level(store) < TRANSFER_LEVEL || !find_data(a, ret_data) ||
+        !slot_data_is_used(ret_data) ||
+        store_find(store, TABLE_NODE, str_or_empty(ret_data->current.node), ret_node) < 0 ||
+        ret_node->id == a->daemon->id || !slot_copy_is_on(&ret_data->current, ret_node))
+        return false;
+    store_list(store, TABLE_TASK, BY_SERVICE_ID, a->task.service_id, &tasks, &n);
+    for (size_t i = 0; i < n; i++)
+        found |= tasks[i].slot == a->task.slot && tasks[i].node_id == ret_node->id &&
+                 tasks[i].desired == DESIRED_RUN && !task_is_terminal(tasks[i].state);
+    record_free_list(&task_type, tasks, n);
+    return found;
+}
+
+static struct ruling check_copy_ahead(const struct agent *a)
+{
+    cleanup_of(node) struct node node = {0};
+    cleanup_of(slot_data) struct slot_data data = {0};
+    if (!follows_data(a, &node, &data))
+        return RULING_GO;
+    if (node.status != NODE_UP)
+        return ruling_of(GATE_WAIT, REASON_VOLUME_UNAVAILABLE, "its data is on %s, which is down",
+                         node.name);
+    const bool has_caught_up = moves_from(a, &data.current) &&
+                               slot_move_status(a->slot.move)->state == SLOT_MOVE_CAUGHT_UP;
+    return has_caught_up ? RULING_GO : RULING_WAIT;
+}
+
+static void copy_ahead(struct agent *a)
+{
+    cleanup_of(node) struct node node = {0};
+    cleanup_of(slot_data) struct slot_data data = {0};
+    if (!follows_data(a, &node, &data) || node.status != NODE_UP) {
+        end_move(a);
+        return;
+    }
+    begin_move(a, node.id, &data.current);
+    say_copying(a);
 }
 
 /* --- the gate --------------------------------------------------------------------------------- */
@@ -426,7 +545,7 @@ static void take_over(struct agent *a, const struct slot_data *data)
     } else if (has_writer(a) || (up && has_borrower(a, &node))) {
         wait_for_predecessor(a);
     } else if (up) {
-        copy_from(a, &node, current);
+        finish_move(a, node.id, current);
     } else if (stateful_waits_for_data(&a->spec) || data->awaited) {
         wait_for_data(a, data, &node);
     } else if (waits_for_node(a, &node)) {
@@ -440,6 +559,8 @@ static void take_over(struct agent *a, const struct slot_data *data)
 static struct ruling check_slot(const struct agent *a, enum gate_stage stage)
 {
     const struct slot_gate *gate = &a->slot;
+    if (stage == STAGE_CREATE)
+        return check_copy_ahead(a);
     if (stage != STAGE_START || spec_is_solo(&a->spec))
         return RULING_GO;
     const bool has_none = gate->mounts.legacy || (!gate->mounts.targets_n && !gate->mounts.has_own);
@@ -450,6 +571,7 @@ static struct ruling check_slot(const struct agent *a, enum gate_stage stage)
 static void on_slot_start(struct agent *a)
 {
     a->slot.open_until_ms = 0;
+    end_move(a); /* it has turned out to need none */
     if (!spec_is_solo(&a->spec))
         record_volumes(a);
 }
@@ -457,6 +579,10 @@ static void on_slot_start(struct agent *a)
 static void get_data(struct agent *a)
 {
     const struct slot_gate *gate = &a->slot;
+    if (a->phase == AGENT_CREATE) {
+        copy_ahead(a);
+        return;
+    }
     if (!gate->known) {
         read_mounts(a);
         return;
@@ -477,14 +603,16 @@ static void get_data(struct agent *a)
     if (foreign && a->run == 0)
         take_over(a, &data);
     else
-        daemon_job(a->daemon, POOL_GENERAL, work_prepare, on_done,
-                   new_job(a, foreign ? NULL : &data.current, done_prepare));
+        prepare_volumes(a, foreign ? NULL : &data.current);
 }
 
-/* Tell the cluster of the volumes of a task that has run. */
+/* Drop a move that is no longer needed, and tell the cluster of the volumes of a task that has run.
+ */
 static void step_slot(struct agent *a)
 {
     bool has_run = a->phase == AGENT_RUN || a->phase == AGENT_DELAY || a->phase == AGENT_DONE;
+    if (agent_should_end(a))
+        end_move(a);
     if (a->slot.claimed || !has_run || spec_is_solo(&a->spec) || mode_is_job(a->spec.mode))
         return;
     if (a->slot.known)
@@ -498,8 +626,7 @@ const struct gate slot_gate = {
 
 void slot_gate_cancel(struct agent *a)
 {
-    if (a->slot.job)
-        atomic_store(&a->slot.job->cancelled, true);
+    end_move(a);
 }
 
 void slot_gate_reset(struct agent *a)

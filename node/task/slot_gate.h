@@ -7,6 +7,9 @@
  *         on a node that is up    copy it, claim it, then as above
  *         on a node that is lost  claim that it starts without, then as above
  *
+ * A successor that is held (DESIRED_READY) copies the data before its container is created. The old
+ * task runs until it is ready, so only the last changes are copied while neither of them runs.
+ *
  * So any placement is safe, and the scheduler only avoids needless copies. A task whose data is
  * here needs no leader. Nothing is durable but the row (store/slot_data.h): a copy that was not
  * claimed is made again. Below feature level 10 there are no rows, and data stays on its node.
@@ -19,6 +22,7 @@
 #include "node/task/slot_mounts.h"
 
 struct agent;
+struct slot_move;
 
 /* Part of an agent; zeroed at first. */
 struct slot_gate {
@@ -28,7 +32,10 @@ struct slot_gate {
     bool claiming; /* a claim is under way */
     int64_t retry_ms;
     int64_t open_until_ms; /* the volumes were just checked, so a start may go ahead until then */
-    struct slot_job *job;  /* under way */
+    bool lacks_data;       /* the last check of its volumes found one missing */
+    bool follows_legacy;   /* the old task's data becomes volumes only at its end (slot_mounts.h) */
+    struct slot_move *move; /* under way */
+    bool awaits_move;       /* that copies the last changes, and the agent is busy until then */
 };
 
 /* The task is to end: a copy under way stops soon. */

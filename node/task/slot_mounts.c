@@ -327,20 +327,13 @@ int slot_mounts_check_alone(struct runtime *rt, const struct slot_owner *owner,
 }
 
 int slot_mounts_prepare(struct runtime *rt, const struct slot_owner *owner, const char *id,
-                        const struct slot_copy *expected, struct err *err)
+                        struct err *err)
 {
     cleanup_record struct container_record record = {0};
     const struct container_spec *spec = &record.spec;
     if (container_record_load(rt, id, &record, err) < 0)
         return err_set(err, ERR_IO, "cannot read the record of container %s", id);
     int rv = owner->kept ? slot_mounts_check_alone(rt, owner, NULL, id, err) : 0;
-    for (size_t i = 0; i < spec->mounts_n && rv == 0; i++) {
-        const struct container_mount *mount = &spec->mounts[i];
-        cleanup_free char *target = volume_target(mount->target);
-        if (is_slot_mount(rt, owner, mount) && slot_copy_has(expected, target) &&
-            !file_exists(mount->source))
-            rv = err_set(err, ERR_NOTFOUND, "%s is missing", mount->source);
-    }
     for (size_t i = 0; i < spec->mounts_n && rv == 0; i++) {
         const struct container_mount *mount = &spec->mounts[i];
         const char *name = volume_of(rt, mount);

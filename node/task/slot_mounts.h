@@ -58,11 +58,10 @@ int slot_mounts_read(struct runtime *rt, const struct slot_owner *owner, const c
 /* Free what @mounts holds and zero it. */
 void slot_mounts_release(struct slot_mounts *mounts);
 
-/* Create the volumes of container @id before it starts. ERR_NOTFOUND, and nothing is created, when
- * one that @expected lists is missing. ERR_BUSY while another container writes to one, or still has
- * its data. */
+/* Create the volumes of container @id before it starts. ERR_BUSY while another container writes to
+ * one, or still has its data. */
 int slot_mounts_prepare(struct runtime *rt, const struct slot_owner *owner, const char *id,
-                        const struct slot_copy *expected, struct err *err);
+                        struct err *err);
 
 /* ERR_BUSY while a container other than @id writes to a slot volume of @owner: one at a path, or
  * one of the per-replica @volumes, which may be NULL. Companions do not count for those. */

@@ -20,14 +20,14 @@ struct old_note {
     char *volume; /* whose data it was */
     char *reason; /* for people: "replaced by backup 1f2e3d4c" */
     int64_t since_ms;
-    bool was_copied; /* to another node, and not replaced */
+    bool was_copied; /* to or from another node, and not replaced */
 } RECORD(old_note);
 
 /* Return an unused name for old data of @volume, which the caller frees. */
 char *old_data_name(const struct runtime *rt, const char *volume);
 
 /* Note durably that the volume @name is about to get the data of @volume, for this @reason. If the
- * two names are equal, it has been copied to another node. */
+ * two names are equal, it has been copied to or from another node. */
 int old_data_note(const struct runtime *rt, const char *name, const char *volume,
                   const char *reason, struct err *err);
 

@@ -143,6 +143,28 @@ static void cancel_failed_drain(struct apply *apply, const struct task *task, in
                    str_or_empty(task->message));
 }
 
+/* The successor @held could not copy the slot's volumes, so the old task stays with them. */
+static int give_up_move(struct apply *apply, const struct task *held, struct err *err)
+{
+    struct task *tasks;
+    size_t n;
+    store_list(apply->store, TABLE_TASK, BY_SERVICE_ID, held->service_id, &tasks, &n);
+    for (struct task *old = tasks; old < tasks + n; old++) {
+        if (old->slot != held->slot || old->desired != DESIRED_RUN || old->move_to == 0)
+            continue;
+        cleanup_free char *title = task_title(old);
+        old->move_to = 0;
+        free(old->move_reason);
+        old->move_reason = str_copy(str_or_empty(held->message));
+        apply_put(apply, TABLE_TASK, old);
+        apply_event_as(apply, EVENT_ERROR, "task", title, "move canceled: %s", old->move_reason);
+    }
+    record_free_list(&task_type, tasks, n);
+    return apply_task_end(
+        apply, &(struct change_task_end){.task_id = held->id, .reason = "its data was not copied"},
+        err);
+}
+
 static int move_task(struct apply *apply, struct task *task, const struct change_task_move *change,
                      struct err *err)
 {
@@ -175,6 +197,9 @@ static int move_task(struct apply *apply, struct task *task, const struct change
         return err_set(err, ERR_INVALID, "task %s is already on that node", title);
     if (change->node_id > 0) {
         cancel_failed_drain(apply, task, change->node_id);
+        if (task->desired == DESIRED_READY &&
+            reason_parse(task->reason) == REASON_VOLUME_MOVE_FAILED)
+            return give_up_move(apply, task, err);
         if (task_node_get(apply, change->node_id, &node, err) < 0)
             return err->code;
         name = node.name;

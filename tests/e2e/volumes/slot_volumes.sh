@@ -142,8 +142,6 @@ test_case "rm refuses the data of a stopped service" says "use --force" cli volu
 rm -r "${LAB_DATA:?}/$node/volumes/${volume:?}"
 cli start --detach app >/dev/null
 test_case "a task waits when its data was deleted" wait_for 30 "the reason" prints "its data is gone" cli ps app
-stays_missing() { ! echo invalid | cli volume restore --node "n$node" "$volume" - && [ ! -e "$LAB_DATA/$node/volumes/$volume" ]; }
-test_case "a restore that fails leaves no empty volume for that task" stays_missing
 restore() { cli stop app && cli volume restore --node "n$node" "$volume" "$LAB_RUN/data.tar" && cli start app; }
 test_case "a slot volume can be restored" survives $db two restore
 

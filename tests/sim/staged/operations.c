@@ -30,7 +30,9 @@ static int home(void)
 static bool is_calm(void)
 {
     const struct user_command *status = wherry(N1, "status");
-    return status->status == 0 && !lines(status->output, "under way");
+    return status->status == 0 && !lines(status->output, "under way") &&
+           lines(status->output, "1 healthy, 1 task running$") &&
+           lines(wherry(N1, "ps app")->output, "^app.db") == 1;
 }
 
 enum victim {
@@ -85,10 +87,40 @@ STAGED_RUN(a_move_keeps_the_service_and_its_data_whoever_fails_in_whichever_phas
     deploy_database("", "");
     for (int round = 0; round < 3 * VICTIMS; round++) {
         const int to = (home() + 1) % 3;
-        disturb(str_printf("volume move --force app_data n%d", to + 1), "shop.db", to, round);
+        disturb(str_printf("volume move app_data n%d", to + 1), "shop.db", to, round);
         expect(round % VICTIMS != CLIENT || round == 0 || home() == to);
         pass_time(1000 + world_below(2000));
     }
+}
+
+static void disturb_slot_moves(const char *keys, const char *volumes)
+{
+    form_cluster_of(3);
+    compose("app", "services: {" DATABASE " %s}}\nvolumes: {%s}", keys, volumes);
+    succeeds(N1, "deploy -f app/compose.yaml");
+    pass_time(3000);
+    for (int round = 0; round < 3 * VICTIMS; round++) {
+        const int to = (home() + 1) % 3;
+        disturb(str_printf("move app.db.1 n%d", to + 1), "shop.db", to, round);
+        expect(round % VICTIMS != CLIENT || round == 0 || home() == to);
+        pass_time(1000 + world_below(2000));
+        within(90, is_calm() && serving("shop.db") == 1); /* it may have begun only now */
+    }
+    expect(!lines(succeeds(N1, "events"), "without its data"));
+    for (int machine = N1; machine <= N3; machine++)
+        expect(glob(machine_path(machine, DATA_DIR "/volumes/.moves/*"), 0, NULL, &(glob_t){0}) ==
+               GLOB_NOMATCH);
+}
+
+STAGED_RUN(a_move_of_anonymous_volumes_keeps_their_data_whoever_fails_in_whichever_phase)
+{
+    disturb_slot_moves("volumes: [/pinned, /logs], x-wherry: {failover: never}", "");
+}
+
+STAGED_RUN(a_move_of_a_replica_keeps_its_data_whoever_fails_in_whichever_phase)
+{
+    disturb_slot_moves("volumes: ['data:/per-replica'], x-wherry: {stateful: true}",
+                       "data: {x-wherry: {per-replica: true}}");
 }
 
 /* How many volumes on @machine that match @pattern have @text as their rows. */
@@ -105,7 +137,8 @@ static int count_volumes(int machine, const char *pattern, const char *text)
     return n;
 }
 
-static void disturb_restores(const char *backup, const char *restore)
+/* Returns the machine of a service whose volume has the rows "saved". */
+static int deploy_saved_rows(void)
 {
     form_cluster_of(3);
     compose("app", "services: {db: {image: db, stop_grace_period: 500ms, environment: {SERVICE: "
@@ -113,14 +146,21 @@ static void disturb_restores(const char *backup, const char *restore)
                    " volumes: ['data:/data']}}\nvolumes: {data: {}}");
     succeeds(N1, "deploy -f app/compose.yaml");
     const int machine = next_running("db", NULL)->machine;
+    file_write_fast(machine_path(machine, DATA_DIR "/volumes/app_data/rows"), "saved", 5, 0644,
+                    NULL);
+    return machine;
+}
+
+/* @restore brings the rows "saved" back. @to is the client's node, which is struck as the target.
+ */
+static void disturb_restores(const char *restore, int to)
+{
+    const int machine = next_running("db", NULL)->machine;
     const char *rows = machine_path(machine, DATA_DIR "/volumes/app_data/rows");
-    file_write_fast(rows, "saved", 5, 0644, NULL);
-    succeeds(N1, "backup target set /server/backups --key-out /server/key");
-    succeeds(N1, "%s", backup);
     for (int round = 0; round < 3 * VICTIMS; round++) {
         const char *text = str_printf("round %d", round);
         file_write_fast(rows, text, strlen(text), 0644, NULL);
-        disturb(restore, "db", (machine + 1) % 3, round);
+        disturb(restore, "db", to, round);
         expect(count_volumes(machine, "app_data*", text) == 1);
         expect(count_volumes(machine, "app_data", "saved") ||
                (round < VICTIMS && count_volumes(machine, "app_data", text)));
@@ -129,13 +169,45 @@ static void disturb_restores(const char *backup, const char *restore)
 
 STAGED_RUN(a_restore_of_an_archive_keeps_the_old_files_whoever_fails_in_whichever_phase)
 {
-    disturb_restores("volume backup app_data /server/data.tar",
-                     "volume restore --force app_data /server/data.tar");
+    const int machine = deploy_saved_rows();
+    succeeds(N1, "volume backup app_data /server/data.tar");
+    disturb_restores("volume restore --force app_data /server/data.tar", (machine + 1) % 3);
 }
 
 STAGED_RUN(a_restore_of_a_backup_keeps_the_old_files_whoever_fails_in_whichever_phase)
 {
-    disturb_restores("backup now", "volume restore app_data --at latest");
+    const int machine = deploy_saved_rows();
+    succeeds(N1, "backup target set /server/backups --key-out /server/key");
+    succeeds(N1, "backup now");
+    disturb_restores("volume restore app_data --at latest", (machine + 1) % 3);
+}
+
+STAGED_RUN(a_restore_of_a_snapshot_keeps_the_old_files_whoever_fails_in_whichever_phase)
+{
+    const int machine = deploy_saved_rows();
+    /* The simulated disks have no reflinks, which only the making of a snapshot needs. */
+    const char *snapshot = machine_path(machine, DATA_DIR "/volumes/.snapshots/app_data/first");
+    expect(file_mkdirs(snapshot, 0755, NULL) == 0);
+    file_write_fast(str_printf("%s/rows", snapshot), "saved", 5, 0644, NULL);
+    disturb_restores("volume snapshot restore app_data first", (machine + 1) % 3);
+}
+
+STAGED_RUN(a_restore_of_old_data_keeps_the_old_files_whoever_fails_in_whichever_phase)
+{
+    const int machine = deploy_saved_rows();
+    succeeds(N1, "volume move app_data n%d", (machine + 1) % 3 + 1);
+    disturb_restores(str_printf("volume old restore --node n%d app_data", machine + 1), machine);
+    expect(count_volumes(machine, "app_data", "saved") == 1);
+}
+
+STAGED_RUN(a_move_back_keeps_the_old_copy_as_old_data)
+{
+    deploy_database("", "");
+    const int from = home(), to = (from + 1) % 3;
+    succeeds(N1, "volume move app_data n%d", to + 1);
+    succeeds(N1, "volume move app_data n%d", from + 1);
+    expect(home() == from);
+    expect(lines(succeeds(N1, "volume old ls"), "app_data.replaced-.* n%d ", from + 1) == 1);
 }
 
 STAGED_RUN(the_old_home_starts_no_task_when_it_boots_alone_just_after_a_move)
