@@ -148,6 +148,7 @@ struct err;
     X(DISK_QUOTA, "disk_quota")                                                                    \
     X(RESTORING, "restoring")                                                                      \
     X(VOLUME_MOVING, "volume_moving")                                                              \
+    X(VOLUME_CONVERTING, "volume_converting")                                                      \
     X(VOLUME_MOVE_FAILED, "volume_move_failed")                                                    \
     X(RESTORE_FAILED, "restore_failed")                                                            \
     X(NO_FAILOVER, "no_failover")                                                                  \

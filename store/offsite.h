@@ -345,9 +345,11 @@ enum offsite_restore_operation {
     RESTORE_OP_CREATE,  /* all of @restores, or none */
     RESTORE_OP_RELEASE, /* those begin that are held and have these names; without any, all */
     RESTORE_OP_REPORT,  /* by node @node_id: one row, with the modified_index that it saw */
-    RESTORE_OP_CANCEL,  /* by name; a fresh one only if it is given as fresh */
-    RESTORE_OP_REMOVE,  /* rows that have ended, by name; without any, all */
-    RESTORE_OP_CLAIM,   /* node @node_id takes on the row with this ID */
+    /* By name; a fresh one only if it is given as fresh. A row without a name stands for the
+     * conversion of its destination (volume_operation.h). */
+    RESTORE_OP_CANCEL,
+    RESTORE_OP_REMOVE, /* rows that have ended, by name; without any, all */
+    RESTORE_OP_CLAIM,  /* node @node_id takes on the row with this ID */
 } WORDS(offsite_restore_operation);
 
 struct change_offsite_restore {

@@ -14,7 +14,24 @@ bool replication_uses_directory(const struct volume *volume)
 {
     const struct replication *r = &volume->replication;
     return r->phase == REPLICATION_OFF || r->phase == REPLICATION_PREPARING ||
-           (r->phase == REPLICATION_CLEANUP && r->primary.id == 0);
+           (r->phase == REPLICATION_CLEANUP && (r->primary.id == 0 || r->unfilled));
+}
+
+int replication_converts_to(const struct volume *volume)
+{
+    const struct replication *r = &volume->replication;
+    if (*str_or_empty(r->conversion_error))
+        return 0;
+    if (r->phase == REPLICATION_PREPARING || r->phase == REPLICATION_FILLING)
+        return REPLICATION_COPIES;
+    if (r->phase == REPLICATION_CLEANUP)
+        return replication_uses_directory(volume) ? 0 : 1;
+    return replication_has_data(r) && volume->copies != REPLICATION_COPIES ? 1 : 0;
+}
+
+bool replication_is_in_last_pass(const struct replication *r)
+{
+    return r->phase == REPLICATION_FILLING || r->phase == REPLICATION_EMPTYING;
 }
 
 bool replication_has_data(const struct replication *r)
@@ -59,6 +76,7 @@ void replication_set_phase(struct replication *r, enum replication_phase phase)
     r->phase = phase;
     r->phase_generation = ++r->generation;
     r->handover = HANDOVER_NONE;
+    r->unfilled = false;
 }
 
 static void clear_copy(struct volume_copy *copy)
@@ -87,7 +105,7 @@ void replication_begin(struct volume *volume, int64_t minor, int64_t now_ms)
     replication_set_phase(r, exists ? REPLICATION_PREPARING : REPLICATION_CREATING);
 }
 
-void replication_follow_copies(struct volume *volume)
+void replication_follow_copies(struct volume *volume, int level)
 {
     struct replication *r = &volume->replication;
     bool unfilled = r->phase == REPLICATION_CREATING || r->phase == REPLICATION_PREPARING ||
@@ -96,12 +114,14 @@ void replication_follow_copies(struct volume *volume)
         if (r->phase == REPLICATION_EMPTYING)
             replication_set_phase(r, REPLICATION_ACTIVE);
     } else if (r->phase == REPLICATION_ACTIVE && !*str_or_empty(r->conversion_error)) {
-        replication_set_phase(r, REPLICATION_EMPTYING);
+        if (level < REPLICATION_AHEAD_LEVEL)
+            replication_set_phase(r, REPLICATION_EMPTYING);
     } else if (unfilled && volume->home_node_id == 0) {
         turn_off(r);
     } else if (unfilled) {
         r->second_state = COPY_BEHIND; /* in CLEANUP, a current copy has the files */
         replication_set_phase(r, REPLICATION_CLEANUP);
+        r->unfilled = level >= REPLICATION_AHEAD_LEVEL;
     }
 }
 
@@ -170,16 +190,39 @@ static bool finish_copying(struct volume *volume, int64_t phase_generation)
     return true;
 }
 
-/* The tasks go on with the data where it was. */
-static bool give_up(struct replication *r, const struct change_copy *c)
+static bool begin_last_pass(struct volume *volume, int64_t phase_generation)
 {
-    bool fills = r->phase == REPLICATION_FILLING;
-    if (c->generation != r->phase_generation || (!fills && r->phase != REPLICATION_EMPTYING) ||
-        !*str_or_empty(c->report.error))
+    struct replication *r = &volume->replication;
+    bool fills = r->phase == REPLICATION_PREPARING && r->second_state == COPY_CURRENT;
+    bool empties = r->phase == REPLICATION_ACTIVE && r->handover == HANDOVER_NONE;
+    if (phase_generation != r->phase_generation || !replication_converts_to(volume) ||
+        (!fills && !empties))
         return false;
+    replication_set_phase(r, fills ? REPLICATION_FILLING : REPLICATION_EMPTYING);
+    return true;
+}
+
+/* The tasks go on with the data where it was. */
+static bool leave_last_pass(struct replication *r, int64_t phase_generation)
+{
+    if (phase_generation != r->phase_generation || !replication_is_in_last_pass(r))
+        return false;
+    replication_set_phase(r, r->phase == REPLICATION_FILLING ? REPLICATION_PREPARING
+                                                             : REPLICATION_ACTIVE);
+    return true;
+}
+
+static bool give_up(struct volume *volume, const struct change_copy *c)
+{
+    struct replication *r = &volume->replication;
+    bool is_ahead = (r->phase == REPLICATION_PREPARING || r->phase == REPLICATION_ACTIVE) &&
+                    replication_converts_to(volume) && c->generation == r->phase_generation;
+    if (!*str_or_empty(c->report.error) || !(is_ahead || leave_last_pass(r, c->generation)))
+        return false;
+    if (is_ahead)
+        r->phase_generation = r->generation + 1; /* no late change fits the next attempt */
     free(r->conversion_error);
     r->conversion_error = str_printf("%.*s", REPLICATION_ERROR_MAX, c->report.error);
-    replication_set_phase(r, fills ? REPLICATION_PREPARING : REPLICATION_ACTIVE);
     return true;
 }
 
@@ -221,7 +264,11 @@ static bool change_by_primary(struct volume *volume, const struct change_copy *c
     else if (c->operation == COPY_OP_COPIED)
         return finish_copying(volume, c->generation);
     else if (c->operation == COPY_OP_GIVE_UP)
-        return give_up(r, c);
+        return give_up(volume, c);
+    else if (c->operation == COPY_OP_COPIED_AHEAD)
+        return begin_last_pass(volume, c->generation);
+    else if (c->operation == COPY_OP_COPY_AGAIN)
+        return leave_last_pass(r, c->generation);
     else if (c->operation == COPY_OP_STAY)
         return stay(r, c, now_ms);
     else
@@ -437,6 +484,8 @@ int replication_change(struct volume *volume, const struct change_copy *change, 
     case COPY_OP_COPIED:
     case COPY_OP_GIVE_UP:
     case COPY_OP_STAY:
+    case COPY_OP_COPIED_AHEAD:
+    case COPY_OP_COPY_AGAIN:
         done = copy == &r->primary && !is_from_the_past(copy, change) &&
                change_by_primary(volume, change, now_ms);
         break;

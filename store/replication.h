@@ -44,6 +44,7 @@ struct err;
 enum {
     REPLICATION_LEVEL = 10,
     REPLICATION_STAMP_LEVEL = 11, /* of steps 7 and 8 */
+    REPLICATION_AHEAD_LEVEL = 11, /* from which a conversion copies while tasks run */
     REPLICATION_COPIES = 2,
     REPLICATION_VOLUMES_MAX = 256,
     REPLICATION_PORT_BASE = 17400, /* plus the minor */
@@ -58,8 +59,9 @@ int replication_change(struct volume *volume, const struct change_copy *change, 
 /* Begin to give @volume, an ordinary one, two copies on DRBD device @minor. */
 void replication_begin(struct volume *volume, int64_t minor, int64_t now_ms);
 
-/* Begin or cancel the way back to an ordinary volume, as volume->copies asks. */
-void replication_follow_copies(struct volume *volume);
+/* Begin or cancel the way back to an ordinary volume, as volume->copies asks, in a cluster of this
+ * feature @level. */
+void replication_follow_copies(struct volume *volume, int level);
 
 /* Enter @phase. */
 void replication_set_phase(struct replication *r, enum replication_phase phase);
@@ -77,6 +79,13 @@ bool volume_is_replicated(const struct volume *volume);
 
 /* True while its data is in an ordinary directory on its home. */
 bool replication_uses_directory(const struct volume *volume);
+
+/* Return the number of copies that @volume is being converted to. That is 0 if it is not, if that
+ * has failed, or if only a copy is left to delete. */
+int replication_converts_to(const struct volume *volume);
+
+/* True while the tasks are stopped for the last pass of a conversion. */
+bool replication_is_in_last_pass(const struct replication *r);
 
 /* True while its data is in the copies. */
 bool replication_has_data(const struct replication *r);

@@ -13,6 +13,9 @@
 /*
  *     new volume:       CREATING ──────────────► ACTIVE ──► EMPTYING ──► CLEANUP ──► OFF
  *     existing volume:  PREPARING ──► FILLING ──►   └─────► REMOVING ──► (no row)
+ *
+ * From level 11 on, a conversion copies the files ahead while it is PREPARING or still ACTIVE.
+ * FILLING and EMPTYING then copy only the last changes, and go back if they cannot.
  */
 enum replication_phase {
     REPLICATION_OFF,       /* an ordinary directory */
@@ -77,6 +80,7 @@ struct replication {
     bool rebuild FIELD(.since = 11); /* the second copy is to be erased and sent again */
     int64_t verified_ms FIELD(.since = 11); /* when the last comparison ended; 0: none has */
     bool repaired FIELD(.since = 11);       /* that one had found a difference */
+    bool unfilled FIELD(.since = 11);       /* in CLEANUP: the copies never had the data */
 } RECORD(replication);
 
 enum copy_operation {
@@ -110,6 +114,8 @@ enum copy_operation {
     COPY_OP_DIFFERS,
     COPY_OP_VERIFIED,
     COPY_OP_REBUILD,
+    COPY_OP_COPIED_AHEAD, /* the tasks may stop; @generation is that of the phase */
+    COPY_OP_COPY_AGAIN,   /* that was lost, so they may run; @generation likewise */
 } WORDS(copy_operation);
 
 /* ERR_CONFLICT when the volume is not as the sender saw it. */

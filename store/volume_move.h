@@ -33,8 +33,8 @@ void volume_move_services(struct store *store, const char *volume, struct moving
 /* Return true if @service has a task that runs, and is meant to. */
 bool volume_move_interrupts(struct store *store, const struct service *service);
 
-/* Get a service that is doing work that runs once, which the move of @volume has to wait for. The
- * caller frees the name. Returns NULL if there is none. */
+/* Get a service that is doing work that runs once, which a move or conversion of @volume has to
+ * wait for. The caller frees the name. Returns NULL if there is none. */
 char *volume_move_awaited_work(struct store *store, const char *volume);
 
 #endif

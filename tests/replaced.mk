@@ -8,7 +8,7 @@ SEPARATE += $(addprefix base/,clock.c digest.c log.c process_wait.c) \
   $(addprefix cluster/bus/,bus.c bus_join.c bus_link.c bus_peer.c bus_stranger.c) \
   $(addprefix cluster/,pki/identity.c pki/signature.c pki/token.c rpc/server.c) \
   $(addprefix cluster/raft/,consensus.c membership.c proposal.c quiesce.c) \
-  $(addprefix runtime/,container/machine_stop.c container/run.c container/sleep.c net/netlink.c replica/replica.c replica/replica_fs.c) \
+  $(addprefix runtime/,container/machine_stop.c container/run.c container/sleep.c net/netlink.c replica/old_copy.c replica/replica.c replica/replica_fs.c) \
   $(addprefix node/,api/api.c api/callers.c call/call.c common/job_pools.c images/blobs.c leader/leader.c) \
   $(addprefix cli/git/,git_fetch.c git_sandbox.c) $(addprefix node/ingress/,haproxy.c haproxy_sync.c) \
   $(addprefix node/dns/,dns.c dns_egress.c dns_forward.c resolvers.c) \

@@ -148,10 +148,12 @@ const struct command command_volume_move = {
 const struct command command_volume_cancel = {
     .name = "cancel",
     .usage = "[--start-empty] VOLUME|STACK",
-    .summary = "cancel a restore or a move",
+    .summary = "cancel a restore, a move or a conversion",
     .details = "Stop a restore or a move, and put back the files that it has replaced. If the\n"
                "volume had no data before, its services would start without any, so that requires\n"
-               "--start-empty. One that has failed already is cleared from 'wherry status'.",
+               "--start-empty. One that has failed already is cleared from 'wherry status'.\n\n"
+               "A volume that is being converted to another number of copies keeps those that it\n"
+               "has, until a deploy asks for the change again.",
     .examples = "  wherry volume cancel shop_db\n",
     .options =
         (const struct arg_option[]){RESTORE_OPTION(ARG_FLAG, start_empty, 0, "start-empty", NULL,

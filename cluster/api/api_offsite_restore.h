@@ -43,7 +43,7 @@ struct restore_info {
     int64_t failures;
     int64_t created_ms;
     int64_t updated_ms;
-    char *origin;    /* "backup", "move", "archive", "snapshot" or "old-data" */
+    char *origin;    /* "backup", "move", "archive", "snapshot", "old-data" or "conversion" */
     char *from_node; /* that has the source, unless that is a backup */
     int64_t code;    /* the wire number of @error; 0 for a backup */
 } RECORD(restore_info);
@@ -102,7 +102,7 @@ struct restore_list_reply {
     size_t notes_n;
 } RECORD(restore_list_reply);
 
-/* offsite.cancel: the restore or move of a volume, or all restores of a stack. */
+/* offsite.cancel: the operation on a volume, or all restores or conversions of a stack. */
 struct restore_cancel_request {
     char *name;
     bool start_empty;

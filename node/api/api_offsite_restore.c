@@ -9,8 +9,11 @@
 #include "node/leader/foresee.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
+#include "store/level.h"
 #include "store/offsite_items.h"
 #include "store/offsite_restores.h"
+#include "store/replication.h"
+#include "store/volume_operation.h"
 
 enum {
     FORWARD_MS = 10 * 60 * 1000,
@@ -65,6 +68,25 @@ void restore_call_describe(struct store *store, const struct offsite_restore *ro
                                  .code = row->code};
 }
 
+static void add_conversion(struct store *store, const struct volume *volume,
+                           struct restore_list_reply *to)
+{
+    cleanup_of(node) struct node home = {0};
+    if (!volume_conversion_target(store, volume))
+        return;
+    store_get(store, TABLE_NODE, volume->home_node_id, &home);
+    const enum offsite_restore_phase phase =
+        replication_holds_tasks(volume) ? RESTORE_SWAPPING : RESTORE_FETCHING;
+    LIST_ADD(to->restores) =
+        (struct restore_info){.kind = str_copy(offsite_kind_names[OFFSITE_VOLUME]),
+                              .name = str_copy(volume->name),
+                              .source = str_copy(volume->name),
+                              .phase = str_copy(offsite_restore_phase_names[phase]),
+                              .status = volume_conversion_status(store, volume),
+                              .node = steal(&home.name),
+                              .origin = str_copy("conversion")};
+}
+
 static void list_restores(struct api_call *c, bool only_backups)
 {
     cleanup_of(restore_list_reply) struct restore_list_reply reply = {0};
@@ -75,6 +97,13 @@ static void list_restores(struct api_call *c, bool only_backups)
         if (!only_backups || rows[i].origin == ORIGIN_BACKUP)
             restore_call_describe(c->daemon->store, &rows[i], &LIST_ADD(reply.restores));
     record_free_list(&offsite_restore_type, rows, n);
+    if (!only_backups) {
+        struct volume *volumes;
+        store_list(c->daemon->store, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);
+        for (size_t i = 0; i < n; i++)
+            add_conversion(c->daemon->store, &volumes[i], &reply);
+        record_free_list(&volume_type, volumes, n);
+    }
     api_reply(c, &reply);
 }
 
@@ -90,7 +119,26 @@ void api_volume_operations(struct api_call *c, const void *request)
     list_restores(c, false);
 }
 
-/* If none is active, those that have failed are dismissed. */
+/* Add the conversions of the volume or stack @name, also those that have failed. */
+static void cancel_conversions(struct store *store, const char *name,
+                               struct change_offsite_restore *change)
+{
+    cleanup_of(stack) struct stack stack = {0};
+    struct volume *volumes;
+    size_t n;
+    store_find(store, TABLE_STACK, name, &stack);
+    store_list(store, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);
+    for (size_t i = 0; i < n; i++) {
+        const struct volume *v = &volumes[i];
+        if ((str_equal(v->name, name) || (stack.id != 0 && v->stack_id == stack.id)) &&
+            (volume_conversion_target(store, v) || *str_or_empty(v->replication.conversion_error)))
+            LIST_ADD(change->restores) = (struct offsite_restore){.destination = str_copy(v->name)};
+    }
+    record_free_list(&volume_type, volumes, n);
+}
+
+/* Conversions count only if no move or restore is active. If nothing is, those that have failed are
+ * dismissed. */
 void api_offsite_cancel(struct api_call *c, const void *request)
 {
     const struct restore_cancel_request *r = request;
@@ -112,9 +160,12 @@ void api_offsite_cancel(struct api_call *c, const void *request)
                 (struct offsite_restore){.name = steal(&rows[i].name), .fresh = r->start_empty};
     }
     record_free_list(&offsite_restore_type, rows, n);
+    if (change.restores_n == 0 && store_level(c->daemon->store) >= REPLICATION_AHEAD_LEVEL)
+        cancel_conversions(c->daemon->store, str_or_empty(r->name), &change);
     if (change.restores_n + failed.restores_n == 0)
         api_fail_with(c, ERR_NOTFOUND,
-                      "%.130s is not being restored or moved (see 'wherry status')", item);
+                      "%.130s is not being restored, moved or converted (see 'wherry status')",
+                      item);
     else
         api_propose(c, CHANGE_OFFSITE_RESTORE, change.restores_n > 0 ? &change : &failed);
 }

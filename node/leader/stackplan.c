@@ -241,10 +241,12 @@ static void compare_services(struct plan_reply *reply, struct store *old, struct
 
 static const char *describe_conversion(const struct volume *volume)
 {
-    if (volume->replication.phase == REPLICATION_PREPARING)
-        return "when its two copies are ready, its services stop once while its files are copied";
-    if (volume->replication.phase == REPLICATION_EMPTYING)
-        return "it loses its second copy; its services stop once while its files are copied";
+    const bool waits = !volume_is_replicated(volume) && volume->home_node_id != 0 &&
+                       volume->copies == REPLICATION_COPIES;
+    if (waits || volume->replication.phase == REPLICATION_PREPARING)
+        return "when its two copies are ready, its files are copied, and its services stop once";
+    if (replication_has_data(&volume->replication) && replication_converts_to(volume))
+        return "it loses its second copy; its files are copied, and its services stop once";
     return volume->copies == REPLICATION_COPIES ? "it has two copies from now on"
                                                 : "it keeps its one copy";
 }
@@ -255,6 +257,7 @@ static void compare_volume(struct plan_reply *reply, const struct volume *old,
     const struct replication *was = &old->replication, *is = &new->replication;
     size_t before = reply->items_n;
     if (is->phase != was->phase ||
+        (old->copies == REPLICATION_COPIES) != (new->copies == REPLICATION_COPIES) ||
         !str_equal(str_or_empty(is->conversion_error), str_or_empty(was->conversion_error)))
         add(reply, "convert", str_copy(new->name), "", describe_conversion(new));
     if (volume_size(old->options, old->options_n) != volume_size(new->options, new->options_n))

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "base/reason.h"
+#include "base/tree/tree_passes.h"
 #include "node/backup/offsite_file.h"
 #include "node/common/daemon.h"
 #include "node/images/blobs.h"
@@ -28,7 +29,6 @@ enum {
     RETRY_MAX_MS = 60000,
     PROGRESS_MS = 2000,
     REPORT_AGAIN_MS = 1000,
-    CATCH_UP_MS = 3000, /* between the passes of a move that waits for others */
 };
 
 struct restore_run {
@@ -394,7 +394,7 @@ static void start_next(struct restore_run *run, const struct offsite_restore *ro
 {
     const bool waits_for_group = row->origin == ORIGIN_MOVE && row->percent == 100;
     if (waits_for_group &&
-        (row->phase == RESTORE_SWAPPING || clock_boot_ms() < run->ended_ms + CATCH_UP_MS))
+        (row->phase == RESTORE_SWAPPING || clock_boot_ms() < run->ended_ms + TREE_PASSES_REST_MS))
         return;
     if (row->phase == RESTORE_FETCHING) {
         if (may_fetch)

@@ -6,7 +6,9 @@
 #include "node/auth/rights.h"
 #include "node/status/diagnose.h"
 #include "store/offsite_restores.h"
+#include "store/replication.h"
 #include "store/restored_cluster.h"
+#include "store/volume_operation.h"
 
 enum {
     STUCK_MS = 30 * 60 * 1000,    /* without a step or one percent of progress */
@@ -100,6 +102,32 @@ static void judge(const struct subject *s)
         judge_active(s);
 }
 
+/* diagnose_copies.h reports those that have failed. */
+static void judge_conversions(struct store *store, const struct caller *caller,
+                              struct health_reply *to)
+{
+    struct volume *volumes;
+    size_t n;
+    store_list(store, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);
+    for (size_t i = 0; i < n; i++) {
+        const struct volume *v = &volumes[i];
+        const int copies = volume_conversion_target(store, v);
+        if (!copies ||
+            !is_visible(store, caller, &(struct offsite_restore){.destination = v->name}))
+            continue;
+        cleanup_free char *status = volume_conversion_status(store, v);
+        cleanup_free char *advice = str_printf("'wherry volume cancel %s' gives it up", v->name);
+        const bool can_cancel = volume_operation_of(store, v->name) == VOLUME_CONVERTING &&
+                                v->replication.phase != REPLICATION_CLEANUP;
+        diagnose_add(to, REASON_VOLUME_CONVERTING,
+                     is_node_down(store, v->home_node_id) ? FINDING_WARNING : FINDING_NOTE,
+                     "volume", v->name, can_cancel ? advice : "",
+                     "its conversion to %s is under way: %s",
+                     copies == REPLICATION_COPIES ? "two copies" : "one copy", status);
+    }
+    record_free_list(&volume_type, volumes, n);
+}
+
 void diagnose_restores(struct store *store, const struct caller *caller, int64_t now_ms,
                        struct health_reply *to)
 {
@@ -121,4 +149,5 @@ void diagnose_restores(struct store *store, const struct caller *caller, int64_t
                                     .others_work = any_works && rows[i].percent == 0,
                                     .to = to});
     record_free_list(&offsite_restore_type, rows, n);
+    judge_conversions(store, caller, to);
 }

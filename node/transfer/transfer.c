@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/reason.h"
+#include "base/tree/tree_passes.h"
 #include "base/tree/tree_writer.h"
 #include "node/peers/exchange.h"
 #include "node/transfer/transfer_source.h"
@@ -22,9 +23,6 @@ enum {
     ASK_AGAIN_MS = 20,
     UNREACHABLE_MS = 10000,
     STALLED_MS = 5 * 60 * 1000, /* the source may have much to sync or to count */
-    SHORT_PASS_MS = 300,
-    SMALL_PASS_BYTES = 8 << 20,
-    PASSES_MAX = 6,
 };
 
 struct transfer {
@@ -115,18 +113,13 @@ static int run_pass(struct transfer *t, const struct transfer_watch *watch, stru
 
 int transfer_catch_up(struct transfer *t, const struct transfer_watch *watch, struct err *err)
 {
-    int64_t before_ms = INT64_MAX;
-    for (int i = 0; i < PASSES_MAX; i++) {
+    for (struct tree_passes passes = {0};;) {
         const int64_t began_ms = clock_boot_ms(), bytes = t->bytes;
         if (run_pass(t, watch, err) < 0)
             return err->code;
-        const int64_t took_ms = clock_boot_ms() - began_ms;
-        if (took_ms < SHORT_PASS_MS || took_ms > before_ms / 4 * 3 ||
-            t->bytes - bytes < SMALL_PASS_BYTES)
-            break;
-        before_ms = took_ms;
+        if (tree_passes_have_caught_up(&passes, clock_boot_ms() - began_ms, t->bytes - bytes))
+            return 0;
     }
-    return 0;
 }
 
 int transfer_finish(struct transfer *t, int64_t operation_id, const struct transfer_watch *watch,

@@ -19,13 +19,17 @@ static bool is_in_sync(const struct drbd_status *drbd)
            drbd->peer_disk == DRBD_UP_TO_DATE && !drbd->frozen;
 }
 
-static enum copy_step end_copy(const struct copy_facts *f)
+static enum copy_step end_copy(const struct replication *r, const struct copy_facts *f)
 {
+    const bool was_emptied = f->copies_ahead && f->role == COPY_ROLE_PRIMARY &&
+                             r->phase == REPLICATION_CLEANUP && !r->unfilled;
     if (f->attached)
         return COPY_STEP_TEAR_DOWN;
-    if (f->files_busy)
+    if (f->files_busy || f->has_ahead)
         return COPY_STEP_NONE;
-    return f->has_image ? COPY_STEP_DELETE : COPY_STEP_DROPPED;
+    if (!f->has_image)
+        return COPY_STEP_DROPPED;
+    return was_emptied ? COPY_STEP_SET_ASIDE : COPY_STEP_DELETE;
 }
 
 /* --- stamps: steps 7 and 8 of the safety argument --------------------------------------------- */
@@ -164,7 +168,7 @@ static enum copy_step keep_second(const struct replication *r, const struct copy
         return with_permit(COPY_STEP_RESIZE, f);
     if (synced && !r->unverified)
         return f->permit ? COPY_STEP_REVOKE : COPY_STEP_CAUGHT_UP;
-    if (r->phase == REPLICATION_PREPARING && r->second_state == COPY_CURRENT &&
+    if (r->phase == REPLICATION_PREPARING && r->second_state == COPY_CURRENT && !f->copies_ahead &&
         !(r->conversion_error && *r->conversion_error))
         return COPY_STEP_BEGIN_FILL;
     enum copy_step step = compare(r, f);
@@ -176,7 +180,7 @@ static enum copy_step next_of_primary(const struct replication *r, const struct 
     if (f->attached && copy_is_rolled_back(r, f))
         return COPY_STEP_TEAR_DOWN;
     if (is_ending(r))
-        return copy_is_rolled_back(r, f) ? COPY_STEP_FAIL : end_copy(f);
+        return copy_is_rolled_back(r, f) ? COPY_STEP_FAIL : end_copy(r, f);
     if (!f->drbd.primary)
         return take_over(r, f);
     bool sound = f->drbd.disk == DRBD_UP_TO_DATE && f->has_image;
@@ -218,7 +222,7 @@ static enum copy_step next_of_second(const struct replication *r, const struct c
     if (f->permit)
         return COPY_STEP_REVOKE;
     if (is_ending(r))
-        return r->phase == REPLICATION_REMOVING || r->primary.id == 0 ? end_copy(f)
+        return r->phase == REPLICATION_REMOVING || r->primary.id == 0 ? end_copy(r, f)
                                                                       : COPY_STEP_NONE;
     if (r->size_bytes == 0)
         return COPY_STEP_NONE;
@@ -240,6 +244,43 @@ static enum copy_step next_of_second(const struct replication *r, const struct c
 
 /* --- the file system -------------------------------------------------------------------------- */
 
+/* A conversion that cannot go on lets its tasks run, whatever has happened to the device. */
+static enum copy_step leave_conversion(const struct replication *r, const struct copy_facts *f)
+{
+    const bool is_last = replication_is_in_last_pass(r);
+    const bool is_sound = f->role == COPY_ROLE_PRIMARY && f->drbd.primary &&
+                          f->drbd.disk == DRBD_UP_TO_DATE && r->handover == HANDOVER_NONE;
+    if (f->has_ahead && !(is_sound && !is_ending(r) && (is_last || f->converts)))
+        return COPY_STEP_DISCARD;
+    if (f->role != COPY_ROLE_PRIMARY || !f->copies_ahead || is_ending(r) ||
+        (is_last && f->memory.copied_generation == r->phase_generation))
+        return COPY_STEP_NONE;
+    if (f->copying_fails && (is_last || f->converts))
+        return COPY_STEP_GIVE_UP;
+    return is_last && !f->has_ahead ? COPY_STEP_COPY_AGAIN : COPY_STEP_NONE;
+}
+
+/* In other phases, the target may be complete, and the only place with the data. */
+static bool has_leftovers(const struct replication *r, const struct copy_facts *f)
+{
+    return f->has_target && !f->has_ahead && f->role != COPY_ROLE_NONE &&
+           (r->phase == REPLICATION_PREPARING || r->phase == REPLICATION_ACTIVE);
+}
+
+/* Returns @otherwise while there is nothing to do. */
+static enum copy_step copy_ahead(const struct replication *r, const struct copy_facts *f,
+                                 enum copy_step otherwise)
+{
+    if (has_leftovers(r, f))
+        return COPY_STEP_DISCARD;
+    if (!f->converts || r->handover != HANDOVER_NONE || f->drbd.disk != DRBD_UP_TO_DATE ||
+        (r->phase == REPLICATION_PREPARING && r->second_state != COPY_CURRENT))
+        return otherwise;
+    if (!f->caught_up)
+        return COPY_STEP_COPY_AHEAD;
+    return f->may_stop ? COPY_STEP_COPIED_AHEAD : otherwise;
+}
+
 static enum copy_step copy_files(const struct replication *r, const struct copy_facts *f,
                                  enum copy_step step)
 {
@@ -252,8 +293,11 @@ static enum copy_step copy_files(const struct replication *r, const struct copy_
 
 static enum copy_step next_of_files(const struct replication *r, const struct copy_facts *f)
 {
+    const enum copy_step leaving = leave_conversion(r, f);
+    if (leaving != COPY_STEP_NONE)
+        return leaving;
     if (f->role != COPY_ROLE_PRIMARY || is_ending(r))
-        return COPY_STEP_NONE;
+        return has_leftovers(r, f) ? COPY_STEP_DISCARD : COPY_STEP_NONE;
     if (r->size_bytes == 0)
         return f->needed_bytes > 0 ? COPY_STEP_GROW : COPY_STEP_MEASURE;
     if (!f->drbd.primary || f->drbd.frozen)
@@ -261,14 +305,16 @@ static enum copy_step next_of_files(const struct replication *r, const struct co
     if (r->phase == REPLICATION_CREATING || r->phase == REPLICATION_FILLING)
         return copy_files(r, f, COPY_STEP_FILL);
     if (!replication_has_data(r))
-        return COPY_STEP_NONE;
+        return copy_ahead(r, f, COPY_STEP_NONE);
     if (r->handover == HANDOVER_PLANNED)
         return f->mounted && !f->in_use ? COPY_STEP_UNMOUNT : COPY_STEP_NONE;
     if (!f->mounted)
         return COPY_STEP_MOUNT;
     if (r->phase == REPLICATION_EMPTYING)
         return copy_files(r, f, COPY_STEP_COPY_OUT);
-    return f->needed_bytes > r->wanted_bytes ? COPY_STEP_GROW : COPY_STEP_SURVEY;
+    if (f->needed_bytes > r->wanted_bytes)
+        return COPY_STEP_GROW;
+    return f->survey_due ? COPY_STEP_SURVEY : copy_ahead(r, f, COPY_STEP_SURVEY);
 }
 
 enum copy_step copy_step_next(enum copy_lane lane, const struct replication *r,
@@ -282,7 +328,7 @@ enum copy_step copy_step_next(enum copy_lane lane, const struct replication *r,
         return next_of_second(r, facts);
     if (facts->attached)
         return COPY_STEP_TEAR_DOWN;
-    bool kept = r->phase == REPLICATION_UNDECIDED || facts->files_busy;
+    bool kept = r->phase == REPLICATION_UNDECIDED || facts->files_busy || facts->has_ahead;
     return facts->has_image && !kept ? COPY_STEP_SET_ASIDE : COPY_STEP_NONE;
 }
 
@@ -313,20 +359,30 @@ bool copy_step_change(enum copy_step step, const struct replication *r,
                       const struct copy_facts *facts, struct change_copy *ret)
 {
     static const enum copy_operation operations[] = {
-        [COPY_STEP_ALONE] = COPY_OP_ALONE,           [COPY_STEP_CAUGHT_UP] = COPY_OP_CAUGHT_UP,
-        [COPY_STEP_RELEASE] = COPY_OP_RELEASE,       [COPY_STEP_GROW] = COPY_OP_GROW,
-        [COPY_STEP_BEGIN_FILL] = COPY_OP_BEGIN_FILL, [COPY_STEP_COPIED] = COPY_OP_COPIED,
-        [COPY_STEP_GIVE_UP] = COPY_OP_GIVE_UP,       [COPY_STEP_STALE] = COPY_OP_STALE,
-        [COPY_STEP_SYNCED] = COPY_OP_SYNCED,         [COPY_STEP_PROMOTE] = COPY_OP_PROMOTE,
-        [COPY_STEP_DROPPED] = COPY_OP_DROPPED,       [COPY_STEP_STAY] = COPY_OP_STAY,
-        [COPY_STEP_STAMP] = COPY_OP_STAMP,           [COPY_STEP_UNCLEAN] = COPY_OP_UNCLEAN,
-        [COPY_STEP_DIFFERS] = COPY_OP_DIFFERS,       [COPY_STEP_VERIFIED] = COPY_OP_VERIFIED,
-        [COPY_STEP_REBUILD] = COPY_OP_REBUILD};
+        [COPY_STEP_ALONE] = COPY_OP_ALONE,
+        [COPY_STEP_CAUGHT_UP] = COPY_OP_CAUGHT_UP,
+        [COPY_STEP_RELEASE] = COPY_OP_RELEASE,
+        [COPY_STEP_GROW] = COPY_OP_GROW,
+        [COPY_STEP_BEGIN_FILL] = COPY_OP_BEGIN_FILL,
+        [COPY_STEP_COPIED] = COPY_OP_COPIED,
+        [COPY_STEP_GIVE_UP] = COPY_OP_GIVE_UP,
+        [COPY_STEP_STALE] = COPY_OP_STALE,
+        [COPY_STEP_SYNCED] = COPY_OP_SYNCED,
+        [COPY_STEP_PROMOTE] = COPY_OP_PROMOTE,
+        [COPY_STEP_DROPPED] = COPY_OP_DROPPED,
+        [COPY_STEP_STAY] = COPY_OP_STAY,
+        [COPY_STEP_STAMP] = COPY_OP_STAMP,
+        [COPY_STEP_UNCLEAN] = COPY_OP_UNCLEAN,
+        [COPY_STEP_DIFFERS] = COPY_OP_DIFFERS,
+        [COPY_STEP_VERIFIED] = COPY_OP_VERIFIED,
+        [COPY_STEP_REBUILD] = COPY_OP_REBUILD,
+        [COPY_STEP_COPIED_AHEAD] = COPY_OP_COPIED_AHEAD,
+        [COPY_STEP_COPY_AGAIN] = COPY_OP_COPY_AGAIN};
     if (step < COPY_STEP_ALONE || step > COPY_STEP_DROPPED)
         return false;
     ret->operation = operations[step];
     ret->report.stamp = facts->uses_stamps ? facts->stamp.number : 0;
-    bool of_phase = step == COPY_STEP_COPIED || step == COPY_STEP_GIVE_UP;
+    bool of_phase = step >= COPY_STEP_COPIED_AHEAD && step <= COPY_STEP_GIVE_UP;
     ret->generation = of_phase ? r->phase_generation : r->generation;
     ret->number =
         step == COPY_STEP_GROW ? facts->needed_bytes : step == COPY_STEP_STALE && !facts->has_image;
@@ -343,6 +399,8 @@ const char *copy_step_name(enum copy_step step)
         [COPY_STEP_RELEASE] = "handing over to the second copy",
         [COPY_STEP_GROW] = "asking for space",
         [COPY_STEP_BEGIN_FILL] = "stopping its tasks to convert it",
+        [COPY_STEP_COPIED_AHEAD] = "stopping its tasks for the last changes",
+        [COPY_STEP_COPY_AGAIN] = "starting the conversion again",
         [COPY_STEP_COPIED] = "the files are copied",
         [COPY_STEP_GIVE_UP] = "giving up the conversion",
         [COPY_STEP_STAY] = "giving up the handover",
@@ -374,7 +432,9 @@ const char *copy_step_name(enum copy_step step)
         [COPY_STEP_DELETE] = "deleting the copy",
         [COPY_STEP_SET_ASIDE] = "keeping an old copy as a separate volume",
         [COPY_STEP_MEASURE] = "measuring",
-        [COPY_STEP_FILL] = "creating the file system",
+        [COPY_STEP_COPY_AHEAD] = "copying the files ahead",
+        [COPY_STEP_DISCARD] = "discarding the files that were copied ahead",
+        [COPY_STEP_FILL] = "filling the file system",
         [COPY_STEP_MOUNT] = "mounting",
         [COPY_STEP_UNMOUNT] = "unmounting",
         [COPY_STEP_COPY_OUT] = "copying the files out",

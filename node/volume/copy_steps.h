@@ -39,6 +39,8 @@ enum copy_step {
     COPY_STEP_RELEASE,
     COPY_STEP_GROW,
     COPY_STEP_BEGIN_FILL,
+    COPY_STEP_COPIED_AHEAD,
+    COPY_STEP_COPY_AGAIN,
     COPY_STEP_COPIED,
     COPY_STEP_GIVE_UP,
     COPY_STEP_STAY,
@@ -72,6 +74,8 @@ enum copy_step {
     COPY_STEP_SET_ASIDE,
     /* Work on the file system. */
     COPY_STEP_MEASURE,
+    COPY_STEP_COPY_AHEAD,
+    COPY_STEP_DISCARD,
     COPY_STEP_FILL,
     COPY_STEP_MOUNT,
     COPY_STEP_UNMOUNT,
@@ -111,7 +115,7 @@ struct copy_facts {
     bool mounted;
     bool in_use;        /* a task on this node runs with it, or is starting */
     bool files_busy;    /* that lane has a step under way */
-    bool copying_fails; /* FILL or COPY_OUT has failed several times */
+    bool copying_fails; /* COPY_AHEAD, FILL or COPY_OUT has failed several times */
     bool held;          /* so has UNMOUNT or SECONDARY */
     bool has_peer;      /* the row names another node */
     bool peer_up;
@@ -121,6 +125,14 @@ struct copy_facts {
     struct replica_stamp stamp;
     bool stamp_due;
     bool slice_due; /* of the weekly comparison */
+    /* Of a conversion (runtime/replica/conversion.h). */
+    bool copies_ahead; /* the cluster's feature level has that */
+    bool converts;     /* it is the volume's operation (store/volume_operation.h) */
+    bool has_target;   /* its directory or its mount is there */
+    bool has_ahead;    /* this daemon knows what has been copied there */
+    bool caught_up;    /* with the tasks' writes, a moment ago */
+    bool may_stop;     /* the tasks, since no work that runs once is unfinished */
+    bool survey_due;
     struct copy_memory memory;
 };
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/volume/copy_work.h"
 
+#include "base/base.h"
 #include "base/log.h"
 #include "runtime/replica/replica_fs.h"
 #include "runtime/replica/replica_holder.h"
@@ -39,8 +40,40 @@ static int delete_copy(struct copy_work *w, struct err *err)
     if (w->row.phase == REPLICATION_REMOVING)
         rv = storage_identity_forget(w->runtime, w->replica.volume, true, err);
     else if (w->facts.role == COPY_ROLE_PRIMARY)
-        rv = replica_fs_install(w->runtime, &w->replica, err);
+        rv = conversion_install(w->runtime, &w->replica, err);
     return rv < 0 ? rv : replica_delete(w->runtime, &w->replica, err);
+}
+
+static int set_aside(struct copy_work *w, struct err *err)
+{
+    const bool was_emptied = w->facts.role == COPY_ROLE_PRIMARY;
+    if (was_emptied && conversion_install(w->runtime, &w->replica, err) < 0)
+        return err->code;
+    return replica_set_aside(w->runtime, &w->replica, was_emptied ? "converted to one copy" : NULL,
+                             err);
+}
+
+static int discard(struct copy_work *w, struct err *err)
+{
+    conversion_free(steal(&w->conversion));
+    return conversion_discard(w->runtime, &w->replica, err);
+}
+
+static int convert(struct copy_work *w, struct err *err)
+{
+    const enum conversion_way way = replication_has_data(&w->row) ? CONVERSION_OUT : CONVERSION_IN;
+    const bool is_last = w->step != COPY_STEP_COPY_AHEAD;
+    struct err later;
+    int rv = w->conversion ? 0 : conversion_new(w->runtime, &w->replica, way, &w->conversion, err);
+    if (rv == 0)
+        rv = is_last ? conversion_finish(w->conversion, err)
+                     : conversion_copy_ahead(w->conversion, &w->caught_up, err);
+    if (rv == 0 && is_last)
+        conversion_free(steal(&w->conversion));
+    /* A last pass that began again would stop the tasks over and over, so it keeps failing. */
+    if (rv < 0 && !(is_last && w->facts.copies_ahead))
+        discard(w, &later);
+    return rv;
 }
 
 static int raise_stamp(const struct copy_work *w, struct err *err)
@@ -126,18 +159,22 @@ static int run(struct copy_work *w, struct err *err)
     case COPY_STEP_DELETE:
         return delete_copy(w, err);
     case COPY_STEP_SET_ASIDE:
-        return replica_set_aside(rt, replica, err);
+        return set_aside(w, err);
     case COPY_STEP_MEASURE:
         return measure(w, err);
     case COPY_STEP_FILL:
-        return replica_fs_fill(rt, replica, w->row.phase == REPLICATION_FILLING, err);
+        return w->row.phase == REPLICATION_CREATING ? replica_fs_create(rt, replica, err)
+                                                    : convert(w, err);
     case COPY_STEP_MOUNT:
         return replica_fs_mount(rt, replica, err);
     case COPY_STEP_UNMOUNT:
         return replica_fs_unmount(rt, replica, err) < 0 ? replica_holder_explain(rt, replica, err)
                                                         : 0;
+    case COPY_STEP_COPY_AHEAD:
     case COPY_STEP_COPY_OUT:
-        return replica_fs_copy_out(rt, replica, err);
+        return convert(w, err);
+    case COPY_STEP_DISCARD:
+        return discard(w, err);
     case COPY_STEP_SURVEY:
         return survey(w, err);
     case COPY_STEP_NONE:
@@ -147,6 +184,8 @@ static int run(struct copy_work *w, struct err *err)
     case COPY_STEP_RELEASE:
     case COPY_STEP_GROW:
     case COPY_STEP_BEGIN_FILL:
+    case COPY_STEP_COPIED_AHEAD:
+    case COPY_STEP_COPY_AGAIN:
     case COPY_STEP_COPIED:
     case COPY_STEP_GIVE_UP:
     case COPY_STEP_STAY:
@@ -174,5 +213,6 @@ void copy_work_run(struct copy_work *work)
         log_warn("volume", "%s: %s", work->replica.volume, err.msg);
     work->stamp = replica_stamp_read(work->runtime, &work->replica);
     work->info = replica_inspect(work->runtime, &work->replica);
+    work->has_target = conversion_has_target(work->runtime, &work->replica);
     work->mounted = replica_fs_is_mounted(work->runtime, &work->replica);
 }

@@ -7,6 +7,7 @@
 
 #include "base/err.h"
 #include "node/volume/copy_steps.h"
+#include "runtime/replica/conversion.h"
 #include "runtime/replica/drbd.h"
 #include "store/replication_size.h"
 
@@ -18,12 +19,15 @@ struct copy_work {
     struct copy_facts facts;
     struct drbd_peer peer;
     struct copy_bounds bounds;
+    struct conversion *conversion; /* of a step on the file system, which may create or free it */
     /* Results. */
     struct err err;
     int64_t needed_bytes; /* of MEASURE and SURVEY */
     struct replica_info info;
     struct replica_stamp stamp;
     bool mounted;
+    bool has_target;
+    bool caught_up; /* of COPY_AHEAD */
 };
 
 /* Do @work->step, and look at the copy afterwards. COPY_STEP_NONE only looks. Nothing is done

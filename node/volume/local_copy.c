@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "base/tree/tree_passes.h"
 #include "cluster/pki/identity.h"
 #include "cluster/pki/pair_secret.h"
 #include "node/common/daemon.h"
@@ -15,6 +16,7 @@
 #include "node/task/volume_gate.h"
 #include "runtime/net/netname.h"
 #include "store/level.h"
+#include "store/volume_operation.h"
 
 #include <arpa/inet.h>
 #include <sys/param.h>
@@ -55,6 +57,7 @@ static void release(struct local_copy *copy)
 {
     if (--copy->references > 0)
         return;
+    conversion_free(copy->conversion);
     record_release(&volume_type, &copy->row);
     free(copy);
 }
@@ -69,7 +72,7 @@ bool local_copy_is_gone(const struct local_copy *copy)
 {
     const struct copy_facts *f = &copy->facts;
     return copy->inspected && copy->references == 1 && f->role == COPY_ROLE_NONE && !f->attached &&
-           !f->has_image;
+           !f->has_image && !f->has_ahead;
 }
 
 /* --- facts ------------------------------------------------------------------------------------ */
@@ -147,6 +150,35 @@ static void read_schedule(struct local_copy *copy)
                    daemon_now_ms(copy->daemon) - MAX(r->verified_ms, r->second.id) >= VERIFY_MS;
 }
 
+static void clear_failure(struct lane *lane)
+{
+    lane->failed = COPY_STEP_NONE;
+    lane->failures = 0;
+    lane->error[0] = '\0';
+}
+
+static void read_conversion(struct local_copy *copy)
+{
+    struct store *store = copy->daemon->store;
+    struct copy_facts *f = &copy->facts;
+    struct lane *files = &copy->lanes[COPY_LANE_FILES];
+    const int64_t now = clock_boot_ms();
+    const bool is_wanted = replication_converts_to(&copy->row) != 0;
+    const bool has_failed = files->failed == COPY_STEP_COPY_AHEAD ||
+                            files->failed == COPY_STEP_FILL || files->failed == COPY_STEP_COPY_OUT;
+    if (has_failed && !is_wanted && copy->row.replication.phase != REPLICATION_CREATING)
+        clear_failure(files);
+    f->copying_fails = has_failed && files->failures >= FAILURES_REPORTED;
+    f->copies_ahead = store_level(store) >= REPLICATION_AHEAD_LEVEL;
+    f->converts = is_wanted && volume_operation_of(store, copy->row.name) == VOLUME_CONVERTING;
+    f->caught_up = f->has_ahead && now < copy->caught_up_ms;
+    f->may_stop =
+        f->converts && f->caught_up && volume_conversion_may_stop_tasks(store, copy->row.name);
+    /* The lane counts the failures of only one step. */
+    f->survey_due = f->converts && !f->caught_up && !has_failed && now >= copy->survey_ms &&
+                    (files->failed != COPY_STEP_SURVEY || now >= files->retry_ms);
+}
+
 /* False while its device still belongs to an earlier copy. */
 static bool read_facts(struct local_copy *copy)
 {
@@ -170,21 +202,13 @@ static bool read_facts(struct local_copy *copy)
     f->in_use = replication_holds_tasks(&copy->row) && volume_gate_is_in_use(d, copy->row.name);
     f->files_busy = files->busy;
     f->held = held_lane(copy) != NULL;
-    f->copying_fails = files->failures >= FAILURES_REPORTED &&
-                       (files->failed == COPY_STEP_FILL || files->failed == COPY_STEP_COPY_OUT);
+    read_conversion(copy);
     read_schedule(copy);
     copy_step_observe(&copy->row.replication, f);
     return f->attached || !owned || f->role == COPY_ROLE_NONE;
 }
 
 /* --- the end of a step ------------------------------------------------------------------------ */
-
-static void clear_failure(struct lane *lane)
-{
-    lane->failed = COPY_STEP_NONE;
-    lane->failures = 0;
-    lane->error[0] = '\0';
-}
 
 static void note_failure(struct local_copy *copy, struct lane *lane, enum copy_step step,
                          const char *error)
@@ -259,6 +283,13 @@ static void take_results(struct local_copy *copy, const struct pending *p)
     if (w->needed_bytes > 0)
         f->needed_bytes = w->needed_bytes;
     bool tells = of_files || !copy->inspected || w->step == COPY_STEP_TEAR_DOWN;
+    if (tells)
+        f->has_target = w->has_target;
+    if (of_files) {
+        f->has_ahead = w->conversion != NULL;
+        if (w->step == COPY_STEP_COPY_AHEAD)
+            copy->caught_up_ms = w->caught_up ? clock_boot_ms() + TREE_PASSES_REST_MS : 0;
+    }
     if (tells && f->mounted != w->mounted) {
         f->mounted = w->mounted;
         reconcile_wake(copy->daemon->task->reconcile);
@@ -274,6 +305,8 @@ static void on_work(void *arg)
 static void on_worked(void *arg)
 {
     struct pending *p = arg;
+    if (p->work.conversion)
+        p->copy->conversion = p->work.conversion;
     if (!p->copy->stopped)
         take_results(p->copy, p);
     if (p->work.err.code != 0)
@@ -304,6 +337,7 @@ static bool is_routine(const struct local_copy *copy, enum copy_step step)
 {
     return step == COPY_STEP_NONE || step == COPY_STEP_SURVEY || step == COPY_STEP_STAMP ||
            step == COPY_STEP_WRITE_STAMP ||
+           (step == COPY_STEP_COPY_AHEAD && copy->facts.has_ahead) ||
            (step == COPY_STEP_VERIFY && copy->facts.memory.comparison.done_bytes > 0);
 }
 
@@ -333,6 +367,10 @@ static void begin(struct local_copy *copy, struct lane *lane, enum copy_step ste
         log_info("volume", "%s: %s", copy->replica.volume, copy_step_name(step));
     lane->last = step;
     lane->repeat_ms = clock_boot_ms() + (step == COPY_STEP_SURVEY ? SURVEY_MS : REPEAT_MS);
+    if (step == COPY_STEP_SURVEY)
+        copy->survey_ms = lane->repeat_ms;
+    if (step == COPY_STEP_COPY_AHEAD)
+        lane->repeat_ms = 0;
     copy->references++;
     if (copy_step_change(step, &copy->row.replication, &copy->facts, &change)) {
         propose_change(d->member->propose, CHANGE_COPY, &change, NULL, PROPOSE_MS, on_proposed, p);
@@ -340,6 +378,8 @@ static void begin(struct local_copy *copy, struct lane *lane, enum copy_step ste
     }
     if (step == COPY_STEP_CONNECT)
         prepare_peer(copy, &p->work);
+    if (lane == &copy->lanes[COPY_LANE_FILES])
+        p->work.conversion = steal(&copy->conversion);
     daemon_job(d, POOL_VOLUMES, on_work, on_worked, p);
 }
 
@@ -475,7 +515,7 @@ void local_copy_step(struct local_copy *copy)
     idle &= !changing && step_lane(copy, COPY_LANE_FILES);
     report(copy);
     copy->at_rest = idle && copy->row.replication.handover == HANDOVER_NONE &&
-                    !replication_holds_tasks(&copy->row);
+                    !replication_holds_tasks(&copy->row) && !copy->facts.has_ahead;
     copy->due_ms = clock_boot_ms() + SURVEY_MS;
 }
 

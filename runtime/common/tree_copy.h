@@ -11,6 +11,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 /* Copy the contents and attributes of the directory @from to the directory @to, which nobody else
  * writes to. Other entries of @to stay. */
@@ -35,11 +36,18 @@ struct tree_ahead {
     struct tree_reader *reader;
     struct tree_writer *writer;
     struct err err;
+    bool is_exact;  /* the caller may set it first: see tree_writer_new() */
+    bool is_paused; /* in the middle of a pass */
+    int64_t bytes;  /* of all passes */
 };
 
 /* Copy @from while it may be changing, so that tree_copy_rest() takes little time. Each further
  * call copies the blocks that have changed. tree_copy_rest() reports a failure. */
 void tree_copy_ahead(int from, int to, const struct tree_guard *guard, struct tree_ahead *ahead);
+
+/* Do the same, but pause at the boot time @until_ms. The next call continues that pass. */
+int tree_copy_ahead_until(int from, int to, const struct tree_guard *guard,
+                          struct tree_ahead *ahead, int64_t until_ms, struct err *err);
 
 /* Give @to the contents that tree_copy() would. @ahead may be NULL. */
 int tree_copy_rest(int from, int to, struct tree_ahead *ahead, const struct tree_guard *guard,

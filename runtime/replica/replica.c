@@ -214,9 +214,12 @@ int replica_delete(struct runtime *rt, const struct replica *replica, struct err
     return file_sync_parent(dir, err) < 0 ? err->code : file_remove_tree(scratch, err);
 }
 
-int replica_set_aside(struct runtime *rt, const struct replica *replica, struct err *err)
+int replica_set_aside(struct runtime *rt, const struct replica *replica, const char *reason,
+                      struct err *err)
 {
     cleanup_free char *dir = replica_path(rt, replica, "");
     cleanup_free char *name = str_printf("%.100s.old-%" PRId64, replica->volume, replica->id);
+    if (reason && old_data_note(rt, name, replica->volume, reason, err) < 0)
+        return err->code;
     return volume_adopt_directory(rt, dir, name, err);
 }

@@ -64,7 +64,9 @@ int replica_flush(const struct runtime *rt, const struct replica *replica, struc
 /* Delete @replica, which is not attached. */
 int replica_delete(struct runtime *rt, const struct replica *replica, struct err *err);
 
-/* Keep @replica, which is not attached, as the ordinary volume VOLUME.old-ID. */
-int replica_set_aside(struct runtime *rt, const struct replica *replica, struct err *err);
+/* Keep @replica, which is not attached, as the ordinary volume VOLUME.old-ID. The @reason is for
+ * runtime/volume/old_data.h, and may be NULL. */
+int replica_set_aside(struct runtime *rt, const struct replica *replica, const char *reason,
+                      struct err *err);
 
 #endif

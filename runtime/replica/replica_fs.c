@@ -4,15 +4,12 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
-#include "base/reason.h"
 #include "runtime/common/cgroup.h"
 #include "runtime/common/internal.h"
-#include "runtime/common/tree_copy.h"
 #include "runtime/container/container.h"
 
 #include "runtime/replica/drbd_status.h"
 #include "runtime/replica/tool.h"
-#include "runtime/volume/identity.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volume_adopt.h"
 
@@ -81,11 +78,26 @@ static int unmount_at(const struct replica *replica, const char *path, struct er
     return 0;
 }
 
+int replica_fs_unstage(struct runtime *rt, const struct replica *replica, struct err *err)
+{
+    cleanup_free char *path = replica_path(rt, replica, REPLICA_STAGING);
+    return unmount_at(replica, path, err);
+}
+
+int replica_fs_stage(struct runtime *rt, const struct replica *replica, struct err *err)
+{
+    cleanup_free char *path = replica_path(rt, replica, REPLICA_STAGING);
+    rmdir(path);
+    if (mount_at(replica, path, err) < 0)
+        return err->code;
+    const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return fd < 0 ? err_errno(err, errno, "open %s", path) : fd;
+}
+
 int replica_fs_unmount(struct runtime *rt, const struct replica *replica, struct err *err)
 {
-    cleanup_free char *filling = replica_path(rt, replica, "mount");
     cleanup_free char *path = volume_folder(rt, replica->volume);
-    return unmount_at(replica, filling, err) < 0 ? err->code : unmount_at(replica, path, err);
+    return replica_fs_unstage(rt, replica, err) < 0 ? err->code : unmount_at(replica, path, err);
 }
 
 int replica_fs_mount(struct runtime *rt, const struct replica *replica, struct err *err)
@@ -122,97 +134,20 @@ int64_t replica_fs_measure_source(struct runtime *rt, const struct replica *repl
     return volume.size_bytes;
 }
 
-/* Tasks wait for the conversion; a standalone container could start at any time. */
-static int check_unused(struct runtime *rt, const struct replica *replica, struct err *err)
-{
-    struct volume_state *volumes;
-    size_t n;
-    int rv = volume_list(rt, replica->volume, false, &volumes, &n, err);
-    if (rv < 0)
-        return rv;
-    for (size_t i = 0; n > 0 && i < volumes[0].users_n && rv == 0; i++) {
-        const char *id = volumes[0].users[i];
-        struct container_state state;
-        if (*id != 't' ||
-            (container_state(rt, id, &state, err) == 0 && state.status == CONTAINER_RUNNING))
-            rv = err_set_reason(err, ERR_BUSY, REASON_IN_USE, replica->volume,
-                                "container %.60s uses the volume: remove it", id);
-    }
-    volume_list_free(volumes, n);
-    return rv;
-}
-
-static int copy_files(const char *from, const char *to, struct err *err)
-{
-    cleanup_close int source = open(from, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    cleanup_close int target = source < 0 ? -1 : open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (target < 0)
-        return err_errno(err, errno, "open %s", source < 0 ? from : to);
-    if (tree_copy(source, target, err) < 0)
-        return err->code;
-    return syncfs(target) < 0 ? err_errno(err, errno, "sync %s", to) : 0;
-}
-
 /* Only features that Linux 5.10 has, so that a node with an older kernel can mount it. -K: no
  * discard. Few, large allocation groups, since growing only adds more of them. */
 #define MKFS                                                                                       \
     "mkfs.xfs", "-q", "-f", "-K", "-d", "agcount=2", "-m", "bigtime=1,rmapbt=0", "-i", "nrext64=0"
 
-static int make_file_system(const struct replica *replica, struct err *err)
+int replica_fs_create(struct runtime *rt, const struct replica *replica, struct err *err)
 {
     cleanup_free char *device = device_of(replica);
+    if (replica_fs_unstage(rt, replica, err) < 0)
+        return err->code;
     /* xfsprogs before 6.10 has neither these features nor their options. */
     if (tool_run(TOOL(MKFS, "-i", "exchange=0", "-n", "parent=0", device), -1, err) == 0)
         return 0;
     return tool_run(TOOL(MKFS, device), -1, err);
-}
-
-int replica_fs_fill(struct runtime *rt, const struct replica *replica, bool convert,
-                    struct err *err)
-{
-    cleanup_free char *source = volume_folder(rt, replica->volume);
-    cleanup_free char *target = replica_path(rt, replica, "mount");
-    struct err later;
-    if (convert &&
-        (check_unused(rt, replica, err) < 0 || volume_check_whole(rt, replica->volume, err) < 0))
-        return err->code;
-    if (unmount_at(replica, target, err) < 0 || make_file_system(replica, err) < 0)
-        return err->code;
-    if (!convert || !file_exists(source))
-        return 0;
-    rmdir(target);
-    if (mount_at(replica, target, err) < 0)
-        return err->code;
-    int rv = copy_files(source, target, err);
-    return unmount_at(replica, target, rv < 0 ? &later : err) < 0 ? err->code : rv;
-}
-
-int replica_fs_copy_out(struct runtime *rt, const struct replica *replica, struct err *err)
-{
-    cleanup_free char *source = volume_folder(rt, replica->volume);
-    cleanup_free char *target = replica_path(rt, replica, "files");
-    if (!is_mounted_at(replica, source))
-        return err_set(err, ERR_UNAVAILABLE, "the volume is not mounted");
-    if (check_unused(rt, replica, err) < 0 || file_remove_tree(target, err) < 0 ||
-        file_mkdirs(target, 0700, err) < 0)
-        return err->code;
-    int rv = copy_files(source, target, err);
-    if (rv < 0)
-        file_remove_tree(target, NULL);
-    return rv;
-}
-
-int replica_fs_install(struct runtime *rt, const struct replica *replica, struct err *err)
-{
-    cleanup_free char *files = replica_path(rt, replica, "files");
-    cleanup_free char *key = str_copy(replica->volume);
-    /* Forget the directory that the volume was before: this one may be empty. */
-    if (file_exists(files) && (storage_identity_forget(rt, key, true, err) < 0 ||
-                               volume_adopt_directory(rt, files, key, err) < 0))
-        return err->code;
-    /* Its disk may go missing before any task has started on it. */
-    storage_identity_survey(rt, &(struct storage_use){.key = key}, -1);
-    return 0;
 }
 
 /* --- in use ----------------------------------------------------------------------------------- */

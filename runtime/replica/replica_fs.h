@@ -10,6 +10,8 @@
 
 #include "runtime/replica/replica.h"
 
+#define REPLICA_STAGING "mount"
+
 struct replica_usage {
     int64_t bytes;      /* of the file system */
     int64_t free_bytes; /* in it */
@@ -24,10 +26,15 @@ bool replica_fs_has_source(const struct runtime *rt, const struct replica *repli
 /* The bytes in the ordinary volume of its name; 0 if there is none. */
 int64_t replica_fs_measure_source(struct runtime *rt, const struct replica *replica);
 
-/* Create the file system, which erases the copy. With @convert, copy the ordinary volume of its
- * name into it; that fails while a container could write to the volume. */
-int replica_fs_fill(struct runtime *rt, const struct replica *replica, bool convert,
-                    struct err *err);
+/* Create the file system, which erases the copy. */
+int replica_fs_create(struct runtime *rt, const struct replica *replica, struct err *err);
+
+/* Mount it at the path REPLICA_STAGING of the copy, where no container finds it, and return a
+ * descriptor of that directory. */
+int replica_fs_stage(struct runtime *rt, const struct replica *replica, struct err *err);
+
+/* Unmount it from there, if it is mounted. */
+int replica_fs_unstage(struct runtime *rt, const struct replica *replica, struct err *err);
 
 /* Mount it. An ordinary volume of its name that has files is kept as VOLUME.old-TIME. */
 int replica_fs_mount(struct runtime *rt, const struct replica *replica, struct err *err);
@@ -38,12 +45,6 @@ int replica_fs_unmount(struct runtime *rt, const struct replica *replica, struct
 /* Grow it to @device_bytes if it is smaller, and say how full it is. */
 int replica_fs_survey(struct runtime *rt, const struct replica *replica, int64_t device_bytes,
                       struct replica_usage *ret, struct err *err);
-
-/* Copy its files to a directory beside the image. */
-int replica_fs_copy_out(struct runtime *rt, const struct replica *replica, struct err *err);
-
-/* Make that directory, if there is one, the ordinary volume of its name. */
-int replica_fs_install(struct runtime *rt, const struct replica *replica, struct err *err);
 
 /* True when @path is on a DRBD device whose I/O is frozen, so that reading it would hang. */
 bool replica_fs_is_frozen(const char *path);

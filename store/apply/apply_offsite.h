@@ -50,9 +50,6 @@ void volume_move_fail(struct apply *apply, int64_t group, const struct err *why)
  * origins than a backup that have not touched their volume yet. */
 void offsite_restores_on_node_lost(struct apply *apply, const struct node *node);
 
-/* Refuse to give @volume another home while it is being restored or moved. */
-int offsite_restore_check_move(struct apply *apply, const char *volume, struct err *err);
-
 /* @volume is being removed, so its restore fails. */
 void offsite_restore_on_volume_removed(struct apply *apply, const char *volume);
 

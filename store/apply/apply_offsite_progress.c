@@ -27,6 +27,8 @@ void offsite_restore_save(struct apply *apply, struct offsite_restore *row)
     else if (row->phase == RESTORE_FAILED)
         apply_event_as(apply, EVENT_ERROR, "volume", row->destination, "was not %sd: %.300s",
                        offsite_restore_noun(row), str_or_empty(row->error));
+    if (!offsite_restore_is_active(row) && !row->fresh)
+        replication_begin_awaited(apply, row->destination);
 }
 
 /* --- claims ----------------------------------------------------------------------------------- */

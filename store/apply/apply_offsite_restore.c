@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/apply/apply_replication.h"
 #include "store/apply/restored_globals.h"
 #include "store/apply/storage_marks.h"
 #include "store/apply/surviving_data.h"
@@ -11,6 +12,7 @@
 #include "store/offsite_paths.h"
 #include "store/offsite_restores.h"
 #include "store/replication.h"
+#include "store/volume_operation.h"
 #include "store/volume_users.h"
 
 enum {
@@ -267,10 +269,12 @@ static int replace_old(struct apply *apply, struct offsite_restore *row, struct 
 {
     cleanup_of(offsite_restore) struct offsite_restore old = {0};
     cleanup_of(node) struct node node = {0};
+    if (row->kind == OFFSITE_VOLUME &&
+        volume_operation_of(apply->store, row->destination) != VOLUME_RESTORING &&
+        volume_operation_check_none(apply->store, row->destination, err) < 0)
+        return err->code;
     if (store_find(apply->store, TABLE_OFFSITE_RESTORE, row->name, &old) < 0)
         return 0;
-    if (old.origin == ORIGIN_MOVE && offsite_restore_check_move(apply, old.destination, err) < 0)
-        return err->code;
     const bool is_stuck = old.failures > 0 || offsite_restore_waits_for_user(apply->store, &old) ||
                           store_get(apply->store, TABLE_NODE, old.node_id, &node) < 0 ||
                           node.status != NODE_UP;
@@ -384,6 +388,8 @@ static void release_or_remove(struct apply *apply, const struct change_offsite_r
 static int cancel(struct apply *apply, const struct offsite_restore *given, struct err *err)
 {
     cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    if (!*str_or_empty(given->name) && store_level(apply->store) >= REPLICATION_AHEAD_LEVEL)
+        return replication_cancel(apply, str_or_empty(given->destination), err);
     if (store_find(apply->store, TABLE_OFFSITE_RESTORE, str_or_empty(given->name), &row) < 0 ||
         !offsite_restore_is_active(&row) || row.kind == OFFSITE_STATE)
         return err_set(err, ERR_NOTFOUND, "%.130s is not being restored",
@@ -431,16 +437,6 @@ int apply_offsite_restore(struct apply *apply, const struct change_offsite_resto
 }
 
 /* --- other changes ---------------------------------------------------------------------------- */
-
-int offsite_restore_check_move(struct apply *apply, const char *volume, struct err *err)
-{
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
-    if (!find_active(apply, OFFSITE_VOLUME, volume, &row))
-        return 0;
-    return err_set_reason(err, ERR_CONFLICT, offsite_restore_reason(&row), volume,
-                          "volume %.80s is being %sd: wait, or run 'wherry volume cancel %.80s'",
-                          volume, offsite_restore_noun(&row), volume);
-}
 
 void offsite_restore_on_volume_removed(struct apply *apply, const char *volume)
 {

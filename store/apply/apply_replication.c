@@ -7,6 +7,7 @@
 #include "store/level.h"
 #include "store/offsite_restores.h"
 #include "store/replication_check.h"
+#include "store/volume_operation.h"
 
 #define MIN_SIZE_MAX ((int64_t)1 << 50) /* the limit of DRBD */
 
@@ -27,10 +28,12 @@ int replication_set_default(struct apply *apply, struct cluster *cluster, int64_
     return 0;
 }
 
-static bool is_being_restored(struct apply *apply, const struct volume *volume)
+static bool must_wait(struct apply *apply, const struct volume *volume)
 {
     cleanup_of(offsite_restore) struct offsite_restore row = {0};
     cleanup_free char *name = offsite_restore_name(OFFSITE_VOLUME, volume->name);
+    if (store_level(apply->store) >= REPLICATION_AHEAD_LEVEL && volume->home_node_id != 0)
+        return volume_operation_of(apply->store, volume->name) != VOLUME_IDLE;
     return store_find(apply->store, TABLE_OFFSITE_RESTORE, name, &row) == 0 && row.fresh &&
            offsite_restore_is_active(&row);
 }
@@ -38,10 +41,9 @@ static bool is_being_restored(struct apply *apply, const struct volume *volume)
 /* Lead the phase towards volume->copies. */
 static void settle(struct apply *apply, struct volume *volume)
 {
-    replication_follow_copies(volume);
+    replication_follow_copies(volume, store_level(apply->store));
     if (volume->copies != REPLICATION_COPIES || volume_is_replicated(volume) ||
-        (volume->home_node_id == 0 && *str_or_empty(volume->home_name)) ||
-        is_being_restored(apply, volume))
+        (volume->home_node_id == 0 && *str_or_empty(volume->home_name)) || must_wait(apply, volume))
         return;
     int64_t minor = replication_free_minor(apply->store);
     if (minor >= 0)
@@ -60,6 +62,17 @@ int replication_resume(struct apply *apply, const char *name, struct err *err)
     settle(apply, &volume);
     apply_put(apply, TABLE_VOLUME, &volume);
     return rv < 0 ? err_wrap(err, "it now has only one copy") : 0;
+}
+
+void replication_begin_awaited(struct apply *apply, const char *name)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    if (store_level(apply->store) < REPLICATION_AHEAD_LEVEL ||
+        store_find(apply->store, TABLE_VOLUME, name, &volume) < 0 ||
+        volume.copies != REPLICATION_COPIES || volume_is_replicated(&volume))
+        return;
+    settle(apply, &volume);
+    apply_put(apply, TABLE_VOLUME, &volume);
 }
 
 /* --- deploys ---------------------------------------------------------------------------------- */
@@ -207,6 +220,24 @@ int replication_move(struct apply *apply, struct volume *volume, int64_t node_id
     return 0;
 }
 
+int replication_cancel(struct apply *apply, const char *name, struct err *err)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    struct replication *r = &volume.replication;
+    if (store_find(apply->store, TABLE_VOLUME, name, &volume) < 0 ||
+        !(volume_conversion_target(apply->store, &volume) || *str_or_empty(r->conversion_error)))
+        return err_set(err, ERR_NOTFOUND, "volume %.130s is not being converted", name);
+    if (r->phase == REPLICATION_CLEANUP)
+        return err_set(err, ERR_CONFLICT,
+                       "volume %.100s is converted already: deploy again to get two copies", name);
+    volume.copies = replication_has_data(r) ? REPLICATION_COPIES : 1;
+    free(steal(&r->conversion_error));
+    settle(apply, &volume);
+    apply_put(apply, TABLE_VOLUME, &volume);
+    apply_event(apply, "volume", name, "was not converted: canceled");
+    return 0;
+}
+
 bool replication_remove(struct apply *apply, struct volume *volume)
 {
     struct replication *r = &volume->replication;
@@ -293,6 +324,10 @@ int apply_copy(struct apply *apply, const struct change_copy *change, struct err
     cleanup_of(volume) struct volume volume = {0}, old = {0};
     if (apply_get(apply, TABLE_VOLUME, change->volume_id, &volume, err) < 0)
         return err->code;
+    if (change->operation == COPY_OP_COPIED_AHEAD &&
+        !volume_conversion_may_stop_tasks(apply->store, volume.name))
+        return err_set(err, ERR_CONFLICT, "the conversion of volume %.130s has to wait",
+                       volume.name);
     record_copy(&volume_type, &volume, &old);
     if (replication_change(&volume, change, apply->now_ms, err) < 0)
         return err->code;

@@ -29,6 +29,13 @@ bool replication_remove(struct apply *apply, struct volume *volume);
  * in a cluster that cannot give it two, it is to have one from now on, and the error says why. */
 int replication_resume(struct apply *apply, const char *name, struct err *err);
 
+/* A move or restore of the volume @name has ended. Begin the conversion that has waited for it. */
+void replication_begin_awaited(struct apply *apply, const char *name);
+
+/* A user gives up the conversion of the volume @name, or dismisses one that has failed. The volume
+ * keeps the copies that it has, until a deploy asks again. */
+int replication_cancel(struct apply *apply, const char *name, struct err *err);
+
 /* replication_distrust() for all volumes. With @forget, they are created again instead. */
 void replication_distrust_all(struct apply *apply, bool forget);
 

@@ -12,6 +12,7 @@
 #include "store/options.h"
 #include "store/replication.h"
 #include "store/storage.h"
+#include "store/volume_operation.h"
 
 #define RUN_PROJECT "wherry run" /* as the CLI has always sent it */
 
@@ -282,7 +283,7 @@ static int set_home(struct apply *apply, struct volume *volume, int64_t node_id,
 int apply_volume_home(struct apply *apply, const struct change_volume_home *change, struct err *err)
 {
     cleanup_of(volume) struct volume volume = {0};
-    if (offsite_restore_check_move(apply, str_or_empty(change->name), err) < 0)
+    if (volume_operation_check_none(apply->store, str_or_empty(change->name), err) < 0)
         return err->code;
     if (store_find(apply->store, TABLE_VOLUME, str_or_empty(change->name), &volume) == 0 &&
         volume_is_replicated(&volume))

@@ -8,6 +8,7 @@
 #include "store/offsite_restores.h"
 #include "store/replication.h"
 #include "store/volume_move.h"
+#include "store/volume_operation.h"
 
 static void list_group(struct apply *apply, int64_t group, struct change_offsite_restore *ret)
 {
@@ -182,8 +183,8 @@ static int begin_move(struct apply *apply, struct offsite_restore row, const str
     cleanup_of(volume) struct volume volume = {0};
     cleanup_of(offsite_restore) struct offsite_restore old = {0};
     cleanup_free char *name = offsite_restore_name(OFFSITE_VOLUME, row.destination);
-    if (get_movable(apply, row.destination, &volume, err) < 0 ||
-        offsite_restore_check_move(apply, row.destination, err) < 0)
+    if (volume_operation_check_none(apply->store, row.destination, err) < 0 ||
+        get_movable(apply, row.destination, &volume, err) < 0)
         return row.came_along ? err_wrap(err, "its services have another volume") : err->code;
     if (volume.home_node_id == to->id)
         return err_set(err, ERR_INVALID, "volume %s is already on %s", volume.name, to->name);

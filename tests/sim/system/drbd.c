@@ -6,8 +6,8 @@
 #include "world.h"
 
 #include "base/file.h"
-#include "runtime/common/tree_copy.h"
 #include "runtime/replica/drbd.h"
+#include "runtime/replica/old_copy.h"
 #include "runtime/replica/replica_fs.h"
 #include "runtime/replica/replica_holder.h"
 #include "runtime/volume/directory_probe.h"
@@ -392,15 +392,6 @@ static int empty_directory(const char *path, struct err *err)
     return rv;
 }
 
-static int copy_files(const char *from, const char *to, struct err *err)
-{
-    if (file_mkdirs(to, 0755, err) < 0 || empty_directory(to, err) < 0)
-        return err->code;
-    cleanup_close int source = open(from, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    cleanup_close int target = open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return source < 0 ? 0 : tree_copy(source, target, err);
-}
-
 /* Returns the copy if it can be written to, and otherwise NULL with an error. */
 static struct copy *change_primary(const struct replica *replica, const char *what, struct err *err)
 {
@@ -413,17 +404,35 @@ static struct copy *change_primary(const struct replica *replica, const char *wh
     return NULL;
 }
 
-int replica_fs_fill(struct runtime *rt, const struct replica *replica, bool convert,
-                    struct err *err)
+int replica_fs_create(struct runtime *rt, const struct replica *replica, struct err *err)
 {
-    cleanup_free char *source = volume_folder(rt, replica->volume);
     cleanup_free char *image = replica_path(rt, replica, "image");
     struct copy *c = change_primary(replica, "make a file system", err);
-    if (!c || copy_files(convert ? source : "", image, err) < 0)
+    if (!c || file_mkdirs(image, 0755, err) < 0 || empty_directory(image, err) < 0)
         return err->code;
     c->has_file_system = true;
     c->device.unmountable = false;
     fiber_sleep(1);
+    return 0;
+}
+
+int replica_fs_stage(struct runtime *rt, const struct replica *replica, struct err *err)
+{
+    cleanup_free char *image = replica_path(rt, replica, "image");
+    if (!change_primary(replica, "mount", err))
+        return err->code;
+    const int fd = open(image, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return fd < 0 ? err_errno(err, errno, "open %s", image) : fd;
+}
+
+/* The peer gets the rows meanwhile. */
+int replica_fs_unstage(struct runtime *rt, const struct replica *replica, struct err *err)
+{
+    (void)rt;
+    if (begin_change("unmount", err) < 0)
+        return err->code;
+    while (drbd_status_get(replica->minor).frozen)
+        fiber_sleep(CALL_MAX_MS);
     return 0;
 }
 
@@ -461,14 +470,11 @@ int replica_fs_unmount(struct runtime *rt, const struct replica *replica, struct
     return 0;
 }
 
-int replica_fs_copy_out(struct runtime *rt, const struct replica *replica, struct err *err)
+int old_copy_open(struct runtime *rt, const char *name, struct err *err)
 {
-    cleanup_free char *image = replica_path(rt, replica, "image");
-    cleanup_free char *target = replica_path(rt, replica, "files");
-    const struct copy *c = change_primary(replica, "copy the files", err);
-    if (c && (!c->mounted || !file_exists(image)))
-        return err_set(err, ERR_UNAVAILABLE, "the volume is not mounted");
-    return c ? copy_files(image, target, err) : err->code;
+    cleanup_close int fd = volume_open(rt, name, err);
+    const int image = fd < 0 ? -1 : openat(fd, "image", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return image >= 0 ? image : steal_fd(&fd);
 }
 
 /* A volume fills up with time, until it has grown once. */

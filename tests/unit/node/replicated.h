@@ -55,7 +55,8 @@ static inline void say(const char *name, bool second, struct change_copy c)
     c.volume_id = row.id;
     c.node_id = second ? r->second_node_id : row.home_node_id;
     c.copy_id = second ? r->second.id : r->primary.id;
-    bool of_phase = c.operation == COPY_OP_COPIED || c.operation == COPY_OP_GIVE_UP;
+    bool of_phase = c.operation == COPY_OP_COPIED || c.operation == COPY_OP_GIVE_UP ||
+                    c.operation == COPY_OP_COPIED_AHEAD || c.operation == COPY_OP_COPY_AGAIN;
     c.generation = of_phase ? r->phase_generation : r->generation;
     change(CHANGE_COPY, &c);
     settle();

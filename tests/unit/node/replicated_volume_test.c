@@ -146,13 +146,31 @@ static void a_conversion_stops_the_tasks_only_while_files_are_copied(void **stat
     activate("app_a");
     assert_on("db", "1");
     deploy(DB, 1, 0);
+    assert_on("db", "1");
+    PRIMARY_SAYS("app_a", COPY_OP_COPIED_AHEAD);
     assert_on("db", "");
+    PRIMARY_SAYS("app_a", COPY_OP_COPY_AGAIN);
+    assert_on("db", "1");
+    PRIMARY_SAYS("app_a", COPY_OP_COPIED_AHEAD);
     PRIMARY_SAYS("app_a", COPY_OP_COPIED);
     assert_on("db", "");
     PRIMARY_SAYS("app_a", COPY_OP_DROPPED);
     assert_on("db", "1");
     SECOND_SAYS("app_a", COPY_OP_DROPPED);
     assert_int_equal(read_row("app_a")->phase, REPLICATION_OFF);
+}
+
+static void below_level_11_a_conversion_stops_the_tasks_at_once(void **state)
+{
+    (void)state;
+    deploy_active();
+    read_row("app_a");
+    row.copies = 1;
+    replication_follow_copies(&row, 10);
+    assert_int_equal(row.replication.phase, REPLICATION_EMPTYING);
+    row.replication.phase = REPLICATION_PREPARING;
+    replication_follow_copies(&row, 10);
+    assert_true(row.replication.phase == REPLICATION_CLEANUP && !row.replication.unfilled);
 }
 
 static void a_conversion_that_fails_lets_the_tasks_go_on_until_the_next_deploy(void **state)
@@ -164,7 +182,10 @@ static void a_conversion_that_fails_lets_the_tasks_go_on_until_the_next_deploy(v
     assert_on("db", "1");
     assert_string_equal(finding(), "copy_failed");
     deploy(DB, 1, 0);
+    PRIMARY_SAYS("app_a", COPY_OP_COPIED_AHEAD);
     assert_int_equal(read_row("app_a")->phase, REPLICATION_EMPTYING);
+    PRIMARY_SAYS("app_a", COPY_OP_GIVE_UP, .report.error = "no space left");
+    assert_on("db", "1");
 }
 
 static void files_copied_out_before_a_canceled_conversion_do_not_count(void **state)
@@ -173,6 +194,7 @@ static void files_copied_out_before_a_canceled_conversion_do_not_count(void **st
     struct err err;
     deploy_active();
     deploy(DB, 1, 0);
+    PRIMARY_SAYS("app_a", COPY_OP_COPIED_AHEAD);
     const struct replication *r = read_row("app_a");
     const struct change_copy late = {.volume_id = row.id,
                                      .operation = COPY_OP_COPIED,
@@ -181,6 +203,7 @@ static void files_copied_out_before_a_canceled_conversion_do_not_count(void **st
                                      .generation = r->phase_generation};
     deploy(DB, 2, 0);
     deploy(DB, 1, 0);
+    PRIMARY_SAYS("app_a", COPY_OP_COPIED_AHEAD);
     assert_int_equal(try_change(CHANGE_COPY, &late, &err), ERR_CONFLICT);
 }
 
@@ -468,6 +491,7 @@ static void the_second_copy_takes_over_from_a_primary_that_is_lost_while_it_copi
     struct plan plan = {0};
     deploy_active();
     deploy(DB, 1, 0);
+    PRIMARY_SAYS("app_a", COPY_OP_COPIED_AHEAD);
     change(CHANGE_NODE_STATUS, &(struct change_node_status){.node_id = 1, .status = NODE_DOWN});
     view_read(lab.store, store_time_ms(lab.store) + COPY_RETRY_MS - 1, &view);
     scheduler_plan(&view, &plan);
@@ -486,6 +510,7 @@ the_second_copy_takes_over_from_a_primary_that_is_removed_before_it_installs_the
     (void)state;
     deploy_active();
     deploy(DB, 1, 0);
+    PRIMARY_SAYS("app_a", COPY_OP_COPIED_AHEAD);
     PRIMARY_SAYS("app_a", COPY_OP_COPIED);
     set_status(1, NODE_DOWN);
     set_status(2, NODE_DOWN);
@@ -735,6 +760,7 @@ int main(void)
         TEST(a_deploy_that_cannot_get_its_copies_changes_nothing),
         TEST(the_default_applies_to_new_volumes_only),
         TEST(a_conversion_stops_the_tasks_only_while_files_are_copied),
+        TEST(below_level_11_a_conversion_stops_the_tasks_at_once),
         TEST(a_conversion_that_fails_lets_the_tasks_go_on_until_the_next_deploy),
         TEST(files_copied_out_before_a_canceled_conversion_do_not_count),
         TEST(the_task_follows_a_failover),

@@ -22,7 +22,7 @@ with_kills() {
 retry() { await 60 "$*" "$@"; }
 
 converts() { retry deploy_shop "$replicated" -d && retry w 3 start -d shop && await 120 "two copies" copies_are current; }
-test_case "a conversion finishes" with_kills "creating the file system" converts
+test_case "a conversion finishes" with_kills "filling the file system" converts
 ledger_start
 test_case "the database commits" settles
 

@@ -161,6 +161,9 @@ test_case "that node then gets new copies" await 600 "two current copies" both_a
 
 converts_back() { box truncate -s 20G /db/sparse && prints 'convert *app_db' deploy_app 1 && await 120 "one copy" copies_are "" app_db && arrives "$s" five && await 30 "no images" has_no_copy app_db; }
 test_case "copies: 1 makes it an ordinary volume with the same files" converts_back
+old_data() { w 3 volume old ls --json | jq -er --arg why "$1" 'first(.[] | select(.old.reason == $why and .old.volume == "app_db")) | .name'; }
+brings_back() { box "echo newer >/db/note" && w 3 volume old restore "$(old_data "$1")" && await 60 "the data" arrives "$s" five; }
+test_case "its image is old data, which can be brought back" brings_back 'converted to one copy'
 test_case "status says that the other volume cannot fail over alone" unwell 'cannot fail over' 3
 
 gives_up() {
@@ -171,6 +174,7 @@ gives_up() {
 test_case "a conversion that a container blocks is given up, and the task goes on" gives_up
 converts_again() { guest "$s" wherry container rm -f squatter && deploy_app 2 && settles && await 60 "the data" arrives "$s" five; }
 test_case "the next deploy converts it" converts_again
+test_case "its directory is old data, which can be brought back" brings_back 'set aside by replication'
 
 leaves_nothing() {
     lacks drbd guest "$1" 'ls /sys/block && ! ls /sys/block/loop*/loop' && lacks 174 guest "$1" nft list ruleset
