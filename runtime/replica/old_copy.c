@@ -11,10 +11,6 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 
-enum {
-    TIME_DIGITS = 13, /* an ordinary directory that was set aside has a time in place of an ID */
-};
-
 static int mount_image(const char *image, struct err *err)
 {
     cleanup_loop_device struct loop_device loop = {.fd = -1};
@@ -30,16 +26,20 @@ static int mount_image(const char *image, struct err *err)
     return fd < 0 ? err_errno(err, errno, "mount %.180s", image) : fd;
 }
 
+static bool has_file(int directory, const char *name)
+{
+    struct stat st;
+    return fstatat(directory, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(st.st_mode);
+}
+
 int old_copy_open(struct runtime *rt, const char *name, struct err *err)
 {
-    const char *suffix = name + old_data_stem(name);
     cleanup_free char *directory = volume_folder(rt, name);
     cleanup_free char *image = str_printf("%s/image", directory);
     cleanup_close int fd = volume_open(rt, name, err);
-    struct stat st;
-    if (fd >= 0 && str_starts(suffix, VOLUME_OLD) &&
-        strlen(suffix) < strlen(VOLUME_OLD) + TIME_DIGITS && lstat(image, &st) == 0 &&
-        S_ISREG(st.st_mode))
+    /* An ordinary directory that a copy has replaced has the same kind of name. */
+    if (fd >= 0 && str_starts(name + old_data_stem(name), VOLUME_OLD) && has_file(fd, "image") &&
+        has_file(fd, "metadata"))
         return mount_image(image, err);
     return steal_fd(&fd);
 }

@@ -77,11 +77,11 @@ brings_back() {
 test_case "old data outlasts a prune, and comes back from the same node and from another" brings_back
 
 old_image() {
-    local copy=$first/app_data.old-7
-    mkdir "$copy" "$LAB_RUN/image" && truncate -s 300M "$copy/image" && mkfs.xfs -q "$copy/image" && mount -o loop "$copy/image" "$LAB_RUN/image" &&
+    local copy=$first/app_data.old-1790000000000
+    mkdir "$copy" "$LAB_RUN/image" && touch "$copy/metadata" && truncate -s 300M "$copy/image" && mkfs.xfs -q "$copy/image" && mount -o loop "$copy/image" "$LAB_RUN/image" &&
         echo replicated >"$LAB_RUN/image/file" && umount "$LAB_RUN/image" && w 1 volume create --node n2 remote &&
-        w 1 volume old restore app_data.old-7 remote && w 1 volume old restore app_data.old-7 local &&
-        grep replicated "$second/remote/file" && grep replicated "$first/local/file" && w 1 volume old rm app_data.old-7 && [ ! -e "$copy" ]
+        w 1 volume old restore app_data.old-1790000000000 remote && w 1 volume old restore app_data.old-1790000000000 local &&
+        grep replicated "$second/remote/file" && grep replicated "$first/local/file" && w 1 volume old rm app_data.old-1790000000000 && [ ! -e "$copy" ]
 }
 test_case "the files in an old copy of a replicated volume come back too" old_image
 
