@@ -5,7 +5,6 @@
 # shellcheck source=tests/vm/replicas/lib.sh
 . "$(dirname "$0")/lib.sh"
 replicas_begin replicas-cuts
-encrypt off
 database_begin
 
 cut_power() {
@@ -13,7 +12,7 @@ cut_power() {
     await 120 "two copies" copies_are current && commits_go_on && sleep "0.$RANDOM" && old=$(primary) || return 1
     power_off "$old" && await 30 "a failover" is_primary $((3 - old)) && power_on "$old" && commits_go_on && nothing_is_lost
 }
-for round in $(seq "${CUTS:-40}"); do
+for round in $(seq "${CUTS:-100}"); do
     test_case "power cut $round loses no commit" cut_power
     [ $failed = 0 ] || exit 1
 done
