@@ -13,6 +13,9 @@
  * It names variables, never a password. A new string. */
 char *offsite_advice_line(const char *database, const struct spec *spec);
 
+/* The advice for OFFSITE_WAL_FILE. */
+#define OFFSITE_WAL_ADVICE "mount its directory instead of the file, or its latest commits get lost"
+
 /* "add LINE to service NAME" for @item, which has a database. A new string. */
 char *offsite_advice(struct store *store, const struct offsite_item *item);
 

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/cron.h"
 #include "store/dataset.h"
+#include "store/file_volume.h"
 #include "store/offsite_database.h"
 #include "store/offsite_images.h"
 #include "store/offsite_paths.h"
@@ -157,12 +158,17 @@ static size_t add_copies(struct listing *l, const struct volume *volume,
 
 static void add_volume(struct listing *l, const struct volume *volume)
 {
+    char *entry = file_volume_entry(l->store, volume);
+    /* Like a host path, a user's file is backed up only while a service mounts it. */
+    if (!entry && file_volume_is_in_place(volume))
+        return;
     cleanup_of(stack) struct stack stack = {0};
     cleanup_free bool *on_node = mem_alloc(l->rows->nodes_n + 1, sizeof(*on_node));
     store_get(l->store, TABLE_STACK, volume->stack_id, &stack);
     struct offsite_item item = {.kind = OFFSITE_VOLUME,
                                 .item = str_copy(volume->name),
                                 .storage = str_copy(volume->name),
+                                .entry = entry,
                                 .stack = str_copy(stack.name),
                                 .schedule = *str_or_empty(volume->backup) ? str_copy(volume->backup)
                                                                           : NULL};
@@ -292,8 +298,8 @@ void offsite_items_list(struct store *store, struct offsite_item **ret, size_t *
     add_homes(&l, DATASET_FILE);
     add_images(&l);
     for (struct offsite_item *item = l.items; item && item < l.items + l.items_n; item++) {
-        char **texts[] = {&item->item,      &item->storage,      &item->stack,   &item->schedule,
-                          &item->lost_node, &item->dump_service, &item->database};
+        char **texts[] = {&item->item,      &item->storage,      &item->stack,    &item->schedule,
+                          &item->lost_node, &item->dump_service, &item->database, &item->entry};
         for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
             fill_empty(texts[i]);
     }

@@ -16,6 +16,7 @@ struct offsite_item {
      * global service is "NAME@NODE". An image has no job: it is saved with the state. */
     char *item;
     char *storage;  /* the volume's name on its node, or a reference to the image */
+    char *entry;    /* the single file that the volume is (file_volume.h); "": none */
     char *stack;    /* "": it belongs to none, or to several */
     char *schedule; /* "": the target's; OFFSITE_OFF: it is not backed up */
     /* That has it. 0: an image, which any node may have; or it has no data anywhere yet. */
@@ -29,6 +30,10 @@ struct offsite_item {
     bool stop;          /* a writer asks to be stopped for it */
     char *database;     /* "postgres" and the like, if a writer seems to keep one in it */
 } RECORD(offsite_item);
+
+/* offsite_run.live_database of a database that is mounted as a single file. Its WAL is in the
+ * container, where no backup finds it. */
+#define OFFSITE_WAL_FILE "WAL-mode SQLite"
 
 /* The state, and all volumes, changed files and images, also those that are not backed up. Host
  * paths are listed as offsite_paths.h says. Volumes on a file server or in memory are not listed.

@@ -35,6 +35,7 @@ struct source {
     bool elsewhere;       /* some service of it cannot be tied to the called member */
     const char *unsuited; /* a service of it that needs what the called node lacks, or NULL */
     bool is_data;         /* a file that is evidently a program's own */
+    bool is_wal;          /* an SQLite database in WAL mode */
     enum source_fate fate;
     struct source *root;              /* whose volume it is in, perhaps itself; or NULL */
     const char *part;                 /* its path in that volume, or in its own set */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which paths a project mounts, and what becomes of each. */
 #include "base/base.h"
+#include "base/sqlite_header.h"
 #include "cli/mounts/local_mounts_internal.h"
 
 #include <errno.h>
@@ -106,13 +107,14 @@ char *local_mounts_resolve(const char *path)
 }
 
 /* People make an empty file for a program to fill; these two are what such files mostly become. */
-static bool is_data(const struct source *s, const struct stat *st)
+static void inspect_file(struct source *s, const struct stat *st)
 {
-    static const char sqlite[] = "SQLite format 3";
-    char head[sizeof(sqlite)] = "";
+    char head[SQLITE_HEADER_BYTES];
     cleanup_close int fd = open(s->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    return st->st_size == 0 || str_ends(s->path, "/acme.json") ||
-           (fd >= 0 && read(fd, head, sizeof(head)) > 0 && memcmp(head, sqlite, sizeof(head)) == 0);
+    const bool is_database =
+        fd >= 0 && read(fd, head, sizeof(head)) == sizeof(head) && sqlite_header_is_valid(head);
+    s->is_data = st->st_size == 0 || str_ends(s->path, "/acme.json") || is_database;
+    s->is_wal = is_database && sqlite_header_is_wal(head);
 }
 
 static int add_source(struct local_mounts *b, const char *name, struct err *err)
@@ -136,7 +138,8 @@ static int add_source(struct local_mounts *b, const char *name, struct err *err)
         return err_errno(err, errno, "%.150s", path);
     bool file =
         s->kind == SOURCE_FILE || (s->kind == SOURCE_MISSING && local_mounts_known(b, name, true));
-    s->is_data = s->kind == SOURCE_FILE && is_data(s, &st);
+    if (s->kind == SOURCE_FILE)
+        inspect_file(s, &st);
     s->part = file ? strrchr(path, '/') + 1 : "";
     s->volume = volume_name(b->project->name, name, file);
     s->known = local_mounts_known(b, name, file);
@@ -166,6 +169,11 @@ static int add_mount(struct local_mounts *b, const struct compose_service *servi
     s->replicated |= service->spec.replicas > 1 || service->spec.autoscale.max > 1 ||
                      mode_is_global(service->spec.mode);
     s->elsewhere |= runs_elsewhere(&service->spec, b->look.node);
+    if (s->is_wal && !mount->read_only)
+        buf_printf(&b->warnings,
+                   "%s is an SQLite database in WAL mode, so %s loses its latest commits when a "
+                   "task is replaced, and backups lack them; mount its directory instead\n",
+                   s->name, service->name);
     if (s->kind == SOURCE_MISSING && !mount->create_source && !s->known)
         return err_set(err, ERR_NOTFOUND,
                        "service %.63s mounts %.80s, which does not exist; create it, or add "

@@ -10,6 +10,7 @@
 #include "node/offsite/saved_databases.h"
 #include "runtime/container/sleep.h"
 #include "runtime/volume/volume_capture.h"
+#include "store/file_volume.h"
 #include "store/replication.h"
 
 #include <poll.h>
@@ -25,10 +26,12 @@ static char *path_for(const struct claim *claim, const struct capture *c, const 
     return str_printf("%s/%td.%s", claim->dir, c->job - claim->jobs, what);
 }
 
-/* A replicated volume has a file system of its own, and any call on it may hang. */
+/* A replicated volume has a file system of its own, and any call on it may hang. A copy of a
+ * user's single file would take its whole directory. */
 static bool can_snapshot(const struct claim *claim, const struct item_source *source)
 {
     return !source->is_new && replication_uses_directory(&source->volume) &&
+           !file_volume_is_in_place(&source->volume) &&
            volume_capture_can_reflink(source->path, claim->dir);
 }
 
@@ -43,10 +46,11 @@ static void choose_method(const struct claim *claim, struct capture *c, int64_t 
     } else if (c->source.is_new) {
         c->method = OFFSITE_NONE;
     } else if (item->stop) {
-        int64_t bytes = volume_capture_measure(c->source.path);
+        const bool is_users_file = file_volume_is_in_place(&c->source.volume);
+        int64_t bytes = is_users_file ? 0 : volume_capture_measure(c->source.path);
         c->method = OFFSITE_STOP;
         c->needs_hold = true;
-        c->in_place = bytes > *room_bytes || c->source.is_file;
+        c->in_place = bytes > *room_bytes || c->source.is_file || is_users_file;
         c->bytes = bytes == INT64_MAX ? 0 : bytes;
         *room_bytes -= c->in_place ? 0 : bytes;
     } else {
@@ -71,8 +75,11 @@ static int open_source(const struct claim *claim, struct capture *c, struct err 
 {
     const struct offsite_job *row = &c->job->row;
     struct offsite_run *run = &c->job->end.run;
-    if (item_source_open(claim->daemon->runtime, &c->source, err) < 0 ||
-        (c->source.path && inner_mounts_read(c->source.path, run, err) < 0))
+    if (item_source_open(claim->daemon->runtime, &c->source, err) < 0)
+        return err->code;
+    if (*c->job->item.entry)
+        return 0;
+    if (c->source.path && inner_mounts_read(c->source.path, run, err) < 0)
         return err->code;
     const bool is_same_place = row->good.node_id == c->job->item.node_id &&
                                row->good.index > c->source.volume.created_index;
@@ -83,6 +90,8 @@ static int open_source(const struct claim *claim, struct capture *c, struct err 
 static int verify_source(const struct capture *c, struct err *err)
 {
     cleanup_of(offsite_run) struct offsite_run now = {0};
+    if (*c->job->item.entry)
+        return item_source_verify(&c->source, err);
     if (item_source_verify(&c->source, err) < 0 || inner_mounts_read(c->source.path, &now, err) < 0)
         return err->code;
     return inner_mounts_check(c->job->item.item, &c->job->end.run, &now, err);
@@ -206,6 +215,8 @@ static int save_snapshot(const struct capture *c, const struct saved_databases *
                                    .sources_n = 1,
                                    .overrides = databases->overrides,
                                    .overrides_n = databases->overrides_n,
+                                   .only = databases->only,
+                                   .only_n = databases->only_n,
                                    .time_ms = c->time_ms,
                                    .originals = c->copy ? &c->originals : NULL,
                                    .is_live = is_read_live(c)};
@@ -227,10 +238,12 @@ int capture_upload(struct claim *claim, struct capture *c, struct err *err)
                                          .cancel = &claim->repository->cancel};
     c->time_ms = c->time_ms ? c->time_ms : claim_now_ms(claim);
     if (file_remove_tree(dir, err) < 0 || /* of a try that met a stale lock */
-        saved_databases_prepare(claim->daemon->runtime, &files, is_read_live(c), &databases, err) <
-            0 ||
+        saved_databases_prepare(claim->daemon->runtime, &files, c->job->item.entry, is_read_live(c),
+                                &databases, err) < 0 ||
         save_snapshot(c, &databases, err) < 0 || (!c->copy && verify_source(c, err) < 0))
         return err->code;
+    if (!c->dump && saved_databases_lack_wal(&databases))
+        c->job->end.run.live_database = str_copy(OFFSITE_WAL_FILE);
     saved_databases_report(&databases, &files, c->method == OFFSITE_LIVE, &c->job->end.run);
     return file_remove_tree(dir, err);
 }

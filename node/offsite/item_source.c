@@ -2,6 +2,7 @@
 #include "node/offsite/item_source.h"
 
 #include "base/base.h"
+#include "base/file.h"
 #include "base/reason.h"
 #include "node/backup/offsite_file.h"
 #include "node/common/daemon.h"
@@ -101,12 +102,14 @@ int item_source_open(struct runtime *rt, struct item_source *s, struct err *err)
         return 0;
     if (found.kind != PROBED_DIRECTORY && found.kind != PROBED_MISSING)
         return err_set(err, ERR_UNSUPPORTED, "%s is not a directory", s->path);
-    bool missing = found.kind == PROBED_MISSING;
+    const char *entry = str_or_empty(s->item->entry);
+    cleanup_free char *content = str_printf("%s%s%s", s->path, *entry ? "/" : "", entry);
+    bool missing = found.kind == PROBED_MISSING || (*entry && !file_exists(content));
     /* The others exist only with their data, or are mounted from where it is. */
     bool may_be_new = s->use.key || is_disk(s);
     if (missing && (!may_be_new || s->was_saved))
         return err_set_reason(err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, s->item->item,
-                              "%s is missing: mount its disk, or restore it", s->path);
+                              "%s is missing: mount its disk, or restore it", content);
     s->is_new =
         missing || (may_be_new && !directory_has_data(s->path, -1) && !has_held_data(rt, s));
     if (s->is_new && s->was_saved && is_disk(s))

@@ -5,14 +5,15 @@
 #include "base/file.h"
 #include "base/plural.h"
 
+static const char *const journals[] = {"-wal", "-shm", "-journal"};
+
 static void add_overrides(struct saved_databases *saved, const struct sqlite_copy *copy)
 {
-    static const char *const needless[] = {"-wal", "-shm", "-journal"};
     LIST_ADD(saved->overrides) =
         (struct restic_override){str_printf("data/%s", copy->path), copy->fd};
-    for (size_t i = 0; i < ARRAY_SIZE(needless); i++)
+    for (size_t i = 0; i < ARRAY_SIZE(journals); i++)
         LIST_ADD(saved->overrides) =
-            (struct restic_override){str_printf("data/%s%s", copy->path, needless[i]), -1};
+            (struct restic_override){str_printf("data/%s%s", copy->path, journals[i]), -1};
 }
 
 static int write_list(struct saved_databases *saved, const char *dir, struct err *err)
@@ -36,16 +37,37 @@ static int write_list(struct saved_databases *saved, const char *dir, struct err
     return file_write_fast(saved->list, list.data, list.len, 0600, err);
 }
 
-int saved_databases_prepare(struct runtime *rt, const struct volume_capture *capture, bool is_live,
-                            struct saved_databases *ret, struct err *err)
+static void scan_volume(const struct saved_databases *saved, const struct volume_capture *capture,
+                        struct database_scan *ret)
+{
+    if (saved->only_n > 0)
+        database_scan_entry(capture->from, saved->only[0], ret);
+    else
+        database_scan_run(capture->from, capture->cancel, ret);
+}
+
+int saved_databases_prepare(struct runtime *rt, const struct volume_capture *capture,
+                            const char *entry, bool is_live, struct saved_databases *ret,
+                            struct err *err)
 {
     *ret = (struct saved_databases){0};
-    database_scan_run(capture->from, capture->cancel, &ret->scan);
+    if (*entry)
+        LIST_ADD(ret->only) = str_copy(entry);
+    for (size_t i = 0; *entry && i < ARRAY_SIZE(journals); i++)
+        LIST_ADD(ret->only) = str_printf("%s%s", entry, journals[i]);
+    scan_volume(ret, capture, &ret->scan);
     if (is_live)
         sqlite_copies_make(rt, capture, &ret->scan, &ret->copies);
     for (size_t i = 0; i < ret->copies.list_n; i++)
         add_overrides(ret, &ret->copies.list[i]);
     return write_list(ret, capture->to, err);
+}
+
+bool saved_databases_lack_wal(const struct saved_databases *saved)
+{
+    const struct found_database *found = saved->scan.list;
+    /* The file of a host path is the top itself. */
+    return saved->scan.list_n == 1 && found->is_wal && (saved->only_n > 0 || !*found->path);
 }
 
 static const struct found_database *find_changed(const struct saved_databases *saved,
@@ -72,8 +94,10 @@ void saved_databases_report(const struct saved_databases *saved,
     run->bytes -= saved->list_bytes;
     run->sqlite_files = saved->listed;
     run->paused_ms += copies->paused_ms;
+    if (saved_databases_lack_wal(saved))
+        return;
     if (warns && saved->scan.list_n > 0)
-        database_scan_run(capture->from, capture->cancel, &now);
+        scan_volume(saved, capture, &now);
     const struct found_database *changed = find_changed(saved, &now);
     if (!changed && copies->list_n == 0)
         return;
@@ -99,6 +123,9 @@ void saved_databases_release(struct saved_databases *saved)
     for (size_t i = 0; i < saved->overrides_n; i++)
         free(saved->overrides[i].entry);
     free(saved->overrides);
+    for (size_t i = 0; i < saved->only_n; i++)
+        free(saved->only[i]);
+    free(saved->only);
     free(saved->list);
     database_scan_release(&saved->scan);
     sqlite_copies_release(&saved->copies);

@@ -28,6 +28,8 @@ enum {
 struct saved_databases {
     struct restic_override *overrides; /* that put the copies in place of the live files */
     size_t overrides_n;
+    char **only; /* the files of a volume that is a single file; none: all are saved */
+    size_t only_n;
     char *list; /* the file to save as SQLITE_LIST_ENTRY; NULL: there is none */
     /* Private. */
     struct database_scan scan;
@@ -35,11 +37,14 @@ struct saved_databases {
     int64_t listed, list_bytes;
 };
 
-/* Find the databases of @capture, and copy those of SQLite if it @is_live. Release @ret in any
- * case.
- */
-int saved_databases_prepare(struct runtime *rt, const struct volume_capture *capture, bool is_live,
-                            struct saved_databases *ret, struct err *err);
+/* Find the databases of @capture, and copy those of SQLite if it @is_live. Unless @entry is "",
+ * the volume is only that file. Release @ret in any case. */
+int saved_databases_prepare(struct runtime *rt, const struct volume_capture *capture,
+                            const char *entry, bool is_live, struct saved_databases *ret,
+                            struct err *err);
+
+/* Return true if the volume is a single file that is an SQLite database in WAL mode. */
+bool saved_databases_lack_wal(const struct saved_databases *saved);
 
 /* Add to @run what was done. With @warns, it also names a database that has no copy and has changed
  * during the upload. */

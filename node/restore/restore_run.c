@@ -19,6 +19,7 @@
 #include "node/task/restore_gate.h"
 #include "node/task/volume_gate.h"
 #include "node/transfer/transfer.h"
+#include "store/file_volume.h"
 #include "store/offsite_restores.h"
 #include "store/volume_move.h"
 
@@ -285,6 +286,7 @@ static struct restore_input *prepare(struct restore_run *run, const struct offsi
     struct restore_input *in = &run->work->in;
     record_copy(&offsite_restore_type, row, &in->row);
     store_find(store, TABLE_VOLUME, str_or_empty(row->storage), &in->volume);
+    in->entry = file_volume_entry(store, &in->volume);
     if (row->kind == OFFSITE_IMAGE)
         offsite_images_find(store, row->destination, &in->image);
     if (row->kind == OFFSITE_FILE)

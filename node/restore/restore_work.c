@@ -19,12 +19,14 @@
 #include "runtime/volume/volume_adopt.h"
 #include "runtime/volume/volume_replace.h"
 #include "runtime/volume/volume_swap.h"
+#include "store/file_volume.h"
 #include "store/offsite_paths.h"
 #include "store/offsite_restores.h"
 #include "store/replication.h"
 #include "store/storage.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <limits.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -33,6 +35,8 @@
 #define FETCHED   "fetched"
 #define FINISHED  "finished"
 #define DUMP      "dump"
+#define ENTRY     "entry"
+#define ALL       "all"
 #define PRISTINE  "pristine"
 #define SETTINGS  "settings"
 #define STARTED   "started"
@@ -178,10 +182,18 @@ static int fetch_file(struct restore_work *work, const struct restic_snapshot *s
     return offsite_file_put(work->rt, &work->in.file, dir, err);
 }
 
-static int fetch_entry(struct restore_work *work, const struct restic_snapshot *snapshot,
-                       struct err *err)
+/* The only entry of the destination that is replaced; "": all of it. */
+static const char *replaced_entry(const struct restore_input *in)
 {
-    const char *entry = work->in.row.entry, *slash = strrchr(entry, '/');
+    const bool is_given = *str_or_empty(in->row.entry);
+    return str_or_empty(!is_given && file_volume_is_in_place(&in->volume) ? in->entry
+                                                                          : in->row.entry);
+}
+
+static int fetch_entry(struct restore_work *work, const struct restic_snapshot *snapshot,
+                       const char *entry, struct err *err)
+{
+    const char *slash = strrchr(entry, '/');
     cleanup_free char *dir = path_of(work, VOLUME_SWAP_NEW);
     cleanup_free char *from = str_printf("data/%s", entry);
     cleanup_free char *to = str_printf("%s/%s", dir, slash ? slash + 1 : entry);
@@ -196,14 +208,16 @@ static int fetch_entry(struct restore_work *work, const struct restic_snapshot *
             why.code != ERR_NOTFOUND)
             return err_set_from(err, &why, why.code, "%s", why.msg);
     }
-    return mark(work, FETCHED, "", err);
+    return 0;
 }
 
 static char *explain_files_only(const struct restore_work *work, size_t databases)
 {
     const struct offsite_restore *row = &work->in.row;
     const char *why = "no service that mounts the volume has a command to load it";
-    if (work->in.loader.load_n > 0)
+    if (file_volume_is_in_place(&work->in.volume))
+        why = "the volume is a single file in a directory of yours";
+    else if (work->in.loader.load_n > 0)
         why = databases == 0 ? "the volume has no data directory of a known database"
                              : "the volume has several databases";
     return str_printf("only the files were restored, not the dump: %s; to get the dump, run "
@@ -232,7 +246,9 @@ static int fetch_volume(struct restore_work *work, const struct restic_snapshot 
     cleanup_free char *dump = path_of(work, DUMP);
     cleanup_free char *settings = path_of(work, SETTINGS);
     cleanup_free char *database = NULL;
-    if (restic_restore(work->restic, snapshot, "data", dir, err) < 0)
+    /* Older backups of a single file have the whole directory around it. */
+    if ((work->in.entry ? fetch_entry(work, snapshot, work->in.entry, err)
+                        : restic_restore(work->restic, snapshot, "data", dir, err)) < 0)
         return err->code;
     struct stat st;
     if (lstat(dir, &st) < 0 || !S_ISDIR(st.st_mode))
@@ -240,9 +256,10 @@ static int fetch_volume(struct restore_work *work, const struct restic_snapshot 
     if (!*str_or_empty(work->in.row.service))
         return mark(work, FETCHED, "", err);
     const size_t databases = dump_load_find_databases(dir, &database);
-    if (databases != 1 && work->in.loader.is_given)
+    /* Another try of the command would empty the directory. */
+    if (databases != 1 && work->in.loader.is_given && !file_volume_is_in_place(&work->in.volume))
         return fetch_for_command(work, snapshot, err);
-    work->loads = databases == 1 && work->in.loader.load_n > 0;
+    work->loads = databases == 1 && work->in.loader.load_n > 0 && !work->in.entry;
     if (!work->loads)
         work->note = explain_files_only(work, databases);
     else if (dump_settings_keep(dir, database, settings, err) < 0 ||
@@ -263,6 +280,10 @@ static int create_work_dir(const struct restore_work *work, struct err *err)
     if (retire(work->rt, name, err) < 0 || file_mkdirs(top, 0700, err) < 0 ||
         file_mkdirs(dir, 0700, err) < 0 || file_sync_parent(top, err) < 0)
         return err->code;
+    /* The state forgets the name if the service is removed before the swap, or before its undo. */
+    if (file_volume_is_in_place(&work->in.volume) &&
+        mark(work, ENTRY, replaced_entry(&work->in), err) < 0)
+        return err->code;
     return file_sync_parent(dir, err);
 }
 
@@ -277,8 +298,10 @@ static int fetch_from(struct restore_work *work, const struct restic_snapshot *s
         return fetch_image(work, snapshot, err);
     if (row->kind == OFFSITE_FILE)
         return fetch_file(work, snapshot, err);
-    return *str_or_empty(row->entry) ? fetch_entry(work, snapshot, err)
-                                     : fetch_volume(work, snapshot, err);
+    if (!*str_or_empty(row->entry))
+        return fetch_volume(work, snapshot, err);
+    return fetch_entry(work, snapshot, row->entry, err) < 0 ? err->code
+                                                            : mark(work, FETCHED, "", err);
 }
 
 static bool is_needless(struct restore_work *work)
@@ -310,13 +333,35 @@ static int fetch_backup(struct restore_work *work, struct err *err)
     return rv;
 }
 
+/* Get the origin's files, and move only @entry and its journals into @dir. */
+static int fetch_other_entry(struct restore_work *work, const char *entry, const char *dir,
+                             struct err *err)
+{
+    cleanup_free char *all = path_of(work, ALL);
+    cleanup_free char *from = str_printf("%s/%s", all, entry);
+    cleanup_free char *to = str_printf("%s/%s", dir, entry);
+    if (file_mkdirs(all, 0700, err) < 0 || restore_origin_fetch(work, all, err) < 0)
+        return err->code;
+    if (rename(from, to) < 0)
+        return err_errno(err, errno, "get %.80s from %.100s", entry, work->in.row.source);
+    for (const char *const *suffix = volume_swap_journals(to); *suffix; suffix++) {
+        cleanup_free char *journal = str_printf("%s%s", from, *suffix);
+        cleanup_free char *copy = str_printf("%s%s", to, *suffix);
+        if (rename(journal, copy) < 0 && errno != ENOENT)
+            return err_errno(err, errno, "get %.80s%s", entry, *suffix);
+    }
+    return file_sync_dir(dir, err);
+}
+
 static int fetch_other(struct restore_work *work, struct err *err)
 {
     cleanup_free char *dir = path_of(work, VOLUME_SWAP_NEW);
     work->next = RESTORE_SWAPPING;
     if (!*work->transfer && (create_work_dir(work, err) < 0 || file_mkdirs(dir, 0755, err) < 0))
         return err->code;
-    if (restore_origin_fetch(work, dir, err) < 0)
+    const char *entry = replaced_entry(&work->in);
+    if ((*entry ? fetch_other_entry(work, entry, dir, err) : restore_origin_fetch(work, dir, err)) <
+        0)
         return err->code;
     return work->in.row.origin == ORIGIN_MOVE ? 0 : mark(work, FETCHED, "", err);
 }
@@ -338,6 +383,23 @@ static bool returns_to_old_copy(const struct restore_work *work)
     return note.was_copied;
 }
 
+static int check_entry(const struct restore_input *in, struct err *err)
+{
+    const char *entry = replaced_entry(in);
+    if (!file_volume_is_in_place(&in->volume))
+        return 0;
+    if (!*entry)
+        return err_set(err, ERR_NOTFOUND,
+                       "volume %.100s is a single file that no service mounts: deploy it again, or "
+                       "name the file with --path",
+                       in->volume.name);
+    if (in->entry && !str_equal(entry, in->entry))
+        return err_set(err, ERR_NOTFOUND,
+                       "volume %.80s is only the file %.60s: use 'wherry backup get' for others",
+                       in->volume.name, in->entry);
+    return 0;
+}
+
 /* Whatever would make the swap fail is found here, while the tasks still run. */
 static int check_destination(const struct restore_work *work, struct err *err)
 {
@@ -348,8 +410,9 @@ static int check_destination(const struct restore_work *work, struct err *err)
     cleanup_free char *dir = storage_identity_path(work->rt, key ?: row->storage);
     cleanup_free char *own = path_of(work, "");
     const struct volume_swap swap = {
-        .directory = dir, .work = own, .entry = str_or_empty(row->entry)};
-    if ((row->needs_empty && !returns_to_old_copy(work) &&
+        .directory = dir, .work = own, .entry = replaced_entry(&work->in)};
+    if (check_entry(&work->in, err) < 0 ||
+        (row->needs_empty && !returns_to_old_copy(work) &&
          volume_check_empty(work->rt, row->storage, err) < 0) ||
         mount_probe(dir, err) < 0 || volume_check_idle(work->rt, row->storage, dir, true, err) < 0)
         return err->code;
@@ -402,8 +465,14 @@ static int swap_files(struct restore_work *work, const char *dir, struct err *er
     const struct offsite_restore *row = &work->in.row;
     cleanup_free char *key = key_of(work);
     cleanup_free char *own = path_of(work, "");
-    const struct volume_swap swap = {
-        .directory = dir, .work = own, .entry = str_or_empty(row->entry)};
+    cleanup_free char *noted = path_of(work, ENTRY);
+    cleanup_buf struct buf entry = BUF_INIT;
+    if (file_exists(noted) && file_read(noted, PATH_MAX, &entry, err) < 0)
+        return err->code;
+    const struct volume_swap swap = {.directory = dir,
+                                     .work = own,
+                                     .entry =
+                                         str_or_empty(entry.len > 0 ? entry.data : row->entry)};
     /* If the move fails from here on, these files are an old copy like the one that it leaves. */
     if (row->origin == ORIGIN_MOVE &&
         old_data_note(work->rt, row->storage, row->storage, "copied here by a move", err) < 0)
@@ -415,8 +484,9 @@ static int swap_files(struct restore_work *work, const char *dir, struct err *er
     if (!key)
         return 0;
     /* One file, or the old files, do not make up for data that was missing before. */
-    return row->undoing || *swap.entry ? storage_identity_set_restoring(work->rt, key, false, err)
-                                       : storage_identity_accept(work->rt, key, err);
+    return row->undoing || *str_or_empty(row->entry)
+               ? storage_identity_set_restoring(work->rt, key, false, err)
+               : storage_identity_accept(work->rt, key, err);
 }
 
 /* No file was touched. A fresh restore may have taken over what another one left half done. */

@@ -10,6 +10,7 @@
  *     settings/    dump_settings.h
  *     pristine/    a copy of new/, if the dump is loaded on top of the restored files
  *     started      a service may have changed those files
+ *     entry        the name of the only file to replace, if the volume is a user's single file
  *     fetched      all is downloaded; contains the path of the database that gets the dump, if any
  *     finished     only the report is missing
  *
@@ -29,6 +30,7 @@
 struct restore_input {
     struct offsite_restore row;
     struct volume volume; /* empty for a slot volume */
+    char *entry;          /* file_volume_entry() */
     struct dump_loader loader;
     char *container; /* that loads the dump */
     char *netns;     /* dump_load.netns */

@@ -145,8 +145,12 @@ static struct offsite_job_info describe(const struct reporting *r, const struct 
     info.running = job.running.index != 0 && !info.blocked;
     info.state = state_of(r, item, &job, &info);
     const char *database = *str_or_empty(item->database) ? item->database : job.good.live_database;
-    if (info.state != BACKUP_OFF && info.method == OFFSITE_LIVE && *str_or_empty(database) &&
-        item->writers_n > 0 && info.files > 0) {
+    if (info.state == BACKUP_OFF || item->writers_n == 0 || info.files <= 0)
+        return info;
+    if (str_equal(job.good.live_database, OFFSITE_WAL_FILE)) {
+        info.live_database = str_copy(OFFSITE_WAL_FILE);
+        info.live_advice = str_copy(OFFSITE_WAL_ADVICE);
+    } else if (info.method == OFFSITE_LIVE && *str_or_empty(database)) {
         info.live_database = str_copy(database);
         if (!item->stop && !*str_or_empty(item->dump_service))
             info.live_advice = offsite_advice(r->store, item);

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/open_inside.h"
+#include "base/sqlite_header.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -27,7 +28,7 @@ static const struct {
     size_t offset;
     const char *magic;
 } file_signs[] = {
-    {DATABASE_SQLITE, 0, "SQLite format 3"},
+    {DATABASE_SQLITE, 0, SQLITE_HEADER_MAGIC},
     {"bbolt", 16, "\xed\xda\x0c\xed"},
     {"LMDB", 16, "\xde\xc0\xef\xbe"},
     {"H2", 0, "H:2,"},
@@ -90,7 +91,7 @@ static void scan_file(struct database_scan *scan, int dir_fd, const char *name, 
     cleanup_close int fd = database_file_open(dir_fd, name, "", &st);
     if (fd < 0 || pread(fd, head, sizeof(head), 0) != sizeof(head))
         return;
-    struct found_database found = {.inode = st.st_ino};
+    struct found_database found = {.inode = st.st_ino, .is_wal = sqlite_header_is_wal(head)};
     for (size_t i = 0; i < ARRAY_SIZE(file_signs) && !found.kind; i++)
         if (memcmp(head + file_signs[i].offset, file_signs[i].magic, strlen(file_signs[i].magic)) ==
             0)
@@ -153,6 +154,13 @@ void database_scan_run(const char *top, const atomic_bool *cancel, struct databa
         scan_file(ret, root_fd, top + 1, "");
     }
     keep_newest(ret);
+}
+
+void database_scan_entry(const char *dir, const char *name, struct database_scan *ret)
+{
+    cleanup_close int fd = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    *ret = (struct database_scan){0};
+    scan_file(ret, fd, name, name);
 }
 
 const struct found_database *database_scan_find(const struct database_scan *scan,

@@ -28,6 +28,7 @@ struct found_database {
     const char *kind; /* static, for people: DATABASE_SQLITE, "postgres", "bbolt", ... */
     char *path;       /* of its main file or its directory, relative; "": the top itself */
     uint64_t inode;
+    bool is_wal;        /* it is an SQLite database in WAL mode */
     int64_t bytes;      /* of an SQLite database with its WAL and journal */
     int64_t changed_ns; /* the latest change time of its files */
 };
@@ -39,6 +40,9 @@ struct database_scan {
 
 /* Search the directory or file @top, until *@cancel is set. What cannot be read is skipped. */
 void database_scan_run(const char *top, const atomic_bool *cancel, struct database_scan *ret);
+
+/* Look at only the file @name in the directory @dir. */
+void database_scan_entry(const char *dir, const char *name, struct database_scan *ret);
 
 /* Return the database of @scan that has the kind and path of @like, or NULL. */
 const struct found_database *database_scan_find(const struct database_scan *scan,

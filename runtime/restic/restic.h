@@ -87,6 +87,9 @@ struct restic_backup {
     size_t sources_n;
     const struct restic_override *overrides;
     size_t overrides_n;
+    /* If there are any, all other entries of the first source are left out. */
+    char *const *only;
+    size_t only_n;
     int64_t time_ms; /* the moment that the files are from */
     /* If the data is a copy: the stamps of its original, which may spare reading unchanged
      * files. With NULL, a file counts as unchanged only if it has kept its inode and change time.

@@ -164,6 +164,19 @@ static void add_arguments(struct restic_run *run, const struct restic_backup *ba
     restic_run_add(run, "%s", backup->path);
 }
 
+/* The last pattern that matches decides, so these come before the overrides. */
+static void add_selection(struct restic_run *run, const struct restic_backup *backup)
+{
+    cleanup_free char *path = str_printf("%s/%s", backup->path, backup->sources[0].name);
+    cleanup_free char *top = restic_layout_pattern(path);
+    if (backup->only_n > 0)
+        restic_run_add(run, "--exclude=%s/*", top);
+    for (size_t i = 0; i < backup->only_n; i++) {
+        cleanup_free char *name = restic_layout_pattern(backup->only[i]);
+        restic_run_add(run, "--exclude=!%s/%s", top, name);
+    }
+}
+
 static void add_overrides(struct restic_run *run, const struct restic_backup *backup)
 {
     for (size_t i = 0; i < backup->overrides_n; i++) {
@@ -190,6 +203,7 @@ static int save(const struct restic *r, struct saving *s, const char *marker_pat
         cleanup_free char *path = str_printf("%s/%s", backup->path, backup->sources[i].name);
         restic_sandbox_mount(&run.box, backup->sources[i].path, path, RESTIC_MOUNT_READ);
     }
+    add_selection(&run, backup);
     add_overrides(&run, backup);
     /* Not CAP_DAC_READ_SEARCH: that opens any file of a source's file system by its handle. */
     run.box.capabilities = 1U << CAP_DAC_OVERRIDE;

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/sqlite_header.h"
 #include "runtime/common/quota.h"
 #include "runtime/common/tree_copy.h"
 #include "runtime/common/tree_size.h"
@@ -178,13 +179,12 @@ static int open_sides(const struct volume_swap *swap, struct sides *s, struct er
 const char *const *volume_swap_journals(const char *path)
 {
     static const char *const suffixes[] = {"-wal", "-shm", "-journal", NULL};
-    static const char magic[] = "SQLite format 3";
-    char start[sizeof(magic)] = "";
+    char start[SQLITE_HEADER_BYTES] = "";
     struct stat st;
     cleanup_close int fd =
         lstat(path, &st) == 0 && S_ISREG(st.st_mode) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     const bool is_database =
-        fd >= 0 && read(fd, start, sizeof(start)) > 0 && memcmp(start, magic, sizeof(magic)) == 0;
+        fd >= 0 && read(fd, start, sizeof(start)) > 0 && sqlite_header_is_valid(start);
     return is_database ? suffixes : &suffixes[ARRAY_SIZE(suffixes) - 1];
 }
 

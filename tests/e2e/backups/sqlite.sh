@@ -35,4 +35,52 @@ finds_corruption() {
         w 1 backup now wal_data && says 'bad.db: row 1 missing from index' w 1 backup verify && says 'did not restore' w 1 status
 }
 test_case "a corrupt database fails the drill" finds_corruption
+
+# The volume of a single file has the whole project as its directory.
+file=$(compose one <<END
+services:
+  app: {image: demo/busybox:1, command: [sleep, 1d], stop_signal: KILL, volumes: ["./app [1].db:/data/a.db"]}
+END
+)
+project=${file%/*}
+db="$project/app [1].db"
+sqlite3 "$db" 'CREATE TABLE counter AS SELECT -1 AS n' && echo "# old" >"$project/.env" && w 1 deploy -f "$file" >/dev/null || exit 1
+volume=$(w 1 volume ls | grep -o 'one_file[^ ]*')
+saves_one_file() {
+    prints 'saved consistently' w 1 backup now "$volume" &&
+        equal "$(plain ls --path "/volumes/$volume" latest | sed -n 's|.*/data/||p')" 'app [1].db'
+}
+test_case "the backup of a single file has nothing else of the project" saves_one_file
+
+restores() { # restores CONDITION COMMAND...: the counter then meets it, and the project is untouched
+    echo "# $1" >"$project/.env" && "${@:2}" && equal "$(sqlite3 "$db" "SELECT n $1 FROM counter")" 1 &&
+        equal "$(cat "$project/.env")" "# $1" && equal "$(find "$project" -mindepth 1 | wc -l)" 3
+}
+sqlite3 "$db" 'UPDATE counter SET n = -2'
+test_case "its restore replaces only that file" restores '= -1' w 1 volume restore "$volume" --at latest
+test_case "so does that of its old data" restores '= -2' w 1 volume old restore "$(w 1 volume old ls | grep -o 'one_file[^ ]*replaced[^ ]*' | head -1)"
+
+sqlite3 "$db" 'PRAGMA journal_mode = WAL' >/dev/null
+warns_of_wal() { prints 'WAL.mode' echo "$1" && prints 'mount its directory' echo "$1" && lacks consistently echo "$1"; }
+test_case "plan warns of a single file in WAL mode" warns_of_wal "$(w 1 plan -f "$file" 2>&1)"
+test_case "deploy warns of it" warns_of_wal "$(w 1 deploy -f "$file" 2>&1)"
+test_case "its backup is not called consistent" warns_of_wal "$(w 1 backup now "$volume" 2>&1)"
+test_case "status warns of that backup" warns_of_wal "$(w 1 status 2>&1)"
+
+test_case "a backup of a whole directory gives only that file" restores '> 0' w 1 volume restore "$volume" --from wal_data --at latest
+test_case "--path reaches no other file" says 'is only the file' w 1 volume restore "$volume" --from wal_data --at latest --path ledger
+
+# As after a cluster restore, this one is in Wherry's own directory.
+fills_own_volume() {
+    w 1 deploy -d -f "$(compose two <<END
+services:
+  app:
+    image: demo/busybox:1
+    deploy: {replicas: 0}
+    volumes: [{type: volume, source: file.ledger, target: /ledger, volume: {subpath: ledger}}]
+volumes: {file.ledger: {}}
+END
+    )" && w 1 volume restore two_file.ledger --from wal_data --at latest --node n1 && equal "$(ls -A "$volumes/two_file.ledger")" ledger
+}
+test_case "also where the volume is not in place" fills_own_volume
 finish
