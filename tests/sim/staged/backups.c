@@ -11,6 +11,7 @@ STAGED_RUN(a_slot_that_started_empty_is_backed_up_once_that_is_accepted)
     succeeds(N1, "backup target set /server/backups --key-out /server/key");
     pass_time(5000);
     const int home = next_running("shop.db", NULL)->machine, asked = (home + 1) % 3;
+    data_give_up_all();
     machine_cut_power(home);
     within(60, serving("shop.db") == 1);
     machine_start(home);
@@ -42,6 +43,7 @@ STAGED_RUN(the_latest_backup_is_the_last_one_although_a_clock_was_ahead)
     pass_time(5000);
     succeeds(N1, "backup now app_data");
     world->machines[N1].skew_ms = 0;
+    data_give_up_all();
     for (int i = 0; i < 2; i++) {
         pass_time(5000);
         const char *said = strstr(succeeds(N1, "backup now app_data"), " as ");

@@ -182,6 +182,7 @@ STAGED_RUN(copies_let_a_user_choose_the_snapshot)
 {
     lose_power_with_old_primary();
     expect(wherry(third, "volume promote shop_db n%d", primary + 1)->status != 0);
+    data_give_up_all();
     succeeds(third, "volume promote --accept-loss shop_db n%d", primary + 1);
     within(60, serves_on(primary) && copies_are("current"));
 }

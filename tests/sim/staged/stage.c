@@ -35,6 +35,7 @@ void stage_play(void (*run)(void), uint64_t seed, int fd)
     world->verbose = true;
     machines_create(MACHINES);
     guarantees_end();
+    guarantees_check_rows();
     run();
     if (found.findings_n > 0)
         stage_fail("%s", found.findings[0].text);

@@ -13,8 +13,9 @@
  *     }
  *
  * Each is played with several seeds, which vary how long things take. It ends at its first failure.
- * A container's environment says what its program does: see struct behaviour. For faults, see
- * system/coordinator.h. Nothing that these functions return needs to be freed.
+ * Of the guarantees, only two are checked: a service such as shop.db loses no rows, and has one
+ * writer. A container's environment says what its program does: see struct behaviour. For faults,
+ * see system/coordinator.h. Nothing that these functions return needs to be freed.
  */
 #ifndef WHERRY_TESTS_SIM_STAGED_STAGE_H
 #define WHERRY_TESTS_SIM_STAGED_STAGE_H

@@ -126,7 +126,9 @@ void data_on_start(const struct box *b, const char *rows)
     str_fill(d->source, sizeof(d->source), b->mount.source);
     if (d->promised && d->left_rows && !*rows && !(guarantees_effects() & FAULT))
         report("recovers-nothing", d->target, d->service, "starts empty after 'volume recover'");
-    if (!lacks_rows(d, rows, NEVER))
+    /* A node that is cut off may restart a task on its frozen copy, to which nothing is written. */
+    const struct copy *copy = mirror_below(b);
+    if (!lacks_rows(d, rows, NEVER) || (copy && copy->device.status.frozen))
         return;
     /* An anonymous volume does not wait for a node that seems lost. */
     const bool failed_over = kind_of(d->target) == ANONYMOUS && guarantees_effects() & FAULT;
@@ -253,6 +255,12 @@ void data_on_lost_disk(int machine)
     for (struct dataset *d = NULL; (d = next_dataset(d));)
         if (d->mirrored ? loses_both_copies(d, machine) : d->machine == machine && !is_on_server(d))
             allow_loss(d, 0);
+}
+
+void data_give_up_all(void)
+{
+    for (struct dataset *d = NULL; (d = next_dataset(d));)
+        allow_loss(d, 0);
 }
 
 void data_on_lost_cluster(void)

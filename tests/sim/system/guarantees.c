@@ -11,6 +11,7 @@
 enum {
     RELEASES_MAX = STEPS_MAX + 1,
     EXIT_TIMEOUT = 8,
+    START_PERIOD_MS = 15000, /* of the health checks in stacks.c */
     LASTING = OLD_DISK | NEW_MACHINE | RESTORED_FROM_FILE | RESTORED_ON_OLD_DISKS |
               RESTORED_ON_NEW_DISKS | FOLLOWS_GIT,
 };
@@ -43,7 +44,7 @@ static struct stack_state {
 } stacks[STACKS];
 
 static unsigned effects;
-static bool ended, has_backups;
+static bool ended, checks_rows, has_backups;
 static const struct step *last_step;
 static int last_status; /* of the command that has ended last */
 
@@ -57,7 +58,9 @@ void violation(const char *kind, const char *fmt, ...)
 {
     struct finding found = {.circumstances = effects & CIRCUMSTANCES, .at_ms = world->now_ms};
     va_list args;
-    if (ended && !str_starts(kind, "daemon-"))
+    const bool is_about_rows =
+        str_starts(kind, "loses-writes-") || str_starts(kind, "two-writers-");
+    if (ended && !str_starts(kind, "daemon-") && !(checks_rows && is_about_rows))
         return;
     va_start(args, fmt);
     vsnprintf(found.text, sizeof(found.text), fmt, args);
@@ -76,6 +79,11 @@ void violation(const char *kind, const char *fmt, ...)
 void guarantees_end(void)
 {
     ended = true;
+}
+
+void guarantees_check_rows(void)
+{
+    checks_rows = true;
 }
 
 unsigned guarantees_effects(void)
@@ -117,7 +125,9 @@ void guarantees_on_step(const struct step *step)
         return;
     effects |= its;
     stack->effects |= its;
-    stack->services[step->about.service].stopped |= (its & STOPS) != 0;
+    stack->services[step->about.service].stopped |=
+        its & STOPS ||
+        (str_starts(str_or_empty(step->action->text), "scale <") && step->about.number == 0);
     has_backups |= step->action->group == BACKUPS;
     for (int role = 0; role < SERVICES && its & WITH_FILE; role++)
         stack->services[role].may_stop_for_backup = stack->services[role].has_backup_stop =
@@ -259,6 +269,12 @@ int64_t guarantees_schema(int stack)
     return stacks[stack].schema;
 }
 
+/* A start does not wait for a dependency that is failing. */
+static bool is_unhealthy(const struct box *b)
+{
+    return b->does.never_ready && world->now_ms - b->started_ms >= START_PERIOD_MS;
+}
+
 static void judge_dependency(const struct box *b, const struct stack_state *stack)
 {
     if (str_ends(b->does.needs, ".migrate") && !stack->migrated[b->does.release])
@@ -267,7 +283,7 @@ static void judge_dependency(const struct box *b, const struct stack_state *stac
                   (long long)b->does.release, b->does.service);
     const struct box *needed = next_running(b->does.needs, NULL);
     if (b->lost_run + 1 == b->run && b->lost_run > 0 && needed && needed->machine == b->machine &&
-        !needed->does.runs_once && !find_serving(b->does.needs, NULL))
+        !needed->does.runs_once && !is_unhealthy(needed) && !find_serving(b->does.needs, NULL))
         violation("starts-before-dependency", "after a reboot, %s starts before %s is healthy",
                   b->does.service, b->does.needs);
 }
@@ -354,6 +370,14 @@ static int64_t count_running(const char *service)
     return n;
 }
 
+static bool is_stopping(const char *service)
+{
+    for (const struct box *b = NULL; (b = next_running(service, b));)
+        if (b->stop_due_ms > world->now_ms)
+            return true;
+    return false;
+}
+
 /* True while more than its @replicas serve, as when a task is moving or has its grace period. */
 static bool has_surplus(const char *service, int64_t replicas)
 {
@@ -384,7 +408,7 @@ static bool judge_service(char *line, const struct user_command *status, bool la
     if (role == JOB)
         return true;
     stacks[stack].tasks += stopped ? 0 : MAX(strtoll(line, NULL, 10), count_running(name));
-    if (has_surplus(name, stopped ? 0 : strtoll(line, NULL, 10)) && !last)
+    if ((has_surplus(name, stopped ? 0 : strtoll(line, NULL, 10)) || is_stopping(name)) && !last)
         return false;
     if ((is_starting(name) || changes) && !last && status->status == 0)
         return false;

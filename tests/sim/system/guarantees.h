@@ -66,6 +66,9 @@ bool guarantees_hold_at_rest(bool last);
 /* From now on, only the kinds that begin with "daemon-" are recorded. */
 void guarantees_end(void);
 
+/* Record lost rows and second writers even after guarantees_end(), as staged runs do. */
+void guarantees_check_rows(void);
+
 /* The highest release whose migration has completed in @stack. */
 int64_t guarantees_schema(int stack);
 
@@ -90,6 +93,9 @@ void data_on_backup_done(void);
 
 /* What was only on the disk of @machine is lost. */
 void data_on_lost_disk(int machine);
+
+/* From now on, any dataset may lack its rows. */
+void data_give_up_all(void);
 
 /* All disks are lost, but the file server is not. */
 void data_on_lost_cluster(void);
