@@ -220,3 +220,27 @@ int64_t depends_progress_ms(const struct lookup *lookup, const struct service_ta
     }
     return latest_ms;
 }
+
+static bool depends_on(const struct service *dependent, const struct service *service)
+{
+    for (size_t i = 0; i < dependent->spec.depends_on_n; i++)
+        if (dependent->stack_id == service->stack_id &&
+            str_equal(dependent->spec.depends_on[i].service, service->name))
+            return true;
+    return false;
+}
+
+const struct service *depends_running_migration(const struct lookup *lookup,
+                                                const struct service *service)
+{
+    const struct view *view = lookup->view;
+    for (const struct service *s = view->services; s < view->services + view->services_n; s++) {
+        if (!depends_on(s, service) || !service_is_migration(s, view->services, view->services_n))
+            continue;
+        const struct service_tasks *its = lookup_service(lookup, s, s->name);
+        for (size_t i = 0; its && i < its->n; i++)
+            if (its->tasks[i]->state == TASK_RUNNING && is_there(lookup, its->tasks[i]))
+                return s;
+    }
+    return NULL;
+}

@@ -30,4 +30,8 @@ bool depends_let_update(const struct lookup *lookup, const struct service_tasks 
  * completion; 0 if it has none, or all have failed. Waiting for one is no failure of a rollout. */
 int64_t depends_progress_ms(const struct lookup *lookup, const struct service_tasks *service);
 
+/* Return a migration that depends on @service and is running now, or NULL. */
+const struct service *depends_running_migration(const struct lookup *lookup,
+                                                const struct service *service);
+
 #endif

@@ -163,6 +163,32 @@ bool replace_is_put_off(struct planner *planner, const struct service *service,
     return true;
 }
 
+const struct service *replace_awaited_migration(struct slots *slots, const struct slot *slot)
+{
+    if (!task_is_healthy(slot->task)) /* the migration may be waiting for its replacement */
+        return NULL;
+    if (!slots->knows_migration)
+        slots->migration = depends_running_migration(&slots->planner->lookup, slots_service(slots));
+    slots->knows_migration = true;
+    return slots->migration;
+}
+
+/* True if work that runs once has to finish before the task of @slot stops. That is noted. */
+static bool awaits_work(struct slots *slots, const struct slot *slot, enum replace_cause cause)
+{
+    char waits_for[WAITS_FOR_BYTES];
+    if (replace_is_put_off(slots->planner, slots_service(slots), slot->task, cause))
+        return true;
+    const struct service *migration = replace_awaited_migration(slots, slot);
+    if (!migration)
+        return false;
+    snprintf(waits_for, sizeof(waits_for),
+             "the migration %.63s.%.63s to finish; 'wherry kill' ends that", migration->stack,
+             migration->name);
+    slots_note_wait(slots, slot, waits_for);
+    return true;
+}
+
 static bool is_on_live_node(const struct lookup *lookup, const struct task *task)
 {
     size_t place;
@@ -500,7 +526,7 @@ bool replace_task(struct slots *slots, struct slot *slot, enum replace_cause cau
     const bool is_over = task_is_terminal(old->state);
     const bool overlaps = starts_first(slots->planner, service, old, revision, cause);
     const bool is_forced = cause == REPLACE_MOVE && slot->node->availability == AVAILABLE_DRAIN;
-    if (replace_is_put_off(slots->planner, service, old, cause) || (!is_over && slot->blocked) ||
+    if (awaits_work(slots, slot, cause) || (!is_over && slot->blocked) ||
         companion_goes_with_host(&slots->planner->lookup, service, old))
         return false;
     if (!is_over && take_beside(slots, slot, !overlaps, &node_id)) {
@@ -522,30 +548,34 @@ void replace_missing(struct slots *slots)
             replace_task(slots, slot, slot->state == SLOT_LOST ? REPLACE_LOST : REPLACE_EMPTY);
 }
 
-static void note_unready(struct slots *slots, const struct slot *slot)
+/* Unless it @is_stuck, that is a wait as in every update. */
+static void note_unready(struct slots *slots, const struct slot *slot, const char *why,
+                         bool is_stuck)
 {
-    const char *why = str_or_empty(slot->held->message);
     char waits_for[WAITS_FOR_BYTES];
     /* The command lines of 0.8.0 and 0.9.0 match this text. */
     snprintf(waits_for, sizeof(waits_for), "its successor to be ready%s%.240s", *why ? ": " : "",
              why);
-    slots_note_wait(slots, slot, waits_for)->waits_for_successor = !*why;
+    slots_note_wait(slots, slot, waits_for)->waits_for_successor = !is_stuck;
 }
 
 void replace_hand_over(struct slots *slots)
 {
     for (struct slot *slot = slots->list; slot < slots->list + slots->n; slot++) {
+        if (slot->state == SLOT_HELD && slot->successor && task_is_healthy(slot->successor) &&
+            !task_listens_like(slot->successor, slot->task))
+            note_unready(slots, slot, "it does not listen on its ports yet", false);
         if (slot->state != SLOT_HELD || !slot->held ||
             (slots->held_back && !slots_is_leaving(slots, slot->task, slot->node)))
             continue;
         if (!slot->held->ready && !task_is_terminal(slot->task->state)) {
-            note_unready(slots, slot);
+            const char *why = str_or_empty(slot->held->message);
+            note_unready(slots, slot, why, *why);
         } else if (ordered_holds_stop(slots, slot)) {
             /* It would take the turn of the replica that has failed since. */
             planner_end(slots->planner, slots_service(slots), steal(&slot->held),
                         "another replica is not healthy");
-        } else if (!replace_is_put_off(slots->planner, slots_service(slots), slot->task,
-                                       REPLACE_UPDATE)) {
+        } else if (!awaits_work(slots, slot, REPLACE_UPDATE)) {
             end_old(slots, slot,
                     slot->held->revision == slot->task->revision ? REPLACE_MOVE : REPLACE_UPDATE);
         }

@@ -17,7 +17,8 @@
  * Scaling down removes the highest slots, but their tasks serve until one that remains does.
  *
  * Work that runs once (store/run_once.h) finishes first. That holds for the tasks of jobs too,
- * which jobs.h places because they belong to runs.
+ * which jobs.h places because they belong to runs. A task also stays while a migration that depends
+ * on it runs.
  *
  * Other modules only say when: update.h paces rollouts and drains, and rebalance.h, misplaced.h and
  * elsewhere.h ask for moves through task.move_to.
@@ -60,6 +61,10 @@ bool replace_must_finish(const struct planner *planner, const struct service *se
 /* As replace_must_finish(), and note that the task's slot waits if so. */
 bool replace_is_put_off(struct planner *planner, const struct service *service,
                         const struct task *task, enum replace_cause cause);
+
+/* Return the running migration that may be using the task of @slot, which is not replaced until
+ * that has ended; or NULL. */
+const struct service *replace_awaited_migration(struct slots *slots, const struct slot *slot);
 
 /* Return true if @task of @service is sure to move without an outage. Only then may it be moved
  * without being asked. */

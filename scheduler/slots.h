@@ -54,9 +54,11 @@ struct slots {
     struct placement *placement;
     struct slot *list;
     size_t n;
-    bool held_back;        /* the service's revision may not spread (rollout_is_held_back()) */
-    bool withdrawn;        /* it gets no new task (service_is_withdrawn()) */
-    size_t ordered_cursor; /* see ordered_holds_start() */
+    bool held_back; /* the service's revision may not spread (rollout_is_held_back()) */
+    bool withdrawn; /* it gets no new task (service_is_withdrawn()) */
+    bool knows_migration;
+    const struct service *migration; /* see replace_awaited_migration() */
+    size_t ordered_cursor;           /* see ordered_holds_start() */
 };
 
 /* Sort the tasks of @service, which is not removed, into its slots. Writes the steps that need no

@@ -176,6 +176,9 @@ bool supervise(struct slots *slots, const struct rollout_tally *tally)
     char reason[sizeof(((struct step *)0)->reason)];
     if (!is_going(service))
         return !rollout_is_paused(service);
+    /* A rollout that has not begun goes on after the start, and the old revision runs meanwhile. */
+    if (service->stopped && slots->held_back && service->proof == PROOF_UNTRIED)
+        return true;
     const bool waits = tally->patient && too_many_failed(slots, tally) &&
                        rollout_policy(service)->failure != FAILURE_CONTINUE;
     if (!waits && too_many_failed(slots, tally)) {

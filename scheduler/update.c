@@ -83,7 +83,8 @@ static void survey_held(struct slots *slots, struct progress *progress, struct s
     progress->tally.outdated |= outdated;
     progress->tally.migrating |=
         outdated &&
-        replace_must_finish(slots->planner, slots_service(slots), slot->task, REPLACE_UPDATE);
+        (replace_must_finish(slots->planner, slots_service(slots), slot->task, REPLACE_UPDATE) ||
+         replace_awaited_migration(slots, slot));
     if (slot->successor || slot->held) {
         const struct task *next = slot->successor ? slot->successor : slot->held;
         progress->tally.moving++;

@@ -175,6 +175,13 @@ enum stop_cause {
     STOP_NO_NODE_DATA, /* it is global, and a cluster restore has no volumes for one of the nodes */
 } WORDS(stop_cause);
 
+/* Whether a revision has shown that it works (store/apply/apply_evidence.h). */
+enum proof {
+    PROOF_GIVEN,   /* a task of it has worked; or it is a job's, or from an earlier release */
+    PROOF_UNTRIED, /* no task of it has been placed */
+    PROOF_PENDING,
+} WORDS(proof);
+
 struct service {
     int64_t id;
     int64_t stack_id;
@@ -216,8 +223,7 @@ struct service {
     enum stop_cause stop_cause FIELD(.since = 11);
     /* Its release came from a rollback. Unlike @cause, this outlasts a restart. */
     bool rolled_back FIELD(.since = 11);
-    /* No rollout has watched its revision, and no task of that is known to have worked. */
-    bool unproven FIELD(.since = 11);
+    enum proof proof FIELD(.since = 11); /* of its revision */
 } RECORD(service);
 
 enum {
@@ -237,6 +243,7 @@ struct revision {
     struct author author FIELD(.since = 10);
     /* How it stood when it was replaced: */
     bool unfinished FIELD(.since = 11); /* it had never worked, or its rollout had not ended */
+    bool untried FIELD(.since = 11);    /* no task of it had been placed */
     bool completed FIELD(.since = 11);  /* all of its tasks had completed */
 } RECORD(revision);
 

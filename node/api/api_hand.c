@@ -174,7 +174,8 @@ void api_service_history(struct api_call *c, const void *request)
         /* Earlier releases have recorded only the stable revision. */
         reply.revisions[i].completed = rows[i].completed;
         reply.revisions[i].unfinished =
-            rows[i].unfinished || (s.stable_revision > 0 && rows[i].revision > s.stable_revision);
+            rows[i].unfinished ||
+            (!rows[i].untried && s.stable_revision > 0 && rows[i].revision > s.stable_revision);
     }
     add_revision(&reply, s.revision, s.revision_ms ? s.revision_ms : s.updated_ms, s.cause,
                  &s.author, &s.spec);

@@ -473,7 +473,7 @@ void diagnose_service(const struct view *view, const struct plan *plan, const st
         return;
     }
     look(plan, &l);
-    if (l.running == 0 && !l.failing && service_is_withdrawn(s, view->services, view->services_n)) {
+    if (l.running == 0 && service_is_withdrawn(s, view->services, view->services_n)) {
         say_withdrawn(&l, to);
         return;
     }

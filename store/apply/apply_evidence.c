@@ -9,7 +9,7 @@
 #include <sys/param.h>
 
 enum {
-    UNPROVEN_LEVEL = 11,
+    PROOF_LEVEL = 11,
 };
 
 bool evidence_has_lasted(struct apply *apply, const struct spec *spec, const struct task *task,
@@ -36,10 +36,35 @@ bool evidence_has_worked(struct apply *apply, const struct service *service,
 
 void evidence_await(struct apply *apply, struct service *service)
 {
+    const bool counts =
+        store_level(apply->store) >= PROOF_LEVEL && !mode_is_job(service->spec.mode);
+    service->proof = counts ? PROOF_UNTRIED : PROOF_GIVEN;
+}
+
+void evidence_on_rolled_out(struct apply *apply, struct service *service)
+{
+    struct task *tasks;
+    size_t n;
+    store_list(apply->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
+    for (const struct task *t = tasks; t && t < tasks + n; t++)
+        if (t->revision == service->revision && task_is_healthy(t) &&
+            !*str_or_empty(t->last_failure))
+            service->proof = PROOF_GIVEN;
+    record_free_list(&task_type, tasks, n);
+}
+
+bool evidence_is_against(const struct service *service)
+{
     const struct spec *spec = &service->spec;
-    service->unproven = store_level(apply->store) >= UNPROVEN_LEVEL && !service->stopped &&
-                        !mode_is_job(spec->mode) &&
-                        (spec->replicas > 0 || spec->mode == MODE_GLOBAL);
+    const bool is_to_run = !service->stopped && (spec->replicas > 0 || spec->mode == MODE_GLOBAL);
+    return service->proof == PROOF_PENDING || (service->proof == PROOF_UNTRIED && is_to_run);
+}
+
+/* Its modified_index stays, or the rest of the scheduler's plan would be refused as outdated. */
+static void save_quietly(struct apply *apply, struct service *service)
+{
+    row_put(apply->store, TABLE_SERVICE, service);
+    apply->changed |= TABLE_BIT(TABLE_SERVICE);
 }
 
 void evidence_note(struct apply *apply, const struct task *task, int64_t until_ms)
@@ -52,16 +77,14 @@ void evidence_note(struct apply *apply, const struct task *task, int64_t until_m
                            evidence_has_lasted(apply, &service.spec, task, until_ms);
     /* One that a person stops has not failed, however briefly it ran. */
     const bool is_proven =
-        service.unproven && (evidence_has_worked(apply, &service, task, until_ms) ||
-                             (service.stopped && task->run == 1 && task_may_serve(task)));
+        service.proof != PROOF_GIVEN && (evidence_has_worked(apply, &service, task, until_ms) ||
+                                         (service.stopped && task->revision == service.revision &&
+                                          task->run == 1 && task_may_serve(task)));
     if (!is_worker && !is_proven)
         return;
     service.spec.restart.implicit &= !is_worker;
-    service.unproven &= !is_proven;
-    /* Its modified_index stays, or the rest of the scheduler's plan would be refused as outdated.
-     */
-    row_put(apply->store, TABLE_SERVICE, &service);
-    apply->changed |= TABLE_BIT(TABLE_SERVICE);
+    service.proof = is_proven ? PROOF_GIVEN : service.proof;
+    save_quietly(apply, &service);
 }
 
 static void note_slot(struct apply *apply, int64_t service_id, int64_t slot)
@@ -76,11 +99,19 @@ static void note_slot(struct apply *apply, int64_t service_id, int64_t slot)
     }
 }
 
-void evidence_on_placed(struct apply *apply, const struct service *service, int64_t slot)
+void evidence_on_placed(struct apply *apply, const struct service *service, const struct task *task)
 {
+    /* @service may stand for the earlier revision that the task has. */
+    cleanup_of(service) struct service row = {0};
+    if (service->proof == PROOF_UNTRIED &&
+        store_get(apply->store, TABLE_SERVICE, service->id, &row) == 0 &&
+        row.revision == task->revision) {
+        row.proof = PROOF_PENDING;
+        save_quietly(apply, &row);
+    }
     if (!service->spec.restart.implicit)
         return;
-    note_slot(apply, service->id, slot);
-    if (slot != 1)
+    note_slot(apply, service->id, task->slot);
+    if (task->slot != 1)
         note_slot(apply, service->id, 1);
 }

@@ -5,8 +5,8 @@
  * - A service without a restart setting is a worker, and no one-shot (store/run_once.h), once a
  *   task of it has run for the restart window. Its spec then loses restart.implicit, so that later
  *   tasks are restarted however soon they exit.
- * - A revision that no rollout has watched, such as the first, is service.unproven until a task of
- *   it has worked. A rollback does not return to one that never did.
+ * - A revision has its service.proof once a task of it has worked. A rollout that has ended is no
+ *   proof, because the service may have had no tasks. A rollback skips a revision without one.
  *
  * No change marks those moments, so they are looked for whenever a task changes or may get a
  * successor.
@@ -26,14 +26,21 @@ bool evidence_has_lasted(struct apply *apply, const struct spec *spec, const str
 bool evidence_has_worked(struct apply *apply, const struct service *service,
                          const struct task *task, int64_t until_ms);
 
-/* Mark the revision of @service as unproven, unless it is not meant to run now. */
+/* The revision of @service is new, and has yet to show that it works. */
 void evidence_await(struct apply *apply, struct service *service);
+
+/* The rollout of @service has ended. That is proof if one of its tasks is well. */
+void evidence_on_rolled_out(struct apply *apply, struct service *service);
+
+/* Return true if the revision of @service has had its chance to work, and has no proof. */
+bool evidence_is_against(const struct service *service);
 
 /* Record in its service's row what @task has shown at @until_ms. */
 void evidence_note(struct apply *apply, const struct task *task, int64_t until_ms);
 
-/* A task of @service was placed in @slot. Call evidence_note() for the task that it replaces, and
- * for the first replica, which stands for all others. */
-void evidence_on_placed(struct apply *apply, const struct service *service, int64_t slot);
+/* @task of @service was placed. Note that, and call evidence_note() for the task that it replaces
+ * and for the first replica, which stands for all others. */
+void evidence_on_placed(struct apply *apply, const struct service *service,
+                        const struct task *task);
 
 #endif

@@ -46,6 +46,8 @@ static void set_stopped(struct apply *apply, struct service *service,
     if (change->start) {
         service->stopped = false;
         service->stop_cause = STOP_MANUAL;
+        if (service->proof == PROOF_UNTRIED && service->rollout == ROLLOUT_UPDATING)
+            service->rollout_ms = apply->now_ms; /* its deadline has waited for the start */
         apply_put(apply, TABLE_SERVICE, service);
     } else {
         service_mark_stopped(apply, service, change->cause);
@@ -98,7 +100,7 @@ int apply_service_rollback(struct apply *apply, const struct change_service_roll
     cleanup_free char *title = service_title(&service);
     if (to == 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, title,
-                              "service %s.%s has no previous revision", service.stack,
+                              "service %s.%s has no previous revision that has run", service.stack,
                               service.name);
     return service_roll_back(apply, &service, to, CAUSE_MANUAL, err);
 }

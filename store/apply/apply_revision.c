@@ -116,7 +116,8 @@ static void keep_revision(struct apply *apply, const struct service *service,
                                 .revision_ms = service->revision_ms,
                                 .author = service->author};
     revision.unfinished = store_level(apply->store) >= UNFINISHED_LEVEL &&
-                          (!rollout_is_settled(service->rollout) || service->unproven);
+                          (!rollout_is_settled(service->rollout) || evidence_is_against(service));
+    revision.untried = service->proof == PROOF_UNTRIED;
     revision.completed = store_level(apply->store) >= UNFINISHED_LEVEL &&
                          spec_may_be_one_shot(&service->spec) && census->completed > 0 &&
                          census->completed == census->wanted;
@@ -176,8 +177,10 @@ static bool is_only_monitored(struct apply *apply, const struct service *service
 static void begin_rollout(struct apply *apply, struct service *service, const char *cause,
                           bool is_new)
 {
-    /* If none has worked, a person may still roll back to the one before. */
-    if (rollout_is_settled(service->rollout) && (!service->unproven || !service->stable_revision))
+    /* If none has worked, a person may still roll back to one that has run. */
+    if (rollout_is_settled(service->rollout) &&
+        (service->proof == PROOF_GIVEN ||
+         (service->proof == PROOF_PENDING && service->stable_revision == 0)))
         service->stable_revision = service->revision - 1;
     const bool is_release = str_equal(cause, CAUSE_DEPLOYED) || str_equal(cause, CAUSE_AUTO_UPDATE);
     service->rolled_back = store_level(apply->store) >= UNFINISHED_LEVEL && !is_release &&
@@ -191,9 +194,7 @@ static void begin_rollout(struct apply *apply, struct service *service, const ch
     bool job = mode_is_job(service->spec.mode);
     bool any = take_over(apply, service) > 0;
     service->rollout = any && !job ? ROLLOUT_UPDATING : ROLLOUT_DONE;
-    if (any)
-        service->unproven = false;
-    else if (is_new || service->unproven)
+    if (is_new)
         evidence_await(apply, service);
     service->rollout_ms = apply->now_ms;
 }
@@ -236,7 +237,8 @@ bool service_revise_among(struct apply *apply, struct service *service, const st
         const struct task_census census = take_census(apply, service);
         if (str_equal(cause, CAUSE_DEPLOYED) && is_only_monitored(apply, service, &census))
             service->rollout = ROLLOUT_DONE;
-        service->unproven &= !census.worked && census.serving == 0;
+        if (census.worked || census.serving > 0)
+            service->proof = PROOF_GIVEN;
         keep_revision(apply, service, &census);
         files_times_revise(apply, service, spec, siblings, siblings_n);
         service->revision++;

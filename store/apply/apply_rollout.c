@@ -11,6 +11,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/apply/apply_evidence.h"
 #include "store/apply/apply_sidecars.h"
 #include "store/apply/deploy_hooks.h"
 #include "store/apply/route_weights.h"
@@ -173,6 +174,8 @@ static int set_rollout(struct apply *apply, struct service *service,
     service->rollout = change->state;
     service->rollout_ms = apply->now_ms;
     bool over = change->state == ROLLOUT_ROLLED_BACK || change->state == ROLLOUT_DONE;
+    if (over)
+        evidence_on_rolled_out(apply, service);
     if (!over || *message) {
         free(service->rollout_message);
         service->rollout_message = str_copy(message);

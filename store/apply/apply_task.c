@@ -223,7 +223,7 @@ static int place(struct apply *apply, const struct service *service, const struc
         apply_put(apply, TABLE_TASK, &task);
         apply_event(apply, "task", title, "assigned to %s", node->name);
         host_paths_on_placed(apply, service, node);
-        evidence_on_placed(apply, service, task.slot);
+        evidence_on_placed(apply, service, &task);
         apply->made = task.id;
     }
     record_release(&task_type, &task);

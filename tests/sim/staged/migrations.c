@@ -292,7 +292,7 @@ static void write_stack_with_database(int release, const char *db_does)
             "    healthcheck: {test: [CMD, check], interval: 1s, start_period: 1m}\n"
             "  migrate:\n"
             "    {image: migrate, restart: 'no', depends_on: {db: {condition: service_healthy}},"
-            " environment: {SERVICE: migrate, RELEASE: %d, DOES: once}}\n"
+            " environment: {SERVICE: migrate, RELEASE: %d, STARTS_MS: 9000, DOES: once}}\n"
             "  web:\n"
             "    {image: web, environment: {SERVICE: web, RELEASE: %d},"
             " depends_on: {migrate: {condition: service_completed_successfully}}}\n",
@@ -324,4 +324,57 @@ STAGED_RUN(a_migration_that_has_not_begun_does_not_run_after_the_rollback)
     pass_time(CALM_MS);
     expect(serves_release(1) && migrations[1] == 1 && migrations[2] == 0);
     succeeds(N1, "status");
+}
+
+STAGED_RUN(a_stop_does_not_finish_a_rollout_that_waits_for_its_migration)
+{
+    deploy_first_release(AS_SERVICE);
+    write_stack(2, AS_SERVICE, "fail", "");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    succeeds(N1, "stop app");
+    pass_time(700000);
+    exits(1, N1, "start app");
+    expect(serves_release(1));
+    write_stack(3, AS_SERVICE, "", "fail");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    succeeds(N1, "rollback app.web");
+    expect(serves_release(1));
+}
+
+STAGED_RUN(a_failed_migration_is_no_problem_once_its_release_is_rolled_back)
+{
+    deploy_first_release(AS_SERVICE);
+    write_stack(2, AS_SERVICE, "fail", "");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    succeeds(N1, "rollback app");
+    expect(lines(succeeds(N1, "status"), "its release was rolled back"));
+}
+
+STAGED_RUN(a_database_is_not_replaced_under_a_running_migration)
+{
+    form_cluster_of(1);
+    for (int release = 1; release <= 2; release++) {
+        write_stack_with_database(release, release == 1 ? "" : "differs");
+        succeeds(N1, "deploy %s-f app/compose.yaml", release == 1 ? "" : "-d ");
+    }
+    within(60, migrations[2] == 1);
+    const struct box *db = next_running("db", NULL);
+    const int64_t started_ms = db->started_ms;
+    succeeds(N1, "rollback -d app");
+    pass_time(3000);
+    expect(lines(wherry(N1, "why app.db")->output, "migration app.migrate"));
+    within(60, running("migrate") == 0 || next_running("db", NULL) != db || !db->serves);
+    expect(running("migrate") == 0);
+    within(60, serving("db") == 1 && next_running("db", NULL)->started_ms > started_ms);
+}
+
+STAGED_RUN(a_service_is_not_rolled_back_to_a_release_that_still_waits_for_its_migration)
+{
+    form_cluster_of(1);
+    for (int release = 1; release <= 2; release++) {
+        write_stack(release, AS_SERVICE, "", "");
+        succeeds(N1, "deploy -d -f app/compose.yaml");
+        pass_time(1000);
+    }
+    expect(lines(exits(3, N1, "rollback app.web"), "no previous revision"));
 }

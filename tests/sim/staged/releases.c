@@ -185,3 +185,37 @@ STAGED_RUN(a_stack_goes_back_to_a_first_deploy_that_broke_only_later)
     succeeds(N1, "rollback app");
     expect(serves_release(1));
 }
+
+static void fail_unwatched_then_fail_again(const char *failure_action)
+{
+    form_cluster_of(1);
+    deploy(0, 1, "", failure_action);
+    succeeds(N1, "stop app");
+    deploy(0, 2, "fail", failure_action);
+    exits(1, N1, "start app");
+    deploy(1, 3, "fail", failure_action);
+}
+
+STAGED_RUN(a_release_that_was_deployed_while_stopped_and_failed_is_no_target_of_a_rollback)
+{
+    fail_unwatched_then_fail_again("pause");
+    succeeds(N1, "rollback app");
+    expect(serves_release(1));
+}
+
+STAGED_RUN(a_release_that_was_deployed_while_stopped_and_failed_is_no_target_of_an_automatic_one)
+{
+    fail_unwatched_then_fail_again("rollback");
+    within(30, serving("web") == 1 && next_running("web", NULL)->does.release == 1);
+}
+
+STAGED_RUN(a_service_that_stays_stopped_does_not_take_the_stack_further_back)
+{
+    form_cluster_of(1);
+    deploy(0, 1, "", "pause");
+    succeeds(N1, "stop app.web");
+    for (int release = 2; release <= 4; release++)
+        deploy(0, release, "", "pause");
+    succeeds(N1, "rollback app");
+    expect(serving("api") == 1 && next_running("api", NULL)->does.release == 3);
+}

@@ -94,3 +94,18 @@ STAGED_RUN(a_failed_pull_is_reported_at_once_and_with_its_cause)
         pass_time(2000);
     }
 }
+
+STAGED_RUN(why_says_that_an_update_waits_for_a_successor_to_listen)
+{
+    form_cluster_of(1);
+    for (int release = 1; release <= 2; release++) {
+        compose("app",
+                "services: {web: {image: web, ports: ['8000:80'], environment: {SERVICE: web, "
+                "PORT: 80, STARTS_MS: 8000, RELEASE: %d}, deploy: {update_config: {order: "
+                "start-first}}}}",
+                release);
+        succeeds(N1, "deploy -d -f app/compose.yaml");
+        pass_time(release == 1 ? 15000 : 4000);
+    }
+    expect(lines(wherry(N1, "why app")->output, "does not listen"));
+}
