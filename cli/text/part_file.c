@@ -6,8 +6,33 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+static const char *volatile unfinished;
+
+static void on_signal(int number)
+{
+    if (unfinished)
+        unlink(unfinished);
+    signal(number, SIG_DFL);
+    raise(number);
+}
+
+/* Let the signals that would end the program delete @part first, or with NULL no longer. A signal
+ * that the caller ignores or handles is left alone. */
+static void delete_on_signal(const char *part)
+{
+    static const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
+    unfinished = part;
+    for (size_t i = 0; i < ARRAY_SIZE(numbers); i++) {
+        struct sigaction now;
+        if (sigaction(numbers[i], NULL, &now) == 0 &&
+            now.sa_handler == (part ? SIG_DFL : on_signal))
+            signal(numbers[i], part ? on_signal : SIG_DFL);
+    }
+}
 
 int part_file_check_target(const char *path, struct err *err)
 {
@@ -37,6 +62,7 @@ int part_file_begin(struct part_file *f, const char *path, bool force, struct er
         free(part);
         return err->code;
     }
+    delete_on_signal(part);
     *f = (struct part_file){.fd = fd, .force = force, .path = str_copy(path), .part = part};
     return 0;
 }
@@ -62,6 +88,7 @@ int part_file_end(struct part_file *f, int rv, struct err *err)
         rv = publish(f, err);
     if (rv < 0)
         unlink(f->part);
+    delete_on_signal(NULL);
     close(f->fd);
     free(f->path);
     free(f->part);

@@ -21,7 +21,8 @@ struct part_file {
 int part_file_check_target(const char *path, struct err *err);
 
 /* Begin @path, under another name. ERR_EXISTS when it is there already, unless @force. After 0,
- * part_file_end() is to be called. */
+ * part_file_end() is to be called, before another file is begun. If SIGINT, SIGTERM or SIGHUP ends
+ * the program meanwhile, the file is deleted. */
 int part_file_begin(struct part_file *f, const char *path, bool force, struct err *err);
 
 /* With @rv 0 give it its name, durably, with another one of that name only replaced by force; else
