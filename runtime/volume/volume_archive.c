@@ -15,6 +15,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -85,6 +86,23 @@ int volume_archive_write(struct runtime *rt, const char *name, const char *snaps
     return rv;
 }
 
+/* An archive of 'wherry backup get' begins at or below volumes/NAME/data, and not with the top or
+ * "volumes". It may be only a part of the volume, and lacks the owner and mode of the top, so it is
+ * refused instead of being unpacked further up. */
+static int check_first_item(struct tree_bytes items, struct err *err)
+{
+    struct tree_item first;
+    if (items.len == 0)
+        return 0;
+    if (tree_item_decode(&items, &first, err) < 0)
+        return err->code;
+    if (fnmatch("volumes/*/data", str_or_empty(first.path), FNM_PATHNAME | FNM_LEADING_DIR) != 0)
+        return 0;
+    return err_set(err, ERR_INVALID,
+                   "this archive is from 'wherry backup get': restore with --at TIME instead, or "
+                   "extract it as root and restore the output of 'tar -c -C volumes/*/data .'");
+}
+
 static int on_items(void *arg, char **words, size_t n, enum image_answer *ret_answer,
                     struct err *err)
 {
@@ -95,6 +113,8 @@ static int on_items(void *arg, char **words, size_t n, enum image_answer *ret_an
     char *items = buf_reserve(&a->batch, (size_t)len);
     if (pread(a->batch_fd, items, (size_t)len, 0) != len || lseek(a->batch_fd, 0, SEEK_SET) < 0)
         return err_set(err, ERR_IO, "cannot read from wherry-image");
+    if (a->read_bytes == 0 && check_first_item((struct tree_bytes){items, (size_t)len}, err) < 0)
+        return err->code;
     a->read_bytes += len;
     *ret_answer = tell_progress(a, a->read_bytes) ? IMAGE_ANSWER_YES : IMAGE_ANSWER_NO;
     if (volume_check_room(a->rt, len, err) < 0)

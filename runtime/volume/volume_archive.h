@@ -21,7 +21,8 @@ struct volume_archive {
 int volume_archive_write(struct runtime *rt, const char *name, const char *snapshot,
                          const struct volume_archive *archive, int64_t max_bytes, struct err *err);
 
-/* Unpack @archive (plain, gzip or zstd) into the empty directory @path, durably. */
+/* Unpack @archive (plain, gzip or zstd) into the empty directory @path, durably. Fails with
+ * ERR_INVALID if it has the layout of an off-site backup. */
 int volume_archive_read(struct runtime *rt, const struct volume_archive *archive, const char *path,
                         struct err *err);
 

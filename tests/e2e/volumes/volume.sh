@@ -16,6 +16,16 @@ test_case "a container's name is none" says "invalid volume name" v create c-web
 test_case "a container writes to it" c run --rm -v data:/d $image sh -c 'dd if=/dev/zero of=/d/x bs=1M count=3 2>/dev/null'
 test_case "and another reads it" is "$(c run --rm -v data:/d:ro $image sh -c 'wc -c </d/x; touch /d/y 2>/dev/null || echo ro')" $'3145728\nro'
 test_case "its size" eval '[ "$(of data .size_bytes)" -ge 3145728 ]'
+restores_offsite_layout() {
+    local top=$LAB_RUN/got
+    mkdir -p "$top/volumes/shop/data/sub" && echo row >"$top/volumes/shop/data/sub/a" &&
+        tar -czf "$top.tar" -C "$top" volumes/shop/data/sub &&
+        says "is from 'wherry backup get'" v restore --force data "$top.tar" && [ -s "$LAB_DATA/1/volumes/data/x" ] &&
+        tar -c -C "$top" . | v restore nested - && grep -x row "$LAB_DATA/1/volumes/nested/volumes/shop/data/sub/a" &&
+        tar -c -C "$top"/volumes/*/data . | v restore flat - && grep -x row "$LAB_DATA/1/volumes/flat/sub/a" &&
+        v rm nested flat
+}
+test_case "an archive of 'backup get' is refused, but not a volume with such directories" restores_offsite_layout
 test_case "a snapshot of it takes another file system" says "snapshots require XFS or btrfs" v snapshot create data
 test_case "a size takes one with quotas" says "has no project quotas" v create -o size=10m small
 test_case "which leaves none" [ "$(v ls -q | grep -c small)" = 0 ]
