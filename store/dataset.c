@@ -110,6 +110,26 @@ const struct slot_data *data_index_slot(const struct data_index *index, const ch
     return row_named(index, TABLE_SLOT_DATA, name);
 }
 
+const struct slot_data *data_index_slot_volume(const struct data_index *index, const char *name,
+                                               const char *asked, char **ret_name)
+{
+    for (size_t i = 0; i < index->rows.slots_n; i++) {
+        const struct slot_data *row = &index->rows.slots[i];
+        const struct slot_copy *current = &row->current;
+        const struct slot_copy plain = {.targets = current->targets,
+                                        .targets_n = current->targets_n};
+        const char *target = current->generation ? slot_copy_target(row, current, name) : NULL;
+        if (!target && (row->slot != 0 || str_equal(current->node, asked)))
+            target = slot_copy_target(row, &plain, name);
+        if (!target)
+            continue;
+        *ret_name =
+            slot_volume_name(row->stack, row->service, row->slot, current->generation, target);
+        return row;
+    }
+    return NULL;
+}
+
 const struct host_path *data_index_path(const struct data_index *index, const char *name)
 {
     return row_named(index, TABLE_HOST_PATH, name);
@@ -134,6 +154,13 @@ struct dataset_copy data_index_locate(const struct data_index *index, const stru
 {
     const struct node *node = row_named(index, TABLE_NODE, copy->node);
     return copy_on(node, node && slot_copy_is_on(copy, node), copy->node, copy == &row->current);
+}
+
+struct dataset_copy data_index_locate_volume(const struct data_index *index,
+                                             const struct volume *volume)
+{
+    return copy_on(node_with_id(index, volume->home_node_id),
+                   volume->home_node_id != volume->namesake_id, volume->home_name, true);
 }
 
 struct dataset_copy data_index_locate_home(const struct data_index *index,
@@ -208,8 +235,7 @@ static void find_volume(struct data_query *q, const struct mount_spec *mount)
     if (mode_is_global(q->spec->mode))
         add_copy(d, own_node(q), true);
     else if (home || *str_or_empty(volume->home_name))
-        LIST_ADD(d->copies) =
-            copy_on(home, volume->home_node_id != volume->namesake_id, volume->home_name, true);
+        LIST_ADD(d->copies) = data_index_locate_volume(q->index, volume);
     if (!second || !replication_has_data(r))
         return;
     add_copy(d, second, r->second_state == COPY_CURRENT);

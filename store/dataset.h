@@ -121,8 +121,18 @@ const struct node *dataset_home(const struct dataset *dataset);
 /* Return the row with this slot_data_name(), even if its service is gone, or NULL. */
 const struct slot_data *data_index_slot(const struct data_index *index, const char *name);
 
+/* Return the row of the slot whose current volume a user means by @name, or NULL. @name may have
+ * the current generation or none. Without one, a volume of a global service means that of the node
+ * @asked. On success, *@ret_name is the volume's name on its node, which the caller frees. */
+const struct slot_data *data_index_slot_volume(const struct data_index *index, const char *name,
+                                               const char *asked, char **ret_name);
+
 /* Return the row of the clean host path or written_file_name() @name, or NULL. */
 const struct host_path *data_index_path(const struct data_index *index, const char *name);
+
+/* Return where the home of @volume is. */
+struct dataset_copy data_index_locate_volume(const struct data_index *index,
+                                             const struct volume *volume);
 
 /* Return where @home is, whichever service it belongs to. */
 struct dataset_copy data_index_locate_home(const struct data_index *index,

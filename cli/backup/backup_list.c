@@ -190,7 +190,8 @@ static void print_snapshots(const struct offsite_snapshots_reply *all)
 static bool is_known(const struct offsite_list_reply *list, const char *name)
 {
     for (size_t i = 0; i < list->jobs_n; i++)
-        if (str_equal(list->jobs[i].name, name) || str_equal(list->jobs[i].stack, name))
+        if (str_equal(list->jobs[i].name, name) || str_equal(list->jobs[i].storage, name) ||
+            str_equal(list->jobs[i].stack, name))
             return true;
     return false;
 }

@@ -147,20 +147,20 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
     struct volume_list_reply all = {0};
     int rv = 0;
     for (int i = 0; i < words_n && rv == 0; i++) {
-        cleanup_of(volume_info) struct volume_info known = {0};
-        if (!o->node && volume_locate(cli, words[i], &known) && known.home &&
-            *str_or_empty(known.status)) { /* its home cannot be asked */
-            record_copy(&volume_info_type, &known, &LIST_ADD(all.volumes));
+        cleanup_volume_address struct volume_address volume =
+            volume_resolve(cli, o->node, words[i]);
+        struct volume_info *known = &volume.known;
+        if (!o->node && known->home && *str_or_empty(known->status)) { /* it cannot be asked */
+            record_copy(&volume_info_type, known, &LIST_ADD(all.volumes));
             continue;
         }
-        struct volume_request request = {.node = o->node ? TEXT(o->node) : known.node,
-                                         .volume = words[i]};
+        struct volume_request request = {.node = volume.node, .volume = volume.name};
         struct volume_list_reply one;
         rv = cli_call_within(cli, "volume.inspect", &request, &one, WAIT_MS, err);
-        if (rv == ERR_NOTFOUND && *str_or_empty(known.copies.state)) {
-            free(known.status);
-            known.status = str_copy(VOLUME_NOT_MOUNTED);
-            record_copy(&volume_info_type, &known, &LIST_ADD(all.volumes));
+        if (rv == ERR_NOTFOUND && !o->node && *str_or_empty(known->copies.state)) {
+            free(known->status);
+            known->status = str_copy(VOLUME_NOT_MOUNTED);
+            record_copy(&volume_info_type, known, &LIST_ADD(all.volumes));
             rv = 0;
             continue;
         }
@@ -349,6 +349,29 @@ static const struct command volume_rm = {
 /* --- prune -------------------------------------------------------------------------------------
  */
 
+static bool has_volume(const struct volume_list_reply *list, const char *name)
+{
+    for (size_t i = 0; i < list->volumes_n; i++)
+        if (str_equal(list->volumes[i].name, name))
+            return true;
+    return false;
+}
+
+/* Name the old data that even --all does not take, since 'volume old ls' still lists it. */
+static void tell_kept(struct cli *cli, char *node, const struct volume_list_reply *pruned)
+{
+    cleanup_of(volume_list_reply) struct volume_list_reply all = {0};
+    struct err ignored;
+    cli_call_within(cli, "volume.list", &(struct volume_request){.node = node}, &all, WAIT_MS,
+                    &ignored);
+    for (size_t i = 0; i < all.volumes_n; i++) {
+        const struct volume_info *v = &all.volumes[i];
+        if (*str_or_empty(v->old.reason) && !has_volume(pruned, v->name))
+            cli_warn("old data is kept (%s): to delete it, run 'wherry volume old rm --node %s %s'",
+                     v->old.reason, v->node, v->name);
+    }
+}
+
 static int run_prune(struct cli *cli, const void *options, int words_n, char **words,
                      struct err *err)
 {
@@ -371,6 +394,8 @@ static int run_prune(struct cli *cli, const void *options, int words_n, char **w
     if (!cli->json && !cli->quiet)
         fprintf(stderr, "%zu volume%s %s, %s\n", reply.volumes_n, reply.volumes_n == 1 ? "" : "s",
                 o->dry_run ? "would be deleted" : "deleted", units_size(bytes, size));
+    if (!cli->json && !cli->quiet && o->all)
+        tell_kept(cli, request.node, &reply);
     record_release(&volume_list_reply_type, &reply);
     return 0;
 }
@@ -383,13 +408,14 @@ static const struct command volume_prune = {
                "tasks left behind when they moved with their data. The newest or only copy of a\n"
                "service's data stays: see 'wherry volume old'. With --all, remove all volumes\n"
                "that no container on the node and no service in the cluster mounts, including\n"
-               "those of removed stacks and the files that a restore has replaced. Use --dry-run\n"
-               "to see what would be removed.",
+               "those of removed stacks and the files that a restore has replaced. The old copy\n"
+               "of a named volume that has moved stays as long as a service mounts that volume.\n"
+               "Use --dry-run to see what would be removed.",
     .examples = "  wherry volume prune --all --dry-run\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct volume_options, ARG_FLAG, all, 'a', "all", NULL,
-                       "also remove named volumes and old data"),
+                       "also remove named volumes and most old data"),
             ARG_OPTION(struct volume_options, ARG_FLAG, dry_run, 0, "dry-run", NULL,
                        "only show what would be removed"),
             VOLUME_NODE,

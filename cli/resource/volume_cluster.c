@@ -42,15 +42,30 @@ bool volume_is_new(struct cli *cli, const char *name, char **ret_meant)
     return true;
 }
 
-char *volume_node(struct cli *cli, const char *given, const char *name)
+struct volume_address volume_resolve(struct cli *cli, const char *node, const char *name)
 {
-    cleanup_of(volume_info) struct volume_info volume = {0};
-    if (given)
-        return str_copy(given);
-    if (!volume_locate(cli, name, &volume) || !volume.home ||
-        str_equal(volume.status, VOLUME_NODE_GONE))
-        return NULL;
-    return steal(&volume.node);
+    cleanup_of(volume_locate_reply) struct volume_locate_reply found = {0};
+    struct volume_address address = {0};
+    const struct volume_info *known = &address.known;
+    struct err ignored;
+    if (*name)
+        locate(cli, name, &found, &ignored);
+    if (found.slot_volumes_n == 1 && !node)
+        record_copy(&volume_info_type, found.slot_volumes, &address.known);
+    else if (found.volumes_n == 1)
+        record_copy(&volume_info_type, found.volumes, &address.known);
+    if (!node && known->home && !str_equal(known->status, VOLUME_NODE_GONE))
+        node = known->node;
+    address.node = node ? str_copy(node) : NULL;
+    address.name = str_copy(known->name ?: name);
+    return address;
+}
+
+void volume_address_release(struct volume_address *address)
+{
+    free(address->node);
+    free(address->name);
+    record_release(&volume_info_type, &address->known);
 }
 
 /* Move the volumes of @from to @to. */

@@ -2,8 +2,8 @@
 /*
  * volume_cluster - volumes without --node: those of the whole cluster, each on its home node.
  *
- * With a machine that is in no cluster, or a node of release 0.9.0, both functions fall back to the
- * connected node.
+ * With a machine that is in no cluster, or a node of release 0.9.0, these functions fall back to
+ * the connected node.
  */
 #ifndef WHERRY_CLI_RESOURCE_VOLUME_CLUSTER_H
 #define WHERRY_CLI_RESOURCE_VOLUME_CLUSTER_H
@@ -18,9 +18,21 @@ bool volume_locate(struct cli *cli, const char *name, struct volume_info *ret);
  * stack's volume with that short name, such as "shop_data" for "data"; the caller frees it. */
 bool volume_is_new(struct cli *cli, const char *name, char **ret_meant);
 
-/* The node that a command about volume @name goes to: @given (--node) if that is not NULL, else the
- * volume's home. NULL stands for the connected node. The caller frees it. */
-char *volume_node(struct cli *cli, const char *given, const char *name);
+/* The volume that a user means. */
+struct volume_address {
+    char *node;               /* where a command goes; NULL stands for the connected node */
+    char *name;               /* the volume's name there */
+    struct volume_info known; /* what the state says of it; without a name if it says nothing */
+};
+
+/* Return what the user means by volume @name. With a @node (--node), it is the volume of exactly
+ * that name there. Otherwise it is the one that services use, on its home, which for a slot may
+ * have a suffix that @name lacks. A command that deletes a volume must not use this. */
+struct volume_address volume_resolve(struct cli *cli, const char *node, const char *name);
+
+/* Free what @address has. */
+void volume_address_release(struct volume_address *address);
+#define cleanup_volume_address __attribute__((cleanup(volume_address_release)))
 
 /* List the volumes of all nodes by name, and those that only the state knows of, such as the
  * volumes of a node that is down. A node that does not answer is reported as a warning. */

@@ -116,17 +116,18 @@ static int run_backup(struct cli *cli, const void *options, int words_n, char **
                       struct err *err)
 {
     struct copy_options routed = *(const struct copy_options *)options;
-    cleanup_free char *node = volume_node(cli, routed.node, words[0]);
+    cleanup_volume_address struct volume_address volume =
+        volume_resolve(cli, routed.node, words[0]);
     const struct copy_options *o = &routed;
-    routed.node = node;
+    routed.node = volume.node;
     char size[UNITS_TEXT];
     int64_t bytes;
     (void)words_n;
     if (strcmp(words[1], "-") == 0)
-        return backup_out(cli, o, words[0], err);
-    int rv = backup_to(cli, o, words[0], words[1], &bytes, err);
+        return backup_out(cli, o, volume.name, err);
+    int rv = backup_to(cli, o, volume.name, words[1], &bytes, err);
     if (rv == 0)
-        printf("%s: volume %s, %s\n", words[1], words[0], units_size(bytes, size));
+        printf("%s: volume %s, %s\n", words[1], volume.name, units_size(bytes, size));
     if (rv == 0 &&
         (str_ends(words[1], ".gz") || str_ends(words[1], ".tgz") || str_ends(words[1], ".zst")))
         cli_warn("the archive is not compressed, despite its name; to compress it, pass - as the "
@@ -217,12 +218,13 @@ int volume_restore_archive(struct cli *cli, const char *on_node, bool force, cha
                            struct err *err)
 {
     struct copy_options routed = {.node = on_node, .force = force};
-    cleanup_free char *node = volume_node(cli, routed.node, words[0]);
+    cleanup_volume_address struct volume_address volume =
+        volume_resolve(cli, routed.node, words[0]);
     const struct copy_options *o = &routed;
-    routed.node = node;
+    routed.node = volume.node;
     cleanup_close int opened = -1;
     int fd = STDIN_FILENO;
-    struct volume_request create = {.node = TEXT(o->node), .volume = words[0]};
+    struct volume_request create = {.node = volume.node, .volume = volume.name};
     struct empty reply;
     if (strcmp(words[1], "-") != 0) {
         if (check_archive(words[0], words[1], err) < 0)
@@ -231,27 +233,32 @@ int volume_restore_archive(struct cli *cli, const char *on_node, bool force, cha
         if (fd < 0)
             return err_errno(err, errno, "open %s", words[1]);
     }
-    cleanup_of(volume_info) struct volume_info known = {0};
+    const struct volume_info *known = &volume.known;
     cleanup_free char *meant = NULL;
-    bool is_new = !volume_locate(cli, words[0], &known) && volume_is_new(cli, words[0], &meant);
-    bool home_down = known.home && str_equal(known.status, VOLUME_NODE_DOWN);
-    if (home_down && str_equal(node, known.node))
-        return explain_down_home(&known, err);
+    bool is_new = !known->name && volume_is_new(cli, words[0], &meant);
+    bool home_down = known->home && str_equal(known->status, VOLUME_NODE_DOWN);
+    if (home_down && str_equal(volume.node, known->node))
+        return explain_down_home(known, err);
+    if (*str_or_empty(known->slot) && str_equal(known->status, VOLUME_NODE_GONE))
+        return err_set_reason(err, ERR_CONFLICT, REASON_VOLUME_UNAVAILABLE, known->name,
+                              "this volume was on %.40s, which was removed; run 'wherry volume "
+                              "renew %.80s', and restore again once that task has started",
+                              known->node, known->slot);
     /* The state is told of it, too. */
     int rv = cli_call(cli, "volume.create", &create, &reply, err);
     if (rv == 0)
-        rv = unpack(cli, o->node, words[0], fd, o->force, err);
+        rv = unpack(cli, o->node, volume.name, fd, o->force, err);
     if (rv == 0)
-        rv = give_home(cli, o, words[0], err);
+        rv = give_home(cli, o, volume.name, err);
     if (rv < 0)
         return rv;
-    printf("%s\n", words[0]);
+    printf("%s\n", volume.name);
     if (is_new && meant)
         cli_warn("created volume %s, which no service uses (did you mean '%s'?)", words[0], meant);
     if (home_down)
         cli_warn(
             "if %s is permanently lost, run 'wherry node rm %s' and restore again with --force",
-            known.node, known.node);
+            known->node, known->node);
     return 0;
 }
 

@@ -28,9 +28,9 @@ static int run_create(struct cli *cli, const void *options, int words_n, char **
                       struct err *err)
 {
     const struct snapshot_options *o = options;
-    cleanup_free char *node = volume_node(cli, o->node, words[0]);
-    struct snapshot_request request = {.node = node,
-                                       .volume = words[0],
+    cleanup_volume_address struct volume_address volume = volume_resolve(cli, o->node, words[0]);
+    struct snapshot_request request = {.node = volume.node,
+                                       .volume = volume.name,
                                        .name = words_n > 1 ? words[1] : NULL,
                                        .running = o->running};
     struct snapshot_list_reply reply;
@@ -99,8 +99,10 @@ static void print_snapshots(const struct cli *cli, const struct snapshot_list_re
 static int run_ls(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
     const struct snapshot_options *o = options;
-    cleanup_free char *node = volume_node(cli, o->node, words_n > 0 ? words[0] : "");
-    struct snapshot_request request = {.node = node, .volume = words_n > 0 ? words[0] : NULL};
+    cleanup_volume_address struct volume_address volume =
+        volume_resolve(cli, o->node, words_n > 0 ? words[0] : "");
+    struct snapshot_request request = {.node = volume.node,
+                                       .volume = words_n > 0 ? volume.name : NULL};
     struct snapshot_list_reply reply;
     int rv = cli_call_within(cli, "snapshot.list", &request, &reply, WAIT_MS, err);
     if (rv < 0 || cli_filter(cli, "snapshot.list", &reply, err) < 0)
@@ -130,9 +132,10 @@ static const struct command snapshot_ls = {
 static int run_rm(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
     const struct snapshot_options *o = options;
-    cleanup_free char *node = volume_node(cli, o->node, words[0]);
+    cleanup_volume_address struct volume_address volume = volume_resolve(cli, o->node, words[0]);
     for (int i = 1; i < words_n; i++) {
-        struct snapshot_request request = {.node = node, .volume = words[0], .name = words[i]};
+        struct snapshot_request request = {
+            .node = volume.node, .volume = volume.name, .name = words[i]};
         struct empty reply;
         if (cli_call_within(cli, "snapshot.remove", &request, &reply, WAIT_MS, err) < 0)
             return err->code;
@@ -157,17 +160,19 @@ static int run_restore(struct cli *cli, const void *options, int words_n, char *
                        struct err *err)
 {
     const struct snapshot_options *o = options;
-    cleanup_free char *node = volume_node(cli, o->node, words[0]);
-    struct snapshot_request request = {.node = node, .volume = words[0], .name = words[1]};
+    cleanup_volume_address struct volume_address volume = volume_resolve(cli, o->node, words[0]);
+    struct snapshot_request request = {
+        .node = volume.node, .volume = volume.name, .name = words[1]};
     struct empty reply;
     (void)words_n;
     const struct volume_replace_request by_cluster = {
-        .node = node, .volume = words[0], .snapshot = words[1], .force = true};
+        .node = volume.node, .volume = volume.name, .snapshot = words[1], .force = true};
     int rv;
     if (!volume_replace_by_cluster(cli, &by_cluster, &rv, err))
         rv = cli_call_within(cli, "snapshot.restore", &request, &reply, WAIT_MS, err);
     if (rv == 0)
-        printf("Restored volume %s from snapshot %s. The snapshot is kept.\n", words[0], words[1]);
+        printf("Restored volume %s from snapshot %s. The snapshot is kept.\n", volume.name,
+               words[1]);
     return rv;
 }
 

@@ -11,6 +11,7 @@
 #include "node/member/propose.h"
 #include "node/offsite/offsite.h"
 #include "node/offsite/offsite_repository.h"
+#include "node/restore/backup_search.h"
 #include "node/status/offsite_report.h"
 #include "store/offsite_drills.h"
 #include "store/offsite_gaps.h"
@@ -119,8 +120,10 @@ static bool is_written_by(const struct offsite_item *item, const char *stack)
 }
 
 /* A stack's services, secrets and images are in the state. */
-static int add_named(struct requesting *q, const char *name, struct err *err)
+static int add_named(struct requesting *q, const char *given, struct err *err)
 {
+    enum offsite_kind kind;
+    cleanup_free char *name = backup_search_item(given, &kind);
     const struct caller *caller = &q->call->caller;
     cleanup_of(stack) struct stack stack = {0};
     bool sees_state = caller_sees(caller, "");
@@ -142,7 +145,7 @@ static int add_named(struct requesting *q, const char *name, struct err *err)
         return 0;
     return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_BACKUP, name,
                           "no stack or volume named '%.100s' is backed up (see 'wherry backup ls')",
-                          name);
+                          given);
 }
 
 static void add_drills(struct requesting *q, const struct offsite_target *target)
@@ -323,7 +326,8 @@ void api_offsite_snapshots(struct api_call *c, const void *request)
         api_fail(c, &l.err);
         return;
     }
-    l.name = str_copy(str_or_empty(r->name));
+    enum offsite_kind kind;
+    l.name = backup_search_item(r->name, &kind);
     d->verbs->snapshot_readers++;
     offsite_jobs_run(d, work_list, done_list, mem_copy(&l, sizeof(l)));
 }

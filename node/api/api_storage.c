@@ -21,6 +21,7 @@
 #include "runtime/volume/files_sync.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volumes_disk.h"
+#include "store/dataset.h"
 #include "store/level.h"
 #include "store/storage.h"
 
@@ -40,6 +41,11 @@ static bool mounts_volume(const struct service *service, const char *name)
     return false;
 }
 
+static const char *status_on(const struct node *home)
+{
+    return !home ? VOLUME_NODE_GONE : home->status == NODE_UP ? "" : VOLUME_NODE_DOWN;
+}
+
 static struct volume_info describe(struct store *store, const struct volume *volume,
                                    const struct service *services, size_t services_n)
 {
@@ -48,20 +54,37 @@ static struct volume_info describe(struct store *store, const struct volume *vol
     store_get(store, TABLE_NODE, volume->home_node_id, &home);
     store_get(store, TABLE_STACK, volume->stack_id, &stack);
     const char *node = str_or_empty(home.id ? home.name : volume->home_name);
-    struct volume_info info = {.name = str_copy(volume->name),
-                               .node = str_copy(node),
-                               .path = str_copy(volume->folder),
-                               .stack = str_copy(stack.name),
-                               .home = *node,
-                               .status = str_copy(!*node                   ? VOLUME_NOT_CREATED
-                                                  : !home.id               ? VOLUME_NODE_GONE
-                                                  : home.status == NODE_UP ? ""
-                                                                           : VOLUME_NODE_DOWN)};
+    struct volume_info info = {
+        .name = str_copy(volume->name),
+        .node = str_copy(node),
+        .path = str_copy(volume->folder),
+        .stack = str_copy(stack.name),
+        .home = *node,
+        .status = str_copy(*node ? status_on(home.id ? &home : NULL) : VOLUME_NOT_CREATED)};
     api_describe_copies(store, volume, &info.copies);
     for (size_t i = 0; i < services_n; i++)
         if (mounts_volume(&services[i], volume->name))
             LIST_ADD(info.services) = str_printf("%s.%s", services[i].stack, services[i].name);
     return info;
+}
+
+static void add_slot_volume(struct daemon *d, const char *name, struct volume_locate_reply *reply)
+{
+    struct data_index *index = data_index_read(d->store);
+    char *current;
+    const struct slot_data *row = data_index_slot_volume(index, name, d->name, &current);
+    if (row) {
+        const struct dataset_copy copy = data_index_locate(index, row, &row->current);
+        LIST_ADD(reply->slot_volumes) =
+            (struct volume_info){.name = current,
+                                 .node = str_copy(copy.node_name),
+                                 .stack = str_copy(row->stack),
+                                 .slot = str_copy(row->name),
+                                 .anonymous = true,
+                                 .home = true,
+                                 .status = str_copy(status_on(dataset_copy_node(&copy)))};
+    }
+    data_index_free(index);
 }
 
 static void on_node(void *arg, const void *row)
@@ -87,6 +110,8 @@ void api_volume_locate(struct api_call *c, const void *request)
             LIST_ADD(reply.volumes) = describe(store, &volumes[i], services, services_n);
     record_free_list(&volume_type, volumes, n);
     record_free_list(&service_type, services, services_n);
+    if (slot_volume_is_name(str_or_empty(r->volume)))
+        add_slot_volume(c->daemon, r->volume, &reply);
     store_each(store, TABLE_NODE, on_node, &reply);
     api_reply(c, &reply);
 }

@@ -21,7 +21,10 @@ static struct volume_locate_reply cluster_with(const char *state)
                              .node = "n1",
                              .copies = {.state = (char *)(uintptr_t)state, .second_node = "n2"}};
     volumes[1] = (struct volume_info){.name = "plain", .node = "n3"};
-    return (struct volume_locate_reply){volumes, ARRAY_SIZE(volumes), all_up, ARRAY_SIZE(all_up)};
+    return (struct volume_locate_reply){.volumes = volumes,
+                                        .volumes_n = ARRAY_SIZE(volumes),
+                                        .nodes = all_up,
+                                        .nodes_n = ARRAY_SIZE(all_up)};
 }
 
 static bool may_wipe(const struct volume_locate_reply *list, const char *a, const char *b)
