@@ -29,6 +29,7 @@ static void locate(struct offsite_item *item, const struct dataset_copy *copy)
     const struct node *node = dataset_copy_node(copy);
     item->node_id = node ? node->id : 0;
     item->lost_node = node ? NULL : str_copy(copy->node_name);
+    item->is_on_namesake = copy->namesake != NULL;
 }
 
 static bool is_service(const struct service *service, const char *stack, const char *name)
@@ -175,6 +176,7 @@ static void add_volume(struct listing *l, const struct volume *volume)
     find_writers(l, volume, &item, on_node);
     size_t copies = add_copies(l, volume, &item, on_node);
     item.node_id = volume->home_node_id;
+    item.is_on_namesake = data_index_locate_volume(l->index, volume).namesake != NULL;
     if (item.node_id == 0 && *str_or_empty(volume->home_name))
         item.lost_node = str_copy(volume->home_name);
     if (copies == 0 || item.node_id != 0 || item.lost_node)

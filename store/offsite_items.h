@@ -24,7 +24,8 @@ struct offsite_item {
     /* It has held data on this node, which is no longer in the cluster. With @node_id: its slot has
      * started there without that data, and the user has not dismissed the loss. */
     char *lost_node;
-    char **writers; /* the services that can write to it, "shop.db" */
+    bool is_on_namesake; /* @node_id has only the name of the machine that had it (dataset.h) */
+    char **writers;      /* the services that can write to it, "shop.db" */
     size_t writers_n;
     char *dump_service; /* the writer whose dump is saved with it; "": none */
     bool stop;          /* a writer asks to be stopped for it */

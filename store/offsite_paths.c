@@ -20,6 +20,13 @@ static void note_wish(void *arg, const void *row)
     *(bool *)arg |= ((const struct offsite_target *)row)->settings.host_paths;
 }
 
+bool offsite_paths_are_wanted(struct store *store)
+{
+    bool wanted = false;
+    store_each(store, TABLE_OFFSITE_TARGET, note_wish, &wanted);
+    return wanted;
+}
+
 static char *data_path_of(const struct mount_spec *mount)
 {
     cleanup_free char *path =
@@ -33,13 +40,12 @@ char *offsite_path_of_mount(struct store *store, const struct spec *spec,
     cleanup_free char *path = data_path_of(mount);
     cleanup_of(host_path) struct host_path row = {0};
     const struct path_use use = {.path = path, .writable = !mount->read_only};
-    bool wanted = false;
     if (!path || strchr(path, '@') || !path_use_gives_home(spec, &use))
         return NULL;
     cleanup_free char *escaped = offsite_path(OFFSITE_VOLUME, path);
-    store_each(store, TABLE_OFFSITE_TARGET, note_wish, &wanted);
     store_find(store, TABLE_HOST_PATH, path, &row);
-    return wanted && strlen(escaped) <= ESCAPED_MAX && host_path_shared_identity(&row) == 0
+    return offsite_paths_are_wanted(store) && strlen(escaped) <= ESCAPED_MAX &&
+                   host_path_shared_identity(&row) == 0
                ? steal(&path)
                : NULL;
 }

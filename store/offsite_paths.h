@@ -23,6 +23,9 @@ static inline bool offsite_is_host_path(const char *name)
 /* True unless @item is a host path, and @target gets none. */
 bool offsite_target_covers(const struct offsite_target *target, const struct offsite_item *item);
 
+/* True when a target gets host paths. */
+bool offsite_paths_are_wanted(struct store *store);
+
 /* Return the clean host path of @mount, which is one of @spec, if a target gets its backups; else
  * NULL. The caller frees it. */
 char *offsite_path_of_mount(struct store *store, const struct spec *spec,

@@ -30,7 +30,7 @@ static bool may_lack_data(const struct health_finding *f)
             reason == REASON_STARTED_WITHOUT_DATA || reason == REASON_STORAGE_MISSING);
 }
 
-static bool is_lost(struct store *store, const struct offsite_item *item)
+static bool is_node_lost(struct store *store, const struct offsite_item *item)
 {
     cleanup_of(node) struct node node = {0};
     if (item->node_id == 0)
@@ -45,15 +45,16 @@ static bool can_restore(struct store *store, const struct offsite_item *item,
 {
     cleanup_of(volume) struct volume volume = {0};
     const bool has_started = reason_parse(f->reason) == REASON_STARTED_WITHOUT_DATA;
+    const bool is_lost = item->is_on_namesake || is_node_lost(store, item);
     if (item->kind == OFFSITE_FILE)
-        return !has_started && is_lost(store, item);
+        return !has_started && is_lost;
     if (item->kind != OFFSITE_VOLUME || strchr(item->item, '@'))
         return false;
     if (offsite_item_is_slot(item->item))
-        return (has_started || reason_parse(f->reason) == REASON_VOLUME_UNAVAILABLE) &&
-               *item->lost_node;
-    return !has_started && is_lost(store, item) &&
-           store_find(store, TABLE_VOLUME, item->item, &volume) == 0 &&
+        return item->is_on_namesake ||
+               ((has_started || reason_parse(f->reason) == REASON_VOLUME_UNAVAILABLE) &&
+                *item->lost_node);
+    return !has_started && is_lost && store_find(store, TABLE_VOLUME, item->item, &volume) == 0 &&
            !volume_is_replicated(&volume);
 }
 
@@ -70,7 +71,8 @@ static int64_t last_backup_ms(const struct backups *b, const struct offsite_item
     return last_ms;
 }
 
-static void put_command(const struct offsite_item *item, int64_t age_ms, struct buf *out)
+static void put_command(struct store *store, const struct offsite_item *item, int64_t age_ms,
+                        struct buf *out)
 {
     cleanup_free char *age = diagnose_offsite_age(age_ms);
     buf_printf(out, "%s%s was backed up %s ago: ", out->len > 0 ? "; " : "", item->item, age);
@@ -78,7 +80,8 @@ static void put_command(const struct offsite_item *item, int64_t age_ms, struct 
         buf_printf(out, "download it with 'wherry backup get %s', and deploy it", item->item);
     else
         buf_printf(out, "restore it with 'wherry volume restore %s --at latest%s'", item->item,
-                   offsite_item_is_slot(item->item) ? "" : " --node NODE");
+                   offsite_item_is_slot(item->item) || !is_node_lost(store, item) ? ""
+                                                                                  : " --node NODE");
 }
 
 static void advise(const struct backups *b, struct health_finding *f)
@@ -96,7 +99,7 @@ static void advise(const struct backups *b, struct health_finding *f)
             continue;
         const int64_t at_ms = last_backup_ms(b, item);
         if (at_ms != 0 && n++ < NAMED_MAX)
-            put_command(item, b->now_ms - at_ms, &advice);
+            put_command(b->store, item, b->now_ms - at_ms, &advice);
     }
     if (n > NAMED_MAX)
         buf_printf(&advice, "; 'wherry backup ls' shows %zu more", n - NAMED_MAX);

@@ -10,6 +10,7 @@
 #include "node/status/offsite_report.h"
 #include "store/offsite_drills.h"
 #include "store/offsite_gaps.h"
+#include "store/offsite_paths.h"
 
 enum {
     NAMES_MAX = 3,
@@ -335,7 +336,9 @@ static void judge_gaps(struct store *store, const struct caller *caller, struct 
     if (g.n > 0)
         diagnose_add(
             to, REASON_BACKUP_LEFT_OUT, FINDING_NOTE, "backup", "backups",
-            "'wherry backup target set --host-paths on' includes the paths that have a home",
+            offsite_paths_are_wanted(store)
+                ? "back that up with another tool, or set 'backup: false' in its service"
+                : "'wherry backup target set --host-paths on' includes the paths that have a home",
             "not backed up: %s", group_names(&g));
 }
 
