@@ -203,8 +203,8 @@ static bool is_named_after(const char *name, const char *stack)
 static int check_new_volume(const struct caller *caller, const char *stack, const char *name,
                             struct err *err)
 {
-    bool is_allowed =
-        caller->token.stacks_n == 0 || !strchr(name, '_') || is_named_after(name, stack);
+    const bool has_stack = *name != '_' && strchr(name, '_');
+    bool is_allowed = caller->token.stacks_n == 0 || !has_stack || is_named_after(name, stack);
     for (size_t i = 0; i < caller->token.stacks_n; i++)
         is_allowed |= is_named_after(name, caller->token.stacks[i]);
     return is_allowed ? 0
