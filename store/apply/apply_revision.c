@@ -75,6 +75,7 @@ int revision_spec(struct apply *apply, const struct service *service, int64_t re
 struct task_census {
     size_t wanted, held;
     size_t completed, serving; /* of the wanted ones */
+    size_t blameless;          /* likewise: in their first try, and with no check to pass */
     bool any_lasted;           /* see apply_evidence.h */
     bool current_lasted;       /* the same, of the service's own revision */
     bool worked;               /* a task of that revision has */
@@ -96,6 +97,9 @@ static struct task_census take_census(struct apply *apply, const struct service 
         if (t->desired != DESIRED_RUN)
             continue;
         census.wanted++;
+        census.blameless += !task_is_outdated(service, t) && t->run <= 1 && t->attempts == 0 &&
+                            t->state != TASK_WAITING && t->state <= TASK_RUNNING &&
+                            t->health == HEALTH_NONE;
         census.completed += t->state == TASK_COMPLETE;
         census.serving += !task_is_outdated(service, t) && task_may_serve(t) && t->run == 1 &&
                           apply->now_ms >= task_steady_ms(t);
@@ -237,7 +241,9 @@ bool service_revise_among(struct apply *apply, struct service *service, const st
         const struct task_census census = take_census(apply, service);
         if (str_equal(cause, CAUSE_DEPLOYED) && is_only_monitored(apply, service, &census))
             service->rollout = ROLLOUT_DONE;
-        if (census.worked || census.serving > 0)
+        /* A first deploy that is replaced at once is all that there is to go back to. */
+        if (census.worked || census.serving > 0 ||
+            (census.blameless > 0 && service->stable_revision == 0))
             service->proof = PROOF_GIVEN;
         keep_revision(apply, service, &census);
         files_times_revise(apply, service, spec, siblings, siblings_n);

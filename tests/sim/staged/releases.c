@@ -219,3 +219,19 @@ STAGED_RUN(a_service_that_stays_stopped_does_not_take_the_stack_further_back)
     succeeds(N1, "rollback app");
     expect(serving("api") == 1 && next_running("api", NULL)->does.release == 3);
 }
+
+STAGED_RUN(a_first_deploy_that_has_only_just_started_is_a_target_of_an_automatic_rollback)
+{
+    form_cluster_of(1);
+    for (int release = 1; release <= 2; release++) {
+        compose(
+            "app",
+            "services: {web: {image: web, environment: {SERVICE: web, RELEASE: %d, DOES: it %s},"
+            " deploy: {update_config: {failure_action: rollback}}}}",
+            release, release == 1 ? "" : "fail");
+        succeeds(N1, "deploy -d -f app/compose.yaml");
+        within(10, running("web") == 1);
+    }
+    pass_time(20000);
+    expect(serving("web") == 1 && next_running("web", NULL)->does.release == 1);
+}
