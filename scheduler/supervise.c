@@ -176,8 +176,9 @@ bool supervise(struct slots *slots, const struct rollout_tally *tally)
     char reason[sizeof(((struct step *)0)->reason)];
     if (!is_going(service))
         return !rollout_is_paused(service);
-    /* A rollout that has not begun goes on after the start, and the old revision runs meanwhile. */
-    if (service->stopped && slots->held_back && service->proof == PROOF_UNTRIED)
+    /* It must not end for lack of tasks to replace, or the next ones would skip the wait. */
+    const bool awaits_begin = slots->held_back && service->proof == PROOF_UNTRIED;
+    if (awaits_begin && service->stopped)
         return true;
     const bool waits = tally->patient && too_many_failed(slots, tally) &&
                        rollout_policy(service)->failure != FAILURE_CONTINUE;
@@ -195,7 +196,7 @@ bool supervise(struct slots *slots, const struct rollout_tally *tally)
             return false;
     }
     bool settled = (!waits && tally->unsettled <= tally->failed) || service->stopped;
-    if (!tally->outdated && tally->moving == 0 && settled)
+    if (!tally->outdated && tally->moving == 0 && settled && !awaits_begin)
         return finish(slots, tally);
     int64_t deadline = service->spec.rollout_deadline_ms;
     int64_t since = service->rollout_ms;

@@ -24,6 +24,14 @@ static bool spec_awaits_completion(const struct spec *dependent, const char *nam
     return false;
 }
 
+bool spec_awaits_migration(const struct spec *spec)
+{
+    for (size_t i = 0; i < spec->depends_on_n; i++)
+        if (spec->depends_on[i].condition == DEPENDS_COMPLETED)
+            return true;
+    return false;
+}
+
 bool spec_completes(const struct spec *spec, bool has_lasted)
 {
     if (mode_is_job(spec->mode))

@@ -177,15 +177,21 @@ static bool is_only_monitored(struct apply *apply, const struct service *service
            census->serving == census->wanted + census->held;
 }
 
+/* True if the revision that @service is about to lose is the one for a rollback to go to. If none
+ * has worked, a person may still choose it, unless that would skip its migration. */
+static bool is_stable(const struct service *service)
+{
+    if (!rollout_is_settled(service->rollout))
+        return false;
+    return service->proof == PROOF_GIVEN ||
+           (service->stable_revision == 0 &&
+            (service->proof == PROOF_PENDING || !spec_awaits_migration(&service->spec)));
+}
+
 /* @is_new: the revision needs other tasks than the one before. */
 static void begin_rollout(struct apply *apply, struct service *service, const char *cause,
                           bool is_new)
 {
-    /* If none has worked, a person may still roll back to one that has run. */
-    if (rollout_is_settled(service->rollout) &&
-        (service->proof == PROOF_GIVEN ||
-         (service->proof == PROOF_PENDING && service->stable_revision == 0)))
-        service->stable_revision = service->revision - 1;
     const bool is_release = str_equal(cause, CAUSE_DEPLOYED) || str_equal(cause, CAUSE_AUTO_UPDATE);
     service->rolled_back = store_level(apply->store) >= UNFINISHED_LEVEL && !is_release &&
                            (service->rolled_back || cause_rollback_target(cause) != 0);
@@ -246,6 +252,8 @@ bool service_revise_among(struct apply *apply, struct service *service, const st
             (census.blameless > 0 && service->stable_revision == 0))
             service->proof = PROOF_GIVEN;
         keep_revision(apply, service, &census);
+        if (is_stable(service))
+            service->stable_revision = service->revision;
         files_times_revise(apply, service, spec, siblings, siblings_n);
         service->revision++;
         service->removed = false;

@@ -3,6 +3,7 @@
 #include "stage.h"
 
 #include "base/file.h"
+#include "tests/sim/system/shutdown.h"
 
 #include <signal.h>
 
@@ -377,4 +378,42 @@ STAGED_RUN(a_service_is_not_rolled_back_to_a_release_that_still_waits_for_its_mi
         pass_time(1000);
     }
     expect(lines(exits(3, N1, "rollback app.web"), "no previous revision"));
+}
+
+static void write_spread_stack(int release, int replicas)
+{
+    programs_on_start = count_migrations;
+    compose(
+        "app",
+        "services:\n"
+        "  migrate: {image: migrate, restart: 'no', environment: {SERVICE: migrate, RELEASE: %d,"
+        " STARTS_MS: 1500, DOES: once}}\n"
+        "  web:\n"
+        "    {image: web, environment: {SERVICE: web, RELEASE: %d},"
+        " deploy: {replicas: %d, placement: {max_replicas_per_node: 1}},"
+        " depends_on: {migrate: {condition: service_completed_successfully}}}\n",
+        release, release, replicas);
+}
+
+static bool runs_release(int release)
+{
+    for (const struct box *b = NULL; (b = next_running("web", b));)
+        if (b->does.release == release)
+            return true;
+    return false;
+}
+
+STAGED_RUN(a_deploy_that_scales_down_during_a_shutdown_waits_for_its_migration)
+{
+    form_cluster_of(3);
+    write_spread_stack(1, 3);
+    succeeds(N1, "deploy -f app/compose.yaml");
+    const int machine = succeeds(N1, "ps --format {node} app.web.1")[1] - '1';
+    const int other = (machine + 1) % 3;
+    machine_begin_shutdown(machine);
+    machine_finish_shutdown(machine);
+    write_spread_stack(2, 1);
+    succeeds(other, "deploy -d -f app/compose.yaml");
+    within(120, runs_release(2));
+    expect(migrations[2] == 1 && world->now_ms >= migrated_ms[2] + 1500);
 }
