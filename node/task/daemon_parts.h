@@ -20,7 +20,7 @@ struct task_parts {
     drain_ingress_cb ask_ingress;
     struct report *report;
     struct task_history *history;
-    struct standalone *standalone; /* containers of no stack */
+    struct standalone *standalone; /* standalone containers */
     struct data_watch *data_watch;
     struct device_watch *devices;    /* reconcile makes and ends it */
     struct quota_keeper *quotas;     /* likewise */
