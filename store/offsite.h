@@ -298,6 +298,7 @@ enum data_origin {
     ORIGIN_ARCHIVE,  /* the ID of an upload; the row's @snapshot is its digest, if that is known */
     ORIGIN_SNAPSHOT, /* the name of a snapshot of the volume */
     ORIGIN_OLD_DATA, /* another volume, which has data that was replaced or left behind */
+    ORIGIN_CONVERSION, /* never stored: see volume_operation.h */
 } WORDS(data_origin);
 
 struct offsite_restore {
@@ -345,11 +346,9 @@ enum offsite_restore_operation {
     RESTORE_OP_CREATE,  /* all of @restores, or none */
     RESTORE_OP_RELEASE, /* those begin that are held and have these names; without any, all */
     RESTORE_OP_REPORT,  /* by node @node_id: one row, with the modified_index that it saw */
-    /* By name; a fresh one only if it is given as fresh. A row without a name stands for the
-     * conversion of its destination (volume_operation.h). */
-    RESTORE_OP_CANCEL,
-    RESTORE_OP_REMOVE, /* rows that have ended, by name; without any, all */
-    RESTORE_OP_CLAIM,  /* node @node_id takes on the row with this ID */
+    RESTORE_OP_CANCEL,  /* by name or a conversion's destination; a fresh one only if given so */
+    RESTORE_OP_REMOVE,  /* rows that have ended, by name; without any, all */
+    RESTORE_OP_CLAIM,   /* node @node_id takes on the row with this ID */
 } WORDS(offsite_restore_operation);
 
 struct change_offsite_restore {

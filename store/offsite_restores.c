@@ -14,6 +14,27 @@ char *offsite_restore_name(enum offsite_kind kind, const char *destination)
     return str_printf("%s/%s", offsite_kind_names[kind], str_or_empty(destination));
 }
 
+bool offsite_restore_find_active(struct store *store, enum offsite_kind kind,
+                                 const char *destination, struct offsite_restore *ret)
+{
+    cleanup_free char *name = offsite_restore_name(kind, destination);
+    return store_find(store, TABLE_OFFSITE_RESTORE, name, ret) == 0 &&
+           offsite_restore_is_active(ret);
+}
+
+struct operation_words offsite_restore_words(const struct offsite_restore *row)
+{
+    static const struct operation_words restore = {"restore", "restored", REASON_RESTORING,
+                                                   REASON_RESTORE_FAILED},
+                                        move = {"move", "moved", REASON_VOLUME_MOVING,
+                                                REASON_VOLUME_MOVE_FAILED},
+                                        conversion = {"conversion", "converted",
+                                                      REASON_VOLUME_CONVERTING, REASON_COPY_FAILED};
+    return row->origin == ORIGIN_MOVE         ? move
+           : row->origin == ORIGIN_CONVERSION ? conversion
+                                              : restore;
+}
+
 char *offsite_restore_origin(const struct offsite_restore *row)
 {
     switch (row->origin) {
@@ -25,6 +46,8 @@ char *offsite_restore_origin(const struct offsite_restore *row)
         return str_printf("snapshot %s", row->source);
     case ORIGIN_OLD_DATA:
         return str_printf("the old data in %s", row->source);
+    case ORIGIN_CONVERSION:
+        return str_copy("the volume itself");
     case ORIGIN_BACKUP:
         break;
     }
@@ -365,7 +388,8 @@ static char *describe_unclaimed(struct store *store, const struct offsite_restor
                       node.name, node.name);
 }
 
-static char *describe_move(struct store *store, const struct offsite_restore *row, const char *to)
+static char *describe_copying(struct store *store, const struct offsite_restore *row,
+                              const char *to)
 {
     if (row->phase == RESTORE_SWAPPING)
         return str_printf("stopping its tasks, and copying the last changes to %s", to);
@@ -380,7 +404,7 @@ char *offsite_restore_status(struct store *store, const struct offsite_restore *
     cleanup_of(node) struct node node = {0};
     if (!offsite_restore_is_active(row))
         return str_copy(row->phase == RESTORE_DONE ? "done" : "failed");
-    if (row->phase == RESTORE_HELD)
+    if (row->phase == RESTORE_HELD && row->origin != ORIGIN_CONVERSION)
         return str_copy("not started yet");
     if (lacks_named_node(store, row))
         return str_printf("waiting for node %s to join", offsite_restore_node_name(row));
@@ -392,7 +416,9 @@ char *offsite_restore_status(struct store *store, const struct offsite_restore *
     if (node.status != NODE_UP)
         return str_printf("waiting for node %s, which is down", node.name);
     if (row->origin == ORIGIN_MOVE)
-        return describe_move(store, row, node.name);
+        return describe_copying(store, row, node.name);
+    if (row->origin == ORIGIN_CONVERSION)
+        return row->note ? str_copy(row->note) : describe_copying(store, row, row->source);
     if ((row->phase == RESTORE_SWAPPING || row->percent == 100) &&
         offsite_restore_awaits_backup(store, row))
         return str_copy("waiting for a backup of it to end");

@@ -20,23 +20,25 @@ static inline bool offsite_restore_is_active(const struct offsite_restore *row)
     return row->phase < RESTORE_DONE;
 }
 
+/* Get the stored row of @destination, and return true if it is active. Release *@ret in
+ * either case. */
+bool offsite_restore_find_active(struct store *store, enum offsite_kind kind,
+                                 const char *destination, struct offsite_restore *ret);
+
 /* True while its destination may be empty or half restored, so that it must not be backed up. */
 static inline bool offsite_restore_data_is_incomplete(const struct offsite_restore *row)
 {
     return offsite_restore_is_active(row) && (row->fresh || row->phase > RESTORE_FETCHING);
 }
 
-/* Return "move" or "restore". */
-static inline const char *offsite_restore_noun(const struct offsite_restore *row)
-{
-    return row->origin == ORIGIN_MOVE ? "move" : "restore";
-}
+struct operation_words {
+    const char *noun, *participle; /* "move", "moved" */
+    int reason;                    /* of what waits for it */
+    int failure_reason;
+};
 
-/* Return the reason code of what waits for it. */
-static inline int offsite_restore_reason(const struct offsite_restore *row)
-{
-    return row->origin == ORIGIN_MOVE ? REASON_VOLUME_MOVING : REASON_RESTORING;
-}
+/* Return what messages call the kind of operation that @row is. */
+struct operation_words offsite_restore_words(const struct offsite_restore *row);
 
 /* Return where its files come from, for people: "backup 1f2e3d4c". The caller frees it. */
 char *offsite_restore_origin(const struct offsite_restore *row);

@@ -449,6 +449,7 @@ static void take_report(struct replication *r, struct volume_copy *copy,
     copy->mounted = c->report.mounted;
     copy->incomplete = c->report.incomplete;
     copy->rolled_back = c->report.rolled_back;
+    copy->copied_percent = c->report.copied_percent;
     if (copy == &r->primary && r->second_state != COPY_CURRENT)
         r->resync_percent = c->number;
 }

@@ -49,9 +49,10 @@ struct volume_copy {
     char *error;            /* what went wrong there last; "": nothing */
     bool failed;            /* it cannot be used at all */
     bool mounted FIELD(.since = 11);
-    bool incomplete FIELD(.since = 11);  /* it is in the middle of a resync */
-    bool rolled_back FIELD(.since = 11); /* its disk has a lower stamp than this row */
-    int64_t stamp FIELD(.since = 11);    /* a counter that is raised on its disk first */
+    bool incomplete FIELD(.since = 11);        /* it is in the middle of a resync */
+    bool rolled_back FIELD(.since = 11);       /* its disk has a lower stamp than this row */
+    int64_t stamp FIELD(.since = 11);          /* a counter that is raised on its disk first */
+    int64_t copied_percent FIELD(.since = 11); /* of a conversion; 100: it has caught up */
 } RECORD(volume_copy);
 
 struct replication {

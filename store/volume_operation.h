@@ -1,43 +1,37 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * volume_operation - the one operation that a named volume may have at a time.
+ * volume_operation - the operations on data (offsite.h), of which a volume has one at a time.
  *
- * Moves and restores have rows of their own (offsite.h). A switch to the other copy, and a
- * conversion to another number of copies, are in the volume's row (replication.h). A command is
- * refused while another operation is under way. A conversion comes from a deploy, so it waits.
+ * Moves and restores are stored as rows. A conversion to another number of copies has a row too,
+ * but that is derived from the volume's (replication.h), whose phases have to change together with
+ * the roles of the copies. It is HELD while it waits for another operation, and there is none once
+ * it is done. Its @source names the result, and its @note a step that is not copying.
  *
  * Pure functions; the store's thread.
  */
 #ifndef WHERRY_STORE_VOLUME_OPERATION_H
 #define WHERRY_STORE_VOLUME_OPERATION_H
 
-#include "store/model.h"
+#include "store/offsite.h"
 
-struct err;
-struct store;
+/* List the stored operations, and then the conversions. The caller frees the list. */
+void volume_operations_list(struct store *store, struct offsite_restore **ret, size_t *ret_n);
 
-enum volume_operation {
-    VOLUME_IDLE,
-    VOLUME_RESTORING,
-    VOLUME_MOVING,
-    VOLUME_SWITCHING,  /* a user moves a volume that has two copies */
-    VOLUME_CONVERTING, /* only from REPLICATION_AHEAD_LEVEL on */
-};
+/* Get the operation that is under way on the volume @name, or return false. A conversion counts
+ * only from REPLICATION_AHEAD_LEVEL on. Pass *@ret zeroed, and release it in either case. */
+bool volume_operation_find(struct store *store, const char *name, struct offsite_restore *ret);
 
-/* Return the operation that is under way on the volume @name. */
-enum volume_operation volume_operation_of(struct store *store, const char *name);
-
-/* Fail with ERR_CONFLICT if there is one, other than a switch, which can be redirected. */
+/* Fail with ERR_CONFLICT and the reason code of that operation, if there is one. */
 int volume_operation_check_none(struct store *store, const char *name, struct err *err);
 
-/* Return true if the conversion of the volume @name is under way, and no work that runs once has to
- * finish before its tasks stop. */
+/* Get the conversion of @volume, also one that waits or has failed, or return false. */
+bool volume_conversion_get(struct store *store, const struct volume *volume,
+                           struct offsite_restore *ret);
+
+/* Return true if the operation on the volume @name is a conversion that can still go back. */
+bool volume_is_converting(struct store *store, const char *name);
+
+/* Return true if it is, and no work that runs once has to finish before its tasks stop. */
 bool volume_conversion_may_stop_tasks(struct store *store, const char *name);
-
-/* Return the number of copies that @volume is being converted to, or waits to be; 0: neither. */
-int volume_conversion_target(struct store *store, const struct volume *volume);
-
-/* Return what that conversion is doing, for people: "copying the files". The caller frees it. */
-char *volume_conversion_status(struct store *store, const struct volume *volume);
 
 #endif

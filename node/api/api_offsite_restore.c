@@ -68,42 +68,16 @@ void restore_call_describe(struct store *store, const struct offsite_restore *ro
                                  .code = row->code};
 }
 
-static void add_conversion(struct store *store, const struct volume *volume,
-                           struct restore_list_reply *to)
-{
-    cleanup_of(node) struct node home = {0};
-    if (!volume_conversion_target(store, volume))
-        return;
-    store_get(store, TABLE_NODE, volume->home_node_id, &home);
-    const enum offsite_restore_phase phase =
-        replication_holds_tasks(volume) ? RESTORE_SWAPPING : RESTORE_FETCHING;
-    LIST_ADD(to->restores) =
-        (struct restore_info){.kind = str_copy(offsite_kind_names[OFFSITE_VOLUME]),
-                              .name = str_copy(volume->name),
-                              .source = str_copy(volume->name),
-                              .phase = str_copy(offsite_restore_phase_names[phase]),
-                              .status = volume_conversion_status(store, volume),
-                              .node = steal(&home.name),
-                              .origin = str_copy("conversion")};
-}
-
 static void list_restores(struct api_call *c, bool only_backups)
 {
     cleanup_of(restore_list_reply) struct restore_list_reply reply = {0};
     struct offsite_restore *rows;
     size_t n;
-    store_list(c->daemon->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    volume_operations_list(c->daemon->store, &rows, &n);
     for (size_t i = 0; i < n; i++)
         if (!only_backups || rows[i].origin == ORIGIN_BACKUP)
             restore_call_describe(c->daemon->store, &rows[i], &LIST_ADD(reply.restores));
     record_free_list(&offsite_restore_type, rows, n);
-    if (!only_backups) {
-        struct volume *volumes;
-        store_list(c->daemon->store, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);
-        for (size_t i = 0; i < n; i++)
-            add_conversion(c->daemon->store, &volumes[i], &reply);
-        record_free_list(&volume_type, volumes, n);
-    }
     api_reply(c, &reply);
 }
 
@@ -119,55 +93,46 @@ void api_volume_operations(struct api_call *c, const void *request)
     list_restores(c, false);
 }
 
-/* Add the conversions of the volume or stack @name, also those that have failed. */
-static void cancel_conversions(struct store *store, const char *name,
-                               struct change_offsite_restore *change)
-{
-    cleanup_of(stack) struct stack stack = {0};
-    struct volume *volumes;
-    size_t n;
-    store_find(store, TABLE_STACK, name, &stack);
-    store_list(store, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);
-    for (size_t i = 0; i < n; i++) {
-        const struct volume *v = &volumes[i];
-        if ((str_equal(v->name, name) || (stack.id != 0 && v->stack_id == stack.id)) &&
-            (volume_conversion_target(store, v) || *str_or_empty(v->replication.conversion_error)))
-            LIST_ADD(change->restores) = (struct offsite_restore){.destination = str_copy(v->name)};
-    }
-    record_free_list(&volume_type, volumes, n);
-}
-
 /* Conversions count only if no move or restore is active. If nothing is, those that have failed are
  * dismissed. */
 void api_offsite_cancel(struct api_call *c, const void *request)
 {
     const struct restore_cancel_request *r = request;
-    cleanup_of(change_offsite_restore) struct change_offsite_restore change = {
-        .operation = RESTORE_OP_CANCEL};
-    cleanup_of(change_offsite_restore) struct change_offsite_restore failed = {
-        .operation = RESTORE_OP_REMOVE};
+    cleanup_of(
+        change_offsite_restore) struct change_offsite_restore active = {.operation =
+                                                                            RESTORE_OP_CANCEL},
+                                                              conversions = active,
+                                                              failed = {.operation =
+                                                                            RESTORE_OP_REMOVE};
     enum offsite_kind kind;
     cleanup_free char *item = backup_search_item(r->name, &kind);
     struct offsite_restore *rows;
     size_t n;
-    store_list(c->daemon->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    volume_operations_list(c->daemon->store, &rows, &n);
     for (size_t i = 0; i < n && *item; i++) {
-        struct change_offsite_restore *to = offsite_restore_is_active(&rows[i]) ? &change : &failed;
-        if (rows[i].phase != RESTORE_DONE &&
-            (str_equal(rows[i].destination, item) || str_equal(rows[i].stack, r->name) ||
-             str_equal(rows[i].destination, r->name)))
+        struct offsite_restore *row = &rows[i];
+        struct change_offsite_restore *to = offsite_restore_is_active(row) ? &active : &failed;
+        if (row->phase == RESTORE_DONE ||
+            !(str_equal(row->destination, item) || str_equal(row->stack, r->name) ||
+              str_equal(row->destination, r->name)))
+            continue;
+        if (row->origin != ORIGIN_CONVERSION)
             LIST_ADD(to->restores) =
-                (struct offsite_restore){.name = steal(&rows[i].name), .fresh = r->start_empty};
+                (struct offsite_restore){.name = steal(&row->name), .fresh = r->start_empty};
+        else if (store_level(c->daemon->store) >= REPLICATION_AHEAD_LEVEL)
+            LIST_ADD(conversions.restores) = (struct offsite_restore){
+                .origin = ORIGIN_CONVERSION, .destination = steal(&row->destination)};
     }
     record_free_list(&offsite_restore_type, rows, n);
-    if (change.restores_n == 0 && store_level(c->daemon->store) >= REPLICATION_AHEAD_LEVEL)
-        cancel_conversions(c->daemon->store, str_or_empty(r->name), &change);
-    if (change.restores_n + failed.restores_n == 0)
+    const struct change_offsite_restore *change = active.restores_n > 0        ? &active
+                                                  : conversions.restores_n > 0 ? &conversions
+                                                                               : &failed;
+    if (change->restores_n == 0)
         api_fail_with(c, ERR_NOTFOUND,
                       "%.130s is not being restored, moved or converted (see 'wherry status')",
                       item);
     else
-        api_propose(c, CHANGE_OFFSITE_RESTORE, change.restores_n > 0 ? &change : &failed);
+        api_propose(c, CHANGE_OFFSITE_RESTORE, change);
 }
 
 /* --- one volume ------------------------------------------------------------------------------- */

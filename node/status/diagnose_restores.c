@@ -6,7 +6,6 @@
 #include "node/auth/rights.h"
 #include "node/status/diagnose.h"
 #include "store/offsite_restores.h"
-#include "store/replication.h"
 #include "store/restored_cluster.h"
 #include "store/volume_operation.h"
 
@@ -19,7 +18,7 @@ struct subject {
     struct store *store;
     const struct offsite_restore *row;
     const char *about;
-    int64_t idle_ms;
+    int64_t idle_ms;      /* 0 for a conversion, which has no times */
     bool cluster_is_held; /* then one finding covers all rows that are held */
     bool others_work;     /* it may be waiting for its turn */
     struct health_reply *to;
@@ -45,18 +44,20 @@ static void say_about(const struct subject *s, bool is_failure, const char *leve
                       const char *advice, const char *what, const char *detail)
 {
     const struct offsite_restore *row = s->row;
-    const int failed =
-        row->origin == ORIGIN_MOVE ? REASON_VOLUME_MOVE_FAILED : REASON_RESTORE_FAILED;
-    diagnose_add(s->to, is_failure ? failed : offsite_restore_reason(row), level,
+    const struct operation_words words = offsite_restore_words(row);
+    diagnose_add(s->to, is_failure ? words.failure_reason : words.reason, level,
                  row->origin == ORIGIN_BACKUP ? "backup" : "volume", s->about, advice,
-                 "its %s %s %s", offsite_restore_noun(row), what, detail);
+                 "its %s %s %s", words.noun, what, detail);
 }
 
 static void judge_active(const struct subject *s)
 {
     const struct offsite_restore *row = s->row;
     cleanup_free char *status = offsite_restore_status(s->store, row);
-    cleanup_free char *advice = str_printf("'wherry volume cancel %s' gives it up", s->about);
+    cleanup_free char *advice =
+        row->origin != ORIGIN_CONVERSION || volume_is_converting(s->store, s->about)
+            ? str_printf("'wherry volume cancel %s' gives it up", s->about)
+            : str_copy("");
     bool is_stuck =
         is_node_down(s->store, row->node_id) || (s->idle_ms > STUCK_MS && !s->others_work);
     if (*str_or_empty(row->error))
@@ -84,6 +85,7 @@ static void judge_failed(const struct subject *s)
                   "failed:", str_or_empty(row->error));
 }
 
+/* diagnose_copies.h reports a conversion that has failed, for as long as that holds. */
 static void judge(const struct subject *s)
 {
     const struct offsite_restore *row = s->row;
@@ -96,36 +98,10 @@ static void judge(const struct subject *s)
         diagnose_add(s->to, REASON_RESTORING, FINDING_WARNING, "cluster", "",
                      "run 'wherry restore --start' once all nodes have joined",
                      "the restored cluster runs nothing yet");
-    else if (row->phase == RESTORE_FAILED)
+    else if (row->phase == RESTORE_FAILED && row->origin != ORIGIN_CONVERSION)
         judge_failed(s);
     else if (offsite_restore_is_active(row) && !(row->phase == RESTORE_HELD && s->cluster_is_held))
         judge_active(s);
-}
-
-/* diagnose_copies.h reports those that have failed. */
-static void judge_conversions(struct store *store, const struct caller *caller,
-                              struct health_reply *to)
-{
-    struct volume *volumes;
-    size_t n;
-    store_list(store, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);
-    for (size_t i = 0; i < n; i++) {
-        const struct volume *v = &volumes[i];
-        const int copies = volume_conversion_target(store, v);
-        if (!copies ||
-            !is_visible(store, caller, &(struct offsite_restore){.destination = v->name}))
-            continue;
-        cleanup_free char *status = volume_conversion_status(store, v);
-        cleanup_free char *advice = str_printf("'wherry volume cancel %s' gives it up", v->name);
-        const bool can_cancel = volume_operation_of(store, v->name) == VOLUME_CONVERTING &&
-                                v->replication.phase != REPLICATION_CLEANUP;
-        diagnose_add(to, REASON_VOLUME_CONVERTING,
-                     is_node_down(store, v->home_node_id) ? FINDING_WARNING : FINDING_NOTE,
-                     "volume", v->name, can_cancel ? advice : "",
-                     "its conversion to %s is under way: %s",
-                     copies == REPLICATION_COPIES ? "two copies" : "one copy", status);
-    }
-    record_free_list(&volume_type, volumes, n);
 }
 
 void diagnose_restores(struct store *store, const struct caller *caller, int64_t now_ms,
@@ -134,7 +110,7 @@ void diagnose_restores(struct store *store, const struct caller *caller, int64_t
     struct offsite_restore *rows;
     size_t n;
     bool any_works = false, is_held = false;
-    store_list(store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    volume_operations_list(store, &rows, &n);
     for (size_t i = 0; i < n; i++) {
         any_works |= now_ms - rows[i].updated_ms <= STUCK_MS && !*str_or_empty(rows[i].error);
         is_held |= rows[i].kind == OFFSITE_STATE && rows[i].phase == RESTORE_HELD;
@@ -144,10 +120,9 @@ void diagnose_restores(struct store *store, const struct caller *caller, int64_t
             judge(&(struct subject){.store = store,
                                     .row = &rows[i],
                                     .about = str_or_empty(rows[i].destination),
-                                    .idle_ms = now_ms - rows[i].updated_ms,
+                                    .idle_ms = rows[i].updated_ms ? now_ms - rows[i].updated_ms : 0,
                                     .cluster_is_held = is_held,
                                     .others_work = any_works && rows[i].percent == 0,
                                     .to = to});
     record_free_list(&offsite_restore_type, rows, n);
-    judge_conversions(store, caller, to);
 }

@@ -61,9 +61,9 @@ static struct ruling check_restore(const struct agent *a, enum gate_stage stage)
     if (!row)
         return RULING_GO;
     cleanup_free char *purpose = describe_wait(a, row);
-    return stage == STAGE_RUN
-               ? ruling_of(GATE_SUSPEND, offsite_restore_reason(row), "stopping for %s", purpose)
-               : ruling_of(GATE_WAIT, offsite_restore_reason(row), "waits for %s", purpose);
+    const int reason = offsite_restore_words(row).reason;
+    return stage == STAGE_RUN ? ruling_of(GATE_SUSPEND, reason, "stopping for %s", purpose)
+                              : ruling_of(GATE_WAIT, reason, "waits for %s", purpose);
 }
 
 const struct gate restore_gate = {.ask = check_restore};

@@ -67,7 +67,7 @@ static int convert(struct copy_work *w, struct err *err)
     int rv = w->conversion ? 0 : conversion_new(w->runtime, &w->replica, way, &w->conversion, err);
     if (rv == 0)
         rv = is_last ? conversion_finish(w->conversion, err)
-                     : conversion_copy_ahead(w->conversion, &w->caught_up, err);
+                     : conversion_copy_ahead(w->conversion, &w->percent, err);
     if (rv == 0 && is_last)
         conversion_free(steal(&w->conversion));
     /* A last pass that began again would stop the tasks over and over, so it keeps failing. */

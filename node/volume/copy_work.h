@@ -27,7 +27,7 @@ struct copy_work {
     struct replica_stamp stamp;
     bool mounted;
     bool has_target;
-    bool caught_up; /* of COPY_AHEAD */
+    int percent; /* of COPY_AHEAD */
 };
 
 /* Do @work->step, and look at the copy afterwards. COPY_STEP_NONE only looks. Nothing is done

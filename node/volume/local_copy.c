@@ -170,7 +170,7 @@ static void read_conversion(struct local_copy *copy)
         clear_failure(files);
     f->copying_fails = has_failed && files->failures >= FAILURES_REPORTED;
     f->copies_ahead = store_level(store) >= REPLICATION_AHEAD_LEVEL;
-    f->converts = is_wanted && volume_operation_of(store, copy->row.name) == VOLUME_CONVERTING;
+    f->converts = is_wanted && volume_is_converting(store, copy->row.name);
     f->caught_up = f->has_ahead && now < copy->caught_up_ms;
     f->may_stop =
         f->converts && f->caught_up && volume_conversion_may_stop_tasks(store, copy->row.name);
@@ -287,8 +287,9 @@ static void take_results(struct local_copy *copy, const struct pending *p)
         f->has_target = w->has_target;
     if (of_files) {
         f->has_ahead = w->conversion != NULL;
+        copy->copied_percent = f->has_ahead ? MAX(copy->copied_percent, w->percent) : 0;
         if (w->step == COPY_STEP_COPY_AHEAD)
-            copy->caught_up_ms = w->caught_up ? clock_boot_ms() + TREE_PASSES_REST_MS : 0;
+            copy->caught_up_ms = w->percent == 100 ? clock_boot_ms() + TREE_PASSES_REST_MS : 0;
     }
     if (tells && f->mounted != w->mounted) {
         f->mounted = w->mounted;
@@ -450,6 +451,7 @@ static struct volume_copy make_report(struct local_copy *copy)
     if (!copy->facts.uses_stamps)
         return report;
     report.mounted = copy->facts.mounted;
+    report.copied_percent = copy->copied_percent;
     report.rolled_back = copy_is_rolled_back(r, &copy->facts);
     report.incomplete = copy->facts.drbd.disk > DRBD_DISKLESS
                             ? copy->facts.drbd.disk == DRBD_INCONSISTENT
@@ -487,6 +489,7 @@ static void report(struct local_copy *copy)
     if (str_equal(str_or_empty(said->error), str_or_empty(change.report.error)) &&
         said->failed == change.report.failed && said->mounted == change.report.mounted &&
         said->incomplete == change.report.incomplete &&
+        said->copied_percent == change.report.copied_percent &&
         said->rolled_back == change.report.rolled_back && r->resync_percent == change.number &&
         (said->reserved_bytes >= r->wanted_bytes) ==
             (change.report.reserved_bytes >= r->wanted_bytes))

@@ -41,6 +41,7 @@ struct local_copy {
     int64_t stamped_kib, stamped_generation; /* what was written, and the row, at the last stamp */
     struct conversion *conversion;           /* NULL also while a step has it */
     int64_t caught_up_ms, survey_ms; /* boot times at which the next pass, and survey, are due */
+    int copied_percent;              /* the most that a pass of @conversion has reached */
     bool at_rest;
     int64_t due_ms; /* boot time of the next step while at rest */
     bool reporting;

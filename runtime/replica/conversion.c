@@ -16,6 +16,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -33,7 +34,7 @@ struct conversion {
     struct tree_guard guard;
     struct tree_ahead ahead;
     struct tree_passes passes;
-    int64_t pass_began_ms, bytes_before_pass;
+    int64_t source_bytes, pass_began_ms, bytes_before_pass;
 };
 
 /* Tasks wait for the last pass; a standalone container could start at any time. */
@@ -80,12 +81,12 @@ static int open_directory(const char *path, struct err *err)
 static int create_target(struct conversion *c, struct err *err)
 {
     cleanup_free char *path = replica_path(c->rt, &c->replica, COPIED_OUT);
+    c->source_bytes = replica_fs_measure_source(c->rt, &c->replica);
     if (c->way == CONVERSION_IN)
         return replica_fs_create(c->rt, &c->replica, err) < 0
                    ? err->code
                    : replica_fs_stage(c->rt, &c->replica, err);
-    if (file_remove_tree(path, err) < 0 ||
-        volume_check_room(c->rt, replica_fs_measure_source(c->rt, &c->replica), err) < 0 ||
+    if (file_remove_tree(path, err) < 0 || volume_check_room(c->rt, c->source_bytes, err) < 0 ||
         file_mkdirs(path, 0700, err) < 0)
         return err->code;
     return open_directory(path, err);
@@ -124,7 +125,7 @@ static int sync_tree(int fd, struct err *err)
     return syncfs(fd) < 0 ? err_errno(err, errno, "sync its files") : 0;
 }
 
-int conversion_copy_ahead(struct conversion *c, bool *ret_caught_up, struct err *err)
+int conversion_copy_ahead(struct conversion *c, int *ret_percent, struct err *err)
 {
     if (!c->ahead.is_paused) {
         if (check_source(c, true, err) < 0)
@@ -136,9 +137,11 @@ int conversion_copy_ahead(struct conversion *c, bool *ret_caught_up, struct err 
                               clock_boot_ms() + SLICE_MS, err) < 0 ||
         (!c->ahead.is_paused && sync_tree(c->target, err) < 0))
         return err->code;
-    *ret_caught_up = !c->ahead.is_paused &&
-                     tree_passes_have_caught_up(&c->passes, clock_boot_ms() - c->pass_began_ms,
-                                                c->ahead.bytes - c->bytes_before_pass);
+    const bool caught_up =
+        !c->ahead.is_paused &&
+        tree_passes_have_caught_up(&c->passes, clock_boot_ms() - c->pass_began_ms,
+                                   c->ahead.bytes - c->bytes_before_pass);
+    *ret_percent = caught_up ? 100 : (int)MIN(c->ahead.bytes / (c->source_bytes / 100 + 1), 99);
     return 0;
 }
 

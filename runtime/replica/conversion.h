@@ -25,9 +25,9 @@ enum conversion_way {
 int conversion_new(struct runtime *rt, const struct replica *replica, enum conversion_way way,
                    struct conversion **ret, struct err *err);
 
-/* Copy for about a second while tasks write. Sets *@ret_caught_up if little is left for the last
- * pass (base/tree/tree_passes.h). */
-int conversion_copy_ahead(struct conversion *conversion, bool *ret_caught_up, struct err *err);
+/* Copy for about a second while tasks write. *@ret_percent is 100 only if little is left for the
+ * last pass (base/tree/tree_passes.h). */
+int conversion_copy_ahead(struct conversion *conversion, int *ret_percent, struct err *err);
 
 /* Copy the rest, durably. Fails while a container could write to the volume. After a success, the
  * conversion can only be freed. */

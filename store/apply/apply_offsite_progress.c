@@ -25,8 +25,8 @@ void offsite_restore_save(struct apply *apply, struct offsite_restore *row)
     else if (row->phase == RESTORE_DONE)
         apply_event(apply, "volume", row->destination, "restored from %s", origin);
     else if (row->phase == RESTORE_FAILED)
-        apply_event_as(apply, EVENT_ERROR, "volume", row->destination, "was not %sd: %.300s",
-                       offsite_restore_noun(row), str_or_empty(row->error));
+        apply_event_as(apply, EVENT_ERROR, "volume", row->destination, "was not %s: %.300s",
+                       offsite_restore_words(row).participle, str_or_empty(row->error));
     if (!offsite_restore_is_active(row) && !row->fresh)
         replication_begin_awaited(apply, row->destination);
 }

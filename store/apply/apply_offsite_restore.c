@@ -32,14 +32,6 @@ bool offsite_restore_reads(struct apply *apply, const char *target)
     return reads;
 }
 
-static bool find_active(struct apply *apply, enum offsite_kind kind, const char *destination,
-                        struct offsite_restore *ret)
-{
-    cleanup_free char *name = offsite_restore_name(kind, destination);
-    return store_find(apply->store, TABLE_OFFSITE_RESTORE, name, ret) == 0 &&
-           offsite_restore_is_active(ret);
-}
-
 /* Only what a user does ends a restore here. */
 static struct err canceled_by(const char *error)
 {
@@ -71,8 +63,9 @@ static bool has_valid_source(const struct offsite_restore *given)
     const char *source = str_or_empty(given->source), *snapshot = str_or_empty(given->snapshot);
     if (given->origin == ORIGIN_BACKUP)
         return *source && *snapshot && !snapshot[strspn(snapshot, "0123456789abcdef")];
-    return given->origin != ORIGIN_MOVE && given->kind == OFFSITE_VOLUME && *source &&
-           *source != '.' && !strchr(source, '/') && !*str_or_empty(given->entry);
+    return given->origin != ORIGIN_MOVE && given->origin != ORIGIN_CONVERSION &&
+           given->kind == OFFSITE_VOLUME && *source && *source != '.' && !strchr(source, '/') &&
+           !*str_or_empty(given->entry);
 }
 
 static int check_given(const struct offsite_restore *given, struct err *err)
@@ -269,10 +262,11 @@ static int replace_old(struct apply *apply, struct offsite_restore *row, struct 
 {
     cleanup_of(offsite_restore) struct offsite_restore old = {0};
     cleanup_of(node) struct node node = {0};
+    struct err why;
     if (row->kind == OFFSITE_VOLUME &&
-        volume_operation_of(apply->store, row->destination) != VOLUME_RESTORING &&
-        volume_operation_check_none(apply->store, row->destination, err) < 0)
-        return err->code;
+        volume_operation_check_none(apply->store, row->destination, &why) < 0 &&
+        why.reason != REASON_RESTORING)
+        return err_set_from(err, &why, why.code, "%s", why.msg);
     if (store_find(apply->store, TABLE_OFFSITE_RESTORE, row->name, &old) < 0)
         return 0;
     const bool is_stuck = old.failures > 0 || offsite_restore_waits_for_user(apply->store, &old) ||
@@ -292,7 +286,7 @@ static bool is_loading_image(struct apply *apply, const struct offsite_restore *
 {
     cleanup_of(offsite_restore) struct offsite_restore old = {0};
     return given->kind == OFFSITE_IMAGE &&
-           find_active(apply, OFFSITE_IMAGE, given->destination, &old) &&
+           offsite_restore_find_active(apply->store, OFFSITE_IMAGE, given->destination, &old) &&
            old.phase == RESTORE_FETCHING && old.failures == 0;
 }
 
@@ -388,7 +382,7 @@ static void release_or_remove(struct apply *apply, const struct change_offsite_r
 static int cancel(struct apply *apply, const struct offsite_restore *given, struct err *err)
 {
     cleanup_of(offsite_restore) struct offsite_restore row = {0};
-    if (!*str_or_empty(given->name) && store_level(apply->store) >= REPLICATION_AHEAD_LEVEL)
+    if (given->origin == ORIGIN_CONVERSION)
         return replication_cancel(apply, str_or_empty(given->destination), err);
     if (store_find(apply->store, TABLE_OFFSITE_RESTORE, str_or_empty(given->name), &row) < 0 ||
         !offsite_restore_is_active(&row) || row.kind == OFFSITE_STATE)
@@ -441,7 +435,7 @@ int apply_offsite_restore(struct apply *apply, const struct change_offsite_resto
 void offsite_restore_on_volume_removed(struct apply *apply, const char *volume)
 {
     cleanup_of(offsite_restore) struct offsite_restore row = {0};
-    if (find_active(apply, OFFSITE_VOLUME, volume, &row))
+    if (offsite_restore_find_active(apply->store, OFFSITE_VOLUME, volume, &row))
         fail(apply, &row, canceled_by("the volume was removed"));
 }
 
@@ -473,7 +467,7 @@ void offsite_restores_on_node_lost(struct apply *apply, const struct node *node)
         /* It may just have failed with its group. */
         if (rows[i].origin != ORIGIN_BACKUP &&
             (rows[i].node_id == node->id || rows[i].from_node_id == node->id) &&
-            find_active(apply, OFFSITE_VOLUME, rows[i].destination, &row) &&
+            offsite_restore_find_active(apply->store, OFFSITE_VOLUME, rows[i].destination, &row) &&
             (row.origin == ORIGIN_MOVE || !offsite_restore_data_is_incomplete(&row)))
             fail(apply, &row, why);
     }

@@ -5,7 +5,6 @@
 #include "base/reason.h"
 #include "store/apply/storage_marks.h"
 #include "store/level.h"
-#include "store/offsite_restores.h"
 #include "store/replication_check.h"
 #include "store/volume_operation.h"
 
@@ -31,11 +30,9 @@ int replication_set_default(struct apply *apply, struct cluster *cluster, int64_
 static bool must_wait(struct apply *apply, const struct volume *volume)
 {
     cleanup_of(offsite_restore) struct offsite_restore row = {0};
-    cleanup_free char *name = offsite_restore_name(OFFSITE_VOLUME, volume->name);
-    if (store_level(apply->store) >= REPLICATION_AHEAD_LEVEL && volume->home_node_id != 0)
-        return volume_operation_of(apply->store, volume->name) != VOLUME_IDLE;
-    return store_find(apply->store, TABLE_OFFSITE_RESTORE, name, &row) == 0 && row.fresh &&
-           offsite_restore_is_active(&row);
+    return volume_operation_find(apply->store, volume->name, &row) &&
+           (row.fresh ||
+            (store_level(apply->store) >= REPLICATION_AHEAD_LEVEL && volume->home_node_id != 0));
 }
 
 /* Lead the phase towards volume->copies. */
@@ -223,9 +220,10 @@ int replication_move(struct apply *apply, struct volume *volume, int64_t node_id
 int replication_cancel(struct apply *apply, const char *name, struct err *err)
 {
     cleanup_of(volume) struct volume volume = {0};
+    cleanup_of(offsite_restore) struct offsite_restore row = {0};
     struct replication *r = &volume.replication;
     if (store_find(apply->store, TABLE_VOLUME, name, &volume) < 0 ||
-        !(volume_conversion_target(apply->store, &volume) || *str_or_empty(r->conversion_error)))
+        !volume_conversion_get(apply->store, &volume, &row))
         return err_set(err, ERR_NOTFOUND, "volume %.130s is not being converted", name);
     if (r->phase == REPLICATION_CLEANUP)
         return err_set(err, ERR_CONFLICT,

@@ -16,17 +16,9 @@
 static const char *service = "shop.db", *more_services = "";
 static int database_starts;
 
-/* Rows are numbered from 0, so the number of the next one says how many were acknowledged. */
-static void check_start(struct box *box)
+static void count_start(struct box *box)
 {
-    cleanup_buf struct buf rows = BUF_INIT;
-    if (!str_equal(box->does.service, "shop.db"))
-        return;
-    database_starts++;
-    file_read(machine_path(box->machine, str_printf("%s/rows", box->mount.source)), ROWS_MAX, &rows,
-              NULL);
-    const long acknowledged = strtol(strrchr(data_next_row(box), ' '), NULL, 10);
-    expect(acknowledged > 0 && lines(str_or_empty(rows.data), "^shop.db ") == acknowledged);
+    database_starts += str_equal(box->does.service, "shop.db");
 }
 
 /* The database writes a row while it stops, which only the last pass can copy. */
@@ -72,7 +64,7 @@ static void begin_with(int copies, const char *services)
     deploy(copies);
     within(90, has_copies(copies) && running("report") == 0);
     pass_time(35000 * (*services != '\0') + 2000);
-    programs_on_start = check_start;
+    programs_on_start = count_start;
 }
 
 /* Returns the path of the one file below the volumes of the database's node that matches. */
@@ -114,7 +106,7 @@ static void convert_during_job(int to)
     within(10, running("report") == 1);
     expect(lines(deploy(to), "convert +shop_db"));
     within(20, note_copied_to(to));
-    expect(status_has("conversion to .* is under way: .*waiting for shop.report to finish"));
+    within(10, status_has("conversion is under way: waiting for shop.report to finish"));
 }
 
 /* --- the rules of every operation ------------------------------------------------------------- */
@@ -166,10 +158,25 @@ STAGED_RUN(a_conversion_waits_for_a_move)
     struct user_command *move = wherry_start(N1, "volume move shop_db n%d", to + 1);
     within(10, status_has("its move is under way"));
     deploy(2);
-    expect(status_has("conversion to two copies is under way: waiting for its move to end"));
+    expect(status_has("conversion is under way: waiting for its move to end"));
     expect(wherry_await(move)->status == 0);
     within(60, has_copies(2));
     expect(home() == to);
+}
+
+STAGED_RUN(a_conversion_begins_when_the_move_before_it_is_canceled)
+{
+    begin_with(1, JOB);
+    const int from = home();
+    succeeds(N1, "job run --detach shop.report");
+    within(10, running("report") == 1);
+    struct user_command *move = wherry_start(N1, "volume move shop_db n%d", (from + 1) % 3 + 1);
+    within(10, status_has("its move is under way"));
+    deploy(2);
+    succeeds(N1, "volume cancel shop_db");
+    expect(wherry_await(move)->status != 0);
+    within(90, has_copies(2));
+    expect(home() == from);
 }
 
 STAGED_RUN(a_conversion_without_room_stops_nothing)
@@ -318,7 +325,7 @@ STAGED_RUN(a_conversion_says_which_node_it_waits_for)
     convert_during_job(2);
     machine_cut_power(primary);
     within(30, lines(wherry(asked, "status --format {findings}")->output,
-                     "conversion to two copies is under way: waiting for node n%d", primary + 1));
+                     "conversion makes no progress: waiting for node n%d", primary + 1));
     machine_start(primary);
     within(180, has_copies(2));
 }

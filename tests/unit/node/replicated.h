@@ -7,6 +7,7 @@
 
 #include "placement.h"
 
+#include "store/offsite_restores.h"
 #include "store/replication.h"
 
 static struct volume row;

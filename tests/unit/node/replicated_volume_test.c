@@ -10,6 +10,7 @@
 #include "node/status/diagnose_copies.h"
 #include "scheduler/replication.h"
 #include "store/replication_text.h"
+#include "store/volume_operation.h"
 
 /* app_a and app_b get @a and @b copies; 0 is not to say. */
 static int try_deploy(struct deploy_service service, int64_t a, int64_t b, struct err *err)
@@ -158,6 +159,39 @@ static void a_conversion_stops_the_tasks_only_while_files_are_copied(void **stat
     assert_on("db", "1");
     SECOND_SAYS("app_a", COPY_OP_DROPPED);
     assert_int_equal(read_row("app_a")->phase, REPLICATION_OFF);
+}
+
+/* The only operation must have this @status. NULL: there must be none. */
+static void assert_operation(const char *status)
+{
+    cleanup_of(change_offsite_restore) struct change_offsite_restore all = {0};
+    volume_operations_list(lab.store, &all.restores, &all.restores_n);
+    assert_int_equal(all.restores_n, status != NULL);
+    if (!status)
+        return;
+    cleanup_free char *actual = offsite_restore_status(lab.store, all.restores);
+    assert_string_equal(actual, status);
+}
+
+static void a_conversion_is_an_operation_with_progress(void **state)
+{
+    (void)state;
+    deploy_active();
+    assert_operation(NULL);
+    deploy(DB, 1, 0);
+    PRIMARY_SAYS("app_a", COPY_OP_REPORT, .report.copied_percent = 42);
+    assert_operation("copying to an ordinary volume, 42%");
+    PRIMARY_SAYS("app_a", COPY_OP_GIVE_UP, .report.error = "no space left");
+    assert_operation("failed");
+    deploy(DB, 1, 0);
+    PRIMARY_SAYS("app_a", COPY_OP_COPIED_AHEAD);
+    assert_operation("stopping its tasks, and copying the last changes to an ordinary volume");
+    assert_true(volume_is_converting(lab.store, "app_a"));
+    PRIMARY_SAYS("app_a", COPY_OP_COPIED);
+    assert_operation("replacing the files");
+    assert_false(volume_is_converting(lab.store, "app_a"));
+    PRIMARY_SAYS("app_a", COPY_OP_DROPPED);
+    assert_operation(NULL);
 }
 
 static void below_level_11_a_conversion_stops_the_tasks_at_once(void **state)
@@ -760,6 +794,7 @@ int main(void)
         TEST(a_deploy_that_cannot_get_its_copies_changes_nothing),
         TEST(the_default_applies_to_new_volumes_only),
         TEST(a_conversion_stops_the_tasks_only_while_files_are_copied),
+        TEST(a_conversion_is_an_operation_with_progress),
         TEST(below_level_11_a_conversion_stops_the_tasks_at_once),
         TEST(a_conversion_that_fails_lets_the_tasks_go_on_until_the_next_deploy),
         TEST(files_copied_out_before_a_canceled_conversion_do_not_count),

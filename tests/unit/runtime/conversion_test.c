@@ -72,8 +72,8 @@ static struct conversion *copy_ahead(enum conversion_way way)
 {
     struct conversion *conversion;
     assert_int_equal(conversion_new(&rt, &replica, way, &conversion, &error), 0);
-    for (bool caught_up = false; !caught_up;)
-        assert_int_equal(conversion_copy_ahead(conversion, &caught_up, &error), 0);
+    for (int percent = 0; percent < 100;)
+        assert_int_equal(conversion_copy_ahead(conversion, &percent, &error), 0);
     return conversion;
 }
 
