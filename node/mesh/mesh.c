@@ -78,7 +78,7 @@ static bool is_draining(struct mesh_peer *peer, bool in_use)
     if (peer->live != PAIR_PLAIN) {
         peer->drained_ms = INT64_MAX;
     } else if (peer->drained_ms == INT64_MAX) {
-        if (!in_use && (!peer->reported || peer->report.stage == PAIR_PLAIN))
+        if (!in_use && peer->reported && peer->report.stage == PAIR_PLAIN)
             peer->drained_ms = now_ms + DRAIN_MS;
     } else if (peer->drained_ms <= now_ms) {
         peer->drained_ms = 0;
@@ -99,6 +99,10 @@ static void step_pair(struct mesh *m, struct mesh_peer *peer)
         (peer->live == before && m->applied_generation == m->generation))
         pair_step(&peer->pair, &peer->facts, report_of(peer));
     keep_pair(&m->file, &peer->pair);
+    if (pair_awaits_answer(&peer->pair, &peer->facts, report_of(peer)))
+        mesh_knock(m, peer);
+    else
+        mesh_knock_forget(peer);
     /* A pair that is sealed at once cannot wait for the disk: its routes are about to be added. */
     if (peer->live == PAIR_PLAIN && peer->pair.stage != PAIR_PLAIN &&
         pair_seals_at_once(&peer->pair, &peer->facts)) {
@@ -204,8 +208,11 @@ static int64_t poll_interval(const struct mesh *m, int64_t now_ms)
 {
     const int64_t quiet_ms = now_ms - m->changed_ms;
     bool waiting = false;
-    for (size_t i = 0; i < m->peers_n; i++)
-        waiting |= m->peers[i].listed && !mesh_has_session(&m->peers[i]);
+    for (size_t i = 0; i < m->peers_n; i++) {
+        const struct mesh_peer *peer = &m->peers[i];
+        waiting |= (peer->listed && !mesh_has_session(peer)) ||
+                   pair_awaits_answer(&peer->pair, &peer->facts, report_of(peer));
+    }
     if (waiting && quiet_ms < FAST_FOR_MS && !m->error[0])
         return POLL_FAST_MS;
     if ((waiting || m->error[0]) && quiet_ms < POLL_FOR_MS)
@@ -272,8 +279,12 @@ static void on_book(void *arg)
 void mesh_on_peer(struct mesh *m, int64_t id, bool up)
 {
     struct mesh_peer *peer = mesh_find(m, id);
-    if (peer)
+    if (peer) {
         peer->has_told = false;
+        /* It may have restarted, and will say so if it is still ready. The rest of its report
+         * stays, because it keeps the tunnel and the seal in place. */
+        peer->report.ready = false;
+    }
     if (!m)
         return;
     m->admitted |= up;
@@ -345,6 +356,8 @@ static void stop(void *self)
 {
     struct mesh *m = self;
     routing_stop(m->routing);
+    for (size_t i = 0; i < m->peers_n; i++)
+        mesh_knock_forget(&m->peers[i]);
     addresses_watch(m->daemon->reach->addresses, NULL, NULL);
 }
 

@@ -103,6 +103,9 @@ static void take_status(struct mesh *m, const struct wireguard_status *status)
         const struct wireguard_peer_status *found =
             peer->card.public_key.len > 0 ? find_status(status, peer->card.public_key.data) : NULL;
         peer->installed = found != NULL;
+        /* The daemon may have stopped while the peer still sent through this tunnel. */
+        if (found && !m->probed)
+            peer->drained_ms = INT64_MAX;
         peer->status = found ? *found : (struct wireguard_peer_status){0};
         if (peer->status.endpoint.port != 0)
             peer->last_endpoint = peer->status.endpoint;
@@ -142,10 +145,10 @@ static void done(void *arg)
         m->support = mesh_support_of(job->support);
     if (m->probed && memcmp(&m->public_key, &job->public_key, sizeof(m->public_key)) != 0)
         m->publish_ms = clock_boot_ms() + PUBLISH_DELAY_MS;
-    m->probed = true;
     m->public_key = job->public_key;
     m->mtu = job->config.mtu;
     take_status(m, &job->status);
+    m->probed = true;
     note_error(m, job->err.code ? &job->err : &job->save_err);
     if (!controller_is_stopped(m->controller))
         routing_observe(m->routing);

@@ -29,6 +29,7 @@ struct mesh_route {
     bool through_nat;
     bool listed; /* keep a tunnel even if containers do not use it: for the bus, or for a relay */
     struct wireguard_endpoint endpoint; /* set on the device once, then cleared; port 0: none */
+    uint16_t port;                      /* the one that the peer itself listens on */
     int64_t relay;                      /* the node that relays for the pair; 0: direct */
     uint16_t keepalive_s;               /* 0: MESH_KEEPALIVE_S */
     struct wireguard_route *routes;     /* on the heap; none: only its mesh address */
@@ -58,6 +59,7 @@ struct mesh_peer {
     bool reported;             /* there is one */
     struct pair_report told;   /* the last one that we sent on this connection */
     bool has_told;
+    struct mesh_knock *knock; /* the one that is under way, or NULL */
 };
 
 struct mesh {
@@ -118,6 +120,13 @@ void mesh_publish_card(struct mesh *m);
 bool mesh_device_sync(struct mesh *m, bool poll);
 
 enum tunnel_support mesh_support_of(enum wireguard_kind kind);
+
+/* mesh_knock.c: knock through the tunnel to @peer, unless a knock is under way or answered. An
+ * answer sets peer->facts.answered and wakes the mesh. After a failure, call it again. */
+void mesh_knock(struct mesh *m, struct mesh_peer *peer);
+
+/* mesh_knock.c: cancel the knock at @peer, and forget its answer. */
+void mesh_knock_forget(struct mesh_peer *peer);
 
 /* mesh_reports.c: send each peer our report, if it does not have it. */
 void mesh_send_reports(struct mesh *m);

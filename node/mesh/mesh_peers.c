@@ -19,6 +19,7 @@ struct mesh_peer *mesh_find(const struct mesh *m, int64_t id)
 
 static void release_peer(struct mesh_peer *peer)
 {
+    mesh_knock_forget(peer);
     free(peer->name);
     free(peer->route.routes);
     record_release(&tunnel_card_type, &peer->card);

@@ -51,10 +51,11 @@ void mesh_on_message(struct mesh *m, int64_t from, const void *data, size_t len)
     } else {
         /* It may have missed ours, because it did not know this node yet. */
         peer->has_told &= peer->reported;
-        if (report.ready && !mesh_has_session(peer))
+        if (report.ready && (!mesh_has_session(peer) || peer->live == PAIR_PLAIN))
             m->changed_ms = clock_boot_ms();
         peer->report = report;
         peer->reported = true;
+        mesh_knock_forget(peer);
     }
     mesh_wake(m);
 }

@@ -34,6 +34,27 @@ static void weigh_setting(struct pair_state *pair, const struct pair_facts *fact
     pair->setting_ms = facts->setting_ms;
 }
 
+static const struct pair_report *if_current(const struct pair_report *report,
+                                            const struct pair_facts *facts)
+{
+    return report && report->setting_ms == facts->setting_ms ? report : NULL;
+}
+
+/* @report is one under the same setting, or NULL. */
+static bool is_wanted(const struct pair_state *pair, const struct pair_facts *facts,
+                      const struct pair_report *report)
+{
+    return pair_wants(pair, facts) || (report && report->wants && !facts->witness);
+}
+
+bool pair_awaits_answer(const struct pair_state *pair, const struct pair_facts *facts,
+                        const struct pair_report *report)
+{
+    report = if_current(report, facts);
+    return pair->stage == PAIR_PLAIN && is_wanted(pair, facts, report) && report && report->ready &&
+           facts->handshake;
+}
+
 /* @report is one under the same setting, or NULL. */
 static enum pair_stage next_stage(const struct pair_state *pair, bool wanted,
                                   const struct pair_facts *facts, const struct pair_report *report)
@@ -42,9 +63,9 @@ static enum pair_stage next_stage(const struct pair_state *pair, bool wanted,
     case PAIR_PLAIN:
         if (pair_seals_at_once(pair, facts))
             return PAIR_SEALED;
-        /* A peer that has moved needs no handshake as proof: it may refuse plain text already. */
-        if (wanted && report &&
-            (report->stage != PAIR_PLAIN || (report->ready && facts->handshake)))
+        /* A peer that has moved needs no knock as proof: it may refuse plain text already. */
+        if ((wanted && report && report->stage != PAIR_PLAIN) ||
+            (pair_awaits_answer(pair, facts, report) && facts->answered))
             return PAIR_ENCRYPTED;
         break;
     case PAIR_ENCRYPTED:
@@ -64,11 +85,10 @@ static enum pair_stage next_stage(const struct pair_state *pair, bool wanted,
 void pair_step(struct pair_state *pair, const struct pair_facts *facts,
                const struct pair_report *report)
 {
-    if (report && report->setting_ms != facts->setting_ms)
-        report = NULL;
+    report = if_current(report, facts);
     weigh_setting(pair, facts);
     pair->exempt |= facts->setting == ENCRYPTION_WAN && facts->same_link;
-    const bool wanted = pair_wants(pair, facts) || (report && report->wants && !facts->witness);
+    const bool wanted = is_wanted(pair, facts, report);
     pair->stage = next_stage(pair, wanted, facts, report);
     pair->locked |= wanted && pair->stage != PAIR_PLAIN && !is_off(facts);
 }

@@ -4,13 +4,17 @@
  *
  * Both nodes run this state machine, and send each other a report at every change.
  *
- *     PLAIN     -> ENCRYPTED   wanted, and the tunnel works
+ *     PLAIN     -> ENCRYPTED   wanted, and the peer has answered through the tunnel or left PLAIN
  *     ENCRYPTED -> SEALED      wanted, and the peer has left PLAIN
  *     SEALED    -> ENCRYPTED   not wanted
  *     ENCRYPTED -> PLAIN       neither node wants it, and the peer has left SEALED
  *
  * The two nodes are never more than one stage apart, so each accepts what the other sends. The
  * exception is a pair that must never be plain: it goes straight to SEALED.
+ *
+ * A handshake does not show that the tunnel works. The peer may have lost the session since, and
+ * after two handshakes have crossed, wireguard-go may have one that carries nothing for 15 s. So a
+ * node knocks through the tunnel once the peer has reported that it is ready under this setting.
  *
  * A pair that is encrypted under auto, on or wan is locked. Only a later off, or a later wan if the
  * nodes share a link, unlocks it. Pure.
@@ -54,17 +58,23 @@ struct pair_facts {
     bool kernels;   /* both kernels have WireGuard */
     bool needed;    /* there is no direct IPv4 path */
     bool handshake; /* the tunnel has a session */
+    bool answered;  /* a knock that was sent after the peer's last report has been answered */
 };
 
 /* True if the setting forbids plain text between these nodes. */
 bool pair_is_required(const struct pair_facts *facts);
 
-/* True if the pair may not stay plain until its first handshake: the setting was already in force
+/* True if the pair may not stay plain until its tunnel works: the setting was already in force
  * when one of the nodes joined, or left their common link. */
 bool pair_seals_at_once(const struct pair_state *pair, const struct pair_facts *facts);
 
 /* True if this node has a reason of its own to encrypt. */
 bool pair_wants(const struct pair_state *pair, const struct pair_facts *facts);
+
+/* True while a plain pair lacks only the answer to a knock. An answer counts only if this has been
+ * true since the knock was sent. @report is as for pair_step(). */
+bool pair_awaits_answer(const struct pair_state *pair, const struct pair_facts *facts,
+                        const struct pair_report *report);
 
 /* Take one step. @report is the peer's last, or NULL. */
 void pair_step(struct pair_state *pair, const struct pair_facts *facts,

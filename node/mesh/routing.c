@@ -136,6 +136,7 @@ static void write_route(struct routing *r, struct mesh_peer *peer, struct path *
     route->listed = path_needs_tunnel(&r->paths, path);
     route->needed = path_needs_encryption(&r->paths, path);
     route->relay = path->relay;
+    route->port = path_inner_port(path);
     struct wireguard_endpoint next = path_take_endpoint(path);
     /* WireGuard sends its first handshake when the peer is added, and the next only 5 s later. */
     if (r->mesh->probed && !peer->installed)

@@ -11,6 +11,21 @@ begin encrypt 2
 has_device() { ip -n "$LAB-$1" link show wherry1; }
 turn_off() { w 1 network encrypt off && wait_for 30 "no device" not has_device 1 && wait_for 30 "no device" not has_device 2; }
 sees_client() { w 1 logs --no-history -n 1 app.web 2>&1 | grep -F "$PREFIX.9"; }
+# After two handshakes have crossed, wireguard-go may show a session that carries nothing. Here the switch
+# drops WireGuard's data messages, which have type 4, and counts those that are more than a keepalive.
+drop_data() {
+    in_host lan nft -f - <<<'table bridge switch { chain forward { type filter hook forward priority 0
+        udp dport 7400 @th,64,8 4 udp length > 40 counter
+        udp dport 7400 @th,64,8 4 drop
+    }; }'
+}
+has_dropped_three() { in_host lan nft list table bridge switch | grep -E 'packets ([3-9]|[0-9]{2,}) '; }
+turn_on_too_early() {
+    drop_data && daemon_stop 2 && daemon_start 2 && caught_up 2 && w 1 network encrypt --detach on &&
+        wait_for 30 "packets in the tunnel" has_dropped_three
+    local status=$?
+    in_host lan nft delete table bridge switch && w 1 network encrypt on && return "$status"
+}
 large_arrives() { app_locate && [ "$("${@:2}" curl -fsS -m 20 "http://$1/large" | wc -c)" = 300000 ]; }
 
 test_case "deploy" app_deploy
@@ -35,4 +50,6 @@ test_case "the key is private" prints '^600$' stat -c %a "$LAB_DATA/1/identity/m
 test_case "off removes the devices, and loses no packet" loses_nothing turn_off
 test_case "traffic is readable again" is_readable app_answers
 test_case "plain routes return" wait_for 20 "plain routes" way_is 1 2 .plain true
+for n in 1 2; do in_host $n sysctl -qw net.ipv4.icmp_echo_ignore_all=1; done # the switch must not depend on pings
+test_case "on waits until a tunnel with a handshake also carries packets" loses_nothing turn_on_too_early
 finish

@@ -43,8 +43,6 @@ is_served() {
 }
 deploy() { WHERRY=$previous/wherry w 1 deploy -f "$file" && is_served; }
 replace_task() { w 1 restart app.echo && is_served; }
-# The daemon of n3 has only just restarted, so a tunnel to it may need a new handshake.
-encrypt_all() { encrypt on && is_served; }
 has_zones() { in_host "$1" nft list table inet wherry | grep 'zone set'; }
 restart_daemon() { daemon_stop "$1" && daemon_start "$1" && caught_up "$1" && wait_for 30 "the new rules" has_zones "$1"; }
 upgrade() { restart_daemon 3 && restart_daemon 2 && restart_daemon 1; }
@@ -68,7 +66,7 @@ test_case "one source port over IPv6" client together $six 20004 1 2 3
 test_case "such connections survive a new daemon and new rules" survives rebuild_rules 20005 1 2 3
 test_case "ICMP errors about large packets reach the task" narrow_path "$four"
 test_case "so do those of IPv6" narrow_path $six
-test_case "the network is encrypted" encrypt_all
+test_case "the network is encrypted" encrypt on
 test_case "one source port on the encrypted network" client together "$four" 20006 1 2 3
 test_case "the same over IPv6" client together $six 20007 1 2 3
 finish

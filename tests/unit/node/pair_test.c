@@ -31,7 +31,8 @@ static int reset(void **state)
     (void)state;
     for (int i = 0; i < 2; i++) {
         memset(&sides[i], 0, sizeof(sides[i]));
-        sides[i].facts = (struct pair_facts){.known = true, .predates = true, .handshake = true};
+        sides[i].facts = (struct pair_facts){
+            .known = true, .predates = true, .handshake = true, .answered = true};
     }
     return 0;
 }
@@ -118,11 +119,45 @@ static void a_working_pair_waits_for_its_handshake(void **state)
     settle(PAIR_SEALED);
 }
 
+static void a_handshake_without_an_answer_switches_nothing(void **state)
+{
+    (void)state;
+    set(ENCRYPTION_ON);
+    BOTH(answered, false);
+    settle(PAIR_PLAIN);
+    sides[0].facts.answered = true; /* it has crossed the tunnel both ways */
+    settle(PAIR_SEALED);
+}
+
+static void a_knock_counts_only_while_the_peer_is_ready_under_this_setting(void **state)
+{
+    struct side *s = &sides[0];
+    (void)state;
+    set(ENCRYPTION_ON);
+    BOTH(answered, false);
+    assert_false(pair_awaits_answer(&s->pair, &s->facts, NULL));
+    settle(PAIR_PLAIN);
+    assert_true(pair_awaits_answer(&s->pair, &s->facts, &s->report));
+    s->facts.answered = true;
+
+    s->report.ready = false; /* its connection has ended */
+    assert_false(pair_awaits_answer(&s->pair, &s->facts, &s->report));
+    step(0);
+    assert_int_equal(s->pair.stage, PAIR_PLAIN);
+
+    s->report.ready = true;
+    set(ENCRYPTION_ON);
+    assert_false(pair_awaits_answer(&s->pair, &s->facts, &s->report));
+    step(0);
+    assert_int_equal(s->pair.stage, PAIR_PLAIN);
+}
+
 static void a_new_pair_under_a_strict_setting_is_never_plain(void **state)
 {
     (void)state;
     set(ENCRYPTION_ON);
     BOTH(handshake, false);
+    BOTH(answered, false);
     BOTH(predates, false);
     step(0);
     assert_int_equal(sides[0].pair.stage, PAIR_SEALED);
@@ -182,7 +217,7 @@ static void a_node_that_lost_its_file_follows_its_peer(void **state)
     set(ENCRYPTION_AUTO);
     settle(PAIR_SEALED);
     sides[0].pair = (struct pair_state){0};
-    sides[0].facts.handshake = false;
+    sides[0].facts.handshake = sides[0].facts.answered = false;
     settle(PAIR_SEALED);
 }
 
@@ -233,6 +268,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_setting_encrypts_the_pairs_that_it_names),
         cmocka_unit_test_setup(a_working_pair_waits_for_its_handshake, reset),
+        cmocka_unit_test_setup(a_handshake_without_an_answer_switches_nothing, reset),
+        cmocka_unit_test_setup(a_knock_counts_only_while_the_peer_is_ready_under_this_setting,
+                               reset),
         cmocka_unit_test_setup(a_new_pair_under_a_strict_setting_is_never_plain, reset),
         cmocka_unit_test_setup(a_node_that_leaves_the_link_under_wan_is_never_plain, reset),
         cmocka_unit_test_setup(a_switch_from_wan_to_on_waits_for_the_handshake, reset),
