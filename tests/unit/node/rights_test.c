@@ -415,6 +415,32 @@ static void test_a_scope_is_kept(void **state)
                      ERR_NOTFOUND);
 }
 
+/* A stack that is created later would adopt a volume that has its prefix. */
+static void test_a_new_volume_is_not_named_after_another_stack(void **state)
+{
+    static const struct {
+        char *name;
+        int code;
+    } cases[] = {{"shop_data", 0},          {"shop_blog_data", 0},      {"data", 0},
+                 {"blog_data", ERR_DENIED}, {"shop2_data", ERR_DENIED}, {"sho_data", ERR_DENIED},
+                 {"blog_", ERR_DENIED},     {"a_shop_data", ERR_DENIED}};
+    struct world *w = *state;
+    init_cluster(w);
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        char *name = cases[i].name;
+        const struct mount_spec mount = {.kind = MOUNT_VOLUME, .source = name, .target = "/d"};
+        assert_int_equal(deploy_code(w, SHOP_DEPLOYER, "shop", &mount, NULL), cases[i].code);
+        assert_int_equal(deploy_code(w, SHOP_DEPLOYER, "shop", NULL, name), cases[i].code);
+        assert_int_equal(deploy_code(w, DEPLOYER, "shop", &mount, name), 0);
+    }
+    struct caller both = caller_of(SHOP_DEPLOYER);
+    both.token.stacks = (char *[]){"shop", "blog"};
+    both.token.stacks_n = 2;
+    const struct change_stack_deploy deploy = {
+        .name = "shop", .volumes = (char *[]){"blog_data"}, .volumes_n = 1};
+    assert_int_equal(rights_check_change(w->store, &both, CHANGE_STACK_DEPLOY, &deploy, NULL), 0);
+}
+
 /* What a stack that is not there, and one that is not the caller's, answer: the same. */
 static void test_other_stacks_are_not_there(void **state)
 {
@@ -624,6 +650,7 @@ int main(void)
         TEST(test_going_in),
         TEST(test_every_change_by_role_and_scope),
         TEST(test_a_scope_is_kept),
+        TEST(test_a_new_volume_is_not_named_after_another_stack),
         TEST(test_other_stacks_are_not_there),
         TEST(test_a_rollback_reaches_no_further),
         TEST(test_mounts_reach_no_further),
