@@ -2,6 +2,10 @@
 #include "store/offsite_database.h"
 
 #include "base/base.h"
+#include "base/fileset.h"
+#include "store/host_path.h"
+#include "store/slot_data.h"
+#include "store/storage.h"
 
 enum {
     SIGNS_MAX = 6,
@@ -133,4 +137,67 @@ const char *offsite_database_at(const struct spec *spec, const char *target, boo
     if (!db && is_main && offsite_data_rank(spec, target) == DATA_RANK_POSSIBLE)
         db = find_by_spec(spec);
     return db && !has_append_only_file(spec) ? db->name : "";
+}
+
+/* --- split files ------------------------------------------------------------------------------ */
+
+/* Where the files at @inside of @mount are. Of slot volumes, only @storage is told from the rest.
+ */
+static char *location_of(const struct service *service, const struct mount_spec *mount,
+                         const char *inside, const char *storage)
+{
+    const char *root = str_or_empty(mount->source);
+    const int64_t slot = slot_volume_slot(storage, service->stack, service->name);
+    if (storage_of_mount(mount, NULL) == STORAGE_SLOT && slot >= 0) {
+        const char *target = *str_or_empty(mount->per_replica) ? mount->per_replica : mount->target;
+        cleanup_free char *name = slot_volume_name(service->stack, service->name, slot, 0, target);
+        root = str_starts(storage, name) ? storage : "";
+    }
+    cleanup_free char *path = str_printf("%s%s/%s/%s", *root == '/' ? "" : "/volume:", root,
+                                         str_or_empty(mount->subpath), inside);
+    return host_path_clean(path);
+}
+
+/* Where the target of @mount would be without it, or NULL if that is in the container's own files.
+ */
+static char *location_under(const struct service *service, const struct mount_spec *mount,
+                            const char *storage)
+{
+    const struct spec *spec = &service->spec;
+    cleanup_free char *target = host_path_clean(mount->target);
+    const struct mount_spec *outer = NULL;
+    const char *rest = NULL;
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        cleanup_free char *other = host_path_clean(spec->mounts[i].target);
+        const char *below = fileset_below(target, other);
+        if (spec->mounts[i].step == 0 && below && *below && (!rest || below > rest)) {
+            outer = &spec->mounts[i];
+            rest = below;
+        }
+    }
+    return outer ? location_of(service, outer, rest, storage) : NULL;
+}
+
+static void add_split_file(const char *location, const char *storage, struct split_files *files)
+{
+    cleanup_free char *root = str_printf("%s%s", *storage == '/' ? "" : "/volume:", storage);
+    const char *path = location ? fileset_below(location, root) : NULL;
+    if (path && *path)
+        LIST_ADD(files->paths) = str_copy(path);
+}
+
+void offsite_find_split_files(const struct service *service, const char *storage,
+                              struct split_files *files)
+{
+    for (size_t i = 0; i < service->spec.mounts_n; i++) {
+        const struct mount_spec *mount = &service->spec.mounts[i];
+        if (mount->read_only || mount->step != 0)
+            continue;
+        cleanup_free char *own = location_of(service, mount, "", storage);
+        cleanup_free char *covered = location_under(service, mount, storage);
+        if (str_equal(own, covered))
+            continue;
+        add_split_file(own, storage, files);
+        add_split_file(covered, storage, files);
+    }
 }

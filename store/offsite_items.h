@@ -33,7 +33,7 @@ struct offsite_item {
 } RECORD(offsite_item);
 
 /* offsite_run.live_database of a database that is mounted as a single file. Its WAL is in the
- * container, where no backup finds it. */
+ * container or in another mount, so no backup has both. */
 #define OFFSITE_WAL_FILE "WAL-mode SQLite"
 
 /* The state, and all volumes, changed files and images, also those that are not backed up. Host

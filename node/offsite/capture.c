@@ -238,7 +238,7 @@ int capture_upload(struct claim *claim, struct capture *c, struct err *err)
                                          .cancel = &claim->repository->cancel};
     c->time_ms = c->time_ms ? c->time_ms : claim_now_ms(claim);
     if (file_remove_tree(dir, err) < 0 || /* of a try that met a stale lock */
-        saved_databases_prepare(claim->daemon->runtime, &files, c->job->item.entry, is_read_live(c),
+        saved_databases_prepare(claim->daemon->runtime, &files, &c->source, is_read_live(c),
                                 &databases, err) < 0 ||
         save_snapshot(c, &databases, err) < 0 || (!c->copy && verify_source(c, err) < 0))
         return err->code;

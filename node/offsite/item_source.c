@@ -26,6 +26,11 @@ int item_source_read(struct daemon *d, const struct offsite_item *item,
         return offsite_file_find(d->store, item->item, &ret->file) < 0
                    ? err_set(err, ERR_NOTFOUND, "no service mounts it any more")
                    : 0;
+    for (size_t i = 0; i < item->writers_n; i++) {
+        cleanup_of(service) struct service writer = {0};
+        if (store_find(d->store, TABLE_SERVICE, item->writers[i], &writer) == 0)
+            offsite_find_split_files(&writer, item->storage, &ret->split);
+    }
     const bool is_path = offsite_is_host_path(item->storage);
     if (!is_path && store_find(d->store, TABLE_VOLUME, item->storage, &ret->volume) < 0)
         return 0;
@@ -147,6 +152,7 @@ void item_source_release(struct item_source *source)
 {
     record_release(&volume_type, &source->volume);
     record_release(&change_file_written_type, &source->file);
+    record_release(&split_files_type, &source->split);
     free(source->use.key);
     free(source->path);
 }

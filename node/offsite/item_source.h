@@ -11,6 +11,7 @@
 #define WHERRY_NODE_OFFSITE_ITEM_SOURCE_H
 
 #include "runtime/volume/identity.h"
+#include "store/offsite_database.h"
 #include "store/offsite_items.h"
 #include "store/written_file.h"
 
@@ -21,6 +22,7 @@ struct item_source {
     struct volume volume;            /* of a named volume; else zeroed */
     struct change_file_written file; /* of a file; else zeroed */
     struct storage_use use;          /* without a key: it has no identity */
+    struct split_files split;        /* by the mounts of its writers */
     bool was_saved;                  /* this very volume has a backup with files */
     /* Set by item_source_open(). */
     char *path;

@@ -47,10 +47,11 @@ static void scan_volume(const struct saved_databases *saved, const struct volume
 }
 
 int saved_databases_prepare(struct runtime *rt, const struct volume_capture *capture,
-                            const char *entry, bool is_live, struct saved_databases *ret,
-                            struct err *err)
+                            const struct item_source *source, bool is_live,
+                            struct saved_databases *ret, struct err *err)
 {
-    *ret = (struct saved_databases){0};
+    const char *entry = source->item->entry;
+    *ret = (struct saved_databases){.source = source};
     if (*entry)
         LIST_ADD(ret->only) = str_copy(entry);
     for (size_t i = 0; *entry && i < ARRAY_SIZE(journals); i++)
@@ -63,11 +64,20 @@ int saved_databases_prepare(struct runtime *rt, const struct volume_capture *cap
     return write_list(ret, capture->to, err);
 }
 
+static bool is_split(const struct item_source *source, const char *path)
+{
+    bool found = *source->item->entry || source->is_file || source->item->kind == OFFSITE_FILE;
+    for (size_t i = 0; i < source->split.paths_n; i++)
+        found |= str_equal(source->split.paths[i], path);
+    return found;
+}
+
 bool saved_databases_lack_wal(const struct saved_databases *saved)
 {
-    const struct found_database *found = saved->scan.list;
-    /* The file of a host path is the top itself. */
-    return saved->scan.list_n == 1 && found->is_wal && (saved->only_n > 0 || !*found->path);
+    for (size_t i = 0; i < saved->scan.list_n; i++)
+        if (saved->scan.list[i].is_wal && is_split(saved->source, saved->scan.list[i].path))
+            return true;
+    return false;
 }
 
 static const struct found_database *find_changed(const struct saved_databases *saved,

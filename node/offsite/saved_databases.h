@@ -11,6 +11,7 @@
 #ifndef WHERRY_NODE_OFFSITE_SAVED_DATABASES_H
 #define WHERRY_NODE_OFFSITE_SAVED_DATABASES_H
 
+#include "node/offsite/item_source.h"
 #include "runtime/database/sqlite_copy.h"
 #include "runtime/restic/restic.h"
 #include "store/offsite.h"
@@ -32,18 +33,20 @@ struct saved_databases {
     size_t only_n;
     char *list; /* the file to save as SQLITE_LIST_ENTRY; NULL: there is none */
     /* Private. */
+    const struct item_source *source;
     struct database_scan scan;
     struct sqlite_copies copies;
     int64_t listed, list_bytes;
 };
 
-/* Find the databases of @capture, and copy those of SQLite if it @is_live. Unless @entry is "",
- * the volume is only that file. Release @ret in any case. */
+/* Find the databases of @capture, which has the files of @source, and copy those of SQLite if it
+ * @is_live. @ret borrows @source. Release it in any case. */
 int saved_databases_prepare(struct runtime *rt, const struct volume_capture *capture,
-                            const char *entry, bool is_live, struct saved_databases *ret,
-                            struct err *err);
+                            const struct item_source *source, bool is_live,
+                            struct saved_databases *ret, struct err *err);
 
-/* Return true if the volume is a single file that is an SQLite database in WAL mode. */
+/* Return true if it has an SQLite database in WAL mode that is mounted as a single file, or covered
+ * by such a mount. */
 bool saved_databases_lack_wal(const struct saved_databases *saved);
 
 /* Add to @run what was done. With @warns, it also names a database that has no copy and has changed

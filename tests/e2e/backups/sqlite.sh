@@ -83,4 +83,27 @@ END
     )" && w 1 volume restore two_file.ledger --from wal_data --at latest --node n1 && equal "$(ls -A "$volumes/two_file.ledger")" ledger
 }
 test_case "also where the volume is not in place" fills_own_volume
+
+# The WAL of /data/a.db is in one volume, and the database in the other.
+splits_database() {
+    sqlite3 "$LAB_RUN/a.db" 'PRAGMA journal_mode = WAL; CREATE TABLE t (a)' && w 1 deploy -f "$(compose three <<END
+services:
+  app: {image: demo/busybox:1, command: [sleep, 1d], stop_signal: KILL, volumes: ["data:/data", "db:/db"]}
+volumes: {data: {}, db: {}}
+END
+    )" && cp "$LAB_RUN/a.db" "$volumes/three_db" && cp "$LAB_RUN/a.db" "$volumes/three_data" &&
+        prints 'saved consistently' w 1 backup now three_db && w 1 deploy -f "$(compose three <<END
+services:
+  app:
+    image: demo/busybox:1
+    command: [sleep, 1d]
+    stop_signal: KILL
+    volumes: ["data:/data", {type: volume, source: db, target: /data/a.db, volume: {subpath: a.db}}]
+volumes: {data: {}, db: {}}
+END
+    )"
+}
+test_case "a file of one volume is mounted inside another" splits_database
+test_case "the backup with the database is not called consistent" warns_of_wal "$(w 1 backup now three_db 2>&1)"
+test_case "nor is the one with its WAL" warns_of_wal "$(w 1 backup now three_data 2>&1)"
 finish

@@ -219,9 +219,46 @@ static void a_host_path_has_only_the_writers_on_its_node(void **state)
     assert_string_equal(item.writers_n == 1 ? item.writers[0] : "", "app.b");
 }
 
+static void a_file_is_split_unless_its_neighbours_are_in_the_same_storage(void **state)
+{
+    (void)state;
+#define PART(from, part, to) {.source = (from), .subpath = (part), .target = (to)}
+#define BIND(from, to)                                                                             \
+    {                                                                                              \
+        .kind = MOUNT_BIND, .source = (from), .target = (to)                                       \
+    }
+    cleanup_free char *slot = slot_volume_name("app", "db", 2, 7, "own");
+    struct {
+        struct mount_spec mounts[2];
+        const char *storage, *split; /* NULL: none */
+    } cases[] = {
+        {{PART("a", "", "/data"), PART("b", "x/a.db", "/data/a.db")}, "b", "x/a.db"},
+        {{PART("a", "", "/data/"), PART("b", "x/a.db", "/data/a.db")}, "a", "a.db"},
+        {{PART("a", "", "/data"), PART("a", "a.db", "/other/a.db")}, "a", "a.db"},
+        {{PART("a", "", "/data"), PART("a", "a.db", "/data/a.db")}, "a", NULL},
+        {{PART("a", "", "/data"), PART("ab", "a.db", "/other/a.db")}, "a", NULL},
+        {{BIND("/srv", "/data"), BIND("/srv/a.db", "/other/a.db")}, "/srv", "a.db"},
+        {{BIND("/srv", "/data"), BIND("/srv/a.db", "/data/a.db")}, "/srv", NULL},
+        {{PART("a", "", "/data"),
+          {.per_replica = "own", .subpath = "a.db", .target = "/data/a.db"}},
+         slot,
+         "a.db"},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        const struct service db = {
+            .stack = "app", .name = "db", .spec = {.mounts = cases[i].mounts, .mounts_n = 2}};
+        cleanup_of(split_files) struct split_files files = {0};
+        offsite_find_split_files(&db, cases[i].storage, &files);
+        if (files.paths_n != (cases[i].split != NULL) ||
+            (files.paths_n > 0 && !str_equal(files.paths[0], cases[i].split)))
+            fail_msg("case %zu: %zu files", i, files.paths_n);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_file_is_split_unless_its_neighbours_are_in_the_same_storage),
         OFFSITE_TEST(the_dump_goes_with_the_database_volume),
         OFFSITE_TEST(a_volumes_schedule_outweighs_those_of_its_writers),
         OFFSITE_TEST(a_volume_outlasts_its_service_but_one_in_memory_is_not_listed),
