@@ -214,6 +214,7 @@ static void judge_self(struct daemon *d, const struct caller *caller, struct hea
         self.key = keys_state(d->trust->keys);
         self.disk_full = space_is_short(d);
         self.images_short = imagecare_is_short(d->images->imagecare);
+        self.pushed_bytes = imagecare_pushed_bytes(d->images->imagecare);
         self.disk_free_bytes = space_free_bytes(d);
         self.disk_needed_bytes = space_needed_bytes(d);
         self.backup = backup_schedule_error(d);

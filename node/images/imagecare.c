@@ -29,6 +29,7 @@ struct imagecare {
     struct controller *keeper;  /* tells the runtime what to keep */
     struct controller *cleaner; /* makes room */
     bool is_short;              /* the last one could not make enough */
+    int64_t pushed_bytes;       /* image_pushed_excess() at that time */
     bool has_files;             /* the state names file sets */
     bool fetching;              /* a job gets those that belong here */
     bool files_again;           /* and they changed meanwhile */
@@ -164,6 +165,7 @@ struct room_job {
     struct imagecare *care;
     struct image_pruned pruned;
     bool still_short;
+    int64_t pushed_bytes;
     struct err err;
 };
 
@@ -176,6 +178,8 @@ static void work_room(void *arg)
     if (image_disk_is_short(rt) &&
         image_make_room(rt, MIN_AGE_MS, false, &job->pruned, &job->err) == 0)
         job->still_short = image_disk_is_short(rt);
+    if (job->still_short)
+        job->pushed_bytes = image_pushed_excess(rt);
 }
 
 static void done_room(void *arg)
@@ -184,6 +188,7 @@ static void done_room(void *arg)
     struct imagecare *care = job->care;
     int64_t now = clock_boot_ms();
     care->is_short = job->still_short;
+    care->pushed_bytes = job->pushed_bytes;
     if (job->pruned.n > 0)
         log_info("image", "low disk space: removed %zu unused images, freeing %lld MB",
                  job->pruned.n, (long long)(job->pruned.bytes / 1000000));
@@ -212,6 +217,11 @@ static void make_room(void *self)
 bool imagecare_is_short(const struct imagecare *care)
 {
     return care && care->is_short;
+}
+
+int64_t imagecare_pushed_bytes(const struct imagecare *care)
+{
+    return care ? care->pushed_bytes : 0;
 }
 
 /* --- begin and end ---------------------------------------------------------------------------- */

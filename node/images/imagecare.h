@@ -23,4 +23,8 @@ void imagecare_start(struct daemon *d);
  * fine. */
 bool imagecare_is_short(const struct imagecare *care);
 
+/* Return the size of the unused pushed images if they were why the disk was short then, or else 0.
+ * NULL is fine. */
+int64_t imagecare_pushed_bytes(const struct imagecare *care);
+
 #endif

@@ -53,18 +53,26 @@ static const char *date(int64_t ms, char out[DATE_TEXT])
 
 static void judge_disk(const struct diagnose_self *s, struct health_reply *to)
 {
+    const bool is_pushed = s->pushed_bytes > 0;
+    cleanup_free char *pushed =
+        str_printf("unused images that were pushed to the registry take %" PRId64 " MiB",
+                   s->pushed_bytes / MIB);
+    cleanup_free char *advice =
+        is_pushed ? str_printf("run 'wherry image prune --pushed --node %s', with --all if they "
+                               "have tags; they may exist nowhere else",
+                               s->name)
+                  : str_copy("free disk space on that node");
     if (s->disk_full)
-        diagnose_add(to, REASON_DISK_FULL, FINDING_WARNING, "member", s->name,
-                     "free disk space on that node",
+        diagnose_add(to, REASON_DISK_FULL, FINDING_WARNING, "member", s->name, advice,
                      "its disk is full: %" PRId64 " MiB free in %s, %" PRId64
-                     " MiB needed; it accepts no changes until space is freed",
-                     s->disk_free_bytes / MIB, s->data_dir, s->disk_needed_bytes / MIB);
+                     " MiB needed; it accepts no changes until space is freed%s%s",
+                     s->disk_free_bytes / MIB, s->data_dir, s->disk_needed_bytes / MIB,
+                     is_pushed ? "; " : "", is_pushed ? pushed : "");
     else if (s->images_short)
-        diagnose_add(to, REASON_DISK_LOW, FINDING_WARNING, "member", s->name,
-                     "free disk space on that node",
-                     "its disk is nearly full: %" PRId64
-                     " MiB free in %s, and no unused images are left to remove",
-                     s->disk_free_bytes / MIB, s->data_dir);
+        diagnose_add(to, REASON_DISK_LOW, FINDING_WARNING, "member", s->name, advice,
+                     "its disk is nearly full: %" PRId64 " MiB free in %s, and %s",
+                     s->disk_free_bytes / MIB, s->data_dir,
+                     is_pushed ? pushed : "no unused images are left to remove");
 }
 
 static void judge_backup(const struct diagnose_self *s, struct health_reply *to)

@@ -42,11 +42,12 @@ void diagnose_add(struct health_reply *to, int reason, const char *level, const 
 struct diagnose_self {
     const char *name;
     const char *data_dir;
-    const char *outside; /* why it takes no part in the cluster: its disk is a copy, it waits for
-                            its log… */
-    const char *key;     /* of the cluster, as in struct status_reply */
-    bool disk_full;      /* it takes no changes until there is room */
-    bool images_short;   /* the disk is short, and no image can be deleted for it */
+    const char *outside;  /* why it takes no part in the cluster: its disk is a copy, it waits for
+                             its log… */
+    const char *key;      /* of the cluster, as in struct status_reply */
+    bool disk_full;       /* it takes no changes until there is room */
+    bool images_short;    /* the disk is short, and no image can be deleted for it */
+    int64_t pushed_bytes; /* of unused pushed images, if they are why; else 0 */
     int64_t disk_free_bytes;
     int64_t disk_needed_bytes;
     const char *backup;             /* why it has no new backup of the state */

@@ -37,6 +37,7 @@ struct looked {
     const struct task *failing; /* the one in the worst condition, if that is degraded or worse */
     enum task_condition worst;
     const struct task *held;      /* one that waits for a backup or restore */
+    const struct task *moving;    /* a successor that copies the volumes of a running task */
     const struct task *restarted; /* one that is starting again after a failure */
     const struct unplaced *waits; /* a slot that no member takes, the first */
     const struct unplaced *after; /* one that waits for another service */
@@ -57,6 +58,9 @@ static bool count_task(struct looked *l, const struct task *t)
      * its turn. */
     bool heir =
         t->desired == DESIRED_READY && (t->problem.crashes > 0 || (t->attempts > 0 && !t->ready));
+    if (t->desired == DESIRED_READY && t->state == TASK_WAITING &&
+        reason_parse(t->reason) == REASON_VOLUME_MOVING && !l->moving)
+        l->moving = t;
     if (t->desired != DESIRED_RUN && !heir)
         return false;
     l->paused += t->state == TASK_RUNNING && reason_parse(t->reason) == REASON_STOPPED;
@@ -351,6 +355,13 @@ static void say_starts(const struct looked *l, struct health_reply *to)
     cleanup_buf struct buf text = BUF_INIT;
     if (l->well > 0)
         buf_printf(&text, "%" PRId64 " of %" PRId64 " tasks running, ", l->well, l->wanted);
+    const struct node *target = l->moving ? node_of(l->view, l->moving->node_id) : NULL;
+    if (target) {
+        diagnose_add(to, REASON_VOLUME_MOVING, FINDING_NOTE, "service", l->name, "",
+                     "%s%s.%" PRId64 " is moving to %s: %s", str_or_empty(text.data), l->name,
+                     l->moving->slot, target->name, str_or_empty(l->moving->message));
+        return;
+    }
     if (l->after)
         unplaced_explain(l->after, &text);
     else if (l->held)

@@ -213,6 +213,10 @@ int image_make_room(struct runtime *rt, int64_t min_age_ms, bool urgent,
 /* True when image_make_room() has something to do. Does not block for long. */
 bool image_disk_is_short(const struct runtime *rt);
 
+/* Return the bytes that only a prune with PRUNE_PUSHED would free, if they reach the mark of
+ * image_make_room() and so explain a short disk. Otherwise, and on errors, return 0. */
+int64_t image_pushed_excess(struct runtime *rt);
+
 /* At the opening of the runtime: forget what containers held that do not exist. */
 void image_forget_lost(struct runtime *rt);
 

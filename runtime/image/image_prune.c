@@ -303,6 +303,25 @@ bool image_disk_is_short(const struct runtime *rt)
     return disk.free < low_mark(&disk);
 }
 
+static int64_t prunable_bytes(struct runtime *rt, unsigned flags)
+{
+    struct image_pruned pruned = {0};
+    struct err err;
+    if (image_prune(rt, flags, true, &pruned, &err) < 0)
+        return -1;
+    const int64_t bytes = pruned.bytes;
+    image_pruned_release(&pruned);
+    return bytes;
+}
+
+int64_t image_pushed_excess(struct runtime *rt)
+{
+    const struct image_disk disk = image_store_disk(rt);
+    const int64_t others = prunable_bytes(rt, PRUNE_NAMED);
+    const int64_t bytes = prunable_bytes(rt, PRUNE_NAMED | PRUNE_PUSHED) - others;
+    return others >= 0 && bytes >= low_mark(&disk) ? bytes : 0;
+}
+
 static int make_room(struct runtime *rt, int64_t min_age_ms, bool urgent,
                      struct image_pruned *pruned, struct err *err)
 {

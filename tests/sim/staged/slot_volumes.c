@@ -287,6 +287,7 @@ STAGED_RUN(slot_volumes_are_copied_while_their_task_runs)
     const char *copying = str_printf("copying its data from n%d, [1-9][0-9]?%%", home + 1);
     within(5, lines(succeeds(to, "ps shop"), "%s", copying));
     expect(lines(wherry(to, "why shop.db")->output, "%s", copying));
+    expect(lines(wherry(to, "status")->output, "shop.db.1 is moving to n%d: %s", to + 1, copying));
     expect(serving("shop.db") == 1 && db_starts == 0);
     cut_between(home, to, false);
     while (running("shop.db") == 1 && db_machine() == home && drain->process)

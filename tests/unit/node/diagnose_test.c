@@ -45,6 +45,27 @@ static void assert_found(struct health_reply *reply, const char *health, const c
 
 /* --- a member --------------------------------------------------------------------------------- */
 
+static void test_pushed_images_that_fill_a_disk(void **state)
+{
+    struct health_reply reply = {0};
+    struct diagnose_self self = {
+        .name = "n1", .data_dir = "/w", .images_short = true, .disk_free_bytes = 100LL * MIB};
+    (void)state;
+    diagnose_member(&self, &reply);
+    assert_found(&reply, "warning",
+                 "warning member n1: its disk is nearly full: 100 MiB free in /w, and no unused "
+                 "images are left to remove -> free disk space on that node\n");
+    self.pushed_bytes = 5000LL * MIB;
+    for (int is_full = 0; is_full <= 1; is_full++) {
+        cleanup_of(health_reply) struct health_reply said = {0};
+        self.disk_full = is_full;
+        diagnose_member(&self, &said);
+        assert_int_equal(said.findings_n, 1);
+        assert_non_null(strstr(said.findings->text, "pushed to the registry take 5000 MiB"));
+        assert_non_null(strstr(said.findings->advice, "'wherry image prune --pushed --node n1'"));
+    }
+}
+
 static void test_member(void **state)
 {
     struct health_reply reply = {0};
@@ -704,6 +725,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_member),
+        cmocka_unit_test(test_pushed_images_that_fill_a_disk),
         cmocka_unit_test(test_ways),
         cmocka_unit_test(test_cluster),
         cmocka_unit_test(a_node_whose_family_no_running_node_has_is_not_to_be_removed),
