@@ -105,6 +105,11 @@ static const struct node *node_with_id(const struct data_index *index, int64_t i
                : NULL;
 }
 
+const struct volume *data_index_volume(const struct data_index *index, const char *name)
+{
+    return row_named(index, TABLE_VOLUME, name);
+}
+
 const struct slot_data *data_index_slot(const struct data_index *index, const char *name)
 {
     return row_named(index, TABLE_SLOT_DATA, name);
@@ -133,6 +138,12 @@ const struct slot_data *data_index_slot_volume(const struct data_index *index, c
 const struct host_path *data_index_path(const struct data_index *index, const char *name)
 {
     return row_named(index, TABLE_HOST_PATH, name);
+}
+
+bool data_index_is_data_path(const struct data_index *index, const char *path)
+{
+    return host_path_kind(path) == PATH_KIND_DATA &&
+           !host_path_is_special(data_index_path(index, path));
 }
 
 bool slot_copy_is_on(const struct slot_copy *copy, const struct node *node)
@@ -179,6 +190,7 @@ struct data_query {
     const struct service *service;
     const struct spec *spec;
     int64_t slot;
+    bool all_slots;
     struct datasets found;
 };
 
@@ -211,9 +223,17 @@ static void add_copy(struct dataset *d, const struct node *node, bool is_current
         LIST_ADD(d->copies) = copy_on(node, true, NULL, is_current);
 }
 
+static void add_own_copies(const struct data_query *q, struct dataset *d)
+{
+    const struct data_rows *rows = &q->index->rows;
+    add_copy(d, own_node(q), true);
+    for (size_t i = 0; q->all_slots && mode_is_global(q->spec->mode) && i < rows->nodes_n; i++)
+        add_copy(d, rows->nodes[i].witness ? NULL : &rows->nodes[i], true);
+}
+
 static void find_volume(struct data_query *q, const struct mount_spec *mount)
 {
-    const struct volume *volume = row_named(q->index, TABLE_VOLUME, mount->source);
+    const struct volume *volume = data_index_volume(q->index, mount->source);
     const enum storage_class class = storage_of_mount(mount, volume);
     struct dataset *d =
         class == STORAGE_MEMORY ? NULL : add_dataset(q, DATASET_VOLUME, mount->source);
@@ -233,7 +253,7 @@ static void find_volume(struct data_query *q, const struct mount_spec *mount)
     const struct node *home = node_with_id(q->index, volume->home_node_id);
     const struct node *second = node_with_id(q->index, r->second_node_id);
     if (mode_is_global(q->spec->mode))
-        add_copy(d, own_node(q), true);
+        add_own_copies(q, d);
     else if (home || *str_or_empty(volume->home_name))
         LIST_ADD(d->copies) = data_index_locate_volume(q->index, volume);
     if (!second || !replication_has_data(r))
@@ -267,32 +287,47 @@ enum on_loss slot_volumes_on_loss(const struct spec *spec)
                : ON_LOSS_START_EMPTY;
 }
 
+static void add_slot(struct data_query *q, const char *name, const struct slot_data *row)
+{
+    struct dataset *d = add_dataset(q, DATASET_SLOT, name);
+    if (!d)
+        return;
+    d->slot = row;
+    d->on_drain = mode_is_global(q->spec->mode) ? ON_DRAIN_WAIT : ON_DRAIN_COPY;
+    d->on_loss = slot_volumes_on_loss(q->spec);
+    if (row && row->current.targets_n > 0)
+        LIST_ADD(d->copies) = data_index_locate(q->index, row, &row->current);
+    if (row && row->previous.targets_n > 0)
+        LIST_ADD(d->copies) = data_index_locate(q->index, row, &row->previous);
+}
+
 /* Only a node knows the VOLUMEs of an image, so those count once the slot has a row. Each task of a
  * job gets new volumes. */
 static void find_slot_volumes(struct data_query *q)
 {
     const struct spec *spec = q->spec;
-    const bool is_global = mode_is_global(spec->mode);
+    const struct data_rows *rows = &q->index->rows;
     bool is_declared = spec->stateful.volumes_n > 0;
     for (size_t i = 0; i < spec->mounts_n; i++)
         is_declared |= storage_of_mount(&spec->mounts[i], NULL) == STORAGE_SLOT;
-    if (mode_is_job(spec->mode) || (!is_declared && q->index->rows.slots_n == 0))
+    if (mode_is_job(spec->mode) || (!is_declared && rows->slots_n == 0))
+        return;
+    const size_t others_n = q->found.list_n;
+    for (size_t i = 0; q->all_slots && i < rows->slots_n; i++) {
+        const struct slot_data *row = &rows->slots[i];
+        if (str_equal(row->stack, q->service->stack) && str_equal(row->service, q->service->name) &&
+            (is_declared || slot_data_is_used(row)))
+            add_slot(q, row->name, row);
+    }
+    if (q->found.list_n > others_n)
         return;
     const struct node *own = own_node(q);
-    cleanup_free char *name = slot_data_name(q->service->stack, q->service->name,
-                                             is_global ? 0 : q->slot, own ? own->name : NULL);
+    cleanup_free char *name =
+        slot_data_name(q->service->stack, q->service->name,
+                       mode_is_global(spec->mode) ? 0 : q->slot, own ? own->name : NULL);
     const struct slot_data *row = data_index_slot(q->index, name);
-    const bool is_used = row && slot_data_is_used(row);
-    struct dataset *d = is_declared || is_used ? add_dataset(q, DATASET_SLOT, name) : NULL;
-    if (!d)
-        return;
-    d->slot = row;
-    d->on_drain = is_global ? ON_DRAIN_WAIT : ON_DRAIN_COPY;
-    d->on_loss = slot_volumes_on_loss(spec);
-    if (row && row->current.targets_n > 0)
-        LIST_ADD(d->copies) = data_index_locate(q->index, row, &row->current);
-    if (row && row->previous.targets_n > 0)
-        LIST_ADD(d->copies) = data_index_locate(q->index, row, &row->previous);
+    if (is_declared || (row && slot_data_is_used(row)))
+        add_slot(q, name, row);
 }
 
 /* With a @digest, the homes of that version of a project file; otherwise those of the service. */
@@ -312,15 +347,16 @@ static void find_host_paths(struct data_query *q)
     for (size_t i = 0; i < uses.n; i++) {
         const struct path_use *use = &uses.list[i];
         struct dataset *d = use->writable && use->kind == PATH_KIND_DATA &&
-                                    !host_path_is_special(data_index_path(q->index, use->path))
+                                    data_index_is_data_path(q->index, use->path)
                                 ? add_dataset(q, DATASET_HOST_PATH, use->path)
                                 : NULL;
         if (!d)
             continue;
-        add_copy(d, own_node(q), true);
+        add_own_copies(q, d);
+        const bool has_own = d->copies_n > 0;
         add_homes(q, d, NULL);
         d->is_shared = host_path_shared_identity(d->path) != 0;
-        if (d->is_shared || (!own_node(q) && !path_use_gives_home(q->spec, use)))
+        if (d->is_shared || (!has_own && !path_use_gives_home(q->spec, use)))
             untie(d);
     }
 }
@@ -346,10 +382,9 @@ static struct datasets sum_up(struct datasets found)
     return found;
 }
 
-struct datasets datasets_of(const struct data_index *index, const struct service *service,
-                            const struct spec *spec, int64_t slot)
+static struct datasets find_all(struct data_query q)
 {
-    struct data_query q = {.index = index, .service = service, .spec = spec, .slot = slot};
+    const struct spec *spec = q.spec;
     for (size_t i = 0; i < spec->mounts_n; i++) {
         if (storage_of_mount(&spec->mounts[i], NULL) == STORAGE_VOLUME)
             find_volume(&q, &spec->mounts[i]);
@@ -359,6 +394,23 @@ struct datasets datasets_of(const struct data_index *index, const struct service
     find_slot_volumes(&q);
     find_host_paths(&q);
     return sum_up(q.found);
+}
+
+struct datasets datasets_of(const struct data_index *index, const struct service *service,
+                            const struct spec *spec, int64_t slot)
+{
+    return find_all(
+        (struct data_query){.index = index, .service = service, .spec = spec, .slot = slot});
+}
+
+struct datasets datasets_of_service(const struct data_index *index, const struct service *service,
+                                    const struct spec *spec)
+{
+    return find_all((struct data_query){.index = index,
+                                        .service = service,
+                                        .spec = spec,
+                                        .slot = mode_is_global(spec->mode) ? 0 : 1,
+                                        .all_slots = true});
 }
 
 struct datasets datasets_of_slot(const struct data_index *index, const struct service *service,
@@ -375,6 +427,26 @@ const struct dataset *datasets_find(const struct datasets *datasets, enum datase
     for (size_t i = 0; i < datasets->list_n; i++)
         if (datasets->list[i].kind == kind && str_equal(datasets->list[i].name, name))
             return &datasets->list[i];
+    return NULL;
+}
+
+const struct dataset *datasets_find_mounted(const struct datasets *datasets,
+                                            const struct mount_spec *mount)
+{
+    const enum storage_class class = storage_of_mount(mount, NULL);
+    if (class == STORAGE_VOLUME)
+        return datasets_find(datasets, DATASET_VOLUME, mount->source);
+    if (class == STORAGE_HOST) {
+        cleanup_free char *path = host_path_clean(mount->source);
+        return datasets_find(datasets, DATASET_HOST_PATH, path);
+    }
+    for (size_t i = 0; i < datasets->list_n; i++) {
+        const struct dataset *d = &datasets->list[i];
+        if (class == STORAGE_SLOT
+                ? d->kind == DATASET_SLOT
+                : d->kind == DATASET_FILE && str_equal(d->mount->source, mount->source))
+            return d;
+    }
     return NULL;
 }
 

@@ -104,6 +104,11 @@ void data_index_free(struct data_index *index);
 struct datasets datasets_of(const struct data_index *index, const struct service *service,
                             const struct spec *spec, int64_t slot);
 
+/* Return the data of all slots of @service together, also of those that it has scaled away. For a
+ * global service, that is whatever a task would have on any node. */
+struct datasets datasets_of_service(const struct data_index *index, const struct service *service,
+                                    const struct spec *spec);
+
 /* Return only the DATASET_SLOT of datasets_of(), if there is one. */
 struct datasets datasets_of_slot(const struct data_index *index, const struct service *service,
                                  const struct spec *spec, int64_t slot);
@@ -112,11 +117,19 @@ struct datasets datasets_of_slot(const struct data_index *index, const struct se
 const struct dataset *datasets_find(const struct datasets *datasets, enum dataset_kind kind,
                                     const char *name);
 
+/* Return the first of @datasets that @mount leads to, or NULL. @mount is one of the spec that they
+ * were found for. */
+const struct dataset *datasets_find_mounted(const struct datasets *datasets,
+                                            const struct mount_spec *mount);
+
 /* Return the node on which a task would look for @copy, or NULL. It may be a namesake. */
 const struct node *dataset_copy_node(const struct dataset_copy *copy);
 
 /* Return the node on which a task would look for the current data of @dataset, or NULL. */
 const struct node *dataset_home(const struct dataset *dataset);
+
+/* Return the row of the named volume @name, or NULL. */
+const struct volume *data_index_volume(const struct data_index *index, const char *name);
 
 /* Return the row with this slot_data_name(), even if its service is gone, or NULL. */
 const struct slot_data *data_index_slot(const struct data_index *index, const char *name);
@@ -130,7 +143,10 @@ const struct slot_data *data_index_slot_volume(const struct data_index *index, c
 /* Return the row of the clean host path or written_file_name() @name, or NULL. */
 const struct host_path *data_index_path(const struct data_index *index, const char *name);
 
-/* Return where the home of @volume is. */
+/* True if the clean host path @path may hold data, whether or not a task writes to it. */
+bool data_index_is_data_path(const struct data_index *index, const char *path);
+
+/* Return where the home of @volume is. Its node_name is "" while it has none. */
 struct dataset_copy data_index_locate_volume(const struct data_index *index,
                                              const struct volume *volume);
 

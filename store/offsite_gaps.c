@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/list.h"
-#include "store/host_path.h"
+#include "store/dataset.h"
 #include "store/offsite_items.h"
 #include "store/offsite_paths.h"
 #include "store/storage.h"
@@ -11,21 +11,23 @@
 
 struct search {
     struct store *store;
+    struct data_index *index;
     const char *stack;
     struct offsite_gap *gaps;
     size_t gaps_n;
 };
 
-static char *describe(struct store *store, const struct mount_spec *mount)
+/* A host path counts also if it is no dataset, being read-only or that of a standalone container.
+ */
+static char *describe(const struct data_index *index, const struct datasets *all,
+                      const struct mount_spec *mount)
 {
-    cleanup_of(volume) struct volume volume = {0};
-    if (mount->kind == MOUNT_VOLUME)
-        store_find(store, TABLE_VOLUME, str_or_empty(mount->source), &volume);
-    enum storage_class class = storage_of_mount(mount, volume.id ? &volume : NULL);
-    if (class == STORAGE_REMOTE)
-        return str_printf("network volume %s", volume.name);
-    cleanup_free char *path = class == STORAGE_HOST ? storage_key_of_path(mount->source) : NULL;
-    return path && host_path_kind(path) == PATH_KIND_DATA ? str_printf("host path %s", path) : NULL;
+    const struct dataset *data = datasets_find_mounted(all, mount);
+    if (data && data->kind == DATASET_VOLUME && data->is_shared)
+        return str_printf("network volume %s", data->name);
+    cleanup_free char *path =
+        storage_of_mount(mount, NULL) == STORAGE_HOST ? storage_key_of_path(mount->source) : NULL;
+    return path && data_index_is_data_path(index, path) ? str_printf("host path %s", path) : NULL;
 }
 
 static struct offsite_gap *find_or_add_gap(struct search *s, const struct service *service,
@@ -45,10 +47,12 @@ static void on_service(void *arg, const void *row)
 {
     struct search *s = arg;
     const struct service *service = row;
-    if (service->removed || (s->stack && !str_equal(service->stack, s->stack)))
+    if (service->removed || service->spec.mounts_n == 0 ||
+        (s->stack && !str_equal(service->stack, s->stack)))
         return;
+    cleanup_datasets struct datasets all = datasets_of(s->index, service, &service->spec, 1);
     for (size_t i = 0; i < service->spec.mounts_n; i++) {
-        cleanup_free char *what = describe(s->store, &service->spec.mounts[i]);
+        cleanup_free char *what = describe(s->index, &all, &service->spec.mounts[i]);
         cleanup_free char *saved =
             offsite_path_of_mount(s->store, &service->spec, &service->spec.mounts[i]);
         if (what && !saved)
@@ -61,8 +65,9 @@ static void on_service(void *arg, const void *row)
 void offsite_gaps_list(struct store *store, const char *stack, struct offsite_gap **ret,
                        size_t *ret_n)
 {
-    struct search s = {.store = store, .stack = stack};
+    struct search s = {.store = store, .index = data_index_read(store), .stack = stack};
     store_each(store, TABLE_SERVICE, on_service, &s);
+    data_index_free(s.index);
     *ret = s.gaps;
     *ret_n = s.gaps_n;
 }

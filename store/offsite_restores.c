@@ -3,6 +3,8 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/dataset.h"
+#include "store/level.h"
 #include "store/offsite_paths.h"
 #include "store/store.h"
 #include "store/volume_move.h"
@@ -203,19 +205,33 @@ static bool any_gets_tasks(const struct users *users)
 
 /* --- places ----------------------------------------------------------------------------------- */
 
-/* A service's volumes have to be on one node. */
-static void follow_siblings(struct store *store, const struct spec *spec, struct restore_place *ret)
+static int64_t id_of(const struct node *node)
 {
-    for (size_t i = 0; i < spec->mounts_n && ret->node_id == 0; i++) {
-        cleanup_of(volume) struct volume sibling = {0};
-        if (spec->mounts[i].kind != MOUNT_VOLUME ||
-            store_find(store, TABLE_VOLUME, str_or_empty(spec->mounts[i].source), &sibling) < 0 ||
-            volume_is_anywhere(&sibling))
-            continue;
-        const struct offsite_restore other = {.kind = OFFSITE_VOLUME, .destination = sibling.name};
-        cleanup_users struct users users = users_of(store, &other);
-        ret->node_id = sibling.home_node_id;
-        ret->anywhere &= sibling.home_node_id == 0 && !any_gets_tasks(&users);
+    return node ? node->id : 0;
+}
+
+/* A service's data has to be on one node. Older nodes apply a claim by its named volumes alone. */
+static void follow_siblings(struct store *store, const struct data_index *index,
+                            const struct service *service, struct restore_place *ret)
+{
+    cleanup_datasets struct datasets all = datasets_of(index, service, &service->spec, 1);
+    for (size_t i = 0; i < all.list_n && ret->node_id == 0; i++) {
+        const struct dataset *data = &all.list[i];
+        if (data->volume && !data->is_shared) {
+            const struct dataset_copy home = data_index_locate_volume(index, data->volume);
+            const struct offsite_restore other = {.kind = OFFSITE_VOLUME,
+                                                  .destination = data->name};
+            cleanup_users struct users users = users_of(store, &other);
+            ret->node_id = id_of(dataset_copy_node(&home));
+            ret->anywhere &= ret->node_id == 0 && !any_gets_tasks(&users);
+        }
+    }
+    if (store_level(store) < HOME_IDENTITY_LEVEL || mode_is_global(service->spec.mode))
+        return;
+    for (size_t i = 0; i < all.list_n && ret->node_id == 0; i++) {
+        if (all.list[i].on_drain == ON_DRAIN_WAIT)
+            ret->node_id = id_of(dataset_home(&all.list[i]));
+        ret->anywhere &= ret->node_id == 0;
     }
 }
 
@@ -240,24 +256,37 @@ static void place_volume(struct store *store, const struct offsite_restore *row,
     if (any_gets_tasks(&users))
         return;
     ret->anywhere = true;
+    struct data_index *index = data_index_read(store);
     for (size_t i = 0; i < users.list_n; i++)
-        follow_siblings(store, &users.list[i].spec, ret);
+        follow_siblings(store, index, &users.list[i], ret);
+    data_index_free(index);
+}
+
+static const struct slot_data *find_slot(const struct slot_data *rows, size_t n, const char *item)
+{
+    const char *node = strchr(item, '@');
+    for (size_t i = 0; i < n; i++)
+        if (slot_of(item, rows[i].stack, rows[i].service) == rows[i].slot &&
+            (!node || str_equal(rows[i].current.node, node + 1)))
+            return &rows[i];
+    return NULL;
+}
+
+const struct slot_data *offsite_item_slot(const struct data_index *index, const char *item)
+{
+    const struct data_rows *rows = data_index_rows(index);
+    return find_slot(rows->slots, rows->slots_n, item);
 }
 
 int offsite_restore_find_slot(struct store *store, const char *item, struct slot_data *ret)
 {
-    const char *node = strchr(item, '@');
     struct slot_data *rows;
     size_t n;
-    int rv = ERR_NOTFOUND;
     store_list(store, TABLE_SLOT_DATA, BY_NONE, 0, &rows, &n);
-    for (size_t i = 0; i < n && rv < 0; i++) {
-        if (slot_of(item, rows[i].stack, rows[i].service) != rows[i].slot ||
-            (node && !str_equal(rows[i].current.node, node + 1)))
-            continue;
-        record_copy(&slot_data_type, &rows[i], ret);
-        rv = 0;
-    }
+    const struct slot_data *found = find_slot(rows, n, item);
+    const int rv = found ? 0 : ERR_NOTFOUND;
+    if (found)
+        record_copy(&slot_data_type, found, ret);
     record_free_list(&slot_data_type, rows, n);
     return rv;
 }
@@ -266,19 +295,21 @@ int offsite_restore_find_slot(struct store *store, const char *item, struct slot
 static void place_slot(struct store *store, const struct offsite_restore *row,
                        struct restore_place *ret)
 {
-    cleanup_of(slot_data) struct slot_data data = {0};
-    cleanup_of(node) struct node node = {0};
     cleanup_of(task) struct task task = {0};
     cleanup_users struct users users = users_of(store, row);
-    bool has_data = offsite_restore_find_slot(store, row->destination, &data) == 0 &&
-                    store_find(store, TABLE_NODE, str_or_empty(data.current.node), &node) == 0;
-    if ((row->fresh || !has_data) && find_task(store, &users, &task)) {
+    struct data_index *index = data_index_read(store);
+    const struct slot_data *data = offsite_item_slot(index, row->destination);
+    const struct dataset_copy copy =
+        data ? data_index_locate(index, data, &data->current) : (struct dataset_copy){0};
+    const struct node *node = dataset_copy_node(&copy);
+    if ((row->fresh || !node) && find_task(store, &users, &task)) {
         ret->node_id = task.node_id;
         ret->generation = task.volume_generation;
-    } else if (has_data) {
-        ret->node_id = node.id;
-        ret->generation = data.current.generation;
+    } else if (data && node) {
+        ret->node_id = node->id;
+        ret->generation = data->current.generation;
     }
+    data_index_free(index);
     cleanup_free char *name = offsite_item_volume(row->destination);
     ret->storage =
         ret->generation ? str_printf("%s.%" PRId64, name, ret->generation) : steal(&name);

@@ -11,6 +11,8 @@
 #include "store/offsite.h"
 #include "store/slot_data.h"
 
+struct data_index;
+
 /* "KIND/DESTINATION", as a new string. */
 char *offsite_restore_name(enum offsite_kind kind, const char *destination);
 
@@ -74,6 +76,9 @@ void offsite_restore_place(struct store *store, const struct offsite_restore *ro
 
 /* Get the row of the slot that has the volume @item (offsite_items.h). ERR_NOTFOUND. */
 int offsite_restore_find_slot(struct store *store, const char *item, struct slot_data *ret);
+
+/* Return the same row from @index, or NULL. */
+const struct slot_data *offsite_item_slot(const struct data_index *index, const char *item);
 
 /* Each node has its own volumes of a global service, whose items are "VOLUME@NODE". This returns
  * the volume's name, as a new string. */

@@ -35,57 +35,89 @@ static void say_solos(struct daemon *d, const struct node *node, bool all, const
     record_free_list(&task_type, tasks, n);
 }
 
-static void say_paths(struct daemon *d, const struct node *node, struct buf *out)
+/* Returns true if @copy of the data @name is known to be on @node. If @node has only the name of
+ * the machine that had it, this says so. */
+static bool is_on(struct dataset_copy copy, const char *name, const struct node *node,
+                  struct buf *out)
 {
-    struct host_path *rows;
-    size_t n;
-    store_list(d->store, TABLE_HOST_PATH, BY_NONE, 0, &rows, &n);
-    for (size_t i = 0; i < n; i++) {
-        bool here = false;
-        for (size_t k = 0; k < rows[i].homes_n; k++)
-            here |= rows[i].homes[k].held_data && path_home_is_on(&rows[i].homes[k], node);
-        if (here && host_path_shared_identity(&rows[i]) == 0)
-            buf_printf(out,
-                       "The data in %s is on %s: its tasks would wait until you run 'wherry path "
-                       "%sforget'.\n",
-                       rows[i].path, node->name,
-                       written_file_is_name(rows[i].path) ? "" : "set-home' or 'wherry path ");
-    }
-    record_free_list(&host_path_type, rows, n);
+    if (copy.namesake && copy.namesake->id == node->id)
+        buf_printf(out,
+                   "The data of %s was on an earlier machine named %s: if this one has its disk, "
+                   "the cluster would lose that data.\n",
+                   name, node->name);
+    return copy.node && copy.node->id == node->id;
 }
 
-/* A line for each slot whose volumes are on @node. */
-static void say_slots(struct daemon *d, const struct node *node, struct buf *out)
+static void say_path(const struct data_index *index, const struct host_path *row,
+                     const struct node *node, struct buf *out)
 {
-    struct slot_data *rows;
-    size_t n;
-    store_list(d->store, TABLE_SLOT_DATA, BY_NONE, 0, &rows, &n);
-    for (size_t i = 0; i < n; i++) {
-        cleanup_of(service) struct service service = {0};
-        const struct slot_data *data = &rows[i];
-        if (data->slot == 0 ||
-            store_find_service(d->store, data->stack, data->service, &service) < 0)
-            continue;
-        if (data->lost_ms != 0 && !data->unused && data->previous.targets_n > 0 &&
-            str_equal(data->previous.node, node->name))
-            buf_printf(out,
-                       "The data that %s started without is on %s: 'wherry volume recover' could "
-                       "no longer bring it back.\n",
-                       data->name, node->name);
-        if (!slot_data_is_used(data) || !str_equal(data->current.node, node->name))
-            continue;
-        if (stateful_waits_for_data(&service.spec))
-            buf_printf(out,
-                       "The volumes of %s are on %s: it would wait until you restore or renew "
-                       "them, unless a drain moves it while it runs.\n",
-                       data->name, node->name);
-        else
-            buf_printf(out,
-                       "The anonymous volumes of %s are on %s: it would start without them, unless "
-                       "a drain moves it while it runs.\n",
-                       data->name, node->name);
+    struct dataset_copy here = {0};
+    for (size_t i = 0; i < row->homes_n && !here.node; i++) {
+        const struct dataset_copy copy = data_index_locate_home(index, &row->homes[i]);
+        const struct node *home = dataset_copy_node(&copy);
+        if (!copy.is_unwritten && home && home->id == node->id)
+            here = copy;
     }
-    record_free_list(&slot_data_type, rows, n);
+    if (host_path_shared_identity(row) == 0 && is_on(here, row->path, node, out))
+        buf_printf(out,
+                   "The data in %s is on %s: its tasks would wait until you run 'wherry path "
+                   "%sforget'.\n",
+                   row->path, node->name,
+                   written_file_is_name(row->path) ? "" : "set-home' or 'wherry path ");
+}
+
+static void say_slot(struct store *store, const struct data_index *index,
+                     const struct slot_data *data, const struct node *node, struct buf *out)
+{
+    cleanup_of(service) struct service service = {0};
+    if (data->slot == 0 || store_find_service(store, data->stack, data->service, &service) < 0)
+        return;
+    if (data->lost_ms != 0 && !data->unused && data->previous.targets_n > 0 &&
+        is_on(data_index_locate(index, data, &data->previous), data->name, node, out))
+        buf_printf(out,
+                   "The data that %s started without is on %s: 'wherry volume recover' could "
+                   "no longer bring it back.\n",
+                   data->name, node->name);
+    if (!slot_data_is_used(data) ||
+        !is_on(data_index_locate(index, data, &data->current), data->name, node, out))
+        return;
+    if (stateful_waits_for_data(&service.spec))
+        buf_printf(out,
+                   "The volumes of %s are on %s: it would wait until you restore or renew "
+                   "them, unless a drain moves it while it runs.\n",
+                   data->name, node->name);
+    else
+        buf_printf(out,
+                   "The anonymous volumes of %s are on %s: it would start without them, unless "
+                   "a drain moves it while it runs.\n",
+                   data->name, node->name);
+}
+
+static void say_volume(struct store *store, const struct data_index *index,
+                       const struct volume *volume, const struct node *node, struct buf *out)
+{
+    if (!replication_uses_directory(volume))
+        impact_on_copies(store, volume, node, out);
+    else if (is_on(data_index_locate_volume(index, volume), volume->name, node, out))
+        buf_printf(out, "The data of volume %s is on %s: %s.\n", volume->name, node->name,
+                   volume_waits_for_data(store, volume, node->name)
+                       ? "its services would wait until you restore it, or run 'wherry volume "
+                         "start-empty'"
+                       : "the cluster would start with an empty volume");
+}
+
+/* Data counts whether or not a task has it. */
+static void say_data(struct store *store, const struct node *node, struct buf *out)
+{
+    struct data_index *index = data_index_read(store);
+    const struct data_rows *rows = data_index_rows(index);
+    for (size_t i = 0; i < rows->volumes_n; i++)
+        say_volume(store, index, &rows->volumes[i], node, out);
+    for (size_t i = 0; i < rows->paths_n; i++)
+        say_path(index, &rows->paths[i], node, out);
+    for (size_t i = 0; i < rows->slots_n; i++)
+        say_slot(store, index, &rows->slots[i], node, out);
+    data_index_free(index);
 }
 
 static void say_families(struct daemon *d, const struct node *node, struct buf *out)
@@ -172,21 +204,7 @@ void impact_of_loss(struct daemon *d, const struct node *node, struct buf *out)
                    node->name, then.voters, plural(then.voters), then.quorum, now.losable);
     say_families(d, node, out);
     say_relay(d, node, out);
-    struct volume *volumes;
-    size_t n;
-    store_list(d->store, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);
-    for (size_t i = 0; i < n; i++)
-        if (!replication_uses_directory(&volumes[i]))
-            impact_on_copies(d->store, &volumes[i], node, out);
-        else if (volumes[i].home_node_id == node->id)
-            buf_printf(out, "The data of volume %s is on %s: %s.\n", volumes[i].name, node->name,
-                       volume_waits_for_data(d->store, &volumes[i], node->name)
-                           ? "its services would wait until you restore it, or run 'wherry volume "
-                             "start-empty'"
-                           : "the cluster would start with an empty volume");
-    record_free_list(&volume_type, volumes, n);
-    say_paths(d, node, out);
-    say_slots(d, node, out);
+    say_data(d->store, node, out);
     say_solos(d, node, true, "would lose its files, which are on", out);
 }
 

@@ -4,12 +4,10 @@
 #include "base/base.h"
 #include "base/fileset.h"
 #include "cluster/api/api.h"
-#include "store/host_path.h"
+#include "store/dataset.h"
 #include "store/level.h"
 #include "store/lifecycle.h"
 #include "store/per_replica.h"
-#include "store/slot_data.h"
-#include "store/storage.h"
 #include "store/store.h"
 
 static bool is_mounted(const struct spec *spec, const char *path)
@@ -22,21 +20,27 @@ static bool is_mounted(const struct spec *spec, const char *path)
     return found;
 }
 
-/* A path at which @service has data in a volume that its file does not mention, or NULL. */
-static const char *find_image_volume(const struct slot_data *rows, size_t n, const char *stack,
-                                     const struct deploy_spec *service)
+/* A path at which @spec would have data in a volume that it does not mention, or NULL. */
+static const char *find_image_volume(const struct datasets *all, const struct spec *spec)
 {
-    for (size_t i = 0; i < n; i++) {
-        if (!str_equal(rows[i].stack, stack) || !str_equal(rows[i].service, service->name) ||
-            !slot_data_is_used(&rows[i]))
-            continue;
-        for (size_t k = 0; k < rows[i].current.targets_n; k++) {
-            const char *target = rows[i].current.targets[k];
-            if (!per_replica_is_target(target) && !is_mounted(&service->spec, target))
+    for (size_t i = 0; i < all->list_n; i++) {
+        const struct slot_data *row = all->list[i].slot;
+        for (size_t k = 0; row && slot_data_is_used(row) && k < row->current.targets_n; k++) {
+            const char *target = row->current.targets[k];
+            if (!per_replica_is_target(target) && !is_mounted(spec, target))
                 return target;
         }
     }
     return NULL;
+}
+
+static bool writes_data(const struct data_index *index, const struct service *service)
+{
+    cleanup_datasets struct datasets all = datasets_of_service(index, service, &service->spec);
+    for (size_t i = 0; i < all.list_n; i++)
+        if (!all.list[i].is_read_only)
+            return true;
+    return false;
 }
 
 static void drop_all(struct deploy_request *deploy, struct deploy_reply *reply)
@@ -54,13 +58,11 @@ static void drop_all(struct deploy_request *deploy, struct deploy_reply *reply)
 void kept_behaviour_apply(struct store *store, struct deploy_request *deploy,
                           struct deploy_reply *reply)
 {
-    struct slot_data *rows;
-    size_t n;
+    struct data_index *index = NULL;
     if (store_level(store) < LIFECYCLE_LEVEL) {
         drop_all(deploy, reply);
         return;
     }
-    store_list(store, TABLE_SLOT_DATA, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < deploy->services_n; i++) {
         struct deploy_spec *given = &deploy->services[i];
         struct lifecycle *life = &given->spec.lifecycle;
@@ -70,10 +72,14 @@ void kept_behaviour_apply(struct store *store, struct deploy_request *deploy,
         /* One whose file had another policy until now does not rely on restarts. */
         if (known && !old.spec.restart.implicit && old.spec.restart.condition == RESTART_ANY)
             given->spec.restart.implicit = false;
-        if (deploy->renew_volumes)
+        if (deploy->renew_volumes || !(life->fresh_volumes || life->unique_names))
             continue;
+        index = index ?: data_index_read(store);
+        /* Slot volumes outlast their service, so a new one of that name gets them. */
+        const struct service named = {.stack = deploy->name, .name = given->name};
+        cleanup_datasets struct datasets data = datasets_of_service(index, &named, &given->spec);
         const char *path = life->fresh_volumes && !old.spec.lifecycle.fresh_volumes
-                               ? find_image_volume(rows, n, deploy->name, given)
+                               ? find_image_volume(&data, &given->spec)
                                : NULL;
         if (path) {
             life->fresh_volumes = false;
@@ -83,9 +89,9 @@ void kept_behaviour_apply(struct store *store, struct deploy_request *deploy,
                 "--renew-anon-volumes",
                 deploy->name, given->name, path);
         }
-        if (path || (known && !mode_is_job(old.spec.mode) && spec_writes_storage(&old.spec) &&
+        if (path || (known && !mode_is_job(old.spec.mode) && writes_data(index, &old) &&
                      given->spec.update.order == ORDER_STOP_FIRST))
             life->unique_names &= old.spec.lifecycle.unique_names;
     }
-    record_free_list(&slot_data_type, rows, n);
+    data_index_free(index);
 }

@@ -8,6 +8,7 @@
 #include "node/leader/sleep_plan.h"
 #include "node/leader/storage_plan.h"
 #include "node/leader/survival.h"
+#include "store/dataset.h"
 #include "store/level.h"
 #include "store/lifecycle.h"
 #include "store/options.h"
@@ -217,6 +218,7 @@ static void add_addresses(struct plan_reply *reply, const char *action,
 static void compare_services(struct plan_reply *reply, struct store *old, struct store *new,
                              const struct change_stack_deploy *deploy)
 {
+    struct data_index *data = data_index_read(old);
     const struct plan_states states = {.before = old, .after = new};
     struct service *services;
     size_t n;
@@ -229,14 +231,15 @@ static void compare_services(struct plan_reply *reply, struct store *old, struct
         compare_service(reply, deploy, known ? &before : NULL, &services[i], &states);
         describe_hook(reply, known ? &before : NULL, &services[i]);
         if (known && !services[i].removed)
-            storage_plan_switches(&states, &before, &services[i], reply);
+            storage_plan_switches(&states, data, &before, &services[i], reply);
         add_addresses(reply, "serve", &services[i], NULL);
         add_addresses(reply, "withdraw", known ? &before : NULL, &services[i]);
         if (known)
             record_release(&service_type, &before);
     }
     record_free_list(&service_type, services, n);
-    storage_plan_unmounted(&states, deploy->name, reply);
+    storage_plan_unmounted(&states, data, deploy->name, reply);
+    data_index_free(data);
 }
 
 static const char *describe_conversion(const struct volume *volume)

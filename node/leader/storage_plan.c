@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/fileset.h"
 #include "base/reason.h"
+#include "store/dataset.h"
 #include "store/storage.h"
 #include "store/volume_users.h"
 
@@ -11,11 +12,6 @@ static void find_volume(struct store *store, const struct mount_spec *mount, str
 {
     if (mount->kind == MOUNT_VOLUME)
         store_find(store, TABLE_VOLUME, str_or_empty(mount->source), ret);
-}
-
-static bool has_home(const struct volume *volume)
-{
-    return volume->home_node_id != 0 || *str_or_empty(volume->home_name);
 }
 
 /* --- other storage at the same place ---------------------------------------------------------- */
@@ -52,17 +48,16 @@ static char *location_of(const struct mount_spec *mount, const struct volume *vo
     return str_printf("%s%s", root, str_equal(rest, "/") ? "" : rest);
 }
 
-/* The client tells of anonymous volumes, since only nodes know an image's. */
-static bool may_have_written(const struct mount_spec *mount, const struct volume *volume)
+/* @data is what @mount leads to, or NULL. The client tells of anonymous volumes, since only nodes
+ * know an image's. */
+static bool may_have_written(const struct mount_spec *mount, const struct dataset *data)
 {
-    enum storage_class class = storage_of_mount(mount, volume->id ? volume : NULL);
-    cleanup_free char *path = class == STORAGE_HOST ? storage_key_of_path(mount->source) : NULL;
-    if (mount->read_only)
+    if (!data || mount->read_only)
         return false;
-    if (class == STORAGE_VOLUME)
-        return has_home(volume);
-    return class == STORAGE_REMOTE || *str_or_empty(mount->per_replica) ||
-           (path && host_path_kind(path) == PATH_KIND_DATA);
+    if (data->kind == DATASET_SLOT)
+        return *str_or_empty(mount->per_replica);
+    /* Not every writer of a host path gets a home. */
+    return data->copies_n > 0 || data->is_shared || data->kind == DATASET_HOST_PATH;
 }
 
 /* The innermost mount of @spec that has the clean @path; *@ret_inside is what is left of it. */
@@ -93,17 +88,33 @@ static bool mounts_location(struct store *store, const struct spec *spec, const 
     return found;
 }
 
+/* The client tells of a new version of the same file. */
+static char *describe_file_switch(const struct mount_spec *file, const struct mount_spec *successor,
+                                  const struct spec *spec)
+{
+    for (size_t i = 0; i < spec->mounts_n; i++)
+        if (str_equal(spec->mounts[i].source, file->source))
+            return NULL;
+    if (!mount_travels(successor))
+        return NULL;
+    return str_printf("%s gets a copy of %s instead of the changed copy of %s; the changes are not "
+                      "copied",
+                      file->target, successor->source, file->source);
+}
+
 /* What @spec has at the place of the old @mount instead, in words; NULL if that needs none. */
 static char *describe_switch(const struct plan_states *states, const struct mount_spec *mount,
-                             const struct spec *spec)
+                             const struct dataset *data, const struct spec *spec)
 {
     cleanup_of(volume) struct volume old = {0}, new = {0};
     cleanup_free char *target = host_path_clean(mount->target);
     const char *inside = "";
     const struct mount_spec *successor = find_mount(spec, target, &inside);
-    find_volume(states->before, mount, &old);
-    if (!may_have_written(mount, &old) || (!successor && mount->kind != MOUNT_VOLUME))
+    if (!may_have_written(mount, data) || (!successor && mount->kind != MOUNT_VOLUME))
         return NULL;
+    if (data->kind == DATASET_FILE)
+        return describe_file_switch(mount, successor, spec);
+    find_volume(states->before, mount, &old);
     /* A copy is made of the directory that the tasks wrote to. */
     if (successor && *str_or_empty(old.folder) && storage_of_mount(successor, NULL) == STORAGE_COPY)
         return NULL;
@@ -118,11 +129,15 @@ static char *describe_switch(const struct plan_states *states, const struct moun
                       target, to, from);
 }
 
-void storage_plan_switches(const struct plan_states *states, const struct service *old,
-                           const struct service *new, struct plan_reply *reply)
+void storage_plan_switches(const struct plan_states *states, const struct data_index *before,
+                           const struct service *old, const struct service *new,
+                           struct plan_reply *reply)
 {
+    cleanup_datasets struct datasets all = datasets_of_service(before, old, &old->spec);
     for (size_t i = 0; i < old->spec.mounts_n; i++) {
-        char *detail = describe_switch(states, &old->spec.mounts[i], &new->spec);
+        const struct mount_spec *mount = &old->spec.mounts[i];
+        char *detail =
+            describe_switch(states, mount, datasets_find_mounted(&all, mount), &new->spec);
         if (detail)
             LIST_ADD(reply->items) =
                 (struct plan_item){.action = str_copy("data"),
@@ -201,8 +216,8 @@ static void list_new_volumes(const struct plan_states *states, const struct stac
     record_free_list(&volume_type, volumes, n);
 }
 
-void storage_plan_unmounted(const struct plan_states *states, const char *stack,
-                            struct plan_reply *reply)
+void storage_plan_unmounted(const struct plan_states *states, const struct data_index *before,
+                            const char *stack, struct plan_reply *reply)
 {
     cleanup_of(stack) struct stack row = {0};
     cleanup_buf struct buf fresh = BUF_INIT;
@@ -215,8 +230,8 @@ void storage_plan_unmounted(const struct plan_states *states, const char *stack,
     store_list(states->after, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);
     for (size_t i = 0; i < n; i++) {
         const struct volume *old = &volumes[i];
-        if (!has_home(old) || !belongs_to(states->after, old, &row) ||
-            is_mounted(states->after, old->name))
+        if (!*data_index_locate_volume(before, old).node_name ||
+            !belongs_to(states->after, old, &row) || is_mounted(states->after, old->name))
             continue;
         cleanup_free char *location = location_of_volume(old);
         if (!is_told(reply, location) && !stack_mounts_location(states->after, row.id, location))

@@ -2,6 +2,7 @@
 #include "node/restore/stack_data.h"
 
 #include "base/base.h"
+#include "store/dataset.h"
 #include "store/offsite_images.h"
 #include "store/offsite_items.h"
 #include "store/offsite_paths.h"
@@ -11,6 +12,7 @@
 
 struct planning {
     const struct stack_data *data;
+    struct data_index *now; /* of the cluster */
     const char *stack, *as;
     struct stack_copy *copy;
     struct change_offsite_restore *change;
@@ -111,23 +113,40 @@ static char *rename_item(const struct planning *p, const struct offsite_item *it
     return name ? str_printf("%s%s", name, item->item + strlen(volume)) : NULL;
 }
 
-/* Removing a stack leaves its data, which is newer than any backup. */
-static bool still_exists(struct store *now, enum offsite_kind kind, const char *item)
+static struct dataset_copy locate_file(const struct data_index *now, const char *item)
 {
-    cleanup_of(volume) struct volume volume = {0};
-    cleanup_of(slot_data) struct slot_data slot = {0};
-    cleanup_of(host_path) struct host_path file = {0};
-    cleanup_of(node) struct node node = {0};
+    const struct host_path *file = data_index_path(now, item);
+    struct dataset_copy best = {0};
+    for (size_t i = 0; file && i < file->homes_n && !best.node; i++) {
+        const struct dataset_copy copy = data_index_locate_home(now, &file->homes[i]);
+        best = dataset_copy_node(&copy) ? copy : best;
+    }
+    return best;
+}
+
+/* Removing a stack leaves its data, which is newer than any backup. This returns where it is. */
+static struct dataset_copy locate(const struct planning *p, enum offsite_kind kind,
+                                  const char *item)
+{
     cleanup_free char *name = offsite_item_volume(item);
-    const char *node_name = strchr(item, '@');
     if (kind == OFFSITE_FILE)
-        return store_find(now, TABLE_HOST_PATH, item, &file) == 0 && file.homes_n > 0;
-    if (slot_volume_is_name(name))
-        return offsite_restore_find_slot(now, item, &slot) == 0 && slot.current.targets_n > 0 &&
-               store_find(now, TABLE_NODE, str_or_empty(slot.current.node), &node) == 0;
-    return store_find(now, TABLE_VOLUME, name, &volume) == 0 &&
-           (volume.home_node_id != 0 ||
-            (node_name && storage_is_marked(now, node_name + 1, volume.name)));
+        return locate_file(p->now, item);
+    if (slot_volume_is_name(name)) {
+        const struct slot_data *slot = offsite_item_slot(p->now, item);
+        return slot && slot->current.targets_n > 0 ? data_index_locate(p->now, slot, &slot->current)
+                                                   : (struct dataset_copy){0};
+    }
+    const struct volume *volume = data_index_volume(p->now, name);
+    return volume ? data_index_locate_volume(p->now, volume) : (struct dataset_copy){0};
+}
+
+/* A node's own volume of a global service has no home, but only a mark. */
+static bool is_marked(const struct planning *p, enum offsite_kind kind, const char *item)
+{
+    cleanup_free char *name = offsite_item_volume(item);
+    const char *at = strchr(item, '@');
+    return kind == OFFSITE_VOLUME && at && data_index_volume(p->now, name) &&
+           storage_is_marked(p->data->now, at + 1, name);
 }
 
 static void plan_item(struct planning *p, const struct offsite_item *item)
@@ -143,10 +162,18 @@ static void plan_item(struct planning *p, const struct offsite_item *item)
     const struct restic_snapshot *snapshot = choose(p, path);
     if (!destination)
         return;
-    const bool exists = still_exists(p->data->now, item->kind, destination);
+    const struct dataset_copy left = locate(p, item->kind, destination);
+    /* A namesake may have the old disk, so only the user may replace what it has. */
+    const bool exists = dataset_copy_node(&left) || is_marked(p, item->kind, destination);
     const bool replaces = p->data->request->replace_volumes || !str_equal(p->stack, p->as);
     if (snapshot && (!exists || replaces))
         add_row(p, item->kind, item->item, destination, snapshot);
+    else if (left.namesake)
+        LIST_ADD(p->copy->notes) = str_printf("%s was on an earlier machine named %s, and is "
+                                              "missing unless this one has its disk; %s",
+                                              destination, left.node_name,
+                                              snapshot ? "--at replaces it with a backup"
+                                                       : "it has no backup from that time");
     else if (snapshot)
         LIST_ADD(p->copy->notes) = str_printf(
             "%s still exists and keeps its data; --at replaces it with a backup", destination);
@@ -160,6 +187,7 @@ void stack_data_plan(const struct stack_data *data, struct stack_copy *copy,
                      struct change_offsite_restore *change)
 {
     struct planning p = {.data = data,
+                         .now = data_index_read(data->now),
                          .stack = data->request->stack,
                          .as = copy->deploy.name,
                          .copy = copy,
@@ -173,4 +201,5 @@ void stack_data_plan(const struct stack_data *data, struct stack_copy *copy,
             str_equal(items[i].stack, p.stack))
             plan_item(&p, &items[i]);
     record_free_list(&offsite_item_type, items, n);
+    data_index_free(p.now);
 }

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/status/diagnose_offsite.h"
+#include "store/dataset.h"
 #include "store/offsite_items.h"
 #include "store/offsite_restores.h"
 #include "store/replication.h"
@@ -15,6 +16,7 @@ enum {
 
 struct backups {
     struct store *store;
+    struct data_index *index;
     int64_t now_ms;
     struct offsite_target *targets;
     size_t targets_n;
@@ -30,32 +32,51 @@ static bool may_lack_data(const struct health_finding *f)
             reason == REASON_STARTED_WITHOUT_DATA || reason == REASON_STORAGE_MISSING);
 }
 
-static bool is_node_lost(struct store *store, const struct offsite_item *item)
+/* The copy of @data that @item saves, or NULL. */
+static const struct dataset_copy *find_copy(const struct dataset *data,
+                                            const struct offsite_item *item)
 {
-    cleanup_of(node) struct node node = {0};
-    if (item->node_id == 0)
-        return *item->lost_node;
-    return store_get(store, TABLE_NODE, item->node_id, &node) < 0 || node.status != NODE_UP;
+    if (data->copies_n == 0 ||
+        item->kind != (data->kind == DATASET_FILE ? OFFSITE_FILE : OFFSITE_VOLUME))
+        return NULL;
+    if (data->kind == DATASET_SLOT)
+        return slot_copy_target(data->slot, &data->slot->current, item->storage) ? data->copies
+                                                                                 : NULL;
+    const char *name = data->kind == DATASET_HOST_PATH ? item->storage : item->item;
+    for (size_t i = 0; i < data->copies_n && str_equal(name, data->name); i++) {
+        const struct node *node = dataset_copy_node(&data->copies[i]);
+        if ((node ? node->id : 0) == item->node_id)
+            return &data->copies[i];
+    }
+    return NULL;
 }
 
-/* A slot volume is restored where its task is now. A volume with two copies, or one of
- * a global service, cannot be restored onto another node. */
-static bool can_restore(struct store *store, const struct offsite_item *item,
-                        const struct health_finding *f)
+static bool is_node_lost(const struct dataset_copy *copy)
 {
-    cleanup_of(volume) struct volume volume = {0};
-    const bool has_started = reason_parse(f->reason) == REASON_STARTED_WITHOUT_DATA;
-    const bool is_lost = item->is_on_namesake || is_node_lost(store, item);
-    if (item->kind == OFFSITE_FILE)
-        return !has_started && is_lost;
-    if (item->kind != OFFSITE_VOLUME || strchr(item->item, '@'))
-        return false;
-    if (offsite_item_is_slot(item->item))
-        return item->is_on_namesake ||
-               ((has_started || reason_parse(f->reason) == REASON_VOLUME_UNAVAILABLE) &&
-                *item->lost_node);
-    return !has_started && is_lost && store_find(store, TABLE_VOLUME, item->item, &volume) == 0 &&
-           !volume_is_replicated(&volume);
+    const struct node *node = dataset_copy_node(copy);
+    return !node || node->status != NODE_UP;
+}
+
+/* A slot volume is restored where its task is now, and a host path only on a node of its name. A
+ * volume with two copies, or one of a global service, cannot be restored onto another node. */
+static bool can_restore(const struct dataset *data, const struct dataset_copy *copy,
+                        const struct offsite_item *item, int reason)
+{
+    const bool has_started = reason == REASON_STARTED_WITHOUT_DATA;
+    const bool is_missed = !has_started && (copy->namesake || is_node_lost(copy));
+    switch (data->kind) {
+    case DATASET_VOLUME:
+        return is_missed && !volume_is_replicated(data->volume);
+    case DATASET_SLOT:
+        return data->slot->slot != 0 &&
+               (copy->namesake ||
+                ((has_started || reason == REASON_VOLUME_UNAVAILABLE) && *item->lost_node));
+    case DATASET_HOST_PATH:
+        return is_missed && !is_node_lost(copy);
+    case DATASET_FILE:
+        break;
+    }
+    return is_missed;
 }
 
 /* 0: there is none. */
@@ -71,8 +92,8 @@ static int64_t last_backup_ms(const struct backups *b, const struct offsite_item
     return last_ms;
 }
 
-static void put_command(struct store *store, const struct offsite_item *item, int64_t age_ms,
-                        struct buf *out)
+static void put_command(const struct offsite_item *item, const struct dataset_copy *copy,
+                        int64_t age_ms, struct buf *out)
 {
     cleanup_free char *age = diagnose_offsite_age(age_ms);
     buf_printf(out, "%s%s was backed up %s ago: ", out->len > 0 ? "; " : "", item->item, age);
@@ -80,8 +101,7 @@ static void put_command(struct store *store, const struct offsite_item *item, in
         buf_printf(out, "download it with 'wherry backup get %s', and deploy it", item->item);
     else
         buf_printf(out, "restore it with 'wherry volume restore %s --at latest%s'", item->item,
-                   offsite_item_is_slot(item->item) || !is_node_lost(store, item) ? ""
-                                                                                  : " --node NODE");
+                   offsite_item_is_slot(item->item) || !is_node_lost(copy) ? "" : " --node NODE");
 }
 
 static void advise(const struct backups *b, struct health_finding *f)
@@ -92,15 +112,17 @@ static void advise(const struct backups *b, struct health_finding *f)
     if (store_find(b->store, TABLE_SERVICE, f->about, &s) < 0)
         return;
     buf_puts(&advice, str_or_empty(f->advice));
-    for (const struct offsite_item *item = b->items; item && item < b->items + b->items_n; item++) {
-        const struct offsite_restore row = {.kind = item->kind, .destination = item->item};
-        if (!offsite_restore_is_mounted(&row, s.stack, s.name, 0, &s.spec) ||
-            !can_restore(b->store, item, f))
-            continue;
-        const int64_t at_ms = last_backup_ms(b, item);
-        if (at_ms != 0 && n++ < NAMED_MAX)
-            put_command(b->store, item, b->now_ms - at_ms, &advice);
-    }
+    cleanup_datasets struct datasets all = datasets_of_service(b->index, &s, &s.spec);
+    for (size_t i = 0; i < all.list_n; i++)
+        for (size_t k = 0; k < b->items_n; k++) {
+            const struct offsite_item *item = &b->items[k];
+            const struct dataset_copy *copy = find_copy(&all.list[i], item);
+            if (!copy || !can_restore(&all.list[i], copy, item, reason_parse(f->reason)))
+                continue;
+            const int64_t at_ms = last_backup_ms(b, item);
+            if (at_ms != 0 && n++ < NAMED_MAX)
+                put_command(item, copy, b->now_ms - at_ms, &advice);
+        }
     if (n > NAMED_MAX)
         buf_printf(&advice, "; 'wherry backup ls' shows %zu more", n - NAMED_MAX);
     if (n == 0)
@@ -118,9 +140,11 @@ void diagnose_lost(struct store *store, int64_t now_ms, struct health_reply *fin
         if (b.targets_n == 0) {
             store_list(store, TABLE_OFFSITE_TARGET, BY_NONE, 0, &b.targets, &b.targets_n);
             offsite_items_list(store, &b.items, &b.items_n);
+            b.index = data_index_read(store);
         }
         advise(&b, &findings->findings[i]);
     }
+    data_index_free(b.index);
     record_free_list(&offsite_item_type, b.items, b.items_n);
     record_free_list(&offsite_target_type, b.targets, b.targets_n);
 }

@@ -213,6 +213,19 @@ void host_paths_on_node_removed(struct apply *apply, const struct node *node)
     record_free_list(&host_path_type, rows, n);
 }
 
+void host_paths_on_file_restore(struct apply *apply, const char *name)
+{
+    if (store_level(apply->store) < HOME_IDENTITY_LEVEL)
+        return;
+    cleanup_of(host_path) struct host_path row = load(apply, name);
+    for (size_t i = row.homes_n; i-- > 0;) {
+        cleanup_of(node) struct node node = {0};
+        if (store_find(apply->store, TABLE_NODE, row.homes[i].node, &node) < 0)
+            remove_home(&row, i);
+    }
+    save(apply, &row);
+}
+
 void host_paths_on_restore(struct apply *apply, bool forget_homes)
 {
     struct host_path *rows;

@@ -20,6 +20,10 @@ void homes_on_task_started(struct apply *apply, const struct task *task, const s
 /* @node is being removed. Its homes that held data stay: their tasks wait for a user's decision. */
 void host_paths_on_node_removed(struct apply *apply, const struct node *node);
 
+/* The project file @name is restored from a backup, so its tasks no longer wait for nodes that have
+ * been removed. */
+void host_paths_on_file_restore(struct apply *apply, const char *name);
+
 /* A restore: drop what the old cluster's nodes reported, and with @forget_homes all homes too. */
 void host_paths_on_restore(struct apply *apply, bool forget_homes);
 

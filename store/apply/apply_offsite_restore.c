@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/apply/apply_host_path.h"
 #include "store/apply/apply_replication.h"
 #include "store/apply/restored_globals.h"
 #include "store/apply/storage_marks.h"
@@ -313,6 +314,8 @@ static int create(struct apply *apply, const struct offsite_restore *given, int6
     if (store_count(apply->store, TABLE_OFFSITE_RESTORE) >= OFFSITE_RESTORES_MAX)
         return err_set(err, ERR_TOOBIG, "too many restores (limit %d)", OFFSITE_RESTORES_MAX);
     row.id = apply->made = apply_next_id(apply);
+    if (row.kind == OFFSITE_FILE && row.phase == RESTORE_HELD)
+        host_paths_on_file_restore(apply, row.destination);
     restored_globals_hand_over(apply, &row);
     offsite_restore_save(apply, &row);
     cleanup_free char *origin = offsite_restore_origin(&row);

@@ -131,7 +131,7 @@ STAGED_RUN(a_namesake_waits_for_the_data_of_a_replica)
     put_back(VOLUMES);
 }
 
-STAGED_RUN(a_namesake_waits_for_a_changed_project_file)
+static void begin_with_changed_file(void)
 {
     glob_t found;
     begin_with("volumes: ['./conf:/conf']");
@@ -139,5 +139,81 @@ STAGED_RUN(a_namesake_waits_for_a_changed_project_file)
     FILE *file = fopen(found.gl_pathv[0], "a");
     expect(file && fputs(", changed", file) >= 0 && fclose(file) == 0);
     within(30, lines(succeeds(N1, "path ls"), "shop:./conf"));
+}
+
+STAGED_RUN(a_namesake_waits_for_a_changed_project_file)
+{
+    begin_with_changed_file();
     move_to_namesake(FILES);
+}
+
+static void back_up(void)
+{
+    succeeds(N1, "backup target set /server/backups --key-out /server/key --schedule off "
+                 "--host-paths on");
+    succeeds(N1, "backup now");
+}
+
+/* Neither the removal of the new machine nor a restore of the stack takes it for the old one. */
+static void expect_doubt(void)
+{
+    const char *removal = wherry(N1, "node rm --force n2")->output;
+    expect(lines(removal, EARLIER) == 1 && !lines(removal, "(is|are) on n2"));
+    succeeds(N1, "rm shop");
+    const char *restore = succeeds(N1, "backup restore shop --dry-run");
+    expect(lines(restore, EARLIER) == 1 && !lines(restore, "still exists"));
+}
+
+STAGED_RUN(a_namesake_is_not_said_to_have_a_named_volume)
+{
+    begin_with("volumes: ['data:/named']");
+    back_up();
+    replace_machine(VOLUMES);
+    expect_doubt();
+}
+
+STAGED_RUN(a_namesake_is_not_said_to_have_the_volumes_of_a_replica)
+{
+    begin_with("volumes: ['data:/per-replica'], x-wherry: {stateful: true}");
+    back_up();
+    replace_machine(VOLUMES);
+    expect_doubt();
+}
+
+STAGED_RUN(a_namesake_is_not_said_to_have_a_changed_project_file)
+{
+    begin_with_changed_file();
+    back_up();
+    replace_machine(FILES);
+    expect_doubt();
+}
+
+STAGED_RUN(a_namesake_is_offered_the_backup_of_a_host_path)
+{
+    begin_with("volumes: ['" HOST_PATH ":/host']");
+    back_up();
+    replace_machine(HOST_PATH);
+    expect(lines(status(), "'wherry volume restore " HOST_PATH "@n2 --at latest'"));
+    data_give_up_all();
+    succeeds(N1, "volume restore " HOST_PATH "@n2 --at latest");
+    within(60, serving("shop.db") == 1);
+}
+
+STAGED_RUN(a_changed_file_of_a_removed_node_is_restored_with_its_stack)
+{
+    begin_with_changed_file();
+    back_up();
+    machine_cut_power(N2);
+    pass_time(15000);
+    succeeds(N1, "node rm --yes --force n2");
+    succeeds(N1, "rm shop");
+    expect(!lines(succeeds(N1, "backup restore shop --dry-run"), "still exists"));
+    succeeds(N1, "backup restore shop");
+    within(30, serving("shop.db") == 1);
+    const int home = next_running("shop.db", NULL)->machine;
+    cleanup_buf struct buf conf = BUF_INIT;
+    glob_t found;
+    expect(glob(machine_path(home, FILES "/*/data/conf"), 0, NULL, &found) == 0);
+    expect(file_read(found.gl_pathv[0], 100, &conf, NULL) == 0);
+    expect(str_equal(conf.data, "old, changed"));
 }

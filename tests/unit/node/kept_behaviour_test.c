@@ -31,6 +31,22 @@ static void data_in_the_volume_of_an_image_is_kept_until_it_is_renewed(void **st
     }
 }
 
+static void a_service_whose_only_data_is_in_the_volume_of_its_image_keeps_its_names(void **state)
+{
+    struct world *w = *state;
+    init_three(w);
+    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){LIFECYCLE_LEVEL});
+    deploy_app(w, &(struct deploy_service){"db", {.image = "i", .replicas = 2}}, 1, false);
+    const struct change_slot_claim claim = {
+        .task_id = place(w, "app.db", 2, 1).id, .targets = (char *[]){"/data"}, .targets_n = 1};
+    must(w, CHANGE_SLOT_CLAIM, &claim);
+    struct deploy_spec db = {"db", {.lifecycle.unique_names = true}};
+    struct deploy_request request = {.name = "app", .services = &db, .services_n = 1};
+    cleanup_of(deploy_reply) struct deploy_reply reply = {0};
+    kept_behaviour_apply(w->store, &request, &reply);
+    assert_false(db.spec.lifecycle.unique_names);
+}
+
 static void an_unchanged_chart_is_no_update(void **state)
 {
     struct world *w = *state;
@@ -77,6 +93,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(data_in_the_volume_of_an_image_is_kept_until_it_is_renewed),
+        TEST(a_service_whose_only_data_is_in_the_volume_of_its_image_keeps_its_names),
         TEST(an_unchanged_chart_is_no_update),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

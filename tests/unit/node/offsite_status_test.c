@@ -452,6 +452,16 @@ static void a_plan_warns_of_a_live_database_unless_it_has_a_snapshot_or_dump(voi
     assert_null(strstr(text.data, "backup-risk"));
 }
 
+static void a_socket_is_not_named_as_left_out(void **state)
+{
+    (void)state;
+    put("/srv/control", "sss");
+    DEPLOY("app", SERVICE("c", MOUNTS(RW("/srv/control"))));
+    PLAN(false, SERVICE("c", MOUNTS(RW("/srv/control"), RO("/srv/media"))));
+    assert_text_has("not backed up: host path /srv/media\n");
+    assert_null(strstr(text.data, "/srv/control"));
+}
+
 static void a_plan_names_what_is_not_backed_up_or_cannot_be_restored(void **state)
 {
     (void)state;
@@ -545,6 +555,7 @@ int main(void)
         TEST(a_limited_token_sees_and_requests_only_the_backups_of_its_stacks),
         TEST(a_plan_warns_of_a_live_database_unless_it_has_a_snapshot_or_dump),
         TEST(an_empty_volume_is_no_live_database),
+        TEST(a_socket_is_not_named_as_left_out),
         TEST(a_plan_names_what_is_not_backed_up_or_cannot_be_restored),
         TEST(every_advised_dump_can_be_loaded_and_shows_no_password),
         TEST(the_state_refuses_an_invalid_backup_setting),

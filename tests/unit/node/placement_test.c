@@ -6,6 +6,7 @@
 #include "scheduler/why.h"
 #include "store/apply/refound.h"
 #include "store/dataset.h"
+#include "store/offsite_restores.h"
 #include "store/storage_mark.h"
 
 #define DL           "/srv/dl"
@@ -713,6 +714,38 @@ static void the_plan_says_when_a_mount_gets_other_storage(void **state)
     }
 }
 
+static void the_plan_says_when_a_global_service_gets_another_volume(void **state)
+{
+    (void)state;
+    struct mount_spec mount = AT(MOUNT_VOLUME, "app_a", "/db");
+    struct deploy_service service =
+        REPLICAS("a", 0, .mode = MODE_GLOBAL, .mounts = &mount, .mounts_n = 1);
+    deploy_all("app", &service, 1);
+    mount.source = "app_b";
+    const struct change_stack_deploy deploy = deploy_change("app", &service, 1);
+    cleanup_free char *text = planned(&deploy, "data");
+    assert_non_null(strstr(text, "/db gets volume app_b instead of volume app_a;"));
+}
+
+static void the_plan_says_when_a_changed_file_is_left_behind(void **state)
+{
+    (void)state;
+    struct mount_spec mount = PROJECT_FILE(false);
+    struct deploy_service service = SERVICE("a", .mounts = &mount, .mounts_n = 1);
+    deploy_all("app", &service, 1);
+    const struct change_stack_deploy deploy = deploy_change("app", &service, 1);
+    mount.source = "./other.json";
+    cleanup_free char *unchanged = planned(&deploy, "data");
+    assert_string_equal(unchanged, "");
+    change(CHANGE_FILE_WRITTEN, &(struct change_file_written){1, "app", "./conf.json", DIGEST});
+    cleanup_free char *renamed = planned(&deploy, "data");
+    assert_non_null(strstr(renamed, "/c gets a copy of ./other.json instead of the changed copy of "
+                                    "./conf.json;"));
+    mount.source = "./conf.json";
+    cleanup_free char *kept = planned(&deploy, "data");
+    assert_string_equal(kept, "");
+}
+
 static void the_plan_names_a_volume_that_is_left_behind_for_a_new_one(void **state)
 {
     (void)state;
@@ -778,6 +811,19 @@ static void a_one_off_command_keeps_the_options_of_a_removed_stacks_volume(void 
     cleanup_of(volume) struct volume volume = {0};
     assert_int_equal(store_find(lab.store, TABLE_VOLUME, "app_cache", &volume), 0);
     assert_int_equal(volume.options_n, 2);
+}
+
+static void a_volume_is_restored_beside_the_host_path_of_its_stopped_service(void **state)
+{
+    (void)state;
+    const struct offsite_restore row = {.kind = OFFSITE_VOLUME, .destination = "app_a"};
+    cleanup_of(restore_place) struct restore_place place = {0};
+    put(DL, "-D-");
+    DEPLOY("app", SERVICE("a", MOUNTS(RW(DL))));
+    DEPLOY("app", REPLICAS("a", 0, MOUNTS(RW(DL), VOLUME("app_a"))));
+    offsite_restore_place(lab.store, &row, &place);
+    assert_int_equal(place.node_id, 2);
+    assert_false(place.anywhere);
 }
 
 /* --- at random -------------------------------------------------------------------------------- */
@@ -897,6 +943,9 @@ int main(void)
         TEST(the_plan_shows_paths_homes_and_ties_and_warns_of_a_split),
         TEST(the_plan_warns_of_a_path_that_the_os_image_keeps_in_memory),
         TEST(the_plan_says_when_a_mount_gets_other_storage),
+        TEST(the_plan_says_when_a_global_service_gets_another_volume),
+        TEST(the_plan_says_when_a_changed_file_is_left_behind),
+        TEST(a_volume_is_restored_beside_the_host_path_of_its_stopped_service),
         TEST(the_plan_names_a_volume_that_is_left_behind_for_a_new_one),
         TEST(new_driver_options_replace_the_tasks_that_mount_the_volume),
         TEST(a_one_off_command_keeps_the_options_of_a_removed_stacks_volume),
