@@ -185,3 +185,12 @@ const struct offsite_restore *restore_waits_find(const struct restore_waits *wai
     }
     return found;
 }
+
+bool restore_waits_is_loader(const struct restore_waits *waits, const struct task *task,
+                             const struct spec *spec)
+{
+    for (size_t i = 0; waits && i < waits->list_n; i++)
+        if (*str_or_empty(waits->list[i].row.service) && mounts(&waits->list[i], task, spec))
+            return true;
+    return false;
+}

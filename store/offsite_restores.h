@@ -118,4 +118,9 @@ const struct offsite_restore *restore_waits_find(const struct restore_waits *wai
                                                  const struct task *task, const struct spec *spec,
                                                  enum restore_stage stage);
 
+/* True if a dump is being loaded into @task, which runs @spec. Its published ports and sites must
+ * not lead to it meanwhile, because the load overwrites what clients write. @waits may be NULL. */
+bool restore_waits_is_loader(const struct restore_waits *waits, const struct task *task,
+                             const struct spec *spec);
+
 #endif

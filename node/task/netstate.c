@@ -13,6 +13,7 @@
 #include "node/task/netstate_egress.h"
 #include "node/task/own_site.h"
 #include "node/task/reconcile.h"
+#include "node/task/restore_gate.h"
 #include "runtime/net/listeners.h"
 #include "store/network_gateway.h"
 #include "store/task_serving.h"
@@ -496,7 +497,7 @@ static bool has_ipv6(const struct service *service)
     return false;
 }
 
-static void add_publish(struct netstate *net, const struct service *service,
+static void add_publish(struct netstate *net, struct daemon *d, const struct service *service,
                         const struct port_spec *port, const struct serving *serving)
 {
     size_t n;
@@ -514,6 +515,7 @@ static void add_publish(struct netstate *net, const struct service *service,
         struct network_backend *b = &backends[p->backends_n];
         const struct task *task = tasks[i / 2];
         if ((port->mode == PORT_HOST && task->node_id != net->state.node_id) ||
+            restore_gate_is_loader(d, task, &service->spec) ||
             !backend_address(net, task, i % 2, &b->address))
             continue;
         b->port = (uint16_t)port->target;
@@ -571,6 +573,7 @@ static void add_service(struct netstate *net, const struct service *service,
 /* What is gathered of the services, one after the other. */
 struct gathering {
     struct netstate *net;
+    struct daemon *daemon;
     const struct serving *serving;
     size_t publishes_cap, services_cap;
 };
@@ -593,15 +596,15 @@ static void gather_service(void *arg, const void *row)
     net->services = make_room(net->services, sizeof(*net->services),
                               net->state.services_n + 2 * service->addresses_n, &g->services_cap);
     for (size_t k = 0; k < service->spec.ports_n && !service->removed; k++)
-        add_publish(net, service, &service->spec.ports[k], g->serving);
+        add_publish(net, g->daemon, service, &service->spec.ports[k], g->serving);
     for (size_t k = 0; k < 2 * service->addresses_n; k++)
         add_service(net, service, &service->addresses[k / 2], k % 2, g->serving);
 }
 
-static void add_services(struct netstate *net, struct store *store, const struct serving *serving)
+static void add_services(struct netstate *net, struct daemon *d, const struct serving *serving)
 {
-    store_each(store, TABLE_SERVICE, gather_service,
-               &(struct gathering){.net = net, .serving = serving});
+    store_each(d->store, TABLE_SERVICE, gather_service,
+               &(struct gathering){.net = net, .daemon = d, .serving = serving});
     net->state.publishes = net->publishes;
     net->state.services = net->services;
 }
@@ -629,7 +632,7 @@ bool netstate_init(struct netstate *net, struct daemon *d, const struct netpaths
     add_remotes(net, tasks, tasks_n);
     struct serving serving = find_serving(net, paths, tasks, tasks_n);
     own_site_init(&serving.site, d->store, d->id);
-    add_services(net, d->store, &serving);
+    add_services(net, d, &serving);
     own_site_release(&serving.site);
     free(serving.tasks);
     record_free_list(&task_type, tasks, tasks_n);

@@ -22,7 +22,7 @@
 
 static const uint64_t RELEVANT = TABLE_BIT(TABLE_CLUSTER) | TABLE_BIT(TABLE_NETWORK) |
                                  TABLE_BIT(TABLE_NODE) | TABLE_BIT(TABLE_TASK) |
-                                 TABLE_BIT(TABLE_SERVICE);
+                                 TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_OFFSITE_RESTORE);
 /* These decide which egress policy applies. */
 static const uint64_t EGRESS_RELEVANT = TABLE_BIT(TABLE_STACK) | TABLE_BIT(TABLE_GIT_STACK);
 

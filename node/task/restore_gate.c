@@ -106,3 +106,8 @@ bool restore_gate_is_closed(struct daemon *d, int64_t id)
            consensus_keep_committed(d->consensus, row.modified_index) &&
            restore_gate_is_quiet(d, id);
 }
+
+bool restore_gate_is_loader(struct daemon *d, const struct task *task, const struct spec *spec)
+{
+    return restore_waits_is_loader(get_waits(d), task, spec);
+}

@@ -12,6 +12,8 @@
 #include <stdint.h>
 
 struct daemon;
+struct spec;
+struct task;
 
 /* These tables changed. True when the agents should be stepped. */
 bool restore_gate_on_change(struct daemon *d, uint64_t tables);
@@ -22,6 +24,9 @@ bool restore_gate_is_quiet(struct daemon *d, int64_t id);
 /* True when restore @id has stopped its tasks, and this node would not start them even if it booted
  * without contact to the others. Poll it. */
 bool restore_gate_is_closed(struct daemon *d, int64_t id);
+
+/* Return restore_waits_is_loader() for @task, which runs @spec on any node. */
+bool restore_gate_is_loader(struct daemon *d, const struct task *task, const struct spec *spec);
 
 /* Free what the gate has read. */
 void restore_gate_release(struct daemon *d);

@@ -82,3 +82,24 @@ STAGED_RUN(a_failed_backup_is_retried_without_a_schedule)
     world->target_away = false;
     within(30, lines(succeeds(N1, "backup ls"), "^app_data .* ok$"));
 }
+
+static bool site_has_task(void)
+{
+    return str_equal(succeeds(N1, "ingress ls --format {tasks}"), "1\n");
+}
+
+STAGED_RUN(clients_are_kept_out_while_a_dump_is_loaded)
+{
+    deploy_with_target("ports: ['8000:80'], x-wherry: {backup: {dump: [dump], restore: [load]},"
+                       " ingress: {host: db.shop.test, port: 80, certificate: cluster}}");
+    succeeds(N1, "backup now app_data");
+    expect(world->machines[N1].backends == 1 && site_has_task());
+    data_give_up_all();
+    succeeds(N1, "volume restore -d app_data --at latest");
+    within(30, lines(succeeds(N1, "backup restores"), "loading the dump") && serving("shop.db"));
+    pass_time(1000);
+    expect(world->machines[N1].backends == 0 && !site_has_task());
+    expect(lines(succeeds(N1, "backup restores"), "loading the dump"));
+    within(30, world->machines[N1].backends == 1 && site_has_task());
+    expect(!lines(succeeds(N1, "backup restores"), "loading the dump"));
+}

@@ -120,6 +120,21 @@ static void begin_anew(struct dataset *d)
     d->promised = d->mirrored = false;
 }
 
+/* A deploy asks before it replaces a file that a program has changed, and users say --yes. */
+static bool was_set_aside(const struct dataset *d, const struct box *b)
+{
+    cleanup_free char *directory = machine_path(b->machine, b->mount.source);
+    for (int version = 1; guarantees_effects() & DEPLOYS; version++) {
+        cleanup_free char *path = str_printf("%s/rows.kept-%d", directory, version);
+        cleanup_buf struct buf rows = BUF_INIT;
+        if (file_read(path, ROWS_MAX, &rows, NULL) < 0)
+            break;
+        if (!lacks_rows(d, str_or_empty(rows.data), NEVER))
+            return true;
+    }
+    return false;
+}
+
 void data_on_start(const struct box *b, const char *rows)
 {
     struct dataset *d = dataset_of(b);
@@ -132,7 +147,7 @@ void data_on_start(const struct box *b, const char *rows)
         return;
     /* An anonymous volume does not wait for a node that seems lost. */
     const bool failed_over = kind_of(d->target) == ANONYMOUS && guarantees_effects() & FAULT;
-    if (lacks_rows(d, rows, d->needed) && !failed_over && !d->promised)
+    if (lacks_rows(d, rows, d->needed) && !failed_over && !d->promised && !was_set_aside(d, b))
         report("loses-writes", d->target, d->service,
                *rows ? "lacks acknowledged rows" : "starts empty");
     else if (d->needed == NEVER && orphans_n < ORPHANS_MAX) {
@@ -271,6 +286,13 @@ void data_on_lost_cluster(void)
             allow_loss(d, d->backed_up);
 }
 
+void data_on_dump_restore(int stack)
+{
+    for (struct dataset *d = NULL; (d = next_dataset(d));)
+        if (d->stack == stack)
+            allow_loss(d, d->next_row);
+}
+
 /* --- at rest ---------------------------------------------------------------------------------- */
 
 static struct buf all_rows; /* of all disks */
@@ -278,7 +300,7 @@ static struct buf all_rows; /* of all disks */
 static int read_rows(const char *path, const struct stat *st, int type, struct FTW *at)
 {
     (void)st;
-    if (type == FTW_F && str_equal(path + at->base, "rows"))
+    if (type == FTW_F && str_starts(path + at->base, "rows"))
         file_read(path, ROWS_MAX, &all_rows, NULL);
     return 0;
 }

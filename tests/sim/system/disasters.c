@@ -92,6 +92,16 @@ static void restore_from_file(const struct step *s)
     join_others();
 }
 
+/* @summary has a line for each item, with its method and state. */
+static void note_dumps(char *summary)
+{
+    for (const char *line; (line = strsep(&summary, "\n"));)
+        for (int stack = 0; stack < STACKS; stack++)
+            if (strstr(line, stack_names[stack]) && strstr(line, "  dump  ") &&
+                !strstr(line, "not needed"))
+                data_on_dump_restore(stack);
+}
+
 static void restore_from_target(const struct step *s, bool with_disks)
 {
     settle(s);
@@ -114,7 +124,9 @@ static void restore_from_target(const struct step *s, bool with_disks)
     free(must_succeed(
         play_command(0, "restore --from /server/backups --key-file /server/key --cluster %s", id)));
     join_others();
-    succeeds(play_command(0, "restore --start --timeout 40s"));
+    struct user_command *start = play_command(0, "restore --start --timeout 40s");
+    note_dumps(start->output);
+    user_command_free(start);
 }
 
 static void restore_on_old_disks(const struct step *s)

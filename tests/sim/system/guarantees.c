@@ -501,8 +501,10 @@ bool guarantees_hold_at_rest(bool last)
     struct user_command *list = user_command_run(machine, "ls --format {name}:{state}:{replicas}");
     struct user_command *status = user_command_run(machine, "status");
     bool holds = list->status == 0;
+    const bool restores =
+        strstr(status->output, "its restore ") && strstr(status->output, "gives it up");
     for (int stack = 0; stack < STACKS; stack++) {
-        stacks[stack].busy = !holds || strstr(status->output, "wherry backup restores");
+        stacks[stack].busy = !holds || restores;
         stacks[stack].tasks = 0;
     }
     if (!holds && last)

@@ -100,6 +100,10 @@ void data_give_up_all(void);
 /* All disks are lost, but the file server is not. */
 void data_on_lost_cluster(void);
 
+/* A dump is to be loaded into a service of @stack. Its clients are kept out meanwhile, but a
+ * modelled program writes without any. */
+void data_on_dump_restore(int stack);
+
 /* Check that nothing has been deleted that nobody gave up. */
 void data_at_rest(void);
 

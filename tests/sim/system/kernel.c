@@ -119,6 +119,11 @@ int network_apply_each(struct network_memory *memory, const struct network_state
     const int rv = boundary_may_fail("configure the network", err);
     for (size_t i = 0; i < state->endpoints_n; i++)
         ret_connected[i] = rv == 0 && file_exists(state->endpoints[i].netns);
+    size_t backends = 0;
+    for (size_t i = 0; i < state->publishes_n; i++)
+        backends += state->publishes[i].backends_n;
+    if (rv == 0)
+        world->machines[me->machine].backends = backends;
     return rv;
 }
 

@@ -119,6 +119,7 @@ struct machine {
     size_t peers_n;
     struct wire wires[MACHINES]; /* to each machine */
     const char *options;         /* more of them for its daemon, or NULL */
+    size_t backends;             /* that its published ports lead to */
     uint16_t taken_port;         /* another program listens there and on the next four; 0: none */
 };
 
