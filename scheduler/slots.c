@@ -133,8 +133,9 @@ static bool follows(const struct slots *slots, const struct task *next,
 static bool is_in_the_way(const struct slots *slots, const struct slot *slot,
                           const struct task *next)
 {
-    const bool is_needed = !slot->task || slot->node->status != NODE_UP ||
-                           slots_is_leaving(slots, slot->task, slot->node);
+    const bool is_needed =
+        !slot->task || slot->node->status != NODE_UP ||
+        (slots_is_leaving(slots, slot->task, slot->node) && !rollout_must_judge(slots, next));
     return next->revision != replace_revision(slots, slot) &&
            (is_needed || !is_current(slots, next));
 }

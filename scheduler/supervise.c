@@ -152,6 +152,13 @@ bool rollout_is_held_back(const struct slots *slots)
            !depends_let_update(&planner->lookup, slots->service, waits_for);
 }
 
+bool rollout_must_judge(const struct slots *slots, const struct task *task)
+{
+    const struct service *service = slots_service(slots);
+    return is_going(service) && !service->spec.lifecycle.patient &&
+           !task_is_outdated(service, task) && has_failed(task, slots->planner->view->now_ms);
+}
+
 static bool finish(struct slots *slots, const struct rollout_tally *tally)
 {
     struct planner *planner = slots->planner;

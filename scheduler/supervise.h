@@ -52,6 +52,10 @@ bool rollout_is_paused(const struct service *service);
  * has just failed, or waits for a dependency. The slots must be listed, but need not be sorted. */
 bool rollout_is_held_back(const struct slots *slots);
 
+/* Return true if @task has failed, and the rollout has yet to pause or roll back for it. Were the
+ * task removed first, the rollout would start its revision again. */
+bool rollout_must_judge(const struct slots *slots, const struct task *task);
+
 /* Write the step to the rollout's next state, if it is due, and when to look again. Returns false
  * when the rollout may not go on for now. */
 bool supervise(struct slots *slots, const struct rollout_tally *tally);

@@ -274,3 +274,14 @@ STAGED_RUN(a_removal_that_a_deploy_overtakes_ends_and_says_so)
     expect(ended->status == 5 && lines(ended->output, "app was deployed again"));
     expect(all_run(2));
 }
+
+STAGED_RUN(a_rollout_pauses_although_the_old_task_is_leaving_its_node)
+{
+    form_cluster_of(3);
+    world->registry_away = true;
+    compose("app", "services: {web: {image: 'web:1'}}");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    compose("app", "services: {web: {image: 'web:2'}}");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    within(60, lines(wherry(N1, "status")->output, "paused"));
+}
