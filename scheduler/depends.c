@@ -166,7 +166,9 @@ static bool are_there(const struct lookup *lookup, const struct service_tasks *s
         }
         if (i >= row->spec.depends_on_n && (!on || on->service->removed))
             continue; /* a hook that its user has removed */
-        if (!for_update || depends->condition == DEPENDS_COMPLETED)
+        if (depends->condition == DEPENDS_COMPLETED && row->lacks_migration)
+            what = "to be deployed again, because it was rolled back";
+        else if (!for_update || depends->condition == DEPENDS_COMPLETED)
             what = lacks(lookup, on, depends->condition);
         else if (depends->restart && on && !on->service->stopped &&
                  on->service->rollout == ROLLOUT_UPDATING)

@@ -6,6 +6,7 @@
 #include "scheduler/filter.h"
 #include "scheduler/supervise.h"
 #include "store/lifecycle.h"
+#include "store/task_serving.h"
 #include "store/task_standing.h"
 
 #include <sys/param.h>
@@ -34,8 +35,7 @@ static bool is_coming(struct planner *planner, const struct service_tasks *tasks
         if (task->desired != DESIRED_RUN || task_is_outdated(service, task))
             continue;
         wanted++;
-        if (task->stopped || task->state == TASK_COMPLETE ||
-            (task_is_healthy(task) && !*str_or_empty(task->last_failure)))
+        if (task->stopped || task->state == TASK_COMPLETE || task_works(task))
             ready++;
         else if (task->run > 0) /* one that keeps failing is tried on other nodes */
             trying_since_ms =

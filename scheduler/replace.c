@@ -26,12 +26,6 @@ enum {
 
 /* --- which revision --------------------------------------------------------------------------- */
 
-/* A task that keeps crashing is running now and then. */
-static bool works(const struct task *task)
-{
-    return task_is_healthy(task) && !*str_or_empty(task->last_failure);
-}
-
 /* The newest revision before the service's own of which a task serves, or else its own if a task
  * of that does. 0: no task serves. */
 static int64_t serving_revision(const struct slots *slots)
@@ -39,7 +33,7 @@ static int64_t serving_revision(const struct slots *slots)
     int64_t older = 0, own = 0;
     for (size_t i = 0; i < slots->service->n; i++) {
         const struct task *task = slots->service->tasks[i];
-        if (task->desired != DESIRED_RUN || !works(task))
+        if (task->desired != DESIRED_RUN || !task_works(task))
             continue;
         if (task_is_outdated(slots_service(slots), task))
             older = MAX(older, task->revision);
@@ -55,7 +49,7 @@ static int64_t last_good_revision(const struct slots *slots, const struct slot *
     const struct task *last = slot->task ? slot->task : slot->former;
     /* An older revision may not understand the data that a newer one has written. */
     const bool writes = spec_writes_storage(&service->spec) || slots_has_data(slots, slot);
-    if (last && (works(last) || (writes && last->run > 0)))
+    if (last && (task_works(last) || (writes && last->run > 0)))
         return last->revision;
     const int64_t serving = serving_revision(slots);
     if (serving)

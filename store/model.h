@@ -224,6 +224,8 @@ struct service {
     /* Its release came from a rollback. Unlike @cause, this outlasts a restart. */
     bool rolled_back FIELD(.since = 11);
     enum proof proof FIELD(.since = 11); /* of its revision */
+    /* Its release had not started when a migration that it waited for was rolled back. */
+    bool lacks_migration FIELD(.since = 11);
 } RECORD(service);
 
 enum {

@@ -15,7 +15,7 @@ bool spec_may_complete(const struct spec *spec)
     return mode_is_job(spec->mode) || spec->restart.condition != RESTART_ANY;
 }
 
-static bool spec_awaits_completion(const struct spec *dependent, const char *name)
+bool spec_awaits_completion(const struct spec *dependent, const char *name)
 {
     for (size_t i = 0; i < dependent->depends_on_n; i++)
         if (dependent->depends_on[i].condition == DEPENDS_COMPLETED &&

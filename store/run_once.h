@@ -44,6 +44,9 @@ bool spec_may_be_one_shot(const struct spec *spec);
 /* Return true if tasks of @spec wait for a migration. */
 bool spec_awaits_migration(const struct spec *spec);
 
+/* Return true if tasks of @dependent wait for the service @name of their stack to complete. */
+bool spec_awaits_completion(const struct spec *dependent, const char *name);
+
 /* Return true if @service is a migration. The @n @others may be of any stack. */
 bool service_is_migration(const struct service *service, const struct service *others, size_t n);
 

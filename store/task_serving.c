@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/task_serving.h"
 
+#include "base/base.h"
+
 #include "store/held_task.h"
 
 int64_t task_steady_ms(const struct task *task)
@@ -17,6 +19,11 @@ bool task_takes_requests(const struct task *task)
 bool task_is_known_to_serve(const struct task *task)
 {
     return task_is_healthy(task) && (task->health == HEALTH_HEALTHY || task->ports.open > 0);
+}
+
+bool task_works(const struct task *task)
+{
+    return task_is_healthy(task) && !*str_or_empty(task->last_failure);
 }
 
 bool task_is_silent(const struct task *task)

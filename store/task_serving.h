@@ -24,6 +24,10 @@ bool task_takes_requests(const struct task *task);
 /* Return true if @task has passed a health check or listens on a port. */
 bool task_is_known_to_serve(const struct task *task);
 
+/* Return true if @task is healthy, and has recovered from its last failure. One that keeps crashing
+ * is running now and then. */
+bool task_works(const struct task *task);
+
 /* Return true if @task has ports to listen on, and has opened none of them. */
 bool task_is_silent(const struct task *task);
 

@@ -227,7 +227,8 @@ static void explain_failure(struct waiting *w, const struct look *look, const st
     if (r->culprit != 0 || r->back)
         log_tail_print(w->cli, r->name, r->revision, r->culprit);
     if (s && (str_equal(s->rollout, "paused") || str_equal(s->rollout, "updating")))
-        cli_warn("run 'wherry rollback %s' to return to the previous revision", r->name);
+        cli_warn("run 'wherry rollback %.*s' to return to the previous revision",
+                 (int)strcspn(r->name, s->migration ? "." : ""), r->name);
 }
 
 /* Services that run may still have a problem that `wherry status` reports. */

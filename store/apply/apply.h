@@ -161,6 +161,10 @@ void depends_restart(struct apply *apply, struct service *services, size_t n, bo
 /* The same after @service alone got new tasks. */
 void depends_restart_after(struct apply *apply, const struct service *service);
 
+/* @service was rolled back. If it is a migration, its older revision must not let the releases
+ * start that still wait for it. They go on with the next deploy, or when they are rolled back. */
+void depends_on_rollback(struct apply *apply, const struct service *service);
+
 /* --- apply_service.c ----------------------------------------------------------------------- */
 
 /* What users call a service ("app.web"), as a new string. */

@@ -3,6 +3,7 @@
 #include "store/apply/apply.h"
 
 #include "base/base.h"
+#include "store/run_once.h"
 
 struct vertex {
     const char *name;
@@ -145,5 +146,20 @@ void depends_restart_after(struct apply *apply, const struct service *service)
     for (size_t i = 0; i < n; i++)
         renewed[i] = services[i].id == service->id;
     depends_restart(apply, services, n, renewed);
+    record_free_list(&service_type, services, n);
+}
+
+void depends_on_rollback(struct apply *apply, const struct service *service)
+{
+    struct service *services;
+    size_t n;
+    store_list(apply->store, TABLE_SERVICE, BY_STACK_ID, service->stack_id, &services, &n);
+    for (struct service *s = services; s && s < services + n; s++) {
+        if (s->proof != PROOF_UNTRIED || service_is_rolled_back(s) ||
+            !spec_awaits_completion(&s->spec, service->name))
+            continue;
+        s->lacks_migration = true;
+        apply_put(apply, TABLE_SERVICE, s);
+    }
     record_free_list(&service_type, services, n);
 }

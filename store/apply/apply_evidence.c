@@ -5,6 +5,7 @@
 #include "store/level.h"
 #include "store/run_once.h"
 #include "store/task_serving.h"
+#include "store/task_standing.h"
 
 #include <sys/param.h>
 
@@ -24,8 +25,9 @@ bool evidence_has_lasted(struct apply *apply, const struct spec *spec, const str
     return until_ms - MAX(task->state_ms, task->created_ms) >= spec_restart_window_ms(spec);
 }
 
-bool evidence_has_worked(struct apply *apply, const struct service *service,
-                         const struct task *task, int64_t until_ms)
+/* True if @task shows at @until_ms that the revision of @service works. */
+static bool has_worked(struct apply *apply, const struct service *service, const struct task *task,
+                       int64_t until_ms)
 {
     if (task->revision != service->revision || !task_is_healthy(task))
         return task->revision == service->revision && task->state == TASK_COMPLETE;
@@ -47,10 +49,33 @@ void evidence_on_rolled_out(struct apply *apply, struct service *service)
     size_t n;
     store_list(apply->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
     for (const struct task *t = tasks; t && t < tasks + n; t++)
-        if (t->revision == service->revision && task_is_healthy(t) &&
-            !*str_or_empty(t->last_failure))
+        if (t->revision == service->revision && task_works(t))
             service->proof = PROOF_GIVEN;
     record_free_list(&task_type, tasks, n);
+}
+
+bool evidence_is_serving(struct apply *apply, const struct service *service,
+                         const struct task *task)
+{
+    return task->desired == DESIRED_RUN && !task_is_outdated(service, task) &&
+           task_may_serve(task) && task->run == 1 && apply->now_ms >= task_steady_ms(task);
+}
+
+/* True if @task is in its first try, and has no check to pass. */
+static bool is_blameless(const struct service *service, const struct task *task)
+{
+    return task->desired == DESIRED_RUN && !task_is_outdated(service, task) && task->run <= 1 &&
+           task->attempts == 0 && task->state != TASK_WAITING && task->state <= TASK_RUNNING &&
+           task->health == HEALTH_NONE;
+}
+
+void evidence_on_replaced(struct apply *apply, struct service *service, const struct task *task)
+{
+    /* A first deploy that is replaced at once is all that there is to go back to. */
+    if (has_worked(apply, service, task, apply->now_ms) ||
+        evidence_is_serving(apply, service, task) ||
+        (service->stable_revision == 0 && is_blameless(service, task)))
+        service->proof = PROOF_GIVEN;
 }
 
 bool evidence_is_against(const struct service *service)
@@ -77,7 +102,7 @@ void evidence_note(struct apply *apply, const struct task *task, int64_t until_m
                            evidence_has_lasted(apply, &service.spec, task, until_ms);
     /* One that a person stops has not failed, however briefly it ran. */
     const bool is_proven =
-        service.proof != PROOF_GIVEN && (evidence_has_worked(apply, &service, task, until_ms) ||
+        service.proof != PROOF_GIVEN && (has_worked(apply, &service, task, until_ms) ||
                                          (service.stopped && task->revision == service.revision &&
                                           task->run == 1 && task_may_serve(task)));
     if (!is_worker && !is_proven)

@@ -22,15 +22,19 @@
 bool evidence_has_lasted(struct apply *apply, const struct spec *spec, const struct task *task,
                          int64_t until_ms);
 
-/* Return true if @task of @service shows at @until_ms that the service's own revision works. */
-bool evidence_has_worked(struct apply *apply, const struct service *service,
-                         const struct task *task, int64_t until_ms);
+/* Return true if @task of @service has its revision, and serves as 'wherry deploy' demands it. */
+bool evidence_is_serving(struct apply *apply, const struct service *service,
+                         const struct task *task);
 
 /* The revision of @service is new, and has yet to show that it works. */
 void evidence_await(struct apply *apply, struct service *service);
 
 /* The rollout of @service has ended. That is proof if one of its tasks is well. */
 void evidence_on_rolled_out(struct apply *apply, struct service *service);
+
+/* The revision of @service is about to be replaced, so it gets no more time. Give it its proof if
+ * @task speaks for it. */
+void evidence_on_replaced(struct apply *apply, struct service *service, const struct task *task);
 
 /* Return true if the revision of @service has had its chance to work, and has no proof. */
 bool evidence_is_against(const struct service *service);

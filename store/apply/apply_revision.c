@@ -13,8 +13,6 @@
 #include "store/level.h"
 #include "store/run_once.h"
 #include "store/spec_change.h"
-#include "store/task_serving.h"
-#include "store/task_standing.h"
 
 enum {
     UNFINISHED_LEVEL = 11,
@@ -75,13 +73,12 @@ int revision_spec(struct apply *apply, const struct service *service, int64_t re
 struct task_census {
     size_t wanted, held;
     size_t completed, serving; /* of the wanted ones */
-    size_t blameless;          /* likewise: in their first try, and with no check to pass */
     bool any_lasted;           /* see apply_evidence.h */
     bool current_lasted;       /* the same, of the service's own revision */
-    bool worked;               /* a task of that revision has */
 };
 
-static struct task_census take_census(struct apply *apply, const struct service *service)
+/* This also settles its proof. */
+static struct task_census take_census(struct apply *apply, struct service *service)
 {
     struct task_census census = {0};
     struct task *tasks;
@@ -92,17 +89,13 @@ static struct task_census take_census(struct apply *apply, const struct service 
         const bool has_lasted = evidence_has_lasted(apply, &service->spec, t, apply->now_ms);
         census.any_lasted |= has_lasted;
         census.current_lasted |= has_lasted && t->revision == service->revision;
-        census.worked |= evidence_has_worked(apply, service, t, apply->now_ms);
+        evidence_on_replaced(apply, service, t);
         census.held += t->desired == DESIRED_READY;
         if (t->desired != DESIRED_RUN)
             continue;
         census.wanted++;
-        census.blameless += !task_is_outdated(service, t) && t->run <= 1 && t->attempts == 0 &&
-                            t->state != TASK_WAITING && t->state <= TASK_RUNNING &&
-                            t->health == HEALTH_NONE;
         census.completed += t->state == TASK_COMPLETE;
-        census.serving += !task_is_outdated(service, t) && task_may_serve(t) && t->run == 1 &&
-                          apply->now_ms >= task_steady_ms(t);
+        census.serving += evidence_is_serving(apply, service, t);
     }
     record_free_list(&task_type, tasks, n);
     return census;
@@ -228,6 +221,11 @@ bool service_revise_among(struct apply *apply, struct service *service, const st
 {
     cleanup_free char *title = service_title(service);
     enum spec_change change = spec_change_at(store_level(apply->store), &service->spec, spec);
+    if (service->lacks_migration &&
+        (str_equal(cause, CAUSE_DEPLOYED) || cause_rollback_target(cause) != 0)) {
+        service->lacks_migration = false;
+        apply_put(apply, TABLE_SERVICE, service);
+    }
     if (!service->removed && change == SPEC_SAME)
         return false;
     if (!service->removed && change == SPEC_SCALED) {
@@ -247,10 +245,6 @@ bool service_revise_among(struct apply *apply, struct service *service, const st
         const struct task_census census = take_census(apply, service);
         if (str_equal(cause, CAUSE_DEPLOYED) && is_only_monitored(apply, service, &census))
             service->rollout = ROLLOUT_DONE;
-        /* A first deploy that is replaced at once is all that there is to go back to. */
-        if (census.worked || census.serving > 0 ||
-            (census.blameless > 0 && service->stable_revision == 0))
-            service->proof = PROOF_GIVEN;
         keep_revision(apply, service, &census);
         if (is_stable(service))
             service->stable_revision = service->revision;

@@ -148,8 +148,10 @@ int service_roll_back(struct apply *apply, struct service *service, int64_t revi
     }
     if (rv == 0) /* the revision may have other limits for autoscaling */
         sidecars_follow_count(apply, service);
-    if (rv == 0)
+    if (rv == 0) {
+        depends_on_rollback(apply, service);
         deploy_hooks_on_rollback(apply, service);
+    }
     sidecars_release(&sidecars);
     return rv;
 }

@@ -5,6 +5,7 @@
 #include "store/level.h"
 #include "store/lifecycle.h"
 #include "store/spec_change.h"
+#include "store/task_serving.h"
 
 /* A service of the deploy. */
 struct entry {
@@ -103,8 +104,7 @@ static bool is_broken_install(struct apply *apply, const struct service *service
         return false;
     store_list(apply->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
     for (size_t i = 0; i < n; i++)
-        works |= tasks[i].state == TASK_COMPLETE ||
-                 (task_is_healthy(&tasks[i]) && !*str_or_empty(tasks[i].last_failure));
+        works |= tasks[i].state == TASK_COMPLETE || task_works(&tasks[i]);
     record_free_list(&task_type, tasks, n);
     return n > 0 && !works;
 }

@@ -417,3 +417,64 @@ STAGED_RUN(a_deploy_that_scales_down_during_a_shutdown_waits_for_its_migration)
     within(120, runs_release(2));
     expect(migrations[2] == 1 && world->now_ms >= migrated_ms[2] + 1500);
 }
+
+static void roll_back_only_the_migration(const char *kind)
+{
+    deploy_first_release(kind);
+    write_stack(2, kind, "fail", "");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    succeeds(N1, "rollback app.migrate 1");
+    succeeds(N1, "restart -d app.web");
+    pass_time(CALM_MS);
+    expect(serves_release(1) && migrations[1] == 2);
+    expect(lines(wherry(N1, "status")->output, "app.migrate to be deployed again"));
+    write_stack(2, kind, "", "");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    expect(serves_release(2) && migrations[2] == 2);
+}
+
+STAGED_RUN(an_old_migration_does_not_let_a_new_release_start)
+{
+    roll_back_only_the_migration(AS_SERVICE);
+}
+
+STAGED_RUN(an_old_migration_that_is_a_job_does_not_let_a_new_release_start)
+{
+    roll_back_only_the_migration(AS_JOB);
+}
+
+STAGED_RUN(a_release_starts_once_it_is_deployed_with_the_migration_that_was_rolled_back)
+{
+    deploy_first_release(AS_SERVICE);
+    write_stack(2, AS_SERVICE, "fail", "");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    succeeds(N1, "rollback app.migrate");
+    compose("app",
+            "services:\n"
+            "  migrate:\n"
+            "    {image: migrate, " AS_SERVICE ","
+            " environment: {SERVICE: migrate, RELEASE: 1, STARTS_MS: %d, DOES: once}}\n"
+            "  web:\n"
+            "    {image: web, environment: {SERVICE: web, RELEASE: 2, DOES: it},"
+            " depends_on: {migrate: {condition: service_completed_successfully}}}\n",
+            MIGRATION_MS);
+    expect(lines(succeeds(N1, "deploy -f app/compose.yaml"), "^update +app.migrate") == 0);
+    expect(serves_release(2));
+}
+
+STAGED_RUN(the_advice_for_a_migration_that_cannot_start_is_to_roll_back_its_stack)
+{
+    deploy_first_release(AS_SERVICE);
+    world->registry_away = true;
+    for (int release = 2; release <= 3; release++) {
+        compose("app",
+                "services: {migrate: {image: 'newer:%d', " AS_SERVICE "}, web: {image: web,"
+                " depends_on: {migrate: {condition: service_completed_successfully}}}}",
+                release);
+        const char *said = exits(1, N1, "deploy -f app/compose.yaml");
+        expect(release == 2 || lines(said, "'wherry rollback app'"));
+    }
+    within(120, lines(wherry(N1, "status")->output, "paused"));
+    const char *status = wherry(N1, "status")->output;
+    expect(lines(status, "'wherry rollback app'") && !lines(status, "rollback app.migrate"));
+}
