@@ -370,6 +370,8 @@ static bool is_good(const struct rollout *r, const struct service_info *s, const
     bool job = str_ends(s->mode, "-job");
     if (is_stopped(s))
         return s->running == 0 && e->ending == 0;
+    if (r->is_scale && e->depends && e->old > 0)
+        return e->steady == s->replicas && e->ending == 0 && s->running <= s->replicas;
     if (s->removed || e->old > 0 || e->unfit || e->depends)
         return false;
     if (str_equal(s->state, "complete") || is_idle(s))

@@ -55,15 +55,16 @@ struct rollout {
     bool changed;               /* set by the caller: its tasks may have just started */
     int64_t unhealthy_since_ms; /* a new task is unhealthy since then; 0: none is */
     bool is_deploy;             /* set by the caller: only @revision counts */
-    bool moved;                 /* not all ran at the first look */
-    bool updating;              /* there were tasks of an older revision */
-    bool ends;                  /* a task has ended since then that was to run on */
-    int64_t ended_task;         /* the first that has; 0: none */
-    int64_t ended_slot;         /* … and its slot */
-    bool alone;                 /* set by the caller: no other service is on its way up */
-    bool starting;              /* a task of it is on its first way up */
-    bool excused;               /* set by the caller: another service is starting */
-    int64_t excused_run;        /* the last run of a task that began while that was so */
+    bool is_scale; /* set by the caller: an update that waits for a dependency does not count */
+    bool moved;    /* not all ran at the first look */
+    bool updating; /* there were tasks of an older revision */
+    bool ends;     /* a task has ended since then that was to run on */
+    int64_t ended_task;  /* the first that has; 0: none */
+    int64_t ended_slot;  /* … and its slot */
+    bool alone;          /* set by the caller: no other service is on its way up */
+    bool starting;       /* a task of it is on its first way up */
+    bool excused;        /* set by the caller: another service is starting */
+    int64_t excused_run; /* the last run of a task that began while that was so */
     bool patient;
     int64_t most_steady;    /* the most tasks that have served at once */
     int64_t progress_ms;    /* when that last grew, or the service last waited for another */
@@ -94,6 +95,7 @@ struct rollout_request {
     int64_t index;                     /* of the change waited for, or 0 */
     bool changed;                      /* that change may have started tasks */
     const struct deploy_reply *deploy; /* if it is a deploy, which a later one may replace */
+    bool is_scale;                     /* it has changed only the number of replicas */
     int64_t timeout_ms;
     const char *what; /* for messages: "the deploy" */
     bool *ret_away;   /* of what was removed, tasks are left on members that are down; or NULL */

@@ -365,6 +365,7 @@ int rollout_wait(struct cli *cli, const struct rollout_request *request, struct 
             (struct rollout){.name = (char *)(uintptr_t)request->names[i],
                              .changed = request->changed,
                              .is_deploy = request->deploy != NULL,
+                             .is_scale = request->is_scale,
                              .revision = deployed_revision(request->deploy, request->names[i])};
     progress_init(&w.progress, stdout);
     while (rv == 0 && !done) {

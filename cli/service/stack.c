@@ -155,6 +155,7 @@ static int scale_all(struct cli *cli, const struct wait_options *o,
                                       &(struct rollout_request){.filter = n == 1 ? names[0] : "",
                                                                 .names = names,
                                                                 .names_n = n,
+                                                                .is_scale = true,
                                                                 .timeout_ms = timeout_of(o),
                                                                 .what = "The change"},
                                       err);

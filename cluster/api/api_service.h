@@ -51,7 +51,7 @@ struct revision_info {
     int64_t made_ms; /* 0: by an earlier release, which did not note it */
     char *cause;
     char *image;
-    char *state;   /* of the current one: its rollout's; "" for the others */
+    char *state;   /* of the current one: its rollout's, or "failed"; "" for the others */
     char *changes; /* names of fields that differ from the revision before, of those kept */
     char *by;      /* these two as in struct event_info */
     char *commit;

@@ -5,6 +5,7 @@
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/leader/stackplan.h"
+#include "store/run_once.h"
 
 /* The service called @text, which the caller may see, in *@ret. False: @c was answered. */
 static bool find_service(struct api_call *c, const char *text, struct service *ret)
@@ -157,6 +158,25 @@ static void add_revision(struct history_reply *reply, int64_t number, int64_t ma
     }
 }
 
+/* Its rollout is done at once, because the task before it has ended. */
+static bool is_failed_migration(struct store *store, const struct service *service)
+{
+    struct service *others;
+    struct task *tasks;
+    size_t others_n, n;
+    bool has_failed = false;
+    store_list(store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
+    for (size_t i = 0; i < n; i++)
+        has_failed |= tasks[i].revision == service->revision && tasks[i].desired == DESIRED_RUN &&
+                      tasks[i].state == TASK_FAILED;
+    record_free_list(&task_type, tasks, n);
+    store_list(store, TABLE_SERVICE, BY_STACK_ID, service->stack_id, &others, &others_n);
+    has_failed &=
+        rollout_is_settled(service->rollout) && service_is_migration(service, others, others_n);
+    record_free_list(&service_type, others, others_n);
+    return has_failed;
+}
+
 void api_service_history(struct api_call *c, const void *request)
 {
     const struct name_request *r = request;
@@ -183,7 +203,8 @@ void api_service_history(struct api_call *c, const void *request)
     newest->current = true;
     newest->unfinished = !rollout_is_settled(s.rollout);
     free(newest->state);
-    newest->state = str_copy(rollout_state_names[s.rollout]);
+    newest->state = str_copy(
+        is_failed_migration(c->daemon->store, &s) ? "failed" : rollout_state_names[s.rollout]);
     api_reply(c, &reply);
     record_release(&history_reply_type, &reply);
     record_free_list(&revision_type, rows, n);

@@ -478,3 +478,25 @@ STAGED_RUN(the_advice_for_a_migration_that_cannot_start_is_to_roll_back_its_stac
     const char *status = wherry(N1, "status")->output;
     expect(lines(status, "'wherry rollback app'") && !lines(status, "rollback app.migrate"));
 }
+
+STAGED_RUN(scaling_does_not_wait_for_a_failed_migration)
+{
+    deploy_first_release(AS_SERVICE);
+    write_stack(2, AS_SERVICE, "fail", "");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    succeeds(N1, "scale --timeout 60s app.web=3");
+    expect(serving("web") == 3);
+    succeeds(N1, "scale --timeout 60s app.web=1");
+    expect(serves_release(1));
+}
+
+STAGED_RUN(the_history_says_that_a_migration_has_failed)
+{
+    deploy_first_release(AS_SERVICE);
+    write_stack(2, AS_SERVICE, "fail", "");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    expect(lines(succeeds(N1, "history app.migrate"), "^2 .* failed "));
+    write_stack(3, AS_SERVICE, "", "");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    expect(!lines(succeeds(N1, "history app.migrate"), "^3 .* failed "));
+}
