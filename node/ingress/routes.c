@@ -15,6 +15,7 @@
 #include "node/trust/contents.h"
 #include "runtime/net/netname.h"
 #include "store/forward_auth.h"
+#include "store/offsite_restores.h"
 #include "store/route.h"
 #include "store/task_serving.h"
 
@@ -194,7 +195,8 @@ static void add_task(struct daemon *d, const struct task *task, struct route_sha
     cleanup_of(task) struct task holder = {0};
     struct route_task *to = &share->tasks[share->tasks_n];
     struct in6_addr parsed;
-    if (!task_takes_requests(task) || restore_gate_is_loader(d, task, &share->service->spec) ||
+    if (!task_takes_requests(task) ||
+        restore_waits_is_loader(restore_gate_waits(d), task, &share->service->spec) ||
         store_get(d->store, TABLE_NODE, task->node_id, &node) < 0 ||
         reachability(d, &node) == PEER_LOST ||
         (task->network_task && store_get(d->store, TABLE_TASK, task->network_task, &holder) < 0))

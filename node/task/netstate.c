@@ -16,6 +16,7 @@
 #include "node/task/restore_gate.h"
 #include "runtime/net/listeners.h"
 #include "store/network_gateway.h"
+#include "store/offsite_restores.h"
 #include "store/task_serving.h"
 
 #include <arpa/inet.h>
@@ -396,6 +397,7 @@ struct serving {
     size_t n;
     const struct netpaths *paths;
     struct own_site site;
+    const struct restore_waits *restores;
 };
 
 enum rank {
@@ -497,7 +499,7 @@ static bool has_ipv6(const struct service *service)
     return false;
 }
 
-static void add_publish(struct netstate *net, struct daemon *d, const struct service *service,
+static void add_publish(struct netstate *net, const struct service *service,
                         const struct port_spec *port, const struct serving *serving)
 {
     size_t n;
@@ -515,7 +517,7 @@ static void add_publish(struct netstate *net, struct daemon *d, const struct ser
         struct network_backend *b = &backends[p->backends_n];
         const struct task *task = tasks[i / 2];
         if ((port->mode == PORT_HOST && task->node_id != net->state.node_id) ||
-            restore_gate_is_loader(d, task, &service->spec) ||
+            restore_waits_is_loader(serving->restores, task, &service->spec) ||
             !backend_address(net, task, i % 2, &b->address))
             continue;
         b->port = (uint16_t)port->target;
@@ -573,7 +575,6 @@ static void add_service(struct netstate *net, const struct service *service,
 /* What is gathered of the services, one after the other. */
 struct gathering {
     struct netstate *net;
-    struct daemon *daemon;
     const struct serving *serving;
     size_t publishes_cap, services_cap;
 };
@@ -596,15 +597,15 @@ static void gather_service(void *arg, const void *row)
     net->services = make_room(net->services, sizeof(*net->services),
                               net->state.services_n + 2 * service->addresses_n, &g->services_cap);
     for (size_t k = 0; k < service->spec.ports_n && !service->removed; k++)
-        add_publish(net, g->daemon, service, &service->spec.ports[k], g->serving);
+        add_publish(net, service, &service->spec.ports[k], g->serving);
     for (size_t k = 0; k < 2 * service->addresses_n; k++)
         add_service(net, service, &service->addresses[k / 2], k % 2, g->serving);
 }
 
-static void add_services(struct netstate *net, struct daemon *d, const struct serving *serving)
+static void add_services(struct netstate *net, struct store *store, const struct serving *serving)
 {
-    store_each(d->store, TABLE_SERVICE, gather_service,
-               &(struct gathering){.net = net, .daemon = d, .serving = serving});
+    store_each(store, TABLE_SERVICE, gather_service,
+               &(struct gathering){.net = net, .serving = serving});
     net->state.publishes = net->publishes;
     net->state.services = net->services;
 }
@@ -632,7 +633,8 @@ bool netstate_init(struct netstate *net, struct daemon *d, const struct netpaths
     add_remotes(net, tasks, tasks_n);
     struct serving serving = find_serving(net, paths, tasks, tasks_n);
     own_site_init(&serving.site, d->store, d->id);
-    add_services(net, d, &serving);
+    serving.restores = restore_gate_waits(d);
+    add_services(net, d->store, &serving);
     own_site_release(&serving.site);
     free(serving.tasks);
     record_free_list(&task_type, tasks, tasks_n);

@@ -9,7 +9,7 @@
 #include "node/task/reconcile.h"
 #include "store/offsite_restores.h"
 
-static const struct restore_waits *get_waits(struct daemon *d)
+const struct restore_waits *restore_gate_waits(struct daemon *d)
 {
     if (!d->task->has_read_restores)
         d->task->restore_waits = restore_waits_read(d->store);
@@ -57,7 +57,7 @@ static struct ruling check_restore(const struct agent *a, enum gate_stage stage)
                                   : stage == STAGE_RUN ? RESTORE_WHILE_RUNNING
                                                        : RESTORE_BEFORE_START;
     const struct offsite_restore *row =
-        restore_waits_find(get_waits(a->daemon), 0, &a->task, &a->spec, at);
+        restore_waits_find(restore_gate_waits(a->daemon), 0, &a->task, &a->spec, at);
     if (!row)
         return RULING_GO;
     cleanup_free char *purpose = describe_wait(a, row);
@@ -75,7 +75,7 @@ static bool runs_elsewhere(struct daemon *d, const struct task *task, int64_t id
     return (task->state == TASK_STARTING || task->state == TASK_RUNNING) &&
            task->node_id != d->id && store_get(d->store, TABLE_NODE, task->node_id, &node) == 0 &&
            node.status == NODE_UP && store_task_spec(d->store, task, &spec) == 0 &&
-           restore_waits_find(get_waits(d), id, task, &spec, RESTORE_WHILE_RUNNING);
+           restore_waits_find(restore_gate_waits(d), id, task, &spec, RESTORE_WHILE_RUNNING);
 }
 
 bool restore_gate_is_quiet(struct daemon *d, int64_t id)
@@ -86,7 +86,7 @@ bool restore_gate_is_quiet(struct daemon *d, int64_t id)
     /* A fetch that began before the gate closed may be writing the deploy's files. */
     for (const struct agent *a = reconcile_agents(d->task->reconcile); a && quiet; a = a->next)
         if (agent_may_run(a) || a->busy)
-            quiet = !restore_waits_find(get_waits(d), id, &a->task, &a->spec,
+            quiet = !restore_waits_find(restore_gate_waits(d), id, &a->task, &a->spec,
                                         agent_may_run(a) ? RESTORE_WHILE_RUNNING
                                                          : RESTORE_BEFORE_FETCH);
     if (!quiet)
@@ -105,9 +105,4 @@ bool restore_gate_is_closed(struct daemon *d, int64_t id)
            row.phase == RESTORE_SWAPPING &&
            consensus_keep_committed(d->consensus, row.modified_index) &&
            restore_gate_is_quiet(d, id);
-}
-
-bool restore_gate_is_loader(struct daemon *d, const struct task *task, const struct spec *spec)
-{
-    return restore_waits_is_loader(get_waits(d), task, spec);
 }

@@ -12,8 +12,7 @@
 #include <stdint.h>
 
 struct daemon;
-struct spec;
-struct task;
+struct restore_waits;
 
 /* These tables changed. True when the agents should be stepped. */
 bool restore_gate_on_change(struct daemon *d, uint64_t tables);
@@ -25,8 +24,9 @@ bool restore_gate_is_quiet(struct daemon *d, int64_t id);
  * without contact to the others. Poll it. */
 bool restore_gate_is_closed(struct daemon *d, int64_t id);
 
-/* Return restore_waits_is_loader() for @task, which runs @spec on any node. */
-bool restore_gate_is_loader(struct daemon *d, const struct task *task, const struct spec *spec);
+/* Return what restore_waits_read() does. It is borrowed until the state changes. This may read any
+ * table, so do not call it from within store_each(). */
+const struct restore_waits *restore_gate_waits(struct daemon *d);
 
 /* Free what the gate has read. */
 void restore_gate_release(struct daemon *d);
