@@ -98,6 +98,7 @@ static int run_old_restore(struct cli *cli, const void *options, int words_n, ch
     const struct volume_replace_request request = {.node = v.node,
                                                    .volume = words_n > 1 ? words[1] : v.old.volume,
                                                    .old_data = v.name,
+                                                   .entry = v.old.entry,
                                                    .force = true};
     if (!*str_or_empty(request.volume))
         return err_set(
@@ -151,7 +152,8 @@ static const struct command old_restore = {
     .usage = "[--node NAME] NAME [VOLUME]",
     .summary = "bring old data back",
     .details = "Copy old data into the volume that it came from, or into VOLUME. The volume's\n"
-               "services stop while its files are replaced, and those files become old data.",
+               "services stop while its files are replaced, and those files become old data.\n"
+               "What a restore with --path has set aside replaces only that path.",
     .examples = "  wherry volume old restore shop_data.replaced-214\n",
     .options = old_options,
     .options_size = sizeof(struct old_options),

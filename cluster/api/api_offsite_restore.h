@@ -66,7 +66,8 @@ struct volume_replace_request {
     char *digest; /* of the upload; "": not known */
     char *snapshot;
     char *old_data;
-    bool force; /* even if it has files */
+    bool force;  /* even if it has files */
+    char *entry; /* of @old_data, as in struct old_data_info */
 } RECORD(volume_replace_request);
 
 /* offsite.restore */

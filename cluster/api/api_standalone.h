@@ -133,6 +133,7 @@ struct old_data_info {
     char *reason; /* for people */
     char *volume; /* into which it can be restored; "": its service was removed */
     int64_t since_ms;
+    char *entry; /* the only path of that volume that it has; "": it has all */
 } RECORD(old_data_info);
 
 struct volume_info {

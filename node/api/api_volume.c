@@ -340,7 +340,8 @@ static void describe_old(const struct work *w, struct volume_info *out)
     old_data_read(w->runtime, out->name, &note);
     out->old = (struct old_data_info){.reason = str_copy(why ?: note.reason),
                                       .volume = is_slot && !out->slot ? NULL : steal(&note.volume),
-                                      .since_ms = note.since_ms};
+                                      .since_ms = note.since_ms,
+                                      .entry = steal(&note.entry)};
 }
 
 static void describe(struct work *w, struct volume_state *v, struct volume_info *out)

@@ -255,6 +255,8 @@ static int read_origin(const struct volume_replace_request *r, struct offsite_re
             row->origin = (enum data_origin)i;
     row->source = str_copy(sources[row->origin]);
     row->snapshot = str_copy(r->digest);
+    if (row->origin == ORIGIN_OLD_DATA)
+        row->entry = str_copy(r->entry);
     return given == 1 ? 0 : err_set(err, ERR_INVALID, "name one archive, snapshot or old volume");
 }
 

@@ -102,9 +102,10 @@ static int finish(struct restore_work *work, struct err *err)
     cleanup_free char *kept = volume_folder(work->rt, name);
     cleanup_free char *old = path_of(work, VOLUME_SWAP_OLD);
     cleanup_free char *origin = offsite_restore_origin(row);
-    cleanup_free char *reason = str_printf("replaced by %s", origin);
+    const char *entry = str_or_empty(row->entry);
+    cleanup_free char *reason = str_printf("%s%sreplaced by %s", entry, *entry ? " " : "", origin);
     if (file_exists(old) && files_count(old, 1) > 0 &&
-        old_data_note(work->rt, name, row->destination, reason, err) < 0)
+        old_data_note_entry(work->rt, name, row->destination, entry, reason, err) < 0)
         return err->code;
     if (mark(work, FINISHED, "", err) < 0 || keep_old(work->rt, name, err) < 0)
         return err->code;
@@ -338,8 +339,9 @@ static int fetch_other_entry(struct restore_work *work, const char *entry, const
                              struct err *err)
 {
     cleanup_free char *all = path_of(work, ALL);
-    cleanup_free char *from = str_printf("%s/%s", all, entry);
-    cleanup_free char *to = str_printf("%s/%s", dir, entry);
+    const char *slash = strrchr(entry, '/'); /* only old data has such an entry, at its top */
+    cleanup_free char *from = str_printf("%s/%s", all, slash ? slash + 1 : entry);
+    cleanup_free char *to = str_printf("%s/%s", dir, slash ? slash + 1 : entry);
     if (file_mkdirs(all, 0700, err) < 0 || restore_origin_fetch(work, all, err) < 0)
         return err->code;
     if (rename(from, to) < 0)

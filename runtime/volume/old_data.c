@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 enum {
-    NOTE_BYTES_MAX = 4096,
+    NOTE_BYTES_MAX = 16384,
 };
 
 static char *note_path(const struct runtime *rt, const char *name)
@@ -32,10 +32,17 @@ char *old_data_name(const struct runtime *rt, const char *volume)
 int old_data_note(const struct runtime *rt, const char *name, const char *volume,
                   const char *reason, struct err *err)
 {
+    return old_data_note_entry(rt, name, volume, "", reason, err);
+}
+
+int old_data_note_entry(const struct runtime *rt, const char *name, const char *volume,
+                        const char *entry, const char *reason, struct err *err)
+{
     cleanup_of(old_note) struct old_note note = {.volume = str_copy(volume),
                                                  .reason = str_copy(reason),
                                                  .since_ms = clock_wall_ms(),
-                                                 .was_copied = str_equal(name, volume)};
+                                                 .was_copied = str_equal(name, volume),
+                                                 .entry = str_copy(entry)};
     cleanup_buf struct buf bytes = BUF_INIT;
     cleanup_free char *directory = note_path(rt, "");
     cleanup_free char *path = note_path(rt, name);

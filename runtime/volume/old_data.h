@@ -21,6 +21,7 @@ struct old_note {
     char *reason; /* for people: "replaced by backup 1f2e3d4c" */
     int64_t since_ms;
     bool was_copied; /* to or from another node, and not replaced */
+    char *entry;     /* if it is only this path of the volume, whose last component it has */
 } RECORD(old_note);
 
 /* Return an unused name for old data of @volume, which the caller frees. */
@@ -30,6 +31,10 @@ char *old_data_name(const struct runtime *rt, const char *volume);
  * two names are equal, it has been copied to or from another node. */
 int old_data_note(const struct runtime *rt, const char *name, const char *volume,
                   const char *reason, struct err *err);
+
+/* As old_data_note(), if @name gets only the relative path @entry of @volume. "" stands for all. */
+int old_data_note_entry(const struct runtime *rt, const char *name, const char *volume,
+                        const char *entry, const char *reason, struct err *err);
 
 /* If @name has one of the forms in which any release keeps old data, return the length of the name
  * that it was made from. Otherwise return 0. Pure. */

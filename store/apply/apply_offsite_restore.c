@@ -66,7 +66,7 @@ static bool has_valid_source(const struct offsite_restore *given)
         return *source && *snapshot && !snapshot[strspn(snapshot, "0123456789abcdef")];
     return given->origin != ORIGIN_MOVE && given->origin != ORIGIN_CONVERSION &&
            given->kind == OFFSITE_VOLUME && *source && *source != '.' && !strchr(source, '/') &&
-           !*str_or_empty(given->entry);
+           (given->origin == ORIGIN_OLD_DATA || !*str_or_empty(given->entry));
 }
 
 static int check_given(const struct offsite_restore *given, struct err *err)

@@ -71,6 +71,15 @@ restores_one_path() {
 }
 test_case "--path restores one file and keeps the old one" restores_one_path
 
+undoes_one_path() {
+    local kept
+    kept=$(w 1 volume old ls | awk '/sub.b replaced by backup/ {print $1}') && w 1 volume old restore "$kept" && await_running shop.web &&
+        prints '^changed three a big sub$' web 'echo $(cat /data/sub/b /data/a) $(ls /data)' &&
+        w 1 volume old restore "$(w 1 volume old ls | awk '/sub.b replaced by the old data/ {print $1}')" && await_running shop.web &&
+        prints '^deep three$' web 'echo $(cat /data/sub/b /data/a)'
+}
+test_case "bringing that file back replaces only it" undoes_one_path
+
 restores_database_file() {
     local sql=(python3 -c 'import os, sqlite3, sys
 db = sqlite3.connect(sys.argv[1], isolation_level=None)
