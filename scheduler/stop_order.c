@@ -16,12 +16,29 @@ static bool is_running(const struct lookup *lookup, const struct service_tasks *
     return false;
 }
 
+struct sibling {
+    const struct lookup *lookup;
+    const struct service *of;
+};
+
+static void find_sibling(const void *arg, const char *name, struct needs *to)
+{
+    const struct sibling *sibling = arg;
+    const struct service_tasks *found = lookup_service(sibling->lookup, sibling->of, name);
+    if (found)
+        needs_add(to, &found->service->spec);
+}
+
 static bool service_stops_before(const void *items, size_t first, size_t then)
 {
     const struct lookup *lookup = items;
     const struct service *a = lookup->services[first].service, *b = lookup->services[then].service;
-    return (a->removed || a->stopped) && spec_stops_before(&a->spec, a->stack, b->stack, b->name) &&
-           is_running(lookup, &lookup->services[first]);
+    cleanup_of(needs) struct needs needs = {0};
+    if (!(a->removed || a->stopped) || !is_running(lookup, &lookup->services[first]))
+        return false;
+    if (a->stack_id == b->stack_id)
+        needs = needs_of(&a->spec, find_sibling, &(struct sibling){lookup, a});
+    return spec_stops_before(&a->spec, &needs, a->stack, b->stack, b->name);
 }
 
 bool stop_order_holds(struct planner *planner, const struct service *service,

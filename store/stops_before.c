@@ -3,11 +3,11 @@
 
 #include "base/base.h"
 
-bool spec_stops_before(const struct spec *spec, const char *stack, const char *other_stack,
-                       const char *other_name)
+bool spec_stops_before(const struct spec *spec, const struct needs *needs, const char *stack,
+                       const char *other_stack, const char *other_name)
 {
-    for (size_t i = 0; i < spec->depends_on_n; i++)
-        if (str_equal(spec->depends_on[i].service, other_name) && str_equal(stack, other_stack))
+    for (size_t i = 0; i < needs->list_n; i++)
+        if (str_equal(needs->list[i].service, other_name) && str_equal(stack, other_stack))
             return true;
     return !spec->sidecar && str_equal(spec_beside(spec), other_name) &&
            str_equal(spec_network_stack(spec, stack), other_stack);

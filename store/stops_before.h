@@ -9,12 +9,12 @@
 #ifndef WHERRY_STORE_STOPS_BEFORE_H
 #define WHERRY_STORE_STOPS_BEFORE_H
 
-#include "store/spec.h"
+#include "store/needs.h"
 
 /* Return true if a service of @stack with @spec stops before the service @other_stack.@other_name:
- * it depends on that, or joins its namespaces without being its sidecar. */
-bool spec_stops_before(const struct spec *spec, const char *stack, const char *other_stack,
-                       const char *other_name);
+ * that is among its @needs, or it joins that one's namespaces without being its sidecar. */
+bool spec_stops_before(const struct spec *spec, const struct needs *needs, const char *stack,
+                       const char *other_stack, const char *other_name);
 
 /* Return true if item @first is still stopping, and item @then must run until it has exited. */
 typedef bool (*stops_before_cb)(const void *items, size_t first, size_t then);

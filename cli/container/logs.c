@@ -301,8 +301,8 @@ const struct command command_logs = {
     .details = "Show the logs of services' tasks from all nodes, in chronological order. That\n"
                "includes the earlier tasks that 'wherry ps -a' lists, such as those of a failed\n"
                "update. A node that is not responding is reported on stderr, and the exit status\n"
-               "is 1 if it has a current task. TIME is 10m (ago), 2026-11-27T10:00 or a Unix\n"
-               "timestamp.",
+               "is 1 if a task may still run there. TIME is 10m (ago), 2026-11-27T10:00 or a\n"
+               "Unix timestamp.",
     .examples = "  wherry logs shop.web\n"
                 "  wherry logs -f --tail 10 shop.web shop.worker\n"
                 "  wherry logs --since 10m shop.web.2\n",

@@ -43,23 +43,36 @@ static int64_t last_deploy_ms(const struct history_reply *history, int64_t at_ms
     return last_ms;
 }
 
+/* True if @failed was rolled back before @at_ms. A restart only tries the same release again. */
+static bool was_undone(const struct history_reply *history, const struct revision_info *failed,
+                       int64_t at_ms)
+{
+    for (const struct revision_info *r = failed + 1; r <= newest_of(history); r++)
+        if (r->made_ms < at_ms && cause_rollback_target(r->cause) != 0)
+            return true;
+    return false;
+}
+
 /* When the service last got a revision that did not work, if it was still affected by that just
  * before @at_ms. Otherwise @at_ms. An automatic rollback does not make its deploy one that worked.
- */
-static int64_t failure_before(const struct history_reply *history, int64_t at_ms, int64_t deploy_ms)
+ * Where a person has rolled back a migration, the services that waited for it have the say. */
+static int64_t failure_before(const struct history_reply *history, bool is_migration, int64_t at_ms,
+                              int64_t deploy_ms)
 {
     const struct revision_info *r = find_before(history, at_ms);
     if (r && r->unfinished && r->made_ms > 0)
         return r->made_ms;
     const struct revision_info *deployed = find_before(history, deploy_ms + 1);
-    const bool was_undone = deployed && deployed->made_ms == deploy_ms && deployed->unfinished;
-    return was_undone && deploy_ms > 0 ? deploy_ms : at_ms;
+    const bool has_failed = deployed && deployed->made_ms == deploy_ms && deployed->unfinished &&
+                            !is_migration && was_undone(history, deployed, at_ms);
+    return has_failed && deploy_ms > 0 ? deploy_ms : at_ms;
 }
 
 /* The moment just before which the services that go back last worked together. One that has been
  * broken for weeks, and that none of these deploys has changed, must not undo all that came since.
  */
-static int64_t find_moment(const struct history_reply *histories, size_t n)
+static int64_t find_moment(const struct history_reply *histories, const struct service *services,
+                           size_t n)
 {
     int64_t at_ms = 0, before_ms;
     for (size_t i = 0; i < n; i++)
@@ -71,7 +84,9 @@ static int64_t find_moment(const struct history_reply *histories, size_t n)
             deploy_ms = MAX(deploy_ms, last_deploy_ms(&histories[i], before_ms));
         for (size_t i = 0; i < n; i++)
             if (last_deploy_ms(&histories[i], INT64_MAX) >= before_ms)
-                at_ms = MIN(at_ms, failure_before(&histories[i], before_ms, deploy_ms));
+                at_ms = MIN(at_ms, failure_before(&histories[i],
+                                                  service_is_migration(&services[i], services, n),
+                                                  before_ms, deploy_ms));
     } while (at_ms < before_ms);
     return at_ms;
 }
@@ -136,8 +151,8 @@ int stack_rollback_choose(const struct history_reply *histories, size_t n,
     for (size_t i = 0; i < n; i++)
         if (histories[i].revisions_n == 0 || !histories[i].name)
             return err_set(err, ERR_CORRUPT, "the node sent an empty history");
-    const int64_t at_ms = find_moment(histories, n);
     cleanup_free struct service *services = services_of(histories, n);
+    const int64_t at_ms = find_moment(histories, services, n);
     cleanup_free const struct revision_info **results =
         mem_alloc(n, sizeof(struct revision_info *));
     for (size_t i = 0; i < n; i++) {

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Every start waits for the services in depends_on that are on their way up, as after a reboot. It
- * does not wait for one that is failing or stopped: the task may be of use without it. The first
- * start of a service, and every wait for a migration, is the scheduler's (scheduler/depends.h).
+ * Every start waits for those of its needs (store/needs.h) that are on their way up, as after a
+ * reboot. It does not wait for one that is failing or stopped: the task may be of use without it.
+ * The first start of a service, and every wait for a migration, is the scheduler's
+ * (scheduler/depends.h).
  *
  * A dependency that sleeps is on its way up too, because the wait wakes it.
  */
@@ -18,6 +19,7 @@
 #include "node/task/reconcile.h"
 #include "node/task/sleep.h"
 #include "node/task/sleep_status.h"
+#include "store/needs.h"
 
 #include <sys/param.h>
 
@@ -57,6 +59,13 @@ static bool may_be_booting(const struct daemon *d, const struct node *node)
            reconcile_age_ms(d->task->reconcile) < REPORT_MS;
 }
 
+/* A node that is gone for good must not delay every new task. */
+static bool may_return(const struct daemon *d, const struct node *node)
+{
+    return daemon_now_ms(d) - node->status_ms <
+           (node->status == NODE_UP ? REPORT_MS : DEPENDS_WAIT_MAX_MS);
+}
+
 static enum readiness judge_task(const struct agent *a, const struct task *row,
                                  const struct depends_spec *depends)
 {
@@ -65,8 +74,8 @@ static enum readiness judge_task(const struct agent *a, const struct task *row,
     if (task.desired != DESIRED_RUN || task.stopped || task_is_terminal(task.state) ||
         store_get(a->daemon->store, TABLE_NODE, task.node_id, &node) < 0)
         return READINESS_ABSENT;
-    if (node.id != a->daemon->id && a->run > 0 && !depends->optional &&
-        may_be_booting(a->daemon, &node))
+    if (node.id != a->daemon->id && !depends->optional &&
+        (a->run > 0 ? may_be_booting(a->daemon, &node) : may_return(a->daemon, &node)))
         return READINESS_COMING;
     if (node.id != a->daemon->id && node.status != NODE_UP)
         return READINESS_ABSENT;
@@ -124,17 +133,19 @@ static enum readiness judge_dependency(const struct agent *a, const struct depen
 
 bool depends_gate_has_stopped(const struct agent *a)
 {
-    for (size_t i = 0; i < a->spec.depends_on_n; i++)
-        if (judge_dependency(a, &a->spec.depends_on[i]) == READINESS_STOPPED)
+    cleanup_of(needs) struct needs needs = needs_read(a->daemon->store, a->task.stack, &a->spec);
+    for (size_t i = 0; i < needs.list_n; i++)
+        if (judge_dependency(a, &needs.list[i]) == READINESS_STOPPED)
             return true;
     return false;
 }
 
 void depends_gate_wake(struct agent *a)
 {
-    for (size_t i = 0; i < a->spec.depends_on_n; i++) {
+    cleanup_of(needs) struct needs needs = needs_read(a->daemon->store, a->task.stack, &a->spec);
+    for (size_t i = 0; i < needs.list_n; i++) {
         struct task *tasks;
-        const size_t n = list_dependency(a, &a->spec.depends_on[i], true, &tasks);
+        const size_t n = list_dependency(a, &needs.list[i], true, &tasks);
         for (size_t k = 0; k < n; k++)
             if (tasks[k].desired == DESIRED_RUN)
                 sleep_status_wake(a->daemon, &tasks[k]);
@@ -148,8 +159,9 @@ static struct ruling check_depends(const struct agent *a, enum gate_stage stage)
     if (stage != STAGE_START ||
         (!sleep_is_hidden(a) && clock_boot_ms() - a->wanted_ms >= DEPENDS_WAIT_MAX_MS))
         return RULING_GO;
-    for (size_t i = 0; i < a->spec.depends_on_n; i++) {
-        const struct depends_spec *depends = &a->spec.depends_on[i];
+    cleanup_of(needs) struct needs needs = needs_read(a->daemon->store, a->task.stack, &a->spec);
+    for (size_t i = 0; i < needs.list_n; i++) {
+        const struct depends_spec *depends = &needs.list[i];
         const enum readiness readiness = judge_dependency(a, depends);
         if (readiness != READINESS_ABSENT && readiness != READINESS_THERE)
             return ruling_of(GATE_WAIT, REASON_WAITING_FOR_DEPENDENCY, "waits for %s.%s to be %s",

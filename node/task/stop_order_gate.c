@@ -46,9 +46,14 @@ static bool task_stops_before(const void *items, size_t first_at, size_t then_at
         return false;
     if (is_earlier_sidecar(then, first))
         return ends_with_host(then) || are_suspended_together(first, then);
-    return spec_stops_before(&first->spec, first->task.stack, then->task.stack,
-                             then->task.service) &&
-           are_suspended_together(first, then);
+    const bool is_same_stack = str_equal(first->task.stack, then->task.stack);
+    if ((!is_same_stack && !*str_or_empty(spec_beside(&first->spec))) ||
+        !are_suspended_together(first, then))
+        return false;
+    cleanup_of(needs) struct needs needs =
+        needs_read(first->daemon->store, first->task.stack, &first->spec);
+    return spec_stops_before(&first->spec, &needs, first->task.stack, then->task.stack,
+                             then->task.service);
 }
 
 static bool waits_for_other_stop(const struct agent *a)

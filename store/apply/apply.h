@@ -158,8 +158,14 @@ int depends_validate(const char *stack, const struct service *services, size_t n
  * (@renewed[i]), then those that depend on them. Each is restarted once, and marked. */
 void depends_restart(struct apply *apply, struct service *services, size_t n, bool *renewed);
 
-/* The same after @service alone got new tasks. */
-void depends_restart_after(struct apply *apply, const struct service *service);
+/* The same after @service alone got new tasks. If it was rolled back, that leaves out work that
+ * runs once, and services whose own rollout has not ended. */
+void depends_restart_after(struct apply *apply, const struct service *service, bool is_rollback);
+
+/* Return true if a deploy runs @service again although it has not changed: it is a migration that
+ * has failed and was withdrawn (store/run_once.h). The @n @others are its stack's services. */
+bool depends_is_retried(struct apply *apply, const struct service *service,
+                        const struct service *others, size_t n);
 
 /* @service was rolled back. If it is a migration, its older revision must not let the releases
  * start that still wait for it. They go on with the next deploy, or when they are rolled back. */

@@ -3,7 +3,12 @@
 #include "store/apply/apply.h"
 
 #include "base/base.h"
+#include "store/level.h"
 #include "store/run_once.h"
+
+enum {
+    ROLLBACKS_LEVEL = 11, /* from which a rollback has consequences for other services */
+};
 
 struct vertex {
     const char *name;
@@ -111,7 +116,28 @@ static bool follows(const struct spec *spec, const char *name)
     return false;
 }
 
-void depends_restart(struct apply *apply, struct service *services, size_t n, bool *renewed)
+static bool has_task_in(struct apply *apply, const struct service *service, enum task_state state)
+{
+    struct task *tasks;
+    size_t n;
+    bool found = false;
+    store_list(apply->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
+    for (size_t i = 0; i < n; i++)
+        found |= tasks[i].desired == DESIRED_RUN && tasks[i].state == state;
+    record_free_list(&task_type, tasks, n);
+    return found;
+}
+
+static bool is_left_by_rollback(struct apply *apply, const struct service *service,
+                                const struct service *others, size_t n)
+{
+    return !rollout_is_settled(service->rollout) ||
+           service_runs_once(service, &service->spec, others, n) ||
+           !has_task_in(apply, service, TASK_RUNNING);
+}
+
+static void restart_followers(struct apply *apply, struct service *services, size_t n,
+                              bool *renewed, bool is_rollback)
 {
     cleanup_free size_t *queue = mem_alloc(n, sizeof(*queue));
     size_t queued = 0;
@@ -124,7 +150,8 @@ void depends_restart(struct apply *apply, struct service *services, size_t n, bo
     for (size_t next = 0; next < queued && others; next++) {
         const char *name = services[queue[next]].name;
         for (size_t i = 0; i < n; i++) {
-            if (renewed[i] || services[i].removed || !follows(&services[i].spec, name))
+            if (renewed[i] || services[i].removed || !follows(&services[i].spec, name) ||
+                (is_rollback && is_left_by_rollback(apply, &services[i], services, n)))
                 continue;
             cleanup_free char *cause = str_printf("restarted with %s", name);
             cleanup_of(spec) struct spec spec;
@@ -137,15 +164,22 @@ void depends_restart(struct apply *apply, struct service *services, size_t n, bo
     }
 }
 
-void depends_restart_after(struct apply *apply, const struct service *service)
+void depends_restart(struct apply *apply, struct service *services, size_t n, bool *renewed)
+{
+    restart_followers(apply, services, n, renewed, false);
+}
+
+void depends_restart_after(struct apply *apply, const struct service *service, bool is_rollback)
 {
     struct service *services;
     size_t n;
+    if (is_rollback && store_level(apply->store) < ROLLBACKS_LEVEL)
+        return;
     store_list(apply->store, TABLE_SERVICE, BY_STACK_ID, service->stack_id, &services, &n);
     cleanup_free bool *renewed = mem_alloc(n, sizeof(*renewed));
     for (size_t i = 0; i < n; i++)
         renewed[i] = services[i].id == service->id;
-    depends_restart(apply, services, n, renewed);
+    restart_followers(apply, services, n, renewed, is_rollback);
     record_free_list(&service_type, services, n);
 }
 
@@ -162,4 +196,11 @@ void depends_on_rollback(struct apply *apply, const struct service *service)
         apply_put(apply, TABLE_SERVICE, s);
     }
     record_free_list(&service_type, services, n);
+}
+
+bool depends_is_retried(struct apply *apply, const struct service *service,
+                        const struct service *others, size_t n)
+{
+    return store_level(apply->store) >= ROLLBACKS_LEVEL &&
+           service_is_withdrawn(service, others, n) && has_task_in(apply, service, TASK_FAILED);
 }

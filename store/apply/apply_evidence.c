@@ -69,8 +69,25 @@ static bool is_blameless(const struct service *service, const struct task *task)
            task->health == HEALTH_NONE;
 }
 
+static bool is_failed_migration(struct apply *apply, const struct service *service,
+                                const struct task *task)
+{
+    struct service *others;
+    size_t n;
+    if (task->state != TASK_FAILED || task->desired != DESIRED_RUN ||
+        task->revision != service->revision || mode_is_job(service->spec.mode) ||
+        store_level(apply->store) < PROOF_LEVEL)
+        return false;
+    store_list(apply->store, TABLE_SERVICE, BY_STACK_ID, service->stack_id, &others, &n);
+    const bool is_migration = service_is_migration(service, others, n);
+    record_free_list(&service_type, others, n);
+    return is_migration;
+}
+
 void evidence_on_replaced(struct apply *apply, struct service *service, const struct task *task)
 {
+    if (is_failed_migration(apply, service, task)) /* however long it ran */
+        service->proof = PROOF_PENDING;
     /* A first deploy that is replaced at once is all that there is to go back to. */
     if (has_worked(apply, service, task, apply->now_ms) ||
         evidence_is_serving(apply, service, task) ||

@@ -33,7 +33,7 @@ void evidence_await(struct apply *apply, struct service *service);
 void evidence_on_rolled_out(struct apply *apply, struct service *service);
 
 /* The revision of @service is about to be replaced, so it gets no more time. Give it its proof if
- * @task speaks for it. */
+ * @task speaks for it, and take that away if @task is a migration that has failed. */
 void evidence_on_replaced(struct apply *apply, struct service *service, const struct task *task);
 
 /* Return true if the revision of @service has had its chance to work, and has no proof. */

@@ -81,7 +81,7 @@ int apply_service_restart(struct apply *apply, const struct change_service_resta
     record_copy(&spec_type, &service.spec, &spec);
     spec.restarts++;
     service_revise(apply, &service, &spec, "restarted");
-    depends_restart_after(apply, &service);
+    depends_restart_after(apply, &service, false);
     return 0;
 }
 
@@ -102,7 +102,11 @@ int apply_service_rollback(struct apply *apply, const struct change_service_roll
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, title,
                               "service %s.%s has no previous revision that has run", service.stack,
                               service.name);
-    return service_roll_back(apply, &service, to, CAUSE_MANUAL, err);
+    if (service_roll_back(apply, &service, to, CAUSE_MANUAL, err) < 0)
+        return err->code;
+    if (service.rollout == ROLLOUT_ROLLING_BACK) /* it gets other tasks */
+        depends_restart_after(apply, &service, true);
+    return 0;
 }
 
 int apply_service_retire(struct apply *apply, const struct change_service_retire *change,

@@ -46,6 +46,7 @@ struct deploy {
     size_t *places;           /* of each of the change's services in @services, or NOT_THERE */
     bool *touched;            /* written by this deploy */
     bool *renewed;            /* gets new tasks */
+    bool *retried;            /* of the old ones: see depends_is_retried() */
     /* From level 9: all fixed addresses are claimed before others are given out. */
     bool fixed_first;
     /* All services are new, and none looks for another's row before that has its addresses: each is
@@ -388,7 +389,8 @@ static int deploy_service(struct deploy *deploy, size_t at, struct err *err)
                                       service_has_replaced_storage(deploy->apply, service));
         spec.restarts += deploy->hooked ? given->spec.restarts : 0;
         spec.restarts +=
-            replaces_needed_sidecar(deploy, &spec) && !spec_replaces(&service->spec, &spec);
+            (replaces_needed_sidecar(deploy, &spec) || deploy->retried[deploy->places[at]]) &&
+            !spec_replaces(&service->spec, &spec);
         deploy->renewed[service - deploy->services] =
             service->removed || spec_change_at(store_level(deploy->apply->store), &service->spec,
                                                &spec) == SPEC_REPLACE;
@@ -469,6 +471,10 @@ static int deploy_services(struct deploy *deploy, struct err *err)
     deploy->services = mem_resize(existing, most, sizeof(*existing));
     deploy->touched = mem_alloc(most, sizeof(bool));
     deploy->renewed = mem_alloc(most, sizeof(bool));
+    cleanup_free bool *retried = deploy->retried = mem_alloc(most, sizeof(bool));
+    for (size_t i = 0; i < deploy->old_n; i++)
+        retried[i] = depends_is_retried(deploy->apply, &deploy->services[i], deploy->services,
+                                        deploy->old_n);
     find_places(deploy);
     deploy->hooked = deploy_hooks_order(deploy->apply, change, deploy->services, deploy->old_n);
     deploy->fixed_first = store_level(deploy->apply->store) > LEVEL_FIRST;

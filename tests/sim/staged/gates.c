@@ -57,6 +57,37 @@ STAGED_RUN(after_a_power_cut_a_task_waits_for_a_dependency_whose_node_boots_late
     expect(early_starts == 0);
 }
 
+static void lose_node_of_both(void)
+{
+    form_cluster_of(3);
+    compose("app", "services:\n"
+                   "  db: {image: db, environment: {SERVICE: db}, volumes: ['data:/named']}\n"
+                   "  app: {image: app, environment: {SERVICE: app}, depends_on: [db]}\n"
+                   "volumes: {data: {}}\n");
+    succeeds(N1, "node drain n1");
+    succeeds(N1, "node drain n2");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    succeeds(N1, "node activate n1");
+    machine_cut_power(N3);
+    within(30, lines(wherry(N1, "ps app.app")->output, "n1 .* waits for app.db"));
+    pass_time(CALM_MS);
+    expect(running("app") == 0);
+}
+
+STAGED_RUN(a_task_that_fails_over_waits_for_a_dependency_on_the_lost_node)
+{
+    lose_node_of_both();
+    machine_start(N3);
+    within(30, serving("app") == 1 && serving("db") == 1);
+}
+
+STAGED_RUN(new_tasks_wait_only_for_a_while_for_a_dependency_on_a_lost_node)
+{
+    lose_node_of_both();
+    within(300, serving("app") == 1);
+    succeeds(N1, "scale --timeout 20s app.app=2");
+}
+
 STAGED_RUN(a_task_waits_for_a_dependency_that_is_starting_after_two_failures)
 {
     deploy_pair("n2");

@@ -460,6 +460,11 @@ STAGED_RUN(a_release_starts_once_it_is_deployed_with_the_migration_that_was_roll
             MIGRATION_MS);
     expect(lines(succeeds(N1, "deploy -f app/compose.yaml"), "^update +app.migrate") == 0);
     expect(serves_release(2));
+    pass_time(CALM_MS);
+    write_stack(3, AS_SERVICE, "fail", "");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    succeeds(N1, "rollback app");
+    expect(serves_release(2));
 }
 
 STAGED_RUN(the_advice_for_a_migration_that_cannot_start_is_to_roll_back_its_stack)
@@ -499,4 +504,85 @@ STAGED_RUN(the_history_says_that_a_migration_has_failed)
     write_stack(3, AS_SERVICE, "", "");
     succeeds(N1, "deploy -f app/compose.yaml");
     expect(!lines(succeeds(N1, "history app.migrate"), "^3 .* failed "));
+}
+
+static void fail_once(struct box *box)
+{
+    count_migrations(box);
+    if (str_equal(box->does.service, "migrate") && box->does.release == 2) {
+        box->does.fails = migrations[2] == 1;
+        box->does.exit_code = 1;
+    }
+}
+
+static void fail_second_migration_once(void)
+{
+    deploy_first_release(AS_SERVICE);
+    write_stack(2, AS_SERVICE, "", "");
+    programs_on_start = fail_once;
+    exits(1, N1, "deploy -f app/compose.yaml");
+}
+
+STAGED_RUN(a_deploy_has_worked_if_its_migration_did_at_the_second_attempt)
+{
+    fail_second_migration_once();
+    succeeds(N1, "restart app.migrate");
+    pass_time(CALM_MS);
+    write_stack(3, AS_SERVICE, "fail", "");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    succeeds(N1, "rollback app");
+    expect(serves_release(2));
+}
+
+STAGED_RUN(a_deploy_after_the_rollback_tries_the_failed_migration_again)
+{
+    fail_second_migration_once();
+    succeeds(N1, "rollback app");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    expect(serves_release(2) && migrations[2] == 2);
+    pass_time(CALM_MS);
+    succeeds(N1, "rollback app");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    expect(serves_release(2) && migrations[2] == 2);
+}
+
+static bool is_web_without_database;
+
+static void watch_web(void)
+{
+    is_web_without_database |= running("web") > 0 && serving("db") == 0;
+}
+
+STAGED_RUN(a_service_starts_after_and_stops_before_what_its_migration_needs)
+{
+    form_cluster_of(1);
+    write_stack_with_database(1, "");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    machine_cut_power(N1);
+    programs_on_change = watch_web;
+    machine_start(N1);
+    within(60, serving("web") == 1);
+    expect(!is_web_without_database);
+    world->boxes[next_running("web", NULL) - world->boxes].does.ignores_signals = true;
+    succeeds(N1, "stop app");
+    expect(!is_web_without_database);
+}
+
+STAGED_RUN(a_shutdown_stops_a_service_before_what_its_migration_needs)
+{
+    form_cluster_of(1);
+    write_stack_with_database(1, "");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    world->boxes[next_running("web", NULL) - world->boxes].does.ignores_signals = true;
+    programs_on_change = watch_web;
+    machine_begin_shutdown(N1);
+    expect(machine_finish_shutdown(N1) == 0);
+    expect(running("db") == 0 && !is_web_without_database);
+}
+
+STAGED_RUN(a_migration_that_failed_after_a_long_run_has_not_worked)
+{
+    fail_second_migration_once();
+    succeeds(N1, "restart app.migrate");
+    expect(lines(succeeds(N1, "history app.migrate"), "^2 .* unfinished "));
 }

@@ -235,3 +235,46 @@ STAGED_RUN(a_first_deploy_that_has_only_just_started_is_a_target_of_an_automatic
     pass_time(20000);
     expect(serving("web") == 1 && next_running("web", NULL)->does.release == 1);
 }
+
+STAGED_RUN(a_deploy_has_worked_although_a_service_was_restarted_right_after_it)
+{
+    form_cluster_of(1);
+    deploy(0, 1, "", "pause");
+    write_stack(2, "", "pause");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    succeeds(N1, "restart app.api");
+    pass_time(10000);
+    deploy(1, 3, "fail", "pause");
+    succeeds(N1, "rollback app");
+    expect(serves_release(2));
+}
+
+static int follower_starts, migration_starts;
+
+static void count_followers(struct box *box)
+{
+    follower_starts += str_equal(box->does.service, "follower");
+    migration_starts += str_equal(box->does.service, "migrate");
+}
+
+STAGED_RUN(a_rollback_restarts_those_that_restart_with_a_service_but_no_migration)
+{
+    form_cluster_of(1);
+    for (int release = 1; release <= 2; release++) {
+        compose("app",
+                "services:\n"
+                "  db: {image: db, environment: {SERVICE: db, RELEASE: %d}}\n"
+                "  migrate: {image: migrate, environment: {SERVICE: migrate, DOES: once},"
+                " depends_on: &db {db: {condition: service_started, restart: true}}}\n"
+                "  web: {image: web,"
+                " depends_on: {migrate: {condition: service_completed_successfully}}}\n"
+                "  follower: {image: web, environment: {SERVICE: follower}, depends_on: *db}\n",
+                release);
+        succeeds(N1, "deploy -f app/compose.yaml");
+        pass_time(20000);
+    }
+    programs_on_start = count_followers;
+    succeeds(N1, "rollback app");
+    pass_time(30000);
+    expect(follower_starts == 1 && migration_starts == 0 && serving("follower") == 1);
+}
