@@ -108,10 +108,12 @@ void core_on_peer(struct daemon *d, int64_t id, bool up)
 {
     consensus_on_peer(d->consensus, id, up);
     clocks_on_peer(d->member->clocks, id, up);
-    if (up)
+    if (up) {
         addresses_on_up(d->reach->addresses, id);
-    else
+        forward_on_up(d->reach->forward, id);
+    } else {
         forward_on_down(d->reach->forward, id);
+    }
 }
 
 void core_free(struct daemon *d)

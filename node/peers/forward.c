@@ -19,6 +19,7 @@ struct pending {
     int64_t deadline_ms;
     bool patient;      /* it may take so long that silence is told from work */
     struct err failed; /* code not 0: ends at the next tick, never inside forward_call */
+    struct buf unsent; /* the message, while it waits for a connection */
     forward_cb cb;
     void *arg;
 };
@@ -31,11 +32,13 @@ struct forward {
     int64_t last_id;
     struct unresponsive silence;
     int64_t ticked_ms;
+    int64_t connecting_until_ms;
 };
 
 enum {
     FORWARD_TICK_MS = 20,
-    PAUSE_MS = 500, /* between two ticks: this loop stood still */
+    CONNECTING_MS = 5000, /* others may take INCARNATION_ASK_MS to let a new process in */
+    PAUSE_MS = 500,       /* between two ticks: this loop stood still */
 };
 
 static void complete(struct forward *f, struct pending *p, const struct err *err,
@@ -44,6 +47,7 @@ static void complete(struct forward *f, struct pending *p, const struct err *err
     if (p->patient)
         unresponsive_end(&f->silence, p->to);
     p->cb(p->arg, err, reply);
+    buf_release(&p->unsent);
     free(p);
 }
 
@@ -69,7 +73,7 @@ static bool has_id(const struct pending *p, int64_t id)
 
 static bool goes_to(const struct pending *p, int64_t to)
 {
-    return p->to == to && p->failed.code == 0;
+    return p->to == to && p->failed.code == 0 && p->unsent.len == 0;
 }
 
 static bool is_over(const struct pending *p, int64_t now)
@@ -85,6 +89,15 @@ static char *name_of(const struct forward *f, int64_t id)
     char *name = str_copy(node.name);
     record_release(&node_type, &node);
     return name;
+}
+
+static void cannot_send(const struct forward *f, struct pending *p, int code)
+{
+    cleanup_free char *name = name_of(f, p->to);
+    if (code == ERR_UNAVAILABLE)
+        err_set(&p->failed, code, "node %s is unreachable", name);
+    else
+        err_set(&p->failed, code, "cannot send a request to node %s: %s", name, err_text(code));
 }
 
 /* A verb that members of release 0.8.0 do not know: that they say so is as good. */
@@ -105,7 +118,7 @@ static void look_for_silence(struct forward *f, int64_t now)
         unresponsive_skip(&f->silence, now - f->ticked_ms);
     f->ticked_ms = now;
     for (struct pending *p = f->pending; p; p = p->next) {
-        if (!p->patient || p->failed.code != 0)
+        if (!p->patient || p->failed.code != 0 || p->unsent.len > 0)
             continue;
         enum silence_verdict verdict =
             unresponsive_poll(&f->silence, p->to, now, bus_link(f->daemon->bus, p->to).slack_ms);
@@ -124,6 +137,10 @@ static void step(void *self)
     struct forward *f = self;
     int64_t now = clock_boot_ms();
     look_for_silence(f, now);
+    for (struct pending *p = f->pending; p; p = p->next)
+        if (p->unsent.len > 0 && p->failed.code == 0 &&
+            now >= MIN(p->deadline_ms, f->connecting_until_ms))
+            cannot_send(f, p, ERR_UNAVAILABLE);
     for (struct pending *p; (p = take(f, is_over, now));) {
         struct err err = p->failed;
         if (err.code == 0)
@@ -168,17 +185,17 @@ struct forward *forward_new(struct daemon *d)
      * must not pass for one to a call of ours. */
     random_bytes(&f->last_id, sizeof(f->last_id));
     f->last_id &= INT64_MAX >> 1;
+    f->connecting_until_ms = clock_boot_ms() + CONNECTING_MS;
     f->controller = controller_new(d, &ops, f);
     return f;
 }
 
-static void cannot_send(const struct forward *f, struct pending *p, int code)
+static bool may_connect_soon(const struct forward *f, int64_t id)
 {
-    cleanup_free char *name = name_of(f, p->to);
-    if (code == ERR_UNAVAILABLE)
-        err_set(&p->failed, code, "node %s is unreachable", name);
-    else
-        err_set(&p->failed, code, "cannot send a request to node %s: %s", name, err_text(code));
+    cleanup_of(node) struct node node = {0};
+    struct store *store = f->daemon->store;
+    return clock_boot_ms() < f->connecting_until_ms &&
+           (!store || (store_get(store, TABLE_NODE, id, &node) == 0 && node.status == NODE_UP));
 }
 
 int64_t forward_call(struct forward *f, int64_t to, const struct call *call, int64_t timeout_ms,
@@ -201,7 +218,9 @@ int64_t forward_call(struct forward *f, int64_t to, const struct call *call, int
              : f->pending_n >= FORWARD_CALLS_MAX
                  ? ERR_BUSY
                  : bus_send(f->daemon->bus, to, BUS_CALL, false, message.data, message.len);
-    if (rv < 0)
+    if (rv == ERR_UNAVAILABLE && may_connect_soon(f, to))
+        buf_append(&p->unsent, message.data, message.len);
+    else if (rv < 0)
         cannot_send(f, p, rv);
     p->next = f->pending;
     f->pending = p;
@@ -243,6 +262,19 @@ void forward_on_reply(struct forward *f, int64_t from, const void *data, size_t 
         complete(f, p, &err, &reply);
     }
     record_release(&reply_type, &reply);
+}
+
+void forward_on_up(struct forward *f, int64_t id)
+{
+    for (struct pending *p = f->pending; p; p = p->next) {
+        if (p->to != id || p->unsent.len == 0 || p->failed.code != 0)
+            continue;
+        int rv = bus_send(f->daemon->bus, id, BUS_CALL, false, p->unsent.data, p->unsent.len);
+        if (rv < 0)
+            cannot_send(f, p, rv);
+        buf_release(&p->unsent);
+        unresponsive_heard(&f->silence, id, clock_boot_ms());
+    }
 }
 
 void forward_on_down(struct forward *f, int64_t id)

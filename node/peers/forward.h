@@ -7,6 +7,7 @@
  * the connection breaks it ends with ERR_UNKNOWN, when no reply comes in time with ERR_TIMEOUT:
  * whether it was done is then not known, and the caller's request id makes a retry safe. So does a
  * call that may take long and whose member says nothing at all (unresponsive.h), within seconds.
+ * In a daemon's first seconds, a call to a member that is up waits for the connection.
  */
 #ifndef WHERRY_NODE_PEERS_FORWARD_H
 #define WHERRY_NODE_PEERS_FORWARD_H
@@ -38,6 +39,9 @@ void forward_cancel(struct forward *f, int64_t id);
 
 /* A BUS_REPLY came from member @from. */
 void forward_on_reply(struct forward *f, int64_t from, const void *data, size_t len);
+
+/* Member @id is connected: the calls that wait for that are sent. */
+void forward_on_up(struct forward *f, int64_t id);
 
 /* The connection to member @id is gone: its calls end. */
 void forward_on_down(struct forward *f, int64_t id);

@@ -164,7 +164,8 @@ done
 
 touch "$LAB_RUN/stop"
 wait $client
-# n1 has just begun, and may not reach n2 yet.
+# n1 has just begun, and may not reach the others yet.
+wait_for 30 "the logs of all nodes" w 1 logs -n 1 app.asker
 wait_for 30 "the end of the command" w 1 exec "$web_2" touch /tmp/stop || kill $session
 wait $session
 session_status=$?

@@ -161,6 +161,29 @@ static void who_is_not_connected_was_not_asked(void **state)
     assert_int_equal(e.code, ERR_UNAVAILABLE);
 }
 
+static void a_daemon_that_has_just_started_waits_for_the_connection(void **state)
+{
+    (void)state;
+    struct end e = {0};
+    send_code = ERR_UNAVAILABLE;
+    call_n2(&e, 60000);
+    const int64_t id = sent_id;
+    uv_run(&d.loop, UV_RUN_ONCE);
+    forward_on_down(d.reach->forward, 2);
+    send_code = 0;
+    sent_id = 0;
+    forward_on_up(d.reach->forward, 3);
+    assert_int_equal(sent_id, 0);
+    forward_on_up(d.reach->forward, 2);
+    assert_int_equal(sent_id, id);
+    sent_id = 0;
+    forward_on_up(d.reach->forward, 2);
+    assert_int_equal(sent_id, 0);
+    reply(2, id, 5);
+    assert_int_equal(e.times, 1);
+    assert_int_equal(e.reply_code, 5);
+}
+
 static void silence_has_a_deadline(void **state)
 {
     (void)state;
@@ -252,6 +275,7 @@ int main(void)
         TEST(an_answer_to_an_earlier_process_is_none_to_us),
         TEST(only_who_was_asked_may_answer),
         TEST(who_is_not_connected_was_not_asked),
+        TEST(a_daemon_that_has_just_started_waits_for_the_connection),
         TEST(silence_has_a_deadline),
         TEST(a_broken_connection_leaves_it_unknown),
         TEST(it_may_be_given_up),
