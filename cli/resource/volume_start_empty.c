@@ -38,7 +38,7 @@ const struct command command_volume_start_empty = {
     .details = "Once a volume or a host directory has held data, tasks wait while that data is\n"
                "missing. Use this command when it will not come back: the tasks start on what is\n"
                "there now, or on a new, empty directory. Nothing is deleted, and a volume that\n"
-               "has its data is refused.\n\n"
+               "has its current data is refused.\n\n"
                "If a disk is only not mounted, mount it instead. If you have a backup, use\n"
                "'wherry volume restore'.",
     .examples = "  wherry volume start-empty shop_data\n"

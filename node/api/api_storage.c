@@ -9,6 +9,7 @@
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
+#include "node/common/storage_use.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 #include "node/peers/daemon_parts.h"
@@ -363,10 +364,9 @@ void api_volume_start_empty(struct api_call *c, const void *request)
                         PROPOSE_TIMEOUT_MS, on_home_dropped, g);
         return;
     }
-    g->use.marked = d->waiters && storage_is_marked(d->store, d->name, key);
-    g->use.existed = waits_here(d, key);
+    g->use = d->waiters ? storage_use_of(d, steal(&key)) : (struct storage_use){.key = steal(&key)};
+    g->use.existed = waits_here(d, g->use.key);
     g->use.settle = true;
-    g->use.key = steal(&key);
     daemon_job(d, POOL_CALLS, work_give_up, done_give_up, g);
 }
 

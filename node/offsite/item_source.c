@@ -6,6 +6,7 @@
 #include "base/reason.h"
 #include "node/backup/offsite_file.h"
 #include "node/common/daemon.h"
+#include "node/common/storage_use.h"
 #include "runtime/container/mount_probe.h"
 #include "runtime/volume/volume.h"
 #include "store/offsite_paths.h"
@@ -39,9 +40,7 @@ int item_source_read(struct daemon *d, const struct offsite_item *item,
                        "it overlaps Wherry's own directory: mount it read-only, or set 'backup: "
                        "false' on its service");
     char *key = is_path ? str_copy(item->storage) : storage_key_of_volume(&ret->volume);
-    ret->use = (struct storage_use){.key = key,
-                                    .marked = storage_is_marked(d->store, d->name, key),
-                                    .temporary = key && storage_key_is_temporary(key)};
+    ret->use = storage_use_of(d, key);
     ret->was_saved = good->files > 0 && good->index > ret->volume.created_index;
     return 0;
 }

@@ -97,10 +97,13 @@ static void search_volumes(struct survey *s)
     size_t n;
     if (volume_list(s->rt, NULL, true, &volumes, &n, &s->err) < 0)
         return;
-    for (size_t i = 0; i < n; i++)
-        if (is_of_interest(s, volumes[i].name))
-            search_directory(s, FOUND_VOLUME, volumes[i].name,
-                             &(struct storage_use){.key = volumes[i].name});
+    for (size_t i = 0; i < n; i++) {
+        const struct storage_use use = {.key = volumes[i].name};
+        if (!is_of_interest(s, use.key))
+            continue;
+        search_directory(s, FOUND_VOLUME, use.key, &use);
+        storage_identity_set_moved(s->rt, &use, NULL); /* the cluster will choose the newest copy */
+    }
     volume_list_free(volumes, n);
 }
 

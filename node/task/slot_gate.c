@@ -7,6 +7,7 @@
 #include "base/reason.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
+#include "node/common/storage_use.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 #include "node/task/agent.h"
@@ -21,7 +22,6 @@
 #include "store/level.h"
 #include "store/offsite_restores.h"
 #include "store/per_replica.h"
-#include "store/storage_mark.h"
 
 enum {
     OPEN_MS = 30000, /* for the gates that come later */
@@ -289,11 +289,13 @@ static void read_mounts(struct agent *a)
     daemon_job(a->daemon, POOL_GENERAL, work_read, on_done, new_job(a, NULL, done_read));
 }
 
-/* Not so if the disk for all volumes is missing: then the remedy is another one. */
+/* Not so if the disk for all volumes is missing, or the data has moved: those have other remedies.
+ */
 static bool is_missing_volume(const struct err *err)
 {
     return err->reason == REASON_NO_SUCH_VOLUME ||
-           (err->reason == REASON_STORAGE_MISSING && slot_volume_is_name(err->object));
+           (err->code != ERR_CONFLICT && err->reason == REASON_STORAGE_MISSING &&
+            slot_volume_is_name(err->object));
 }
 
 /* The slot's data, @current, is not on the node that should have it. */
@@ -365,10 +367,10 @@ static void prepare_volumes(struct agent *a, const struct slot_copy *current)
     for (size_t i = 0; i < a->slot.mounts.targets_n; i++) {
         const char *target = a->slot.mounts.targets[i];
         const bool is_expected = slot_copy_has(&job->current, target);
-        struct storage_use *use = &task_storage_add(is_expected ? &job->expected : &job->others,
-                                                    slot_owner_volume(&job->owner, target))
-                                       ->use;
-        use->marked = storage_is_marked(d->store, d->name, use->key);
+        char *key = slot_owner_volume(&job->owner, target);
+        struct storage_use *use =
+            &task_storage_add(is_expected ? &job->expected : &job->others, key)->use;
+        *use = storage_use_of(d, key);
         use->existed = is_expected;
         use->settle = is_expected && a->slot.lacks_data;
     }

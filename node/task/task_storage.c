@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "node/common/daemon.h"
+#include "node/common/storage_use.h"
 #include "store/storage.h"
 
 struct stored_mount *task_storage_add(struct task_storage *storage, char *key)
@@ -29,7 +30,7 @@ void task_storage_read(struct daemon *d, const struct spec *spec, bool has_run, 
         mount->subpath = str_copy(str_or_empty(m->subpath));
         mount->target = str_copy(m->step == 0 ? str_or_empty(m->target) : "");
         mount->check_only = m->kind == MOUNT_BIND && spec->solo.remove_ms > 0;
-        mount->use.marked = storage_is_marked(d->store, d->name, key);
+        mount->use = storage_use_of(d, key);
         mount->use.existed = has_run && !mount->check_only;
         mount->use.settle = waits;
     }

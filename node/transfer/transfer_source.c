@@ -7,6 +7,7 @@
 #include "cluster/rpc/wire.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
+#include "node/common/storage_use.h"
 #include "runtime/common/tree_size.h"
 #include "runtime/replica/old_copy.h"
 #include "runtime/volume/identity.h"
@@ -44,7 +45,7 @@ struct volume_source {
     /* The job's, while it is reading. */
     struct storage_use volume;
     struct transfer_request request;
-    char *reason; /* for which the volume will be old data here */
+    char *node; /* the name of @node_id */
     int fd, files_fd;
     struct tree_reader *reader;
     int64_t pass, total_bytes;
@@ -101,9 +102,12 @@ static int begin_pass(struct volume_source *s)
 /* The note only explains, so a full disk must not keep the volume from leaving. */
 static int end_last_pass(struct volume_source *s)
 {
-    if (!s->request.is_old_data)
-        old_data_note(s->daemon->runtime, s->volume.key, s->volume.key, s->reason,
-                      &(struct err){0});
+    struct runtime *rt = s->daemon->runtime;
+    cleanup_free char *reason = str_printf("copied to %s", s->node);
+    if (!s->request.is_old_data) {
+        old_data_note(rt, s->volume.key, s->volume.key, reason, &(struct err){0});
+        storage_identity_set_moved(rt, &s->volume, s->node);
+    }
     return check_source(s);
 }
 
@@ -218,7 +222,7 @@ static void release_source(void *self)
     tree_reader_free(s->reader);
     cleanup_close_fn(&s->fd);
     cleanup_close_fn(&s->files_fd);
-    free(s->reason);
+    free(s->node);
     buf_release(&s->items);
     buf_release(&s->body);
     free(s->volume.key);
@@ -245,9 +249,10 @@ static struct volume_source *get_source(struct daemon *d, int64_t from,
                                 .files_fd = -1};
     cleanup_of(node) struct node to = {0};
     store_get(d->store, TABLE_NODE, from, &to);
-    s->reason = str_printf("copied to %s", str_or_empty(to.name));
-    s->volume.key = str_copy(str_or_empty(r->volume));
-    s->volume.marked = storage_is_marked(d->store, d->name, s->volume.key);
+    s->node = str_copy(str_or_empty(to.name));
+    s->volume = storage_use_of(d, str_copy(str_or_empty(r->volume)));
+    if (r->is_old_data)
+        s->volume.cluster[0] = '\0';
     s->controller = controller_new(d, &ops, s);
     volume_sources = s;
     return s;

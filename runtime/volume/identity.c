@@ -96,6 +96,21 @@ static int refuse(const char *key, const char *path, const char *problem, struct
     return err_set_reason(err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, key, "%s", text);
 }
 
+/* The cluster that moved it knows whether that move failed. Any other was restored from a backup.
+ */
+static int check_not_moved(const struct runtime *rt, const struct storage_use *use, struct err *err)
+{
+    cleanup_of(identity_record) struct identity_record record = {0};
+    if (!*use->cluster || !identity_record_load(rt, use->key, &record) ||
+        !*str_or_empty(record.moved_to) || str_equal(record.moved_by, use->cluster))
+        return 0;
+    return err_set_reason(err, ERR_CONFLICT, REASON_STORAGE_MISSING, use->key,
+                          "its data moved to %.20s after the state was backed up: see 'wherry "
+                          "volume old ls' and run 'wherry volume old restore', or keep the older "
+                          "copy with 'wherry volume start-empty %s'",
+                          record.moved_to, strlen(use->key) <= 48 ? use->key : "VOLUME");
+}
+
 int storage_identity_check(const struct runtime *rt, const struct storage_use *use, struct err *err)
 {
     cleanup_free char *path = storage_identity_path(rt, use->key);
@@ -106,6 +121,8 @@ int storage_identity_check(const struct runtime *rt, const struct storage_use *u
     const char *problem = find_problem(rt, use, path, &found);
     if (problem)
         return refuse(use->key, path, problem, err);
+    if (check_not_moved(rt, use, err) < 0)
+        return err->code;
     const bool is_on_disk = *use->key != '/' || volumes_disk_is_at(rt, use->key);
     return is_on_disk ? volumes_disk_check(rt, err) : 0;
 }
@@ -135,7 +152,8 @@ static int put_record(const struct runtime *rt, const struct storage_use *use,
     bool inherits = occasion == ON_START && storage_identity_has_held(rt, &old);
     if (occasion != ON_ACCEPT && (old.restoring || (inherits && !same && !has_data)))
         return 0;
-    if (occasion == ON_SURVEY && storage_identity_has_held(rt, &old))
+    if (occasion == ON_SURVEY &&
+        (storage_identity_has_held(rt, &old) || *str_or_empty(old.moved_to)))
         return 0;
     cleanup_of(identity_record) struct identity_record record = {
         .key = str_copy(use->key),
@@ -197,6 +215,25 @@ void storage_identity_expect(const struct runtime *rt, const char *key)
     pthread_mutex_lock(&records_lock);
     if (!identity_record_load(rt, key, &old) && identity_record_save(rt, &record, &err) < 0)
         log_warn("volume", "cannot record the identity of %s: %s", key, err.msg);
+    pthread_mutex_unlock(&records_lock);
+}
+
+void storage_identity_set_moved(const struct runtime *rt, const struct storage_use *use,
+                                const char *node)
+{
+    cleanup_of(identity_record) struct identity_record record = {0};
+    struct err err;
+    if (node)
+        storage_identity_survey(rt, use, -1);
+    pthread_mutex_lock(&records_lock);
+    if (identity_record_load(rt, use->key, &record) && (node || *str_or_empty(record.moved_to))) {
+        free(record.moved_to);
+        free(record.moved_by);
+        record.moved_to = node ? str_copy(node) : NULL;
+        record.moved_by = node ? str_copy(use->cluster) : NULL;
+        if (identity_record_save(rt, &record, &err) < 0)
+            log_warn("volume", "cannot record the move of %s: %s", use->key, err.msg);
+    }
     pthread_mutex_unlock(&records_lock);
 }
 

@@ -10,7 +10,8 @@
  *     another directory that contains data, such as a copy;
  *
  * but not on a missing one, another empty one, or the one that its disk normally covers. No volume
- * may be used while the disk for all of them is missing (volumes_disk.h).
+ * may be used while the disk for all of them is missing (volumes_disk.h). Nor may what a move has
+ * left behind, in a cluster that was restored from a state that does not know of that move.
  *
  *     storage_identity_check → (create what is missing) → storage_identity_note → start
  *
@@ -25,10 +26,11 @@
 struct storage_use {
     char *key;
     /* These two count only while this node has no record of the key. */
-    bool marked;    /* the cluster's state says that it has held data */
-    bool existed;   /* a container ran on it under a release that kept no records */
-    bool settle;    /* a task waits for it: a copy must have stopped changing */
-    bool temporary; /* a reboot may delete it */
+    bool marked;      /* the cluster's state says that it has held data */
+    bool existed;     /* a container ran on it under a release that kept no records */
+    bool settle;      /* a task waits for it: a copy must have stopped changing */
+    bool temporary;   /* a reboot may delete it */
+    char cluster[33]; /* the ID of the cluster that takes it for the current data, or "" */
 };
 
 /* True when @record says that there should be data. */
@@ -38,7 +40,8 @@ bool storage_identity_has_held(const struct runtime *rt, const struct identity_r
 char *storage_identity_path(const struct runtime *rt, const char *key);
 
 /* 0 when a container may start on it. Otherwise ERR_UNAVAILABLE with REASON_STORAGE_MISSING and a
- * message that names the path and the way out, or the error of looking at it. */
+ * message that names the path and the way out, or the error of looking at it. The code is
+ * ERR_CONFLICT if the data is there, but has moved on. */
 int storage_identity_check(const struct runtime *rt, const struct storage_use *use,
                            struct err *err);
 
@@ -56,6 +59,12 @@ void storage_identity_survey(const struct runtime *rt, const struct storage_use 
 
 /* The cluster's state says that it has held data: record that, unless there is a record. */
 void storage_identity_expect(const struct runtime *rt, const char *key);
+
+/* The cluster of @use has copied its last changes to @node. That counts until it is used or
+ * accepted here, or @node is NULL. A failure is only logged, since a full disk must not keep a
+ * volume from leaving. */
+void storage_identity_set_moved(const struct runtime *rt, const struct storage_use *use,
+                                const char *node);
 
 /* The user chose what is there now, even if that is nothing. */
 int storage_identity_accept(const struct runtime *rt, const char *key, struct err *err);

@@ -22,6 +22,8 @@ struct identity_record {
     char *boot_id;       /* if set, a reboot is expected to lose the data */
     bool restoring;      /* a restore has begun and not ended */
     bool removed;        /* kept only until the cluster's state has forgotten it too */
+    char *moved_to;      /* the node that got its last changes, if nothing has used it here since */
+    char *moved_by;      /* the ID of the cluster that moved it */
 } RECORD(identity_record);
 
 /* The directory of the records. The caller frees it. */

@@ -4,6 +4,8 @@
 
 #include "base/file.h"
 
+#include <glob.h>
+
 #define RESTORE "restore --from /server/backups --key-file /server/key"
 #define VOLUMES DATA_DIR "/volumes/"
 
@@ -190,6 +192,58 @@ STAGED_RUN(a_cluster_restore_from_a_file_waits_for_the_node_with_an_anonymous_vo
     succeeds(N2, "restore /server/state");
     within(90, lines(wherry(N2, "status")->output, "data is gone from n2"));
     succeeds(N2, "volume renew app.db.1");
+    expect(database_machine() == N2);
+}
+
+/* The state in the file has the data on n2, from where @command moves it to n3 afterwards. */
+static void restore_from_before_a_move(const char *keys, const char *command)
+{
+    deploy_on_second(keys, "");
+    succeeds(N1, "backup /server/state");
+    succeeds(N1, "node pause n1");
+    succeeds(N1, "%s", command);
+    expect(database_machine() == N3);
+    pass_time(5000);
+    lose_nodes(0);
+    succeeds(N1, "restore /server/state");
+    admit_node(N2, N1);
+    admit_node(N3, N1);
+    within(90, lines(wherry(N1, "status")->output, "moved to n3 .*'wherry volume old restore"));
+    expect(running("shop.db") == 0);
+    succeeds(N3, "volume prune");
+}
+
+/* Of the volume on @machine that matches @pattern. */
+static char *volume_name_on(int machine, const char *pattern)
+{
+    glob_t found;
+    expect(glob(machine_path(machine, str_printf(VOLUMES "%s", pattern)), 0, NULL, &found) == 0);
+    return strrchr(found.gl_pathv[0], '/') + 1;
+}
+
+STAGED_RUN(a_cluster_restore_from_a_file_waits_for_a_volume_that_has_moved_since)
+{
+    restore_from_before_a_move("volumes: ['data:/named']", "volume move app_data n3");
+    expect(lines(exits(5, N1, "volume move app_data n1"), "moved to n3"));
+    expect(lines(succeeds(N1, "volume old ls"), "^app_data .* n3 "));
+    succeeds(N1, "volume old restore --node n3 app_data");
+    expect(database_machine() == N2);
+}
+
+STAGED_RUN(a_cluster_restore_from_a_file_waits_for_a_slot_that_has_moved_since)
+{
+    restore_from_before_a_move("volumes: [/anonymous]", "node drain n2");
+    const char *newer = volume_name_on(N3, "_app.db*");
+    expect(lines(succeeds(N1, "volume old ls"), "^%s .* n3 ", newer));
+    succeeds(N1, "volume old restore %s", newer);
+    expect(database_machine() == N2);
+}
+
+STAGED_RUN(a_cluster_restore_from_a_file_uses_what_a_move_left_behind_if_asked_to)
+{
+    restore_from_before_a_move("volumes: [/anonymous]", "node drain n2");
+    data_on_lost_disk(N3);
+    succeeds(N1, "volume start-empty %s", volume_name_on(N2, "_app.db*"));
     expect(database_machine() == N2);
 }
 
