@@ -74,12 +74,18 @@ static int take(struct files_scan *scan, const struct files_scan_options *o, con
     cleanup_free char *full = str_printf("%s/%s", scan->folder, path);
     char link[PATH_MAX] = "";
     struct stat st;
-    if (lstat(full, &st) < 0 || (S_ISLNK(st.st_mode) && readlink(full, link, sizeof(link) - 1) < 0))
+    if (lstat(full, &st) < 0)
         return errno == ENOENT ? 0 : err_errno(err, errno, "read %.150s", full);
     bool folder = S_ISDIR(st.st_mode);
     enum files_choice choice = o->filter ? o->filter(o->arg, path, folder) : FILES_TAKE;
     if (choice == FILES_SKIP || (!folder && !S_ISREG(st.st_mode) && !S_ISLNK(st.st_mode)))
         return 0;
+    /* Reading a link sets its access time, so one that is left out is not read. */
+    if (S_ISLNK(st.st_mode) && choice != FILES_IF_NEEDED &&
+        readlink(full, link, sizeof(link) - 1) < 0)
+        return errno == ENOENT ? 0 : err_errno(err, errno, "read %.150s", full);
+    if (str_starts(link, FILES_BARRED_LINK))
+        return err_set(err, ERR_INVALID, "cannot send %.150s", full);
     size_t before = scan->set.n;
     int rv = folder && choice != FILES_EMPTY ? walk(scan, o, path, depth + 1, err) : 0;
     if (rv < 0 || (choice == FILES_IF_NEEDED && scan->set.n == before))

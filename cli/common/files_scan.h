@@ -30,6 +30,9 @@ struct files_scan_options {
     bool names_only;   /* read no content before files_scan_finish() */
 };
 
+/* A scan fails if it would take a symbolic link whose target begins with this. */
+#define FILES_BARRED_LINK "/wherry-barred-link-"
+
 /* Places in files_scan.blobs. */
 enum {
     FILES_BLOB_MANIFEST,

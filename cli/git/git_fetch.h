@@ -7,7 +7,7 @@
 
 #include "cluster/api/git_job.h"
 
-/* List the refs into answer->listing, and tell the server's host key. */
+/* List the refs that @order asks for into answer->listing, and tell the server's host key. */
 void git_fetch_refs(const struct git_order *order, struct git_answer *answer);
 
 /* Check the commit of order->stack out into GIT_CHECKOUT, with its submodules. Except for a

@@ -135,7 +135,8 @@ static int deploy(struct cli *cli, struct git_order *order, struct git_answer *a
     if ((!row->applied && git_tree_prepare(GIT_WORK GIT_CHECKOUT, max_bytes, err) < 0) ||
         git_sandbox_lock(err) < 0)
         return err->code;
-    return row->applied ? await_services(cli, row, err) : deploy_checkout(cli, order, err);
+    return row->applied ? await_services(cli, row, err)
+                        : git_tree_explain(deploy_checkout(cli, order, err), err);
 }
 
 /* --- clean ------------------------------------------------------------------------------------ */

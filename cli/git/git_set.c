@@ -131,7 +131,7 @@ static int start_from_stored(struct cli *cli, const char *name, struct git_set_r
     OPTION(ARG_TEXT, branch, 'b', "branch", "BRANCH",                                              \
            "deploy this branch (default: the repository's default)"),                              \
         OPTION(ARG_TEXT, tag, 0, "tag", "PATTERN",                                                 \
-               "deploy the highest version among the matching tags, such as 'v*'"),                \
+               "deploy the highest release among the matching tags, such as 'v*'"),                \
         OPTION(ARG_TEXT, dir, 0, "dir", "DIRECTORY",                                               \
                "directory of the Compose file or the manifests in the repository"),                \
         OPTION(ARG_TEXTS, files, 'f', "file", "FILE",                                              \
@@ -263,7 +263,8 @@ const struct command git_webhook = {
     .name = "webhook",
     .usage = "[--rm] [--json] NAME",
     .summary = "create or replace the secret of a webhook",
-    .details = "A webhook of GitHub, GitLab, Forgejo or Gitea makes the leader poll at once.\n"
+    .details = "A webhook of GitHub, GitLab, Bitbucket, Forgejo, Gitea or Gogs makes the leader\n"
+               "poll at once.\n"
                "Polling continues, so a lost webhook only delays a deploy.",
     .examples = "  wherry git webhook shop\n",
     .options =

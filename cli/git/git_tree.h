@@ -10,8 +10,12 @@
 struct err;
 
 /* Delete git's own files below the directory @path, give the rest to the calling user, and warn of
- * Git LFS pointers. ERR_CORRUPT names a symbolic link that leads out of it, and ERR_TOOBIG means
- * more than @max_bytes. Not thread-safe. */
+ * Git LFS pointers. A symbolic link that leads out of it is replaced by one that can be neither
+ * followed nor sent. ERR_TOOBIG means more than @max_bytes. Call it once in a process. */
 int git_tree_prepare(const char *path, int64_t max_bytes, struct err *err);
+
+/* Return @rv, the result of deploying that checkout. If that has failed after using such a link,
+ * return ERR_CORRUPT and name the link in @err instead. */
+int git_tree_explain(int rv, struct err *err);
 
 #endif

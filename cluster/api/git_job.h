@@ -35,6 +35,10 @@ struct git_order {
     char **volumes; /* to remove */
     size_t volumes_n;
     bool safe_defaults; /* of the source */
+    /* What the sources of a poll need to know: branches, tags, and which branch is the default. */
+    bool lists_branches;
+    bool lists_tags;
+    bool lists_default;
 } RECORD(git_order);
 
 struct git_answer {

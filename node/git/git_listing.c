@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
+#include "store/git_version.h"
 
 #include <fnmatch.h>
 
@@ -14,7 +15,10 @@ enum {
 struct reading {
     const struct git_settings *settings;
     struct change_git_report *report;
-    const char *branch; /* to deploy; NULL: a tag, or not known yet */
+    const char *branch;                          /* to deploy; NULL: a tag, or not known yet */
+    const char *current;                         /* the tag that the source runs; "": none */
+    struct git_ref highest[GIT_TAG_RELEASE + 1]; /* of the matching tags, by kind */
+    struct git_ref kept;                         /* @current, if it is still there */
 };
 
 static bool is_commit(const char *text)
@@ -32,11 +36,30 @@ static void choose(struct git_ref *ref, const char *name, const char *commit)
 /* An annotated tag is followed by a line "NAME^{}" with its commit, which then replaces it. */
 static void read_tag(struct reading *r, const char *name, const char *commit)
 {
-    struct git_ref *best = &r->report->ref;
     const char *pattern = str_or_empty(r->settings->tag), *tag = git_ref_short(name);
-    if (*pattern && fnmatch(pattern, tag, 0) == 0 &&
-        (!best->name || git_tag_compare(tag, git_ref_short(best->name)) >= 0))
+    if (!*pattern || fnmatch(pattern, tag, 0) != 0)
+        return;
+    struct git_ref *best = &r->highest[git_version_kind(pattern, tag)];
+    if (!best->name || git_version_compare(pattern, tag, git_ref_short(best->name)) >= 0)
         choose(best, name, commit);
+    if (str_equal(tag, r->current))
+        choose(&r->kept, name, commit);
+}
+
+/* Release 0.10.0 deployed any matching tag. A source that runs one which is not a release stays
+ * there until a release overtakes it, and follows its like if it has no releases to follow. */
+static void choose_tag(struct reading *r)
+{
+    const char *pattern = str_or_empty(r->settings->tag);
+    const struct git_ref *best = &r->highest[GIT_TAG_RELEASE];
+    const enum git_tag_kind kind = git_version_kind(pattern, r->current);
+    if (*r->current && (!best->name || (kind == GIT_TAG_OTHER && r->kept.name)))
+        best = &r->highest[kind];
+    if (best->name && r->kept.name &&
+        git_version_is_downgrade(pattern, r->current, git_ref_short(best->name)))
+        best = &r->kept;
+    if (best->name)
+        choose(&r->report->ref, best->name, best->commit);
 }
 
 static void read_branch(struct reading *r, const char *name, const char *commit)
@@ -74,6 +97,14 @@ static char *find_problem(const struct reading *r)
                           GIT_BRANCHES_MAX);
     if (r->report->ref.name)
         return NULL;
+    if (r->highest[GIT_TAG_PRERELEASE].name)
+        return str_printf("only pre-releases match '%.60s', such as %.60s; to deploy them, put "
+                          "their suffix in the pattern, as in 'v*-rc*'",
+                          r->settings->tag, git_ref_short(r->highest[GIT_TAG_PRERELEASE].name));
+    if (r->highest[GIT_TAG_OTHER].name)
+        return str_printf("no tag that matches '%.60s' is a version; to deploy %.60s, give its "
+                          "full name to --tag",
+                          r->settings->tag, git_ref_short(r->highest[GIT_TAG_OTHER].name));
     if (*str_or_empty(r->settings->tag))
         return str_printf("no tag matches '%.100s'", r->settings->tag);
     return r->branch ? str_printf("the repository has no branch '%.100s'", r->branch)
@@ -81,17 +112,25 @@ static char *find_problem(const struct reading *r)
 }
 
 void git_listing_read(const char *text, const struct git_settings *settings,
-                      struct change_git_report *report)
+                      const struct git_stack *row, struct change_git_report *report)
 {
     cleanup_free char *copy = str_copy(str_or_empty(text));
     cleanup_buf struct buf encoded = BUF_INIT;
     struct change_git_report found = {0};
-    struct reading r = {settings, &found,
-                        *str_or_empty(settings->branch) ? settings->branch : NULL};
+    const char *current = *str_or_empty(row->deployed_ref) ? row->deployed_ref : row->ref;
+    const bool at_tag = str_starts(str_or_empty(current), "refs/tags/");
+    struct reading r = {.settings = settings,
+                        .report = &found,
+                        .branch = *str_or_empty(settings->branch) ? settings->branch : NULL,
+                        .current = at_tag ? git_ref_short(current) : ""};
     unsigned char hash[DIGEST_BYTES];
     for (char *rest = copy, *line; (line = strsep(&rest, "\n"));)
         read_line(&r, line);
+    choose_tag(&r);
     report->problem = find_problem(&r);
+    for (size_t i = 0; i < ARRAY_SIZE(r.highest); i++)
+        record_release(&git_ref_type, &r.highest[i]);
+    record_release(&git_ref_type, &r.kept);
     if (report->problem) {
         record_release(&change_git_report_type, &found);
         return;

@@ -9,8 +9,9 @@
 #include "store/git_source.h"
 
 /* Set ref, branches and listing of @report from @text, or else its problem. A listing without the
- * source's own branch or tag is a problem, so that it cannot remove previews. */
+ * source's own branch or tag is a problem, so that it cannot remove previews. @row is the source's
+ * own stack. */
 void git_listing_read(const char *text, const struct git_settings *settings,
-                      struct change_git_report *report);
+                      const struct git_stack *row, struct change_git_report *report);
 
 #endif

@@ -40,12 +40,14 @@ static void on_polled(void *arg)
             .expected_reports = source->reports,
             .requests = source->requests,
             .known_hosts = str_copy(answer->known_hosts)};
+        cleanup_of(git_stack) struct git_stack row = {0};
+        store_find(t->gitops->daemon->store, TABLE_GIT_STACK, source->name, &row);
         *gitops_due(t->gitops, source->id) =
             clock_boot_ms() + (source->settings.interval_ms ?: GIT_INTERVAL_MS);
         if (*str_or_empty(answer->outcome.error))
             report.problem = str_copy(answer->outcome.error);
         else
-            git_listing_read(answer->listing, &source->settings, &report);
+            git_listing_read(answer->listing, &source->settings, &row, &report);
         if (is_news(source, &report))
             git_task_propose(t, CHANGE_GIT_REPORT, &report);
     }
@@ -75,6 +77,14 @@ static int describe_access(struct daemon *d, const struct git_source *source,
     return rv;
 }
 
+static void ask_for_refs(const struct git_settings *s, struct git_order *order)
+{
+    const bool by_tag = *str_or_empty(s->tag);
+    order->lists_tags |= by_tag;
+    order->lists_branches |= !by_tag || *str_or_empty(s->previews);
+    order->lists_default |= !by_tag && !*str_or_empty(s->branch);
+}
+
 static void start_poll(struct gitops *g, const struct git_source *due,
                        const struct git_source *sources, size_t n)
 {
@@ -94,6 +104,8 @@ static void start_poll(struct gitops *g, const struct git_source *due,
             record_equal(&git_order_type, &other, &t->order))
             record_copy(&git_source_type, &sources[i], &LIST_ADD(t->sources));
     }
+    for (size_t i = 0; i < t->sources_n; i++)
+        ask_for_refs(&t->sources[i].settings, &t->order);
     git_task_run(t, on_polled);
 }
 

@@ -324,6 +324,11 @@ static void route(struct web *web, struct http_request *r)
         web_metrics(d, r, is_in_doubt(web));
 }
 
+static bool is_upload(void *arg, const struct http_request *r)
+{
+    return oci_is_upload(arg, r) || git_webhook_is_asked(r);
+}
+
 static void on_request(void *arg, struct http_request *r)
 {
     struct web *web = arg;
@@ -351,7 +356,7 @@ static int listen_now(struct web *web, struct err *err)
     struct http_config config = {.loop = &web->daemon->loop,
                                  .listen = web->listen,
                                  .new_tls = server_name_has_tls(web->site) ? new_tls : NULL,
-                                 .is_upload = oci_is_upload,
+                                 .is_upload = is_upload,
                                  .on_request = on_request,
                                  .arg = web};
     if (!server_name_is_ready(web->site))

@@ -5,6 +5,8 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/git_state.h"
+#include "store/git_version.h"
+#include "store/level.h"
 
 void git_set_text(char **field, const char *text)
 {
@@ -116,6 +118,10 @@ static void restart_stacks(struct apply *apply, const struct change_git_set *cha
             free(steal(&row->commit));
             free(steal(&row->deployed_ref));
         }
+        /* A poll keeps the source at the tag in @ref, unless the user has asked for other tags. */
+        if (own && !is_same(old->settings.tag, settings->tag) &&
+            store_level(apply->store) >= GIT_VERSION_LEVEL)
+            free(steal(&row->ref));
         git_stack_enter(apply, row, GIT_PENDING);
         apply_put(apply, TABLE_GIT_STACK, row);
     }
@@ -220,11 +226,13 @@ int apply_git_act(struct apply *apply, const struct change_git_act *change, stru
 /* --- reports ---------------------------------------------------------------------------------- */
 
 /* When the newest tag is deleted, the one before it must not be deployed again. */
-static char *find_downgrade(const struct git_stack *row, const struct git_ref *ref)
+static char *find_downgrade(struct store *store, const char *pattern, const struct git_stack *row,
+                            const struct git_ref *ref)
 {
     const char *before = git_ref_short(row->deployed_ref), *now = git_ref_short(ref->name);
     if (!str_starts(str_or_empty(row->deployed_ref), "refs/tags/") ||
-        git_tag_compare(now, before) >= 0)
+        !(store_level(store) >= GIT_VERSION_LEVEL ? git_version_is_downgrade(pattern, before, now)
+                                                  : git_tag_compare(now, before) < 0))
         return NULL;
     return str_printf("tag %.60s is gone, and %.60s is older; to deploy it, run 'wherry git sync "
                       "--force %s'",
@@ -243,7 +251,8 @@ int apply_git_report(struct apply *apply, const struct change_git_report *change
                        source.name);
     bool listed = !*str_or_empty(change->problem);
     cleanup_free char *problem =
-        listed ? find_downgrade(&row, &change->ref) : str_copy(change->problem);
+        listed ? find_downgrade(apply->store, str_or_empty(source.settings.tag), &row, &change->ref)
+               : str_copy(change->problem);
     if (problem && !*str_or_empty(source.problem))
         apply_event_as(apply, EVENT_ERROR, "stack", source.name, "git poll failed: %s", problem);
     if (!problem && !is_same(row.commit, change->ref.commit))

@@ -7,13 +7,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    const struct git_settings settings[] = {{.previews = "*"}, {.branch = "main"}, {.tag = "v*"}};
+    const struct git_settings settings[] = {
+        {.previews = "*"}, {.branch = "main"}, {.tag = "v*"}, {.tag = "*"}};
     cleanup_free char *text = str_printf("%.*s", (int)size, size ? (const char *)data : "");
     cleanup_free char *host = NULL;
     enum git_transport transport;
     for (size_t i = 0; i < ARRAY_SIZE(settings); i++) {
         cleanup_of(change_git_report) struct change_git_report report = {0};
-        git_listing_read(text, &settings[i], &report);
+        git_listing_read(text, &settings[i], &(struct git_stack){.ref = "refs/tags/v1-rc1"},
+                         &report);
         check(report.problem ? report.branches_n == 0 : str_starts(report.ref.name, "refs/"));
         for (size_t k = 0; k < report.branches_n; k++)
             check(!strpbrk(report.branches[k].name, " \t\r\033:"));

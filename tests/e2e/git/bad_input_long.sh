@@ -84,8 +84,25 @@ echo private >"$LAB_RUN/of_the_node"
 ln -s "$LAB_RUN/of_the_node" "$shop/www/link" && push shop
 test_case "an absolute symlink" refused "www/link is a symbolic link that leads out"
 undo >/dev/null
-ln -s .. "$shop/www/up" && ln -s www/up/.. "$shop/out" && push shop
-test_case "a chain of symlinks" refused "out is a symbolic link that leads out"
+ln -s . "$shop/here" && ln -s here/.. "$shop/out" && mkdir "$shop/app" && ln -s /usr/bin/python3 "$shop/app/python" && push shop
+test_case "links that the stack does not use are no obstacle" w 1 git sync shop
+for use in 'env_file: [{path: out/env, required: false}]' 'extends: {file: out/compose.yaml, service: web}'; do
+    echo "    $use" >>"$shop/compose.yaml" && push shop
+    test_case "a chain of links in ${use%%:*}" refused "out is a symbolic link that leads out"
+    undo >/dev/null
+done
+echo 'include: [out/compose.yaml]' >>"$shop/compose.yaml" && push shop
+test_case "in include" refused "out is a symbolic link that leads out"
+undo >/dev/null
+sed -i 's|volumes: \[|&./out/data:/data, |' "$shop/compose.yaml" && push shop
+test_case "in a mount" refused "out is a symbolic link that leads out"
+undo >/dev/null
+ln -s ../env "$shop/.env" && push shop
+test_case "a link as .env" refused ".env is a symbolic link that leads out"
+undo >/dev/null
+printf 'FROM demo/busybox:1\nCOPY . /app\n' >"$shop/app/Dockerfile"
+sed -i 's|image: .*|build: app|' "$shop/compose.yaml" && push shop
+test_case "a link in a build context" refused "app/python is a symbolic link that leads out"
 undo >/dev/null
 for path in "$LAB_RUN/of_the_node" ../../home/credentials; do
     echo "    env_file: $path" >>"$shop/compose.yaml" && push shop
@@ -94,8 +111,39 @@ for path in "$LAB_RUN/of_the_node" ../../home/credentials; do
 done
 printf '[submodule "s"]\npath = s\nurl = %s\n' "$server/repositories/shop" >"$shop/.gitmodules"
 mkdir "$shop/s" && git -C "$shop" update-index --add --cacheinfo "160000,$(head_of shop),s" && push shop
-test_case "a submodule cannot name a path on the node" refused "cannot fetch a submodule"
+test_case "a submodule cannot name a path on the node" refused "cannot fetch submodule s from /.*does not exist"
 undo >/dev/null
+
+submodule() { # submodule REPOSITORY PATH URL OF-REPOSITORY
+    git -C "$work/$1" config -f .gitmodules "submodule.$2.path" "$2"
+    git -C "$work/$1" config -f .gitmodules "submodule.$2.url" "$3"
+    mkdir -p "$work/$1/$2" && git -C "$work/$1" update-index --add --cacheinfo "160000,$(head_of "$4"),$2" && push "$1"
+}
+repository private-font && echo serif >"$work/private-font/name" && push private-font
+repository private-theme && submodule private-theme 'a font' ../private-font private-font
+submodule private-theme icons "ssh://me@$PREFIX.211:2222/private-font" private-font
+submodule shop www/theme "git@$PREFIX.211:private-theme" private-theme
+push private-theme
+test_case "a submodule that fails is named, with the cause" refused "submodule www/theme from $https/private-theme: .*private or does not exist"
+test_case "ssh URLs on the same server get the token" w 1 git set shop --token-stdin <"$server/token"
+has_font() { soon answers '^serif$' 1 "https://shop.test/theme/$1/name"; }
+test_case "so do nested submodules" has_font icons
+test_case "and relative ones" has_font a%20font
+submodule shop www/icons "$https/private-font" private-font
+w 1 git sync shop >/dev/null
+test_case "a private submodule on another server gets no credentials" says "submodule www/(icons|theme) from .*$PREFIX.211" \
+    w 1 git set shop --url "$ssh:shop" --ssh-key "$LAB_RUN/own" --known-hosts "$LAB_RUN/known_hosts"
+git -C "$shop" rm -q --cached www/theme && submodule shop www/icons "https://$PREFIX.212/private-font" private-font
+test_case "and one on its own server with its key" w 1 git sync shop
+git -C "$shop" rm -q --cached www/icons && rm "$shop/.gitmodules" && push shop
+w 1 git set shop --url "$https/shop" >/dev/null
+
+git -C "$server/repositories/shop" update-ref refs/pull/1/head main
+git -C "$server/repositories/shop" branch next main && git -C "$server/repositories/shop" symbolic-ref HEAD refs/heads/next
+w 1 git sync shop >/dev/null
+test_case "a poll follows the default branch" source_is shop '.stack.branch == "next"'
+test_case "without listing pull requests" lacks "listed pull requests" cat "$LAB_RUN/211.log"
+git -C "$server/repositories/shop" symbolic-ref HEAD refs/heads/main
 
 git -C "$server/repositories/shop" update-ref -d refs/heads/main
 test_case "a deleted branch deploys nothing" refused "no default branch"
@@ -116,7 +164,7 @@ site shop v3 && push shop && w 1 git sync shop >/dev/null
 test_case "a service that left the file stays" shows shop.extra w 1 ls
 test_case "until --prune is set" eval 'w 1 git set shop --prune && lacks shop.extra w 1 ls'
 
-for tag in v1.9 v1.10-rc1 v1.10; do site shop $tag && push shop && git -C "$shop" tag -am $tag $tag; done
+for tag in v1.9 v1.10-rc1 v1.10 v2.0-beta vendor; do site shop $tag && push shop && git -C "$shop" tag -am $tag $tag; done
 git -C "$shop" push -q --tags
 test_case "a tag pattern is set" w 1 git set shop --tag 'v*'
 test_case "the highest version is deployed" serves shop.test v1.10

@@ -119,7 +119,7 @@ test_case "25 stacks are deployed from one repository" settles
 echo 2 >s7/config
 before=$(grep -c "GET /all/info/refs" "$LAB_RUN/211.log")
 test_case "one changed file updates one service" updates_only s7.a
-test_case "one poll served them all" test "$(grep -c "GET /all/info/refs" "$LAB_RUN/211.log")" -le $((before + 25 + 3))
+test_case "one poll served them all" test "$(grep -c "GET /all/info/refs" "$LAB_RUN/211.log")" -le $((before + 25 + 3 * 2)) # a poll asks for the default branch too
 echo two >"$work/library/file" && push library && git -c protocol.file.allow=always submodule -q update --remote
 echo 2 >s2/config
 test_case "a submodule of an included file, and a build's source, update theirs" updates_only s1.a s2.a

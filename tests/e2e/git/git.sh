@@ -36,12 +36,27 @@ w 1 rollback shop.web >/dev/null
 test_case "the cluster key is rotated" w 1 key rotate
 test_case "Forgejo's webhook is accepted" shows 202 hook 1 shop -H "X-Forgejo-Signature: $(signature "$secret")"
 test_case "GitLab's webhook is accepted" shows 202 hook 1 shop -H "X-Gitlab-Token: $secret"
+test_case "Bitbucket's webhook is accepted" shows 202 hook 1 shop -H "X-Hub-Signature: sha256=$(signature "$secret")"
+test_case "Gogs' webhook is accepted" shows 202 hook 1 shop -H "X-Gogs-Signature: $(signature "$secret")"
+large_hook() { # large_hook BYTES SECRET CURL-OPTION...
+    head -c "$1" /dev/zero >"$LAB_RUN/body"
+    in_host 1 curl -s --noproxy '*' -o /dev/null -w '%{http_code}' --data-binary "@$LAB_RUN/body" "${@:3}" \
+        -H "X-Hub-Signature-256: sha256=$(openssl dgst -sha256 -hmac "$2" -r <"$LAB_RUN/body" | cut -d' ' -f1)" \
+        http://127.0.0.1:7480/hooks/git/shop
+}
+chunked=(-H 'Transfer-Encoding: chunked')
+test_case "an empty body is accepted" shows 202 large_hook 0 "$secret"
+test_case "so is a large one" shows 202 large_hook 3M "$secret"
+test_case "also in chunks" shows 202 large_hook 3M "$secret" "${chunked[@]}"
+test_case "but not with a wrong signature" shows 403 large_hook 3M wrong
+test_case "nor beyond the limit" shows 413 large_hook 33M "$secret"
+test_case "nor in chunks beyond it" shows 413 large_hook 33M "$secret" "${chunked[@]}"
 test_case "a poll succeeds with the new key" w 1 git sync shop
 test_case "a rollback holds" serves shop.test v1
 
 w 1 git pause shop >/dev/null
 site private v3 shop.test && push private
-test_case "a paused source refuses webhooks" shows 409 hook 1 shop -H "X-Gitlab-Token: $secret"
+test_case "a paused source accepts webhooks" shows 202 hook 1 shop -H "X-Gitlab-Token: $secret"
 test_case "it stays at its commit" source_is shop ".state == \"paused\" and .stack.commit != \"$(head_of private)\""
 w 1 git resume shop >/dev/null
 test_case "the next commit ends the rollback" serves shop.test v3

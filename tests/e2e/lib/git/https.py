@@ -57,6 +57,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             "QUERY_STRING": query,
         }
         output = subprocess.run(["git", "http-backend"], input=body, env=environment, capture_output=True).stdout
+        if b" refs/pull/" in output:
+            print("listed pull requests", flush=True)
         head, _, content = output.partition(b"\r\n\r\n")
         headers = dict(line.split(": ", 1) for line in head.decode().splitlines())
         self.answer(int(headers.pop("Status", "200").split()[0]), headers.items(), content)
