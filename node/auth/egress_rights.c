@@ -60,15 +60,3 @@ int egress_rights_check_enter(struct store *store, const struct caller *caller, 
                    "the stack with this token, or ask an admin to give it a rule",
                    stack);
 }
-
-enum build_reach egress_rights_build_reach(struct store *store, const struct caller *caller,
-                                           const char *stack)
-{
-    cleanup_egress_rules struct egress_rules rules;
-    egress_rules_init(&rules, store, stack, NULL, caller_is_deployer(caller));
-    if (!rules.admin.restricts)
-        return BUILD_REACH_ALL;
-    return egress_rule_covers(&rules.admin, &(struct egress_entry){.kind = EGRESS_INTERNET})
-               ? BUILD_REACH_INTERNET
-               : BUILD_REACH_NOTHING;
-}

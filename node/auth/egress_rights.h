@@ -26,16 +26,4 @@ void egress_rights_warn(struct store *store, const struct caller *caller,
 int egress_rights_check_enter(struct store *store, const struct caller *caller, const char *stack,
                               struct err *err);
 
-/* What the steps of a build may reach. */
-enum build_reach {
-    BUILD_REACH_ALL,
-    BUILD_REACH_INTERNET,
-    BUILD_REACH_NOTHING,
-};
-
-/* That of a build for @stack by @caller. The filter of builds knows neither names nor ports, so
- * only the plain entry "internet" of an admin's rule counts. */
-enum build_reach egress_rights_build_reach(struct store *store, const struct caller *caller,
-                                           const char *stack);
-
 #endif

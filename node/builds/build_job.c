@@ -36,7 +36,9 @@ struct build_job {
     struct network_prefix *closed;
     size_t closed_n;
     struct network_prefix joined; /* the subnet of the order's network */
-    bool offline;
+    struct egress_rule egress;    /* an admin's */
+    struct network_prefix *nodes;
+    size_t nodes_n;
     bool has_joined;
     int64_t now_ms;
     int64_t second; /* the member that gets a copy of the image; 0: none */
@@ -120,7 +122,9 @@ static void work(void *arg)
     struct build_job *job = arg;
     struct build_host host = {.name = job->name,
                               .closed = job->closed,
-                              .offline = job->offline,
+                              .egress = &job->egress,
+                              .nodes = job->nodes,
+                              .nodes_n = job->nodes_n,
                               .closed_n = job->closed_n,
                               .joined = job->has_joined ? &job->joined : NULL,
                               .now_ms = job->now_ms,
@@ -155,6 +159,8 @@ static void on_done(void *arg)
         pthread_mutex_destroy(&job->lock);
         build_result_cleanup(&job->result);
         buf_release(&job->output);
+        egress_rule_release(&job->egress);
+        free(job->nodes);
         free(job->closed);
         free(job->name);
         free(job);
@@ -216,26 +222,21 @@ static void look_at_members(struct build_job *job, struct daemon *d)
     record_free_list(&node_type, nodes, n);
 }
 
-static void apply_egress_rule(struct build_job *job, struct store *store, enum build_reach reach)
+static void apply_egress_rule(struct build_job *job, struct store *store,
+                              const struct egress_rule *rule)
 {
-    size_t private_n, nodes_n;
-    if (reach == BUILD_REACH_ALL)
+    if (!rule->restricts)
         return;
     job->has_joined = false;
-    job->offline = reach == BUILD_REACH_NOTHING;
-    cleanup_free struct network_prefix *private = egress_private_ranges(false, &private_n);
-    cleanup_free struct network_prefix *nodes = egress_node_ranges(store, &nodes_n);
-    for (size_t i = 0; i < private_n; i++)
-        LIST_ADD(job->closed) = private[i];
-    for (size_t i = 0; i < nodes_n; i++)
-        if (netprefix_is4(&nodes[i]))
-            LIST_ADD(job->closed) = nodes[i];
-    buf_printf(&job->output, "under an admin's egress rule, this build %s\n",
-               job->offline ? "has no network" : "reaches only the internet");
+    egress_rule_copy(rule, &job->egress);
+    job->nodes = egress_node_ranges(store, &job->nodes_n);
+    buf_printf(&job->output, "under an admin's egress rule, this build %s%s\n",
+               rule->entries_n > 0 ? "reaches only: " : "has no network",
+               rule->entries_n > 0 ? rule->text : "");
 }
 
 const char *build_job_start(struct daemon *d, const struct build_order *order, const char *name,
-                            enum build_reach reach)
+                            const struct egress_rule *rule)
 {
     unsigned char raw[16];
     size_t waiting = 0;
@@ -259,7 +260,7 @@ const char *build_job_start(struct daemon *d, const struct build_order *order, c
     close_networks(job, d->store);
     join_network(job, d->store);
     look_at_members(job, d);
-    apply_egress_rule(job, d->store, reach);
+    apply_egress_rule(job, d->store, rule);
     if (waiting > 0)
         buf_printf(&job->output, "waiting for %zu earlier build%s on %s\n", waiting,
                    waiting == 1 ? "" : "s", d->name);

@@ -8,15 +8,15 @@
 #define WHERRY_NODE_BUILDS_BUILD_JOB_H
 
 #include "cluster/api/api_build.h"
-#include "node/auth/egress_rights.h"
 
 struct build_job;
 struct daemon;
+struct egress_rule;
 
 /* Queue a build of a copy of @order, whose result is called @name, and return its id (borrowed).
- * NULL when too many wait already. */
+ * Its steps are under a copy of @rule. NULL when too many wait already. */
 const char *build_job_start(struct daemon *d, const struct build_order *order, const char *name,
-                            enum build_reach reach);
+                            const struct egress_rule *rule);
 
 /* The job @id, or NULL. Valid until the loop goes on. */
 struct build_job *build_job_find(const char *id);

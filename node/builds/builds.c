@@ -5,6 +5,7 @@
 #include "base/reason.h"
 #include "node/auth/cluster_network_rights.h"
 #include "node/auth/isolation.h"
+#include "node/auth/rights.h"
 #include "node/auth/stack_access.h"
 #include "node/builds/build_job.h"
 #include "node/builds/build_network.h"
@@ -14,6 +15,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "runtime/builder/builder.h"
+#include "store/egress.h"
 #include "store/level.h"
 #include "store/quota_cover.h"
 #include "store/quota_demand.h"
@@ -134,9 +136,9 @@ void builds_start(struct api_call *c, const void *request)
         return;
     }
     cleanup_free char *name = scoped ? confine_names(&order) : str_copy(order.image);
-    const enum build_reach reach =
-        egress_rights_build_reach(c->daemon->store, &c->caller, order.stack);
-    cleanup_free char *id = str_copy(build_job_start(c->daemon, &order, name, reach));
+    cleanup_egress_rules struct egress_rules rules;
+    egress_rules_init(&rules, c->daemon->store, order.stack, NULL, caller_is_deployer(&c->caller));
+    cleanup_free char *id = str_copy(build_job_start(c->daemon, &order, name, &rules.admin));
     if (id)
         api_reply(c, &(struct build_start_reply){.id = id});
     else

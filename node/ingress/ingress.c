@@ -10,6 +10,7 @@
 #include "node/common/daemon.h"
 #include "node/ingress/haproxy_sync.h"
 #include "node/task/daemon_parts.h"
+#include "node/task/netsync.h"
 #include "node/task/task_drain.h"
 #include "store/route.h"
 
@@ -130,6 +131,17 @@ static void work(void *arg)
         haproxy_sync_certificates(rt, job->certificates, job->certificates_n, &job->err);
 }
 
+/* Egress rules open the sites only while it is the ingress that answers at their ports. */
+static void tell_network(const struct ingress *ingress)
+{
+    struct task_parts *parts = ingress->daemon->task;
+    if (parts->has_ingress == ingress_serves(ingress))
+        return;
+    parts->has_ingress = ingress_serves(ingress);
+    if (parts->netsync && !ingress->daemon->stopping)
+        netsync_request(parts->netsync);
+}
+
 static void note_result(struct ingress *ingress, struct ingress_job *job)
 {
     if (job->err.code != 0 && strcmp(job->err.msg, ingress->problem.msg) != 0)
@@ -145,6 +157,7 @@ static void note_result(struct ingress *ingress, struct ingress_job *job)
     ingress->in_use = job->routes.n > 0 || job->err.code != 0 || ingress->due;
     ingress->sites_due |= job->err.code != 0;
     watch_process(ingress, job->memory.pid);
+    tell_network(ingress);
     if (ingress->due || job->err.code != 0 || (job->memory.pid && !ingress->watched_pid))
         sync_within(ingress, ingress->due ? GATHER_MS : RETRY_MS);
 }

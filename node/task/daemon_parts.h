@@ -18,6 +18,7 @@ struct task_parts {
     struct container_poll *looks; /* at the containers of tasks; reconcile makes and ends it */
     struct netsync *netsync;
     drain_ingress_cb ask_ingress;
+    bool has_ingress; /* node/ingress sets it while HAProxy runs */
     struct report *report;
     struct task_history *history;
     struct standalone *standalone; /* standalone containers */

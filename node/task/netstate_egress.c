@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "node/common/daemon.h"
 #include "node/task/agent.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/netstate.h"
 #include "store/egress.h"
 
@@ -46,6 +47,7 @@ void netstate_add_egress(struct netstate *net, struct daemon *d, const struct ag
     if (state->services_n == 0)
         return;
     state->nodes = egress_node_ranges(d->store, &state->nodes_n);
+    state->has_ingress = d->task->has_ingress;
     state->file = str_printf("%s/egress-answers", d->run_dir);
     net->state.egress = state;
 }

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "runtime/builder/sandbox_dns.h"
+#include "runtime/builder/sandbox_egress.h"
 #include "runtime/builder/sandbox_net.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/registry.h"
@@ -185,20 +186,34 @@ static int publish(struct build *b, struct image_ref *ref, struct build_result *
     return 0;
 }
 
+static int connect_network(struct build *b, int *ret_link, struct sandbox_egress **ret_egress,
+                           struct err *err)
+{
+    const struct build_host *host = b->host;
+    const struct sandbox_filter filter = {host->closed, host->closed_n, host->joined};
+    const struct egress_rule *rule = host->egress && host->egress->restricts ? host->egress : NULL;
+    if (b->order->recipe.no_network || (rule && rule->entries_n == 0))
+        return 0;
+    if (sandbox_net_connect(b->rt, &b->box, &filter, ret_link, err) < 0 ||
+        (rule &&
+         sandbox_egress_new(b->netns, rule, host->nodes, host->nodes_n, ret_egress, err) < 0))
+        return err->code;
+    return sandbox_dns_new(b->netns, *ret_egress, &b->dns, err);
+}
+
 static int run_steps(struct build *b, char *const *command, struct err *err)
 {
-    const struct sandbox_filter filter = {b->host->closed, b->host->closed_n, b->host->joined};
+    struct sandbox_egress *egress = NULL;
     cleanup_close int link = -1;
-    if (build_import(b, err) < 0)
-        return err->code;
-    if (!b->order->recipe.no_network && !b->host->offline &&
-        (sandbox_net_connect(b->rt, &b->box, &filter, &link, err) < 0 ||
-         sandbox_dns_new(b->netns, &b->dns, err) < 0))
-        return err->code;
-    int rv = build_download(b, err);
+    int rv = build_import(b, err);
+    if (rv >= 0)
+        rv = connect_network(b, &link, &egress, err);
+    if (rv == 0)
+        rv = build_download(b, err);
     if (rv == 0)
         rv = build_command(b, command, false, err);
     sandbox_dns_free(steal(&b->dns));
+    sandbox_egress_free(egress);
     if (rv == 0 && !b->last_step_seen)
         return err_set(err, ERR_FAILED,
                        "buildah skipped the end of %s; shorten its longest instruction",

@@ -16,6 +16,7 @@
 #include "base/dockerfile/recipe.h"
 #include "base/netip.h"
 
+struct egress_rule;
 struct runtime;
 
 enum {
@@ -28,7 +29,9 @@ struct build_host {
     const struct network_prefix *closed; /* addresses that the build must not reach */
     size_t closed_n;
     const struct network_prefix *joined; /* those that it reaches all the same; NULL: none */
-    bool offline;                        /* it reaches nothing, and looks up no name */
+    const struct egress_rule *egress;    /* narrows that further, if it restricts anything */
+    const struct network_prefix *nodes;  /* that the rule's "internet" excludes */
+    size_t nodes_n;
     int64_t now_ms;
     void (*on_line)(void *arg, const char *line);
     bool (*is_wanted)(void *arg);

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "runtime/builder/sandbox_egress.h"
 #include "runtime/builder/sandbox_net.h"
 #include "runtime/net/netns.h"
 
@@ -21,6 +22,7 @@ enum {
     RESOLV_CONF_MAX = 65536,
     MESSAGE_MAX = 65535,
     HEADER_BYTES = 12, /* RFC 1035, section 4.1.1 */
+    LENGTH_BYTES = 2,  /* in front of each message by TCP */
     RCODE_SERVFAIL = 2,
     RCODE_REFUSED = 5,
     /* Slots of an exchange's descriptors: one for each server, and the client's connection. */
@@ -37,11 +39,13 @@ struct exchange {
     int fds[SLOTS];
     size_t first, asked, failed; /* servers */
     struct sockaddr_in client;
-    struct buf query;
+    struct buf query;  /* by TCP, what has arrived of the next one … */
+    struct buf answer; /* … and of the next answer */
 };
 
 struct sandbox_dns {
     int epoll_fd, udp_fd, tcp_fd;
+    struct sandbox_egress *egress; /* NULL: the build is under no rule */
     struct addrinfo *servers[SERVERS_MAX];
     size_t servers_n;
     size_t preferred; /* the server that answered last */
@@ -92,6 +96,7 @@ static void finish(const struct sandbox_dns *dns, struct exchange *x)
     for (size_t i = 0; i < SLOTS && x->until_ms; i++)
         close_slot(dns, x, i);
     buf_release(&x->query);
+    buf_release(&x->answer);
     x->until_ms = 0;
 }
 
@@ -147,6 +152,8 @@ static void on_answer(struct sandbox_dns *dns, struct exchange *x, size_t slot)
         return;
     }
     dns->preferred = failed ? dns->preferred : slot;
+    if (dns->egress)
+        sandbox_egress_learn(dns->egress, dns->message, (size_t)n);
     sendto(dns->udp_fd, dns->message, (size_t)n, 0, (struct sockaddr *)&x->client,
            sizeof(x->client));
     finish(dns, x);
@@ -164,12 +171,50 @@ static void on_connected(const struct sandbox_dns *dns, struct exchange *x, size
     watch(dns, x->fds[CLIENT], EPOLL_CTL_ADD, EPOLLIN, id_of(dns, x, CLIENT));
 }
 
+static bool send_framed(int fd, const void *message, size_t len)
+{
+    cleanup_buf struct buf frame = BUF_INIT;
+    const uint16_t length = htons((uint16_t)len);
+    buf_append(&frame, &length, sizeof(length));
+    buf_append(&frame, message, len);
+    return send(fd, frame.data, frame.len, MSG_NOSIGNAL) == (ssize_t)frame.len;
+}
+
+static bool pass_message(const struct sandbox_dns *dns, const struct exchange *x, size_t from,
+                         const unsigned char *message, size_t len)
+{
+    cleanup_buf struct buf refusal = BUF_INIT;
+    if (len < HEADER_BYTES)
+        return false;
+    if (dns->egress && from != CLIENT)
+        sandbox_egress_learn(dns->egress, message, len);
+    else if (dns->egress && !sandbox_egress_admit(dns->egress, message, len, &refusal))
+        return refusal.len > 0 && send_framed(x->fds[CLIENT], refusal.data, refusal.len);
+    return send_framed(x->fds[from == CLIENT ? x->first : CLIENT], message, len);
+}
+
+/* Pass on the messages that the @n bytes in dns->message complete. */
+static bool pass_bytes(const struct sandbox_dns *dns, struct exchange *x, size_t from, size_t n)
+{
+    struct buf *held = from == CLIENT ? &x->query : &x->answer;
+    buf_append(held, dns->message, n);
+    while (held->len >= LENGTH_BYTES) {
+        const unsigned char *frame = (const unsigned char *)held->data;
+        const size_t len = (size_t)frame[0] << 8 | frame[1];
+        if (held->len < LENGTH_BYTES + len)
+            break;
+        if (!pass_message(dns, x, from, frame + LENGTH_BYTES, len))
+            return false;
+        buf_consume(held, LENGTH_BYTES + len);
+    }
+    return true;
+}
+
 /* A peer that does not read is cut off. */
 static void relay(struct sandbox_dns *dns, struct exchange *x, size_t from)
 {
-    int to = x->fds[from == CLIENT ? x->first : CLIENT];
     ssize_t n = recv(x->fds[from], dns->message, sizeof(dns->message), 0);
-    if (n > 0 && send(to, dns->message, (size_t)n, MSG_NOSIGNAL) == n)
+    if (n > 0 && pass_bytes(dns, x, from, (size_t)n))
         x->until_ms = clock_boot_ms() + GIVE_UP_MS;
     else if (n == 0 && from == CLIENT) /* it still waits for its answers */
         watch(dns, x->fds[CLIENT], EPOLL_CTL_DEL, 0, 0);
@@ -182,8 +227,15 @@ static void on_query(struct sandbox_dns *dns)
     struct sockaddr_in client;
     ssize_t n = recvfrom(dns->udp_fd, dns->message, sizeof(dns->message), 0,
                          (struct sockaddr *)&client, &(socklen_t){sizeof(client)});
+    cleanup_buf struct buf refusal = BUF_INIT;
     if (n < HEADER_BYTES)
         return;
+    if (dns->egress && !sandbox_egress_admit(dns->egress, dns->message, (size_t)n, &refusal)) {
+        if (refusal.len > 0)
+            sendto(dns->udp_fd, refusal.data, refusal.len, 0, (struct sockaddr *)&client,
+                   sizeof(client));
+        return;
+    }
     struct exchange *x = begin(dns);
     x->client = client;
     buf_append(&x->query, dns->message, (size_t)n);
@@ -249,7 +301,8 @@ static int listen_on(struct sandbox_dns *dns, int type, int *ret_fd, struct err 
     return 0;
 }
 
-int sandbox_dns_new(const char *netns, struct sandbox_dns **ret, struct err *err)
+int sandbox_dns_new(const char *netns, struct sandbox_egress *egress, struct sandbox_dns **ret,
+                    struct err *err)
 {
     int home;
     int rv = netns_enter(netns, &home, err);
@@ -258,6 +311,7 @@ int sandbox_dns_new(const char *netns, struct sandbox_dns **ret, struct err *err
     struct sandbox_dns *dns = mem_alloc(1, sizeof(*dns));
     dns->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     dns->tcp_fd = -1;
+    dns->egress = egress;
     rv = listen_on(dns, SOCK_DGRAM, &dns->udp_fd, err);
     if (rv == 0)
         rv = listen_on(dns, SOCK_STREAM, &dns->tcp_fd, err);

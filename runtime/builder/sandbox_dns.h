@@ -11,9 +11,12 @@
 
 struct err;
 struct sandbox_dns;
+struct sandbox_egress;
 
-/* Listen on SANDBOX_RESOLVER, by UDP and TCP, in the connected network namespace at @netns. */
-int sandbox_dns_new(const char *netns, struct sandbox_dns **ret, struct err *err);
+/* Listen on SANDBOX_RESOLVER, by UDP and TCP, in the connected network namespace at @netns. @egress
+ * is the build's rule, which must outlive the server, or NULL. */
+int sandbox_dns_new(const char *netns, struct sandbox_egress *egress, struct sandbox_dns **ret,
+                    struct err *err);
 
 /* A descriptor that is readable when there is work; -1 for NULL. */
 int sandbox_dns_fd(const struct sandbox_dns *dns);

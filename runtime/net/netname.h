@@ -31,6 +31,8 @@ enum {
     NETNAME_MARK_PLAIN = NETNAME_MARK,  /* no node has id 0: by plain routes where there are some */
     NETNAME_MARK_MEMBER = NETNAME_MARK, /* of a connection by IPv6: a member began it */
     NETNAME_MARK_MASK = 0xffff0000,
+    NETNAME_MARK_VISITOR =
+        0x57470000, /* to a site, which only "internet" of an egress rule allows */
     NETNAME_TABLE_MAIN = 254,
     NETNAME_TABLE_LOCAL = 255,
 };

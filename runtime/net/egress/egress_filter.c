@@ -42,9 +42,11 @@ static void forget_plan(struct egress_filter *f)
     egress_state_release(&f->plan.state);
     free(steal(&f->plan.inside));
     free(steal(&f->plan.local));
+    free(steal(&f->plan.sites));
     free(steal(&f->ranges));
     free(steal(&f->gateways));
-    f->plan.inside_n = f->plan.local_n = f->ranges_n = f->gateways_n = 0;
+    f->plan.ingress[0] = f->plan.ingress[1] = (struct in6_addr){0};
+    f->plan.inside_n = f->plan.local_n = f->plan.sites_n = f->ranges_n = f->gateways_n = 0;
 }
 
 void egress_filter_free(struct egress_filter *filter)
@@ -54,6 +56,41 @@ void egress_filter_free(struct egress_filter *filter)
     ruleset_forget(&filter->rules);
     netlink_close(filter->nl);
     free(filter);
+}
+
+static void add_site(struct egress_plan *p, const struct in6_addr *address)
+{
+    for (size_t i = 0; i < p->sites_n; i++)
+        if (netip_equal(&p->sites[i], address))
+            return;
+    if (!egress_is_private(address) && !netip_is_none(&p->ingress[!netip_is4(address)]))
+        LIST_ADD(p->sites) = *address;
+}
+
+static bool is_of_node(const struct netplan *plan, const struct netaddress *address)
+{
+    return address->scope == RT_SCOPE_UNIVERSE && !netplan_is_ours(plan, &address->address);
+}
+
+/* A site that is only at private addresses is not part of the internet. */
+static void find_sites(struct egress_plan *p, const struct netplan *plan,
+                       const struct netaddresses *addresses)
+{
+    for (size_t i = 0; i < addresses->n; i++) {
+        const struct netaddress *own = &addresses->list[i];
+        struct in6_addr *ingress = &p->ingress[!netip_is4(&own->address)];
+        if (netip_is_none(ingress) && is_of_node(plan, own) &&
+            !(own->flags & (IFA_F_TEMPORARY | IFA_F_TENTATIVE)))
+            *ingress = own->address;
+    }
+    if (!p->state.has_ingress)
+        return;
+    for (size_t i = 0; i < addresses->n; i++)
+        if (is_of_node(plan, &addresses->list[i]))
+            add_site(p, &addresses->list[i].address);
+    for (size_t i = 0; i < p->state.nodes_n; i++)
+        if (p->state.nodes[i].length == 8 * sizeof(struct in6_addr))
+            add_site(p, &p->state.nodes[i].address);
 }
 
 static void take_plan(struct egress_filter *f, const struct netplan *plan,
@@ -81,6 +118,7 @@ static void take_plan(struct egress_filter *f, const struct netplan *plan,
     }
     for (size_t i = 0; i < plan->state->gateways_n; i++)
         LIST_ADD(f->gateways) = plan->state->gateways[i];
+    find_sites(p, plan, addresses);
 }
 
 /* Without the file, running programs would have to look their names up again after a restart. */

@@ -16,6 +16,7 @@ void egress_state_copy(const struct egress_state *from, struct egress_state *to)
     }
     for (size_t i = 0; i < from->nodes_n; i++)
         LIST_ADD(to->nodes) = from->nodes[i];
+    to->has_ingress = from->has_ingress;
     to->file = str_copy(from->file);
 }
 

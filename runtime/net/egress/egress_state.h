@@ -28,7 +28,8 @@ struct egress_state {
     size_t services_n;
     struct network_prefix *nodes; /* their addresses and subnets, which are not the internet */
     size_t nodes_n;
-    char *file; /* where DNS answers are kept for the next process; NULL: nowhere */
+    bool has_ingress; /* the ingress has ports 80 and 443 of this node */
+    char *file;       /* where DNS answers are kept for the next process; NULL: nowhere */
 };
 
 /* Fill the empty @to with a copy of @from. */

@@ -6,6 +6,7 @@
 #include "runtime/net/firewall/nft_dynamic.h"
 #include "runtime/net/firewall/ruleset_egress_sets.h"
 #include "runtime/net/firewall/ruleset_match.h"
+#include "runtime/net/netname.h"
 
 #include <arpa/inet.h>
 #include <linux/netfilter.h>
@@ -15,6 +16,8 @@ enum {
     PRIORITY_BEHIND_CONNTRACK = -190,
     ID_REGISTERS = EGRESS_ID_BYTES / 4,
 };
+
+static const uint32_t visitor_mark = NETNAME_MARK_VISITOR;
 
 /* One rule of a service, while its chain is built. */
 struct chain {
@@ -47,13 +50,9 @@ static void end_allow(const struct chain *c, struct nftnl_rule *rule)
         rule_end_verdict(c->batch, rule, NF_ACCEPT);
 }
 
-/* Begin a rule for the packets of @family that have the protocol and ports of @entry. */
-static struct nftnl_rule *entry_rule(const struct chain *c, const struct egress_entry *entry,
-                                     const struct egress_family *family)
+void ruleset_egress_match_ports(struct nftnl_rule *rule, const struct egress_entry *entry)
 {
     const uint16_t first = htons(entry->first_port), last = htons(entry->last_port);
-    struct nftnl_rule *rule = nft_rule(c->batch, c->name);
-    match_family(rule, family->match);
     if (entry->protocol)
         match_protocol(rule, entry->protocol);
     if (entry->first_port && first == last) {
@@ -64,6 +63,15 @@ static struct nftnl_rule *entry_rule(const struct chain *c, const struct egress_
         nft_payload(rule, NFT_PAYLOAD_TRANSPORT_HEADER, 2, 2, NFT_REG_1);
         nft_compare(rule, NFT_CMP_LTE, NFT_REG_1, &last, sizeof(last));
     }
+}
+
+/* Begin a rule for the packets of @family that have the protocol and ports of @entry. */
+static struct nftnl_rule *entry_rule(const struct chain *c, const struct egress_entry *entry,
+                                     const struct egress_family *family)
+{
+    struct nftnl_rule *rule = nft_rule(c->batch, c->name);
+    match_family(rule, family->match);
+    ruleset_egress_match_ports(rule, entry);
     return rule;
 }
 
@@ -104,9 +112,9 @@ static void build_name(const struct chain *c, const struct egress_entry *entry,
     end_allow(c, rule);
 }
 
-static void match_subnet(struct nftnl_rule *rule, const struct match_family *family,
-                         const struct network_prefix *subnet)
+void ruleset_egress_match_subnet(struct nftnl_rule *rule, const struct network_prefix *subnet)
 {
+    const struct match_family *family = netprefix_is4(subnet) ? &match_ip4 : &match_ip6;
     unsigned char mask[sizeof(struct in6_addr)] = {0};
     size_t len;
     for (unsigned bit = 0; bit < netprefix_bits(subnet); bit++)
@@ -129,8 +137,23 @@ static void build_entry(const struct chain *c, const struct egress_entry *entry,
     if (entry->kind == EGRESS_INTERNET)
         match_destination(rule, family->match, family->closed, true);
     else if (entry->kind == EGRESS_SUBNET && netprefix_bits(&entry->subnet) > 0)
-        match_subnet(rule, family->match, &entry->subnet);
+        ruleset_egress_match_subnet(rule, &entry->subnet);
     end_allow(c, rule);
+}
+
+static void build_sites(const struct chain *c, const struct egress_entry *entry,
+                        const struct egress_family *family)
+{
+    static const uint16_t ports[] = {80, 443};
+    for (size_t i = 0; i < ARRAY_SIZE(ports) && entry->kind == EGRESS_INTERNET; i++) {
+        struct nftnl_rule *rule = entry_rule(c, entry, family);
+        match_destination(rule, family->match, family->sites, false);
+        match_protocol(rule, IPPROTO_TCP);
+        match_destination_port(rule, ports[i]);
+        nft_immediate(rule, NFT_REG_1, &visitor_mark, sizeof(visitor_mark));
+        nft_set_mark(rule, NFT_REG_1);
+        end_allow(c, rule);
+    }
 }
 
 /* Count the packet if its destination is known, or else add that. The port is conntrack's, which
@@ -163,6 +186,9 @@ static void build_chain(struct nft_batch *b, const struct egress_service *servic
     for (size_t f = 0; f < ARRAY_SIZE(egress_families); f++) {
         for (size_t i = 0; i < rule->entries_n; i++)
             build_entry(&c, &rule->entries[i], &egress_families[f]);
+        /* These come last, so that a listed site sees the container's own address. */
+        for (size_t i = 0; i < rule->entries_n; i++)
+            build_sites(&c, &rule->entries[i], &egress_families[f]);
         build_record(&c, &egress_families[f], true);
         build_record(&c, &egress_families[f], false);
     }
@@ -212,6 +238,38 @@ static void build_hook(struct nft_batch *b)
     end_goto(b, nft_rule(b, "egress"), "own");
 }
 
+static struct nftnl_rule *visitor_rule(struct nft_batch *b, const char *chain,
+                                       const struct egress_family *family)
+{
+    struct nftnl_rule *rule = nft_rule(b, chain);
+    match_family(rule, family->match);
+    nft_meta(rule, NFT_META_MARK, NFT_REG_1);
+    nft_compare(rule, NFT_CMP_EQ, NFT_REG_1, &visitor_mark, sizeof(visitor_mark));
+    return rule;
+}
+
+/* The first translation wins, so this one comes before that of published ports. */
+static void build_visitors(struct nft_batch *b, const struct egress_plan *plan)
+{
+    static const char *const sources[] = {"192.0.2.1", "2001:db8::1"}; /* RFC 5737, RFC 3849 */
+    nft_base_chain(b, "to_ingress", "nat", NF_INET_PRE_ROUTING, PRIORITY_DSTNAT - 1);
+    nft_base_chain(b, "as_visitor", "nat", NF_INET_LOCAL_IN, PRIORITY_SRCNAT);
+    for (size_t f = 0; f < ARRAY_SIZE(egress_families); f++) {
+        const struct egress_family *family = &egress_families[f];
+        struct in6_addr source;
+        size_t len;
+        if (netip_is_none(&plan->ingress[family->six]))
+            continue;
+        struct nftnl_rule *rule = visitor_rule(b, "to_ingress", family);
+        nft_immediate(rule, NFT_REG_1, netip_bytes(&plan->ingress[family->six], &len),
+                      family->match->len);
+        nft_nat(rule, family->match->number, NFT_NAT_DNAT, NFT_REG_1, 0);
+        nft_rule_end(b, rule);
+        check(netip_parse(sources[family->six], &source));
+        rule_end_snat(b, visitor_rule(b, "as_visitor", family), &source);
+    }
+}
+
 void ruleset_egress_build(struct nft_batch *b, const void *plan)
 {
     const struct egress_state *state = &((const struct egress_plan *)plan)->state;
@@ -224,5 +282,6 @@ void ruleset_egress_build(struct nft_batch *b, const void *plan)
     nft_fixed_chain(b, "own");
     build_dispatch(b, "own", EGRESS_OWN);
     build_hook(b);
+    build_visitors(b, plan);
     nft_batch_end(b);
 }

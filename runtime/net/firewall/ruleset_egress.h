@@ -14,6 +14,11 @@
  *     active     the same, kept by the kernel while connections use it, so that they outlive it
  *     blocked    (rule, address, protocol, port) with a counter, for an hour
  *
+ * "internet" includes the sites: ports 80 and 443 of the nodes' public addresses. Such a connection
+ * is marked, and then translated so that it goes to this node's ingress and comes from an address
+ * that nobody has. So it reaches no other program, and no site's "allow" or list of trusted proxies
+ * takes it for a node or a container.
+ *
  * It is a table of its own because the main one is replaced whenever a network is added, which
  * would empty the last two sets. Pure.
  */
@@ -23,6 +28,7 @@
 #include "runtime/net/egress/egress_answers.h"
 
 struct nft_batch;
+struct nftnl_rule;
 
 #define EGRESS_TABLE    "wherry_egress"
 #define EGRESS_BLOCKED4 "blocked"
@@ -44,10 +50,19 @@ struct egress_plan {
     size_t inside_n;
     struct network_prefix *local; /* not the internet, like state.nodes */
     size_t local_n;
+    struct in6_addr *sites; /* the public addresses of the nodes, each once */
+    size_t sites_n;
+    struct in6_addr ingress[2]; /* an address of this node, of IPv4 and of IPv6; "::": none */
 };
 
 /* Build the table of @plan, a struct egress_plan, into the empty batch @b. */
 void ruleset_egress_build(struct nft_batch *b, const void *plan);
+
+/* Limit @rule to the protocol and the ports of @entry. */
+void ruleset_egress_match_ports(struct nftnl_rule *rule, const struct egress_entry *entry);
+
+/* Limit @rule, which is for the family of @subnet, to destinations in it. */
+void ruleset_egress_match_subnet(struct nftnl_rule *rule, const struct network_prefix *subnet);
 
 /* What stands for @text, a rule or a name, of one layer of a service in the keys of the sets. It is
  * part of a SHA-256 digest, so that no tenant can choose a text that stands for another's. */

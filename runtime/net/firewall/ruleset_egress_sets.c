@@ -16,8 +16,8 @@ enum {
 };
 
 const struct egress_family egress_families[2] = {
-    {false, &match_ip4, "inside", "closed", "resolved", "active", EGRESS_BLOCKED4},
-    {true, &match_ip6, "inside6", "closed6", "resolved6", "active6", EGRESS_BLOCKED6},
+    {false, &match_ip4, "inside", "closed", "resolved", "active", EGRESS_BLOCKED4, "sites"},
+    {true, &match_ip6, "inside6", "closed6", "resolved6", "active6", EGRESS_BLOCKED6, "sites6"},
 };
 
 const char *const egress_layer_maps[EGRESS_LAYERS] = {"admin_rules", "own_rules"};
@@ -66,15 +66,15 @@ static void build_devices(struct nft_batch *b, const struct egress_state *state)
     }
 }
 
-static void build_inside(struct nft_batch *b, const struct egress_plan *plan,
-                         const struct egress_family *family)
+static void build_addresses(struct nft_batch *b, const char *name, const struct in6_addr *addresses,
+                            size_t n, const struct egress_family *family)
 {
-    struct nft_set *set = nft_set(b, family->inside, family->match->type, family->match->len);
+    struct nft_set *set = nft_set(b, name, family->match->type, family->match->len);
     size_t len;
     nft_set_loose(set);
-    for (size_t i = 0; i < plan->inside_n; i++)
-        if (netip_is4(&plan->inside[i]) != family->six)
-            nft_set_add(set, netip_bytes(&plan->inside[i], &len), NULL, NULL);
+    for (size_t i = 0; i < n; i++)
+        if (netip_is4(&addresses[i]) != family->six)
+            nft_set_add(set, netip_bytes(&addresses[i], &len), NULL, NULL);
     nft_set_end(b, set);
 }
 
@@ -159,7 +159,10 @@ void ruleset_egress_build_sets(struct nft_batch *b, const struct egress_plan *pl
 {
     build_devices(b, &plan->state);
     for (size_t i = 0; i < ARRAY_SIZE(egress_families); i++) {
-        build_inside(b, plan, &egress_families[i]);
+        build_addresses(b, egress_families[i].inside, plan->inside, plan->inside_n,
+                        &egress_families[i]);
+        build_addresses(b, egress_families[i].sites, plan->sites, plan->sites_n,
+                        &egress_families[i]);
         build_closed(b, plan, &egress_families[i]);
         build_names(b, plan, &egress_families[i]);
     }

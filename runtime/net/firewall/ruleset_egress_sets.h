@@ -14,7 +14,7 @@
 struct egress_family {
     bool six;
     const struct match_family *match;
-    const char *inside, *closed, *resolved, *active, *blocked;
+    const char *inside, *closed, *resolved, *active, *blocked, *sites;
 };
 extern const struct egress_family egress_families[2];
 

@@ -95,7 +95,27 @@ test_case "the ingress reaches a service that may reach nothing" soon prints hel
 test_case "which falls asleep" soon prints sleeping w 1 ps site
 test_case "and is woken" prints hello visit
 test_case "under its rule" blocked site.web $public 443
+
+deploy intranet >/dev/null <<END
+services:
+  web:
+    image: demo/busybox:1
+    pull_policy: never
+    command: [sh, -c, 'echo hello >/tmp/index.html && exec httpd -f -h /tmp']
+    stop_grace_period: 0s
+    x-wherry: {ingress: {host: intranet.test, port: 80, allow-http: true, allow: [10.0.0.0/8, 198.51.100.0/24, $PREFIX.0/24, 'fc00::/7']}}
+END
+request() { w 1 exec "$1" wget -O- --header "Host: $2" "http://$3/" 2>&1; } # request SERVICE HOST ADDRESS
+test_case "internet includes a site at a public address" soon prints hello request shop.net site.test 198.51.100.1
+test_case "also over IPv6" soon prints hello request shop.net site.test '[2001:db8:1::1]'
+test_case "but not at a private one" blocked shop.net "$PREFIX.1" 80
+test_case "nor a published port there" blocked shop.net 198.51.100.1 8080
+test_case "a site for the LAN admits a container without rules" soon prints hello request free.web intranet.test 198.51.100.1
+test_case "but not one under internet" prints 403 allowing 1 request shop.net intranet.test 198.51.100.1
+test_case "a list of names does not include the sites" blocked shop.web 198.51.100.1 80
+w 1 rm intranet >/dev/null
 w 1 rm site >/dev/null
+test_case "the ports close with the last site" soon eval "in_host 1 nft list set inet wherry_egress sites | lacks elements cat"
 
 # --- time and restarts ----------------------------------------------------------------------------------
 write_hosts 10.0.6.7
@@ -210,15 +230,23 @@ blog deploy "services: {first: {image: 'demo/busybox:1', pull_policy: never, com
 test_case "a job's first packet is refused" soon prints 'Connection refused' w 1 logs blog.first
 
 mkdir -p "$LAB_RUN/projects/blog"
-build() { # build ADDRESS
-    printf 'FROM demo/busybox:1\nRUN echo | nc -w 20 %s 80 | grep hello\n' "$1" >"$LAB_RUN/projects/blog/Dockerfile"
+build() { # build COMMAND...
+    printf 'FROM demo/busybox:1\n' >"$LAB_RUN/projects/blog/Dockerfile"
+    printf 'RUN %s\n' "$@" >>"$LAB_RUN/projects/blog/Dockerfile"
     ann build -f "$(compose blog <<<"services: {built: {build: ., $on1}}")"
 }
+is_open() { echo "echo | nc -w 20 $1 $2 | grep hello"; }
+is_closed() { echo "echo | nc -w 20 $1 $2 2>&1 | grep -E 'refused|route|bad address'"; }
 if command -v buildah >/dev/null && command -v slirp4netns >/dev/null; then
-    test_case "a build reaches the internet" build other.test
-    test_case "but not the LAN" says 'reaches only the internet' build $lan
-    w 1 egress set blog api.example.test >/dev/null
-    test_case "under a narrower rule it has no network" says 'has no network' build $public2
+    test_case "a build reaches the internet, but not the LAN" build "$(is_open other.test 80)" "$(is_closed $lan 80)" "$(is_closed db.corp.test 80)"
+    w 1 egress set blog www.example.test:443 '*.wild.test' many.test "$lan2:8000-8010" >/dev/null
+    test_case "under a list it reaches what is listed" build "$(is_closed $public2 443)" "$(is_open www.example.test 443)" \
+        "$(is_closed www.example.test 80)" "$(is_open a.b.wild.test 80)" "$(is_open $lan2 8005)" "$(is_open many.test 80)"
+    test_case "and nothing else" build "$(is_closed $public3 443)" "$(is_closed $lan2 80)" "$(is_closed trap.wild.test 80)" \
+        "$(is_closed unlisted.test 80)"
+    test_case "other lookups do not leave the node" exits 1 grep -F unlisted.test "$LAB_RUN/queries"
+    w 1 egress set blog none >/dev/null
+    test_case "under none it has no network" says 'has no network' build "$(is_open $public2 80)"
 else
     echo "skip $name: builds need buildah and slirp4netns"
 fi

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * sandbox_egress - an egress rule for a build.
+ *
+ * It is a second table in the build's router, so it only narrows what sandbox_net.h allows. The
+ * build's name server (sandbox_dns.h) shows it each query and each answer. One thread.
+ */
+#ifndef WHERRY_RUNTIME_BUILDER_SANDBOX_EGRESS_H
+#define WHERRY_RUNTIME_BUILDER_SANDBOX_EGRESS_H
+
+#include "base/egress_rule.h"
+
+struct buf;
+struct sandbox_egress;
+
+/* Enforce @rule in the router's network namespace at @netns. Its entry "internet" excludes private
+ * addresses and the @nodes_n @nodes. @rule and @nodes must outlive the result. */
+int sandbox_egress_new(const char *netns, const struct egress_rule *rule,
+                       const struct network_prefix *nodes, size_t nodes_n,
+                       struct sandbox_egress **ret, struct err *err);
+
+/* Return true if the DNS @query of @len bytes may leave the node. Otherwise append the answer to
+ * @refusal, unless the query is malformed. */
+bool sandbox_egress_admit(const struct sandbox_egress *egress, const unsigned char *query,
+                          size_t len, struct buf *refusal);
+
+/* Open the addresses in the DNS @answer of @len bytes, if the rule lists its name. They stay closed
+ * if that fails, or if the build has opened too many. */
+void sandbox_egress_learn(struct sandbox_egress *egress, const unsigned char *answer, size_t len);
+
+/* Free @egress, which may be NULL. Its rules stay in the router. */
+void sandbox_egress_free(struct sandbox_egress *egress);
+
+#endif
