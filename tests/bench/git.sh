@@ -43,7 +43,7 @@ awk -v a="$(median manual)" -v b="$(median pushed)" 'BEGIN {printf "| one change
 w 1 git rm pushed >/dev/null && w 1 rm pushed manual >/dev/null
 for i in $(seq "$repositories"); do
     repository "r$i" && echo "services: {a: {image: demo/busybox:1, deploy: {replicas: 0}}}" >"$work/r$i/compose.yaml" && push "r$i"
-    w 1 git add "r$i" "$https/r$i" "${trust[@]}" --interval 10s >/dev/null || { failed=1; exit; }
+    w 1 git add "r$i" "$https/r$i" "${trust[@]}" --branch main --interval 10s >/dev/null || { failed=1; exit; }
 done
 # A process's count includes the children that it has waited for.
 written() { for n in 1 2 3; do cat "/proc/$(daemon_pid $n)/io"; done | awk '$1 == "write_bytes:" {n += $2} END {print n}'; }
