@@ -36,10 +36,10 @@ struct build_job {
     struct network_prefix *closed;
     size_t closed_n;
     struct network_prefix joined; /* the subnet of the order's network */
-    struct egress_rule egress;    /* an admin's */
+    bool has_joined;
+    struct egress_rule egress; /* an admin's */
     struct network_prefix *nodes;
     size_t nodes_n;
-    bool has_joined;
     int64_t now_ms;
     int64_t second; /* the member that gets a copy of the image; 0: none */
     bool done;      /* loop only; after it the loop reads the next two */
