@@ -145,6 +145,7 @@ format:
 layers:
 	tests/layers.sh
 	tests/message_matching.sh
+	tests/container_text.sh
 
 clean:
 	rm -rf build wherry wherry-shim wherry-image wherry-vm

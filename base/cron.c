@@ -292,3 +292,15 @@ int64_t cron_last(const struct cron *cron, const struct zone *zone, int64_t afte
     }
     return last;
 }
+
+bool cron_repeats_within(const struct cron *cron, int minutes)
+{
+    if (cron->every_ms != 0)
+        return cron->every_ms < minutes * INT64_C(60000);
+    const bool has_next_hour = cron->hours & (cron->hours >> 1 | cron->hours << 23);
+    for (int gap = 1; gap < minutes; gap++)
+        if (cron->minutes &
+            (cron->minutes >> gap | (has_next_hour ? cron->minutes << (60 - gap) : 0)))
+            return true;
+    return false;
+}

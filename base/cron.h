@@ -47,4 +47,7 @@ int64_t cron_next(const struct cron *cron, const struct zone *zone, int64_t afte
 int64_t cron_last(const struct cron *cron, const struct zone *zone, int64_t after_ms,
                   int64_t now_ms);
 
+/* True when two times of @cron can be less than @minutes apart, which is at most 60. */
+bool cron_repeats_within(const struct cron *cron, int minutes);
+
 #endif

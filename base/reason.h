@@ -233,6 +233,7 @@ struct err;
     X(OFFSITE_BACKUP_FAILED, "offsite_backup_failed")                                              \
     X(OFFSITE_BACKUP_OVERDUE, "offsite_backup_overdue")                                            \
     X(BACKUP_INTERRUPTED, "backup_interrupted")                                                    \
+    X(BACKUP_CANCELED, "backup_canceled")                                                          \
     X(BACKUP_INCONSISTENT, "backup_inconsistent")                                                  \
     X(BACKUP_LEFT_OUT, "backup_left_out")                                                          \
     X(BACKUP_DAMAGED, "backup_damaged")                                                            \

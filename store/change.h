@@ -119,6 +119,7 @@
     X(OFFSITE_REQUEST, 122, offsite_request)                                                       \
     X(OFFSITE_BEGIN, 123, offsite_begin)                                                           \
     X(OFFSITE_END, 124, offsite_end)                                                               \
+    X(OFFSITE_CANCEL, 193, offsite_cancel)                                                         \
     X(OFFSITE_RESTORE, 125, offsite_restore)                                                       \
     X(DATA_FOUND, 185, data_found)                                                                 \
     X(NODE_HOLD, 186, node_hold)                                                                   \
@@ -153,6 +154,8 @@ struct change_cluster_set {
     enum encryption encryption FIELD(.since = 10); /* likewise */
     int64_t sleep_reservation FIELD(.since = 10);  /* likewise */
     int64_t log_history_bytes FIELD(.since = 11);  /* likewise */
+    bool set_require_post FIELD(.since = 11);
+    bool require_post FIELD(.since = 11);
 } RECORD(change_cluster_set);
 
 /* A machine joins. Refused (ERR_EXISTS) when a member has its name or key, (ERR_DENIED) when no

@@ -95,6 +95,7 @@ struct cluster {
     int64_t sleep_reservation FIELD(.since = 10);
     /* What each node may keep of the logs of earlier tasks; 0: the default; -1: nothing. */
     int64_t log_history_bytes FIELD(.since = 11);
+    bool require_post FIELD(.since = 11); /* the HTTP API refuses changes by GET */
     /* How often it was recovered from a lost quorum. */
     int64_t epoch;
     int64_t created_ms;

@@ -163,6 +163,8 @@ struct offsite_run {
     int64_t order_ms FIELD(.since = 11); /* its snapshot's tag "order" (offsite_choice.h), or 0 */
     /* Of a database's drill: why it could not be tested; "": it was. */
     char *untested FIELD(.since = 11);
+    /* Of one that is running: a user has asked its node to end it. */
+    bool canceled FIELD(.since = 11);
 } RECORD(offsite_run);
 
 /* A row exists from the first request or run. */
@@ -198,6 +200,12 @@ struct change_offsite_request {
     bool read_all;
     bool accept_loss FIELD(.since = 11);
 } RECORD(change_offsite_request);
+
+/* A user wants the runs of these jobs to end. A job that does not run is passed over. */
+struct change_offsite_cancel {
+    char **names; /* offsite_job_name() */
+    size_t names_n;
+} RECORD(change_offsite_cancel);
 
 /* A node claims all of these jobs, or none. ERR_BUSY while one of them runs, while a prune runs, or
  * for a prune while anything else does. Runs on nodes that are down or gone are ended first. */

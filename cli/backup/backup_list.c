@@ -67,7 +67,8 @@ static struct backup_row row_of_job(const struct offsite_job_info *job)
                                .note = str_copy(job->note),
                                .error =
                                    str_copy(*str_or_empty(job->error) ? job->error : job->blocked),
-                               .reason = str_copy(job->reason)};
+                               .reason = str_copy(job->reason),
+                               .waits_for = str_copy(job->waits_for)};
 }
 
 static void print_jobs(const struct backup_row *rows, size_t n)
@@ -84,7 +85,9 @@ static void print_jobs(const struct backup_row *rows, size_t n)
         table_add(&table, row->at_ms ? units_ago(row->at_ms, clock_wall_ms(), text) : "never");
         table_add(&table, or_dash(row->method));
         table_add(&table, *str_or_empty(row->snapshot) ? units_size(row->size, text) : "-");
-        table_addf(&table, "%s%s%s", row->state, *str_or_empty(row->error) ? ": " : "",
+        table_addf(&table, "%s%s%s%s%s", row->state,
+                   *str_or_empty(row->waits_for) ? ", waiting for " : "",
+                   str_or_empty(row->waits_for), *str_or_empty(row->error) ? ": " : "",
                    str_or_empty(row->error));
     }
     print_table(&table);

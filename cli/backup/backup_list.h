@@ -30,6 +30,7 @@ struct backup_row {
     char *note;
     char *error;
     char *reason;
+    char *waits_for;
 } RECORD(backup_row);
 
 /* Fetch the off-site jobs of @target, or with NULL of all. Without @target, a node that is too old

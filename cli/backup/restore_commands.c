@@ -126,11 +126,20 @@ const struct command command_backup_restores = {
     .run = run_list,
 };
 
+static int run_cancel(struct cli *cli, const void *options, int words_n, char **words,
+                      struct err *err)
+{
+    (void)words_n;
+    return restore_cancel(cli, options, words[0], true, err);
+}
+
 const struct command command_backup_cancel = {
     .name = "cancel",
     .usage = "[--start-empty] VOLUME|STACK",
-    .summary = "cancel a restore from an off-site backup",
-    .details = "This is the same as 'wherry volume cancel', which also cancels moves.",
+    .summary = "cancel a running backup or restore",
+    .details = "Cancel a restore or a move, as 'wherry volume cancel' does. If there is none,\n"
+               "cancel the running backups and drills of the volume or stack. Such a backup\n"
+               "counts as failed, and runs again at its next scheduled time.",
     .examples = "  wherry backup cancel shop_db\n",
     .options =
         (const struct arg_option[]){RESTORE_OPTION(ARG_FLAG, start_empty, 0, "start-empty", NULL,
@@ -139,5 +148,5 @@ const struct command command_backup_cancel = {
     .options_size = sizeof(struct restore_options),
     .words_min = 1,
     .words_max = 1,
-    .run = restore_cancel,
+    .run = run_cancel,
 };

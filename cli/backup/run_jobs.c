@@ -41,7 +41,7 @@ struct awaited {
     struct offsite_job_info info; /* as last seen; of an ended one, with its error */
     int64_t index;                /* of the request */
     bool ended;
-    bool announced;
+    bool announced, announced_wait;
 };
 
 struct waiting {
@@ -152,7 +152,8 @@ static void put_step(const struct offsite_job_info *info, const struct offsite_p
     }
 }
 
-/* A log gets a line when a job begins; a terminal shows those that have not ended. */
+/* A log gets a line when a job has to wait and when it begins; a terminal shows those that have not
+ * ended. */
 static void show_progress(struct waiting *w)
 {
     cleanup_of(offsite_progress_reply) struct offsite_progress_reply steps = {0};
@@ -165,16 +166,19 @@ static void show_progress(struct waiting *w)
         cleanup_buf struct buf line = BUF_INIT;
         if (job->ended)
             continue;
+        const bool waits = *str_or_empty(job->info.waits_for);
         buf_printf(&line, "%s to %s: ", job->info.name, job->info.target);
         if (job->info.running)
             put_step(&job->info, &steps, &line);
         else
-            buf_puts(&line, "waiting");
+            buf_printf(&line, "waiting%s%s", waits ? " for " : "",
+                       str_or_empty(job->info.waits_for));
         if (w->progress.terminal)
             lines[n++] = buf_take(&line);
-        else if (job->info.running && !job->announced)
+        else if ((job->info.running && !job->announced) || (waits && !job->announced_wait))
             fprintf(stderr, "%s\n", line.data);
         job->announced |= job->info.running;
+        job->announced_wait |= waits;
     }
     if (w->progress.terminal)
         progress_show(&w->progress, lines, n);

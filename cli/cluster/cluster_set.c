@@ -37,6 +37,17 @@ static bool is_setting(const char *word, size_t len, const char *name)
     return len == strlen(name) && strncmp(word, name, len) == 0;
 }
 
+static int parse_switch(const char *name, const char *value, bool *ret_set, bool *ret_on,
+                        struct err *err)
+{
+    if (!str_equal(value, "on") && !str_equal(value, "off"))
+        return err_set(err, ERR_INVALID, "invalid %s value '%.40s': expected on or off", name,
+                       value);
+    *ret_set = true;
+    *ret_on = str_equal(value, "on");
+    return 0;
+}
+
 /* Read "spread=zone" or "rebalance=off" into @request. */
 static int parse(const char *word, struct cluster_set_request *request, struct err *err)
 {
@@ -67,17 +78,16 @@ static int parse(const char *word, struct cluster_set_request *request, struct e
     if (is_setting(word, len, "encryption") || is_setting(word, len, "encrypt"))
         return err_set(err, ERR_INVALID,
                        "to set the encryption, run 'wherry network encrypt %.10s'", equals + 1);
-    if (!is_setting(word, len, "rebalance"))
-        return err_set(err, ERR_INVALID,
-                       "unknown setting '%.*s': expected spread, rebalance, copies, docker, "
-                       "log_history or sleep_reservation",
-                       (int)len, word);
-    request->set_rebalance = true;
-    request->rebalance = strcmp(equals + 1, "on") == 0;
-    if (!request->rebalance && strcmp(equals + 1, "off") != 0)
-        return err_set(err, ERR_INVALID, "invalid rebalance value '%.40s': expected on or off",
-                       equals + 1);
-    return 0;
+    if (is_setting(word, len, "rebalance"))
+        return parse_switch("rebalance", equals + 1, &request->set_rebalance, &request->rebalance,
+                            err);
+    if (is_setting(word, len, "require_post"))
+        return parse_switch("require_post", equals + 1, &request->set_require_post,
+                            &request->require_post, err);
+    return err_set(err, ERR_INVALID,
+                   "unknown setting '%.*s': expected spread, rebalance, copies, docker, "
+                   "log_history, require_post or sleep_reservation",
+                   (int)len, word);
 }
 
 struct set_options {
@@ -85,14 +95,19 @@ struct set_options {
 };
 
 /* An older member skips the fields that it does not know, and reports success. */
-static int check_isolated(struct cli *cli, struct err *err)
+static int check_taken(struct cli *cli, const struct cluster_set_request *request, struct err *err)
 {
     cleanup_of(cluster_info) struct cluster_info info = {0};
+    if (request->isolate_n == 0 && !request->require_post)
+        return 0;
     if (cli_call(cli, "cluster.inspect", &(struct empty){0}, &info, err) < 0)
         return err->code;
-    return info.isolate_n > 0 ? 0
-                              : err_set(err, ERR_UNSUPPORTED,
-                                        "this cluster is too old for --isolate: upgrade all nodes");
+    const char *skipped = request->isolate_n > 0 && info.isolate_n == 0 ? "--isolate"
+                          : request->require_post && !info.require_post ? "require_post"
+                                                                        : NULL;
+    return skipped ? err_set(err, ERR_UNSUPPORTED,
+                             "this cluster is too old for %s: upgrade all nodes", skipped)
+                   : 0;
 }
 
 static int check_new_settings(struct cli *cli, struct err *err)
@@ -124,7 +139,7 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
     if (((request.docker != DOCKER_ROLE_DEFAULT || request.copies || request.sleep_reservation) &&
          check_new_settings(cli, err) < 0) ||
         cli_call(cli, "cluster.set", &request, &reply, err) < 0 ||
-        (request.isolate_n > 0 && check_isolated(cli, err) < 0))
+        check_taken(cli, &request, err) < 0)
         return err->code;
     if (request.set_spread && *request.spread)
         printf("Voters are spread over the values of label %s.\n", request.spread);
@@ -133,6 +148,8 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
     if (request.set_rebalance)
         printf(request.rebalance ? "Tasks are rebalanced to nodes with more free capacity.\n"
                                  : "Tasks are not rebalanced.\n");
+    if (request.set_require_post)
+        printf("The HTTP API %s changes by GET.\n", request.require_post ? "refuses" : "accepts");
     if (request.copies)
         printf("New named volumes get %s. Existing volumes are not changed.\n",
                request.copies == 1 ? "one copy" : "two copies");
@@ -172,6 +189,9 @@ static const struct command cluster_set = {
                "                    otherwise: admin (the default) or viewer\n"
                "  log_history=SIZE  how much each node keeps of the logs of earlier tasks, or\n"
                "                    off (default 512m)\n"
+               "  require_post=on|off\n"
+               "                    make the HTTP API refuse GET for methods that change\n"
+               "                    something (on in new clusters)\n"
                "  sleep_reservation=PERCENT\n"
                "                    how much of their CPU and memory reservations services with\n"
                "                    sleep count at when they are placed (default 20%)\n\n"

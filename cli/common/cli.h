@@ -111,8 +111,9 @@ struct cli {
     bool json;
     const char *format; /* --format, which takes the place of the JSON; see format.h */
     bool quiet;
-    bool stale; /* read the called member's own copy, as it is */
-    bool brief; /* the call under way is cli_brief()'s */
+    bool stale;     /* read the called member's own copy, as it is */
+    bool brief;     /* the call under way is cli_brief()'s */
+    bool is_stored; /* its output goes into the state, so it must not quote logs */
     struct arg_texts filters;
     struct client *client; /* connected at the first call */
     int turns;             /* members of the context that could not serve */

@@ -207,13 +207,17 @@ int restore_follow(struct cli *cli, const struct restore_options *o, const char 
     return rv;
 }
 
-int restore_cancel(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
+int restore_cancel(struct cli *cli, const struct restore_options *o, char *name, bool backups,
+                   struct err *err)
 {
-    const struct restore_options *o = options;
-    const struct restore_cancel_request request = {.name = words[0], .start_empty = o->start_empty};
-    (void)words_n;
-    if (cli_call(cli, "offsite.cancel", &request, &(struct empty){0}, err) < 0)
+    const struct restore_cancel_request request = {
+        .name = name, .start_empty = o->start_empty, .backups = backups};
+    cleanup_of(restore_cancel_reply) struct restore_cancel_reply reply = {0};
+    if (cli_call(cli, "offsite.cancel", &request, &reply, err) < 0)
         return err->code;
-    printf("Canceled the operation on %s. Files that it has replaced are put back.\n", words[0]);
+    for (size_t i = 0; i < reply.backups_n; i++)
+        printf("Canceled the backup job %s.\n", reply.backups[i]);
+    if (reply.backups_n == 0)
+        printf("Canceled the operation on %s. Files that it has replaced are put back.\n", name);
     return 0;
 }

@@ -41,8 +41,8 @@ int restore_follow(struct cli *cli, const struct restore_options *o, const char 
 int restore_await(struct cli *cli, struct restore_list_reply *started, int64_t timeout_ms,
                   FILE *out, struct err *err);
 
-/* Run the command that cancels the restore or move words[0], with a struct restore_options. */
-int restore_cancel(struct cli *cli, const void *options, int words_n, char **words,
+/* Cancel the restore or move of @name. If it has none, @backups cancels its running backups. */
+int restore_cancel(struct cli *cli, const struct restore_options *o, char *name, bool backups,
                    struct err *err);
 
 /* What users call the thing that is restored, as a new string. */

@@ -203,6 +203,7 @@ static int run_job(struct cli *cli, const void *options, int words_n, char **wor
     setvbuf(stdout, NULL, _IOLBF, 0);
     cli->host = order.host;
     cli->token = order.token;
+    cli->is_stored = true;
     int rv = order.kind == GIT_JOB_POLL     ? git_sandbox_run(&order, git_fetch_refs, &answer, &why)
              : order.kind == GIT_JOB_DEPLOY ? deploy(cli, &order, &answer, &why)
                                             : clean(cli, &order, &why);

@@ -65,6 +65,7 @@ struct settings_spec {
     char *encryption;        /* "auto", "on", "wan", "off" */
     char *sleep_reservation; /* "20%" */
     char *log_history;       /* "2g", "off" */
+    char *require_post;      /* "on", "off" */
     struct backup_policy backup;
 } RECORD(settings_spec);
 

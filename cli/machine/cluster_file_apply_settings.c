@@ -106,6 +106,9 @@ static int set_cluster(struct applying *p, struct err *err)
     r.set_spread = setting(p, "spread", now.spread, s->spread);
     r.set_rebalance =
         setting(p, "rebalance", now.rebalance || !now.cluster ? "on" : "off", s->rebalance);
+    r.set_require_post = setting(p, "require_post", now.require_post || !now.cluster ? "on" : "off",
+                                 s->require_post);
+    r.require_post = str_equal(s->require_post, "on");
     if (setting(p, "docker", now.docker ? now.docker : "admin", s->docker))
         r.docker = str_equal(s->docker, "viewer") ? DOCKER_ROLE_VIEWER : DOCKER_ROLE_ADMIN;
     if (setting(p, "copies", now.copies == 2 ? "2" : "1", s->copies))
@@ -118,7 +121,7 @@ static int set_cluster(struct applying *p, struct err *err)
         set_log_history(p, now.log_history_bytes, &r, err) < 0)
         return err->code;
     bool due = r.encryption != ENCRYPTION_UNSET || r.sleep_reservation != 0 || r.copies != 0 ||
-               r.log_history_bytes != 0 || r.set_spread || r.set_rebalance ||
+               r.log_history_bytes != 0 || r.set_spread || r.set_rebalance || r.set_require_post ||
                r.docker != DOCKER_ROLE_DEFAULT;
     due |= setting(p, "backup.schedule", now.backup.schedule, s->backup.schedule);
     due |= setting(p, "backup.zone", now.backup.zone, s->backup.zone);

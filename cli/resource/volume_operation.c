@@ -145,6 +145,13 @@ const struct command command_volume_move = {
 
 /* --- cancel ----------------------------------------------------------------------------------- */
 
+static int run_cancel(struct cli *cli, const void *options, int words_n, char **words,
+                      struct err *err)
+{
+    (void)words_n;
+    return restore_cancel(cli, options, words[0], false, err);
+}
+
 const struct command command_volume_cancel = {
     .name = "cancel",
     .usage = "[--start-empty] VOLUME|STACK",
@@ -162,5 +169,5 @@ const struct command command_volume_cancel = {
     .options_size = sizeof(struct restore_options),
     .words_min = 1,
     .words_max = 1,
-    .run = restore_cancel,
+    .run = run_cancel,
 };

@@ -64,7 +64,7 @@ void log_tail_print(struct cli *cli, const char *service, int64_t revision, int6
 {
     struct logs_reply reply;
     struct logjoin join = {0};
-    if (!read_culprit(cli, (char *)(uintptr_t)service, revision, task_id, &reply))
+    if (cli->is_stored || !read_culprit(cli, (char *)(uintptr_t)service, revision, task_id, &reply))
         return;
     logjoin_add(&join, reply.lines.data, reply.lines.len);
     for (int i = 0; i < LINES && logjoin_last(&join); i++) {

@@ -126,6 +126,7 @@ struct cluster_info {
     enum encryption encryption;
     int64_t sleep_reservation; /* percent of its reservations that a task with sleep counts at */
     int64_t log_history_bytes; /* for the logs of earlier tasks on each node; -1: none are kept */
+    bool require_post;         /* the HTTP API refuses changes by GET */
 } RECORD(cluster_info);
 
 struct leave_request {
@@ -146,6 +147,8 @@ struct cluster_set_request {
     enum encryption encryption; /* likewise */
     int64_t sleep_reservation;  /* likewise */
     int64_t log_history_bytes;  /* likewise */
+    bool set_require_post;
+    bool require_post;
 } RECORD(cluster_set_request);
 
 struct wait_request {

@@ -126,6 +126,8 @@ struct offsite_job_info {
     char *error;
     char *reason;
     int64_t failures; /* in a row */
+    /* What a job that is due or requested is waiting for, as a phrase; "": nothing. */
+    char *waits_for;
 } RECORD(offsite_job_info);
 
 struct offsite_target_info {

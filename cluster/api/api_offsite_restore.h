@@ -107,7 +107,13 @@ struct restore_list_reply {
 struct restore_cancel_request {
     char *name;
     bool start_empty;
+    bool backups; /* if no such operation is active, cancel its running backups and drills */
 } RECORD(restore_cancel_request);
+
+struct restore_cancel_reply {
+    char **backups; /* the jobs that were canceled, as "TARGET/KIND/ITEM" */
+    size_t backups_n;
+} RECORD(restore_cancel_reply);
 
 /* offsite.files and offsite.download */
 struct backup_files_request {

@@ -231,7 +231,8 @@ enum verb_flags {
       api_offsite_restore_stack, VERB_MEMBERS | VERB_FRESH)                                        \
     X("offsite.restores", empty, restore_list_reply, api_offsite_restores,                         \
       VERB_READ | VERB_VIEWER)                                                                     \
-    X("offsite.cancel", restore_cancel_request, empty, api_offsite_cancel, VERB_FRESH)             \
+    X("offsite.cancel", restore_cancel_request, restore_cancel_reply, api_offsite_cancel,          \
+      VERB_FRESH)                                                                                  \
     X("offsite.files", backup_files_request, backup_files_reply, api_offsite_files,                \
       VERB_MEMBERS | VERB_CATCH_UP)                                                                \
     X("offsite.download", backup_files_request, backup_download_reply, api_offsite_download,       \

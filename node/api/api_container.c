@@ -11,8 +11,8 @@
 #include "node/task/daemon_parts.h"
 #include "node/task/health_log.h"
 #include "node/task/reconcile.h"
+#include "node/task/secret_mask.h"
 #include "runtime/container/container.h"
-#include "runtime/container/expand.h"
 #include "runtime/container/freeze.h"
 #include "runtime/container/inspect.h"
 #include "runtime/container/log.h"
@@ -259,11 +259,10 @@ static void work_top(struct container_work *w)
     struct container_top_reply *reply = w->reply;
     struct container_process *processes;
     size_t n;
-    if (container_processes(w->runtime, w->target.id, &processes, &n, &w->err) < 0) {
+    if (secret_mask_processes(w->mask, w->runtime, w->target.id, &processes, &n, &w->err) < 0) {
         explain_sleep(w->runtime, &w->target, &w->err);
         return;
     }
-    container_hide_arguments(w->runtime, w->target.id, processes, n);
     reply->processes = mem_alloc(n, sizeof(*reply->processes));
     for (size_t i = 0; i < n; i++) {
         const struct container_process *p = &processes[i];
@@ -286,7 +285,7 @@ static void work_top(struct container_work *w)
 
 void api_container_top(struct api_call *c, const void *request)
 {
-    container_work_begin(c, request, work_top);
+    container_work_begin_masked(c, request, work_top);
 }
 
 static int start_if_sleeping(struct container_work *w)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* offsite.restore, offsite.restores, volume.operations and offsite.cancel. */
 #include "base/base.h"
+#include "base/list.h"
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/api/restore_call.h"
@@ -10,6 +11,7 @@
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 #include "store/level.h"
+#include "store/offsite_drills.h"
 #include "store/offsite_items.h"
 #include "store/offsite_restores.h"
 #include "store/replication.h"
@@ -93,8 +95,64 @@ void api_volume_operations(struct api_call *c, const void *request)
     list_restores(c, false);
 }
 
-/* Conversions count only if no move or restore is active. If nothing is, those that have failed are
- * dismissed. */
+struct canceling {
+    struct api_call *call;
+    struct restore_cancel_reply reply;
+};
+
+static void on_canceled(void *arg, const struct change_result *result)
+{
+    struct canceling *c = arg;
+    if (result->err.code != 0)
+        api_fail(c->call, &result->err);
+    else
+        api_reply(c->call, &c->reply);
+    record_release(&restore_cancel_reply_type, &c->reply);
+    free(c);
+}
+
+/* It takes over the reply of @c. */
+static void propose_cancel(const struct canceling *c, enum change_kind kind, const void *change)
+{
+    struct api_call *call = c->call;
+    propose_request(call->daemon->member->propose, &call->caller, kind, change,
+                    call->has_request_id ? call->request_id : NULL, call->begin, PROPOSE_TIMEOUT_MS,
+                    on_canceled, mem_copy(c, sizeof(*c)));
+}
+
+static bool is_job_of(const struct offsite_job *job, const char *name, const char *item,
+                      const struct offsite_item *items, size_t n)
+{
+    const char *own = offsite_drill_volume(job->kind, job->item) ?: str_or_empty(job->item);
+    for (size_t i = 0; i < n && *own; i++)
+        if (str_equal(items[i].item, own) && str_equal(items[i].stack, name))
+            return true;
+    return str_equal(own, item) || (str_starts(own, item) && own[strlen(item)] == '@');
+}
+
+/* Returns false, and leaves @call open, if no job of the stack @name or of @item is running. */
+static bool cancel_backups(struct api_call *call, const char *name, const char *item)
+{
+    struct canceling c = {.call = call};
+    struct offsite_item *items;
+    struct offsite_job *jobs;
+    size_t items_n, jobs_n;
+    offsite_items_list(call->daemon->store, &items, &items_n);
+    store_list(call->daemon->store, TABLE_OFFSITE_JOB, BY_NONE, 0, &jobs, &jobs_n);
+    for (size_t i = 0; i < jobs_n; i++)
+        if (jobs[i].running.index != 0 && is_job_of(&jobs[i], name, item, items, items_n))
+            LIST_ADD(c.reply.backups) = steal(&jobs[i].name);
+    record_free_list(&offsite_job_type, jobs, jobs_n);
+    record_free_list(&offsite_item_type, items, items_n);
+    if (c.reply.backups_n == 0)
+        return false;
+    propose_cancel(&c, CHANGE_OFFSITE_CANCEL,
+                   &(struct change_offsite_cancel){c.reply.backups, c.reply.backups_n});
+    return true;
+}
+
+/* Conversions count only if no move or restore is active, and backups after those. If nothing is
+ * active, the operations that have failed are dismissed. */
 void api_offsite_cancel(struct api_call *c, const void *request)
 {
     const struct restore_cancel_request *r = request;
@@ -127,12 +185,14 @@ void api_offsite_cancel(struct api_call *c, const void *request)
     const struct change_offsite_restore *change = active.restores_n > 0        ? &active
                                                   : conversions.restores_n > 0 ? &conversions
                                                                                : &failed;
+    if (change == &failed && r->backups && *item && cancel_backups(c, r->name, item))
+        return;
     if (change->restores_n == 0)
         api_fail_with(c, ERR_NOTFOUND,
-                      "%.130s is not being restored, moved or converted (see 'wherry status')",
-                      item);
+                      "%.130s is not being %srestored, moved or converted (see 'wherry status')",
+                      item, r->backups ? "backed up, " : "");
     else
-        api_propose(c, CHANGE_OFFSITE_RESTORE, change);
+        propose_cancel(&(struct canceling){.call = c}, CHANGE_OFFSITE_RESTORE, change);
 }
 
 /* --- one volume ------------------------------------------------------------------------------- */

@@ -2,6 +2,8 @@
 #include "node/api/portcheck.h"
 
 #include "base/base.h"
+#include "base/hostport.h"
+#include "base/list.h"
 #include "base/netip.h"
 #include "base/reason.h"
 #include "node/api/api.h"
@@ -11,13 +13,16 @@
 #include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
 #include "runtime/net/listeners.h"
+#include "scheduler/filter.h"
+#include "store/replication.h"
 
 #include <netinet/in.h>
 
 enum {
     WAIT_MS = 2000,
     ROUNDS_MAX = 8, /* of picking other numbers */
-    TOLD_MAX = 3,   /* of the ports that are held */
+    VXLAN_PORT = 4789,
+    TOLD_MAX = 3, /* of the ports that are held */
 };
 
 /* --- here ------------------------------------------------------------------------------------- */
@@ -86,10 +91,14 @@ void api_network_ports(struct api_call *c, const void *request)
 
 struct check {
     struct daemon *daemon;
-    struct network_ports_request request;
-    bool *present; /* for each of its ports: a member has the address */
+    struct service *services; /* as they are deployed */
+    size_t services_n;
+    struct network_ports_request request; /* the ports that are new */
+    bool *present;                        /* for each of its ports: a member has the address */
     struct deploy_request *deploy;
-    struct network_port *avoided; /* picked, and found to be held */
+    /* The cluster's own ports, with their purpose as a static holder. Then those that were picked,
+     * and found to be held. */
+    struct network_port *avoided;
     size_t avoided_n;
     int round;
     bool again;
@@ -107,40 +116,41 @@ struct question {
     char *node;
 };
 
+/* True when @port, which is one of @spec, may be opened on @node, or anywhere if that is NULL. */
+static bool may_open(const struct spec *spec, const struct port_spec *port, const struct node *node)
+{
+    return port->published && (port->mode != PORT_HOST || !node || filter_constraints(spec, node));
+}
+
 static bool is_published(const struct service *services, size_t n, const char *stack,
-                         const struct port_spec *port)
+                         const struct port_spec *port, const struct node *node)
 {
     for (size_t i = 0; i < n; i++)
         for (size_t k = 0; k < services[i].spec.ports_n; k++) {
             const struct port_spec *p = &services[i].spec.ports[k];
             if (p->published == port->published && p->protocol == port->protocol &&
                 p->mode == port->mode && str_equal(services[i].stack, stack) &&
-                str_equal(str_or_empty(p->host_ip), str_or_empty(port->host_ip)))
+                str_equal(str_or_empty(p->host_ip), str_or_empty(port->host_ip)) &&
+                may_open(&services[i].spec, p, node))
                 return true;
         }
     return false;
 }
 
-static void find_ports(struct check *check, const struct deploy_request *r)
+/* Add the ports that the deploy may newly open on @node, or at all if that is NULL. */
+static void find_ports(const struct check *check, const struct node *node,
+                       struct network_ports_request *ret)
 {
-    struct service *services;
-    size_t n, most = 0;
-    store_list(check->daemon->store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
-    for (size_t i = 0; i < r->services_n; i++)
-        most += r->services[i].spec.ports_n;
-    check->request.ports = mem_alloc(most, sizeof(*check->request.ports));
-    free(check->present);
-    check->present = mem_alloc(most, sizeof(bool));
+    const struct deploy_request *r = check->deploy;
     for (size_t i = 0; i < r->services_n; i++)
         for (size_t k = 0; k < r->services[i].spec.ports_n; k++) {
             const struct port_spec *p = &r->services[i].spec.ports[k];
-            if (p->published && p->mode != PORT_HOST && !is_published(services, n, r->name, p))
-                check->request.ports[check->request.ports_n++] =
-                    (struct network_port){.port = p->published,
-                                          .udp = p->protocol == PROTOCOL_UDP,
-                                          .address = str_copy(p->host_ip)};
+            if (may_open(&r->services[i].spec, p, node) &&
+                !is_published(check->services, check->services_n, r->name, p, node))
+                LIST_ADD(ret->ports) = (struct network_port){.port = p->published,
+                                                             .udp = p->protocol == PROTOCOL_UDP,
+                                                             .address = str_copy(p->host_ip)};
         }
-    record_free_list(&service_type, services, n);
 }
 
 static bool was_picked(const struct deploy_request *r, const struct network_port *port)
@@ -185,6 +195,7 @@ static void finish(struct check *check, const struct err *err)
     check->cb(check->arg, err, warning);
     buf_release(&check->told);
     record_release(&network_ports_request_type, &check->request);
+    record_free_list(&service_type, check->services, check->services_n);
     free(check->present);
     free(check->avoided);
     free(check);
@@ -213,6 +224,7 @@ static void on_here(void *arg)
     struct check *check = arg;
     if (check->here.err.code == 0)
         add_held(check, check->daemon->name, &check->here.reply);
+    record_release(&network_ports_request_type, &check->here.request);
     record_release(&network_ports_reply_type, &check->here.reply);
     answered(check);
 }
@@ -220,7 +232,6 @@ static void on_here(void *arg)
 static void look_here(void *arg)
 {
     struct check *check = arg;
-    check->here.request = check->request;
     look(&check->here);
 }
 
@@ -242,25 +253,65 @@ static void on_reply(void *arg, const struct err *err, const struct reply *reply
 
 static void ask(struct check *check, const struct node *node)
 {
+    cleanup_of(network_ports_request) struct network_ports_request request = {0};
+    find_ports(check, node, &request);
+    if (request.ports_n == 0)
+        return;
+    check->waiting++;
+    if (node->id == check->daemon->id) {
+        record_copy(&network_ports_request_type, &request, &check->here.request);
+        daemon_job(check->daemon, POOL_GENERAL, look_here, on_here, check);
+        return;
+    }
     cleanup_buf struct buf body = BUF_INIT;
     cleanup_free char *verb = str_copy("network.ports");
     struct question *q = mem_alloc(1, sizeof(*q));
     *q = (struct question){check, str_copy(node->name)};
-    record_encode(&network_ports_request_type, &check->request, &body);
+    record_encode(&network_ports_request_type, &request, &body);
     struct call call = {.verb = verb, .body = {(unsigned char *)body.data, body.len}};
-    check->waiting++;
     forward_call(check->daemon->reach->forward, node->id, &call, WAIT_MS, on_reply, q);
 }
 
-/* WireGuard's port is kept free also while no pair of nodes uses it yet. */
-static bool takes_mesh_port(const struct check *check)
+static void reserve(struct check *check, int64_t port, bool udp, const char *purpose)
 {
-    cleanup_of(cluster) struct cluster cluster = {0};
+    LIST_ADD(check->avoided) =
+        (struct network_port){.port = port, .udp = udp, .holder = (char *)(uintptr_t)purpose};
+}
+
+static void reserve_for_node(struct check *check, int64_t bus_port, int64_t call_port)
+{
+    reserve(check, bus_port, false, "the connections between nodes");
+    reserve(check, bus_port, true, "the encrypted traffic between nodes");
+    reserve(check, call_port, false, "the API");
+}
+
+static void reserve_for_row(void *arg, const void *row)
+{
+    const struct node *node = row;
+    reserve_for_node(arg, hostport_port(str_or_empty(node->address)), node->call_port);
+}
+
+/* They are kept free also while nothing listens on them, as during a restart of the daemon. */
+static void reserve_own_ports(struct check *check)
+{
+    reserve_for_node(check, check->daemon->port, check->daemon->port + 1);
+    store_each(check->daemon->store, TABLE_NODE, reserve_for_row, check);
+    reserve(check, VXLAN_PORT, true, "the traffic between containers");
+    for (int minor = 0; minor < REPLICATION_VOLUMES_MAX; minor++)
+        reserve(check, REPLICATION_PORT_BASE + minor, false, "volumes with two copies");
+}
+
+static int check_reserved(const struct check *check, struct err *err)
+{
     for (size_t i = 0; i < check->request.ports_n; i++)
-        if (check->request.ports[i].udp && check->request.ports[i].port == check->daemon->port)
-            return store_get(check->daemon->store, TABLE_CLUSTER, 1, &cluster) == 0 &&
-                   cluster.encryption != ENCRYPTION_UNSET && cluster.encryption != ENCRYPTION_OFF;
-    return false;
+        for (size_t k = 0; k < check->avoided_n; k++) {
+            const struct network_port *p = &check->request.ports[i], *own = &check->avoided[k];
+            if (own->holder && own->port == p->port && own->udp == p->udp)
+                return err_set_reason(err, ERR_CONFLICT, REASON_PORT_IN_USE, NULL,
+                                      "port %lld/%s is reserved for %s: publish a different port",
+                                      (long long)p->port, p->udp ? "udp" : "tcp", own->holder);
+        }
+    return 0;
 }
 
 static void ask_all(struct check *check)
@@ -276,26 +327,22 @@ static void ask_all(struct check *check)
     check->waiting = 1;
     check->here = (struct look){0};
     record_release(&network_ports_request_type, &check->request);
-    find_ports(check, check->deploy);
-    if (takes_mesh_port(check)) {
-        err_set_reason(
-            &err, ERR_CONFLICT, REASON_PORT_IN_USE, NULL,
-            "port %d/udp carries the encrypted traffic between nodes: publish a different port",
-            d->port);
+    find_ports(check, NULL, &check->request);
+    free(check->present);
+    check->present = mem_alloc(check->request.ports_n, sizeof(bool));
+    if (check_reserved(check, &err) < 0) {
         finish(check, &err);
         return;
     }
     struct node *nodes;
     size_t n;
     store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
-    for (size_t i = 0; i < n && check->request.ports_n > 0; i++)
-        if (nodes[i].id != d->id && !nodes[i].witness && nodes[i].status == NODE_UP)
+    for (size_t i = 0; i < n; i++)
+        if (nodes[i].id == d->id ? d->runtime != NULL
+                                 : !nodes[i].witness && nodes[i].status == NODE_UP)
             ask(check, &nodes[i]);
     record_free_list(&node_type, nodes, n);
-    if (check->request.ports_n > 0 && d->runtime)
-        daemon_job(d, POOL_GENERAL, look_here, on_here, check);
-    else
-        answered(check);
+    answered(check);
 }
 
 void portcheck(struct daemon *d, struct deploy_request *request,
@@ -303,5 +350,7 @@ void portcheck(struct daemon *d, struct deploy_request *request,
 {
     struct check *check = mem_alloc(1, sizeof(*check));
     *check = (struct check){.daemon = d, .deploy = request, .cb = cb, .arg = arg};
+    store_list(d->store, TABLE_SERVICE, BY_NONE, 0, &check->services, &check->services_n);
+    reserve_own_ports(check);
     ask_all(check);
 }

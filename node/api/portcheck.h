@@ -2,9 +2,10 @@
 /*
  * portcheck - are the ports that a deploy publishes free on the members?
  *
- * Ports that the stack publishes already are not looked at, nor those of a machine's own (`mode:
- * host`): where their tasks will be is not known. Members that do not answer soon are left out; a
- * member does not take a port from a process of its own anyway (netstate.h). Loop thread.
+ * A port with `mode: host` must be free on every node that its service's constraints allow, and any
+ * other on all nodes. The cluster's own ports are never free. What the stack publishes already is
+ * not looked at, so it can always be deployed again. Members that do not answer soon are left out;
+ * a member does not take a port from a process of its own anyway (netstate.h). Loop thread.
  */
 #ifndef WHERRY_NODE_API_PORTCHECK_H
 #define WHERRY_NODE_API_PORTCHECK_H

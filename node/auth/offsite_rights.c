@@ -2,7 +2,12 @@
 #include "node/auth/offsite_rights.h"
 
 #include "base/base.h"
+#include "base/cron.h"
 #include "store/offsite_items.h"
+
+enum {
+    INTERVAL_MIN_MINUTES = 15,
+};
 
 static bool sees(const struct caller *caller, const struct offsite_item *items, size_t n,
                  const struct offsite_job_key *job)
@@ -31,5 +36,43 @@ int offsite_rights_check(struct store *store, const struct caller *caller,
             rv = err_set(err, ERR_DENIED, "this token can back up only the volumes of its stacks");
     }
     record_free_list(&offsite_item_type, items, n);
+    return rv;
+}
+
+static int check_schedule(const char *name, const char *schedule, const char *deployed,
+                          struct err *err)
+{
+    struct cron cron;
+    struct err ignored;
+    if (str_equal(str_or_empty(schedule), str_or_empty(deployed)) ||
+        cron_parse(str_or_empty(schedule), &cron, &ignored) < 0 ||
+        !cron_repeats_within(&cron, INTERVAL_MIN_MINUTES))
+        return 0;
+    return err_set(err, ERR_DENIED,
+                   "%.100s: a token that is limited to stacks cannot schedule backups less than %d "
+                   "minutes apart",
+                   name, INTERVAL_MIN_MINUTES);
+}
+
+int offsite_rights_check_deploy(struct store *store, const struct caller *caller,
+                                const struct change_stack_deploy *change, struct err *err)
+{
+    int rv = 0;
+    if (caller->token.stacks_n == 0)
+        return 0;
+    for (size_t i = 0; i < change->services_n && rv == 0; i++) {
+        const struct deploy_service *given = &change->services[i];
+        cleanup_free char *title =
+            str_printf("%s.%s", str_or_empty(change->name), str_or_empty(given->name));
+        cleanup_of(service) struct service old = {0};
+        store_find(store, TABLE_SERVICE, title, &old);
+        rv = check_schedule(title, given->spec.backup.schedule, old.spec.backup.schedule, err);
+    }
+    for (size_t i = 0; i < change->own_volumes_n && rv == 0; i++) {
+        const struct deploy_volume *given = &change->own_volumes[i];
+        cleanup_of(volume) struct volume old = {0};
+        store_find(store, TABLE_VOLUME, str_or_empty(given->name), &old);
+        rv = check_schedule(str_or_empty(given->name), given->backup, old.backup, err);
+    }
     return rv;
 }

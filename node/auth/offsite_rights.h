@@ -11,4 +11,9 @@
 int offsite_rights_check(struct store *store, const struct caller *caller,
                          const struct change_offsite_request *change, struct err *err);
 
+/* Returns ERR_DENIED if a token that is limited to stacks deploys a new backup schedule whose runs
+ * are too close together. A schedule that is deployed already may stay. */
+int offsite_rights_check_deploy(struct store *store, const struct caller *caller,
+                                const struct change_stack_deploy *change, struct err *err);
+
 #endif

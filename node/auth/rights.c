@@ -572,7 +572,8 @@ int rights_check_change(struct store *store, const struct caller *caller, int ki
         return caller->token.stacks_n > 0 ? refuse_change(caller, kind, err)
                                           : check_pushed(store, caller, kind, body, err);
     if (kind == CHANGE_STACK_DEPLOY)
-        return check_deploy(store, caller, body, err);
+        return check_deploy(store, caller, body, err)
+                   ?: offsite_rights_check_deploy(store, caller, body, err);
     if (kind >= CHANGE_CONTENT_ADD && kind <= CHANGE_VOLUME_CREATE)
         return check_by_hand(store, caller, kind, body, err);
     if (kind == CHANGE_STACK_REMOVE)

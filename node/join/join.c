@@ -94,6 +94,7 @@ static void propose_cluster(struct founding *f, const char *pool, enum encryptio
                     .vxlan_id = 1 + random % 0xfffffe,
                     .level = LEVEL_KNOWN,
                     .encryption = encryption,
+                    .require_post = true,
                     .created_ms = clock_wall_ms()}};
     struct err err;
     if (keys_found(d, &change.cluster.keys, &err) < 0) {

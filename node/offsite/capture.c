@@ -8,6 +8,7 @@
 #include "node/offsite/dump.h"
 #include "node/offsite/inner_mounts.h"
 #include "node/offsite/saved_databases.h"
+#include "node/task/secret_mask.h"
 #include "runtime/container/sleep.h"
 #include "runtime/volume/volume_capture.h"
 #include "store/file_volume.h"
@@ -126,6 +127,7 @@ int capture_dump(struct claim *claim, struct capture *c, struct err *err)
     cleanup_free char *path = path_for(claim, c, "dump");
     const struct dump dump = {.rt = claim->daemon->runtime,
                               .container = c->container,
+                              .mask = c->mask,
                               .command = c->backup.dump,
                               .command_n = c->backup.dump_n,
                               .path = path,
@@ -251,6 +253,7 @@ int capture_upload(struct claim *claim, struct capture *c, struct err *err)
 void capture_release(struct capture *capture)
 {
     item_source_release(&capture->source);
+    secret_mask_free(capture->mask);
     record_release(&backup_spec_type, &capture->backup);
     free(capture->copy);
     free(capture->originals.files);

@@ -20,6 +20,7 @@ struct capture {
     bool is_idle; /* its dump's service is stopped, so its files need no dump */
     /* For the dump. */
     char container[24];
+    struct secret_mask *mask; /* owned */
     struct backup_spec backup;
     /* The workers'. */
     struct err err; /* not 0: it has failed */

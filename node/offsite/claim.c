@@ -201,10 +201,14 @@ static void watch(struct claim *claim)
         const struct claim_job *job = &claim->jobs[i];
         cleanup_of(offsite_job) struct offsite_job row = {0};
         offsite_job_find(d->store, claim->target.name, job->item.kind, job->item.item, &row);
-        if (job->ended || row.running.index == claim->index)
+        if (job->ended || (row.running.index == claim->index && !row.running.canceled))
             continue;
-        err_set_reason(&err, ERR_CANCELED, REASON_BACKUP_INTERRUPTED, NULL,
-                       "the cluster went on without this run");
+        if (row.running.index == claim->index)
+            err_set_reason(&err, ERR_CANCELED, REASON_BACKUP_CANCELED, NULL,
+                           "an admin canceled it");
+        else
+            err_set_reason(&err, ERR_CANCELED, REASON_BACKUP_INTERRUPTED, NULL,
+                           "the cluster went on without this run");
         claim_cancel(claim, &err);
     }
     if (claim->data && claim->ops->watch)

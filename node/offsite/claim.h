@@ -66,6 +66,11 @@ struct claim {
     int64_t reserve_bytes;               /* that the Raft log needs */
     void *data;                          /* the kind's */
     claim_work_cb work;                  /* that is under way, or NULL */
+    /* The kind sets this to the boot time since which it has waited for a service, as for its dump
+     * or its stop. The claim may then lose its turn at the target (offsite.h). Before it uploads,
+     * the kind sets it to 0 and waits until @is_aside is false. */
+    _Atomic int64_t service_wait_ms;
+    bool is_aside;
     /* Private. */
     const struct claim_ops *ops;
     enum claim_phase phase;

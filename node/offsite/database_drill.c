@@ -19,7 +19,7 @@
 #include "node/offsite/saved_databases.h"
 #include "node/task/agent.h"
 #include "node/task/port_check.h"
-#include "runtime/container/container.h"
+#include "node/task/secret_mask.h"
 #include "runtime/database/scratch_container.h"
 #include "runtime/database/sqlite_helper.h"
 #include "runtime/volume/volume_swap.h"
@@ -38,9 +38,10 @@ enum {
 struct database_drill {
     struct offsite_job backup;
     struct restic_snapshot snapshot;
-    char *directory;        /* that the volume binds, or NULL */
-    struct service service; /* that loads the dump */
-    char *container;        /* of one of its tasks; NULL: none runs here */
+    char *directory;          /* that the volume binds, or NULL */
+    struct service service;   /* that loads the dump */
+    char *container;          /* of one of its tasks; NULL: none runs here */
+    struct secret_mask *mask; /* of that container */
     struct health_spec health;
     struct buf note;
 };
@@ -121,8 +122,9 @@ static int check_sqlite_files(struct claim *claim, struct err *err)
 /* --- the dump --------------------------------------------------------------------------------- */
 
 /* Without a network it may never pass its check, and still be able to load the dump. */
-static bool becomes_healthy(const struct health_spec *health, const struct scratch_container *s)
+static bool becomes_healthy(const struct database_drill *drill, const struct scratch_container *s)
 {
+    const struct health_spec *health = &drill->health;
     cleanup_free const char **argv = mem_alloc(health->test_n + 1, sizeof(*argv));
     const int64_t end_ms = clock_boot_ms() + HEALTHY_MAX_MS;
     for (size_t i = 0; i < health->test_n; i++)
@@ -134,8 +136,8 @@ static bool becomes_healthy(const struct health_spec *health, const struct scrat
         int code = 1;
         if (health->test_n == 0)
             code = !port_check_is_reachable(s->netns);
-        else if (container_exec_as_user(s->rt, s->id, argv, HEALTHY_MAX_MS, &output, &code,
-                                        &(struct err){0}) < 0)
+        else if (secret_mask_exec(drill->mask, s->rt, s->id, argv, true, HEALTHY_MAX_MS, &output,
+                                  &code, &(struct err){0}) < 0)
             return false;
         if (code == 0)
             return true;
@@ -168,8 +170,11 @@ static int load_in_scratch(struct claim *claim, const char *data, struct dump_lo
     load.task = &task;
     load.percent = &percent;
     claim->jobs->step = "loading the dump";
+    claim->service_wait_ms = clock_boot_ms();
     int rv = scratch_container_start(&scratch, err);
-    if (rv == 0 && !load.data_dir && becomes_healthy(&drill->health, &scratch))
+    if (rv < 0)
+        secret_mask_error(drill->mask, err);
+    if (rv == 0 && !load.data_dir && becomes_healthy(drill, &scratch))
         task = LOADER_HEALTHY;
     if (rv == 0)
         rv = dump_load_run(&load, err);
@@ -204,6 +209,7 @@ static int check_dump(struct claim *claim, struct err *err)
     if (!is_known && !loader.is_given)
         return err_set(err, ERR_UNSUPPORTED, "the volume does not have exactly one known database");
     const struct dump_load load = {.rt = claim->daemon->runtime,
+                                   .mask = drill->mask,
                                    .data_dir = data_dir,
                                    .dump = dump,
                                    .loader = &loader,
@@ -247,6 +253,7 @@ static void read_drill(const struct claim *claim, struct database_drill *drill)
     if (!a)
         return;
     drill->container = str_copy(a->id);
+    drill->mask = secret_mask_new(claim->daemon, &a->spec);
     record_copy(&health_spec_type, &a->spec.health, &drill->health);
 }
 
@@ -284,6 +291,7 @@ static void release_drill(struct claim *claim)
     buf_release(&drill->note);
     free(drill->directory);
     free(drill->container);
+    secret_mask_free(drill->mask);
     free(drill);
 }
 

@@ -23,6 +23,7 @@ enum {
     STARTUP_MS = 5 * MINUTE_MS, /* that a first backup waits for new tasks */
     POLL_MS = 2000,             /* for what no change of the watched tables announces */
     GROUP_MAX = 64,
+    RECENT_MS = 10 * MINUTE_MS, /* after its turn, the requests of a stack get no precedence */
 };
 
 #define NEVER     INT64_MAX
@@ -167,11 +168,18 @@ static bool has_first_data(const struct survey *s, const struct offsite_item *it
            mark.created_index > job->good.index;
 }
 
+static bool was_canceled(const struct offsite_job *job)
+{
+    return reason_parse(job->failed.reason) == REASON_BACKUP_CANCELED;
+}
+
 static int64_t scheduled_ms(const struct survey *s, const struct offsite_item *item,
                             const struct offsite_job *job)
 {
     const struct offsite_target *target = s->q->target;
     const struct offsite_run *last = job->failures > 0 ? &job->failed : &job->good;
+    if (was_canceled(job))
+        return offsite_due_ms(target, item, past(s, last->ended_ms));
     int64_t due_ms = offsite_due_ms(target, item, past(s, last->started_ms));
     if (job->failures > 0 && !str_equal(item->schedule, OFFSITE_OFF))
         return MIN(due_ms, retry_ms(s, job));
@@ -192,7 +200,7 @@ static int64_t database_drill_due_ms(const struct survey *s, const struct offsit
     const struct offsite_item volume = {.kind = OFFSITE_VOLUME, .item = name};
     if (s->q->target->damaged)
         return NEVER;
-    if (reason_parse(job->failed.reason) == REASON_DRILL_FAILED)
+    if (reason_parse(job->failed.reason) == REASON_DRILL_FAILED || was_canceled(job))
         return past(s, job->failed.ended_ms) + DAY_MS;
     if (job->failures > 0)
         return retry_ms(s, job);
@@ -349,26 +357,85 @@ static void take_group(const struct survey *s, int64_t *due_ms, size_t first, st
     }
 }
 
+/* What a stack has had of this node's time at the target. */
+struct turn {
+    const char *stack;
+    bool is_running;
+    int64_t index; /* of its last run */
+    int64_t ended_ms;
+};
+
+/* Items of no stack have nothing to do with each other, so each counts as a stack. */
+static struct turn *turn_of(struct turn *turns, size_t *n, const struct offsite_item *item)
+{
+    const char *stack = str_or_empty(item->stack);
+    for (size_t i = *n; i > 0 && *stack; i--)
+        if (str_equal(turns[i - 1].stack, stack))
+            return &turns[i - 1];
+    turns[*n].stack = stack;
+    return &turns[(*n)++];
+}
+
+static void note_turn(const struct survey *s, const struct offsite_job *job, struct turn *turn)
+{
+    const struct offsite_run *last = job->failures > 0 ? &job->failed : &job->good;
+    turn->is_running |= job->running.index != 0 && job->running.node_id == s->q->node_id;
+    if (last->node_id == s->q->node_id && last->index > turn->index) {
+        turn->index = last->index;
+        turn->ended_ms = past(s, last->ended_ms);
+    }
+}
+
+struct candidate {
+    struct turn *turn;
+    bool is_urgent;
+};
+
+/* Fill in @due_ms for each item. Returns the due item that is next, or else the first to be due. */
+static size_t find_next(const struct survey *s, int64_t *due_ms)
+{
+    cleanup_free struct turn *turns = mem_alloc(s->items_n, sizeof(*turns));
+    cleanup_free struct candidate *all = mem_alloc(s->items_n, sizeof(*all));
+    const int64_t now_ms = s->q->now_ms;
+    size_t turns_n = 0, next = 0;
+    for (size_t i = 0; i < s->items_n; i++) {
+        all[i].turn = turn_of(turns, &turns_n, &s->items[i]);
+        note_turn(s, job_of(s, &s->items[i]), all[i].turn);
+    }
+    for (size_t i = 0; i < s->items_n; i++) {
+        const struct turn *turn = all[i].turn;
+        due_ms[i] = turn->is_running ? NEVER : backup_due_ms(s, &s->items[i]);
+        all[i].is_urgent =
+            due_ms[i] == REQUESTED && (turn->index == 0 || now_ms - turn->ended_ms >= RECENT_MS);
+        const bool are_due = due_ms[i] <= now_ms && due_ms[next] <= now_ms;
+        if (are_due && all[i].is_urgent != all[next].is_urgent)
+            next = all[i].is_urgent ? i : next;
+        else if (are_due && turn->index != all[next].turn->index)
+            next = turn->index < all[next].turn->index ? i : next;
+        else if (due_ms[i] < due_ms[next])
+            next = i;
+    }
+    return next;
+}
+
 static void choose(const struct survey *s, struct due_jobs *ret)
 {
     const struct offsite_item prune = {.kind = OFFSITE_PRUNE}, drill = {.kind = OFFSITE_DRILL};
     cleanup_free int64_t *due_ms = mem_alloc(s->items_n, sizeof(*due_ms));
-    size_t first = 0;
     if (is_running(s, job_of(s, &prune)))
         return;
-    for (size_t i = 0; i < s->items_n; i++) {
-        due_ms[i] = backup_due_ms(s, &s->items[i]);
-        if (due_ms[i] < due_ms[first])
-            first = i;
-    }
+    const size_t next = find_next(s, due_ms);
+    int64_t backup_ms = NEVER;
+    for (size_t i = 0; i < s->items_n; i++)
+        backup_ms = MIN(backup_ms, due_ms[i]);
     int64_t prune_ms = prune_due_ms(s, job_of(s, &prune));
     int64_t drill_ms = drill_due_ms(s, job_of(s, &drill), job_of(s, &prune));
-    ret->wake_ms = MIN(due_ms[first], MIN(prune_ms, drill_ms));
+    ret->wake_ms = MIN(backup_ms, MIN(prune_ms, drill_ms));
     /* Backups that are always due again must not starve the others. */
     int64_t limit_ms = ret->wake_ms == REQUESTED ? REQUESTED : s->q->now_ms;
-    bool starved = MIN(prune_ms, drill_ms) < due_ms[first] - HOUR_MS;
-    if (due_ms[first] <= limit_ms && !starved)
-        take_group(s, due_ms, first, ret);
+    bool starved = MIN(prune_ms, drill_ms) < backup_ms - HOUR_MS;
+    if (backup_ms <= limit_ms && !starved)
+        take_group(s, due_ms, next, ret);
     else if (prune_ms <= limit_ms)
         LIST_ADD(ret->items) = prune;
     else if (drill_ms <= limit_ms)

@@ -2,8 +2,9 @@
 /*
  * due_jobs - which jobs a node should claim next for one target, or when to look again.
  *
- * Requested jobs come first, then backups by how long they have been due, then the prune and the
- * drill. It reads no clock and does no I/O. The store's thread.
+ * Requested jobs come first, then backups, then the prune and the drill. Stacks take turns, and
+ * each has one claim on a node at a time. Within a stack, what has been due the longest comes
+ * first. It reads no clock and does no I/O. The store's thread.
  */
 #ifndef WHERRY_NODE_OFFSITE_DUE_JOBS_H
 #define WHERRY_NODE_OFFSITE_DUE_JOBS_H

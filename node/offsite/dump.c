@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/reason.h"
+#include "node/task/secret_mask.h"
 #include "runtime/container/attach.h"
 #include "runtime/container/exec.h"
 #include "runtime/container/sleep.h"
@@ -82,7 +83,8 @@ struct output {
     int64_t check_bytes; /* the free space is checked when the file has this size */
     int64_t written_ms;
     uint64_t unacknowledged; /* an offset; 0: none */
-    struct buf complaint;    /* the end of stderr, on one line */
+    struct secret_line line; /* of stderr */
+    struct buf complaint;    /* the end of its earlier lines, masked and on one line */
 };
 
 static int write_piece(struct output *o, const unsigned char *piece, size_t len, struct err *err)
@@ -102,12 +104,12 @@ static int write_piece(struct output *o, const unsigned char *piece, size_t len,
     return 0;
 }
 
-static void note_complaint(struct buf *complaint, const unsigned char *piece, size_t len)
+static void note_line(struct output *o)
 {
-    for (size_t i = 0; i < len; i++)
-        buf_putc(complaint, (char)(piece[i] < ' ' ? ' ' : piece[i] > '~' ? '?' : piece[i]));
-    if (complaint->len > STDERR_BYTES)
-        buf_consume(complaint, complaint->len - STDERR_BYTES);
+    cleanup_free char *text = secret_mask_line(o->dump->mask, &o->line);
+    buf_printf(&o->complaint, "%s ", text);
+    if (o->complaint.len > STDERR_BYTES)
+        buf_consume(&o->complaint, o->complaint.len - STDERR_BYTES);
 }
 
 static int take_output(struct output *o, struct shim_message *m, struct err *err)
@@ -117,10 +119,10 @@ static int take_output(struct output *o, struct shim_message *m, struct err *err
     int stream;
     o->unacknowledged = m->offset + m->len;
     while ((stream = shim_frames_next(&o->frames, &m->data, &m->len, &piece, &len)) > 0) {
-        if (stream != STREAM_STDOUT)
-            note_complaint(&o->complaint, piece, len);
-        else if (write_piece(o, piece, len, err) < 0)
+        if (stream == STREAM_STDOUT && write_piece(o, piece, len, err) < 0)
             return err->code;
+        while (stream != STREAM_STDOUT && secret_line_take(&o->line, &piece, &len))
+            note_line(o);
     }
     return stream < 0 ? err_set(err, ERR_CORRUPT, "its output was garbled") : 0;
 }
@@ -195,6 +197,8 @@ int dump_run(const struct dump *dump, struct err *err)
     struct err why;
     *dump->bytes = 0;
     int rv = run(&o, &why);
+    if (!o.line.is_complete)
+        note_line(&o);
     while (o.complaint.len > 0 && o.complaint.data[o.complaint.len - 1] == ' ')
         o.complaint.data[--o.complaint.len] = '\0';
     if (rv == ERR_CANCELED)

@@ -11,6 +11,7 @@
 
 struct err;
 struct runtime;
+struct secret_mask;
 
 enum {
     DUMP_DEADLINE_MS = 6 * 3600 * 1000,
@@ -21,6 +22,7 @@ enum {
 struct dump {
     struct runtime *rt;
     const char *container;
+    const struct secret_mask *mask; /* of that container */
     char *const *command;
     size_t command_n;
     const char *path;      /* of the file, which is replaced */
@@ -36,7 +38,7 @@ struct dump {
 const char **dump_arguments(char *const *command, size_t n);
 
 /* Run it. It succeeds only if the command exits with 0 and has written something. Errors other than
- * ERR_CANCELED have REASON_DUMP_FAILED, and the end of the command's stderr. Blocks. */
+ * ERR_CANCELED have REASON_DUMP_FAILED, and the masked end of the command's stderr. Blocks. */
 int dump_run(const struct dump *dump, struct err *err);
 
 #endif

@@ -7,6 +7,7 @@
 #include "base/file.h"
 #include "base/reason.h"
 #include "node/task/port_check.h"
+#include "node/task/secret_mask.h"
 #include "runtime/container/attach.h"
 #include "runtime/container/container.h"
 #include "runtime/container/exec.h"
@@ -28,7 +29,6 @@ enum {
     READY_MAX_MS = 30000,
     STEADY_MS = 3000,        /* if no command tells whether the server accepts connections */
     STEADY_LOCAL_MS = 10000, /* if no port tells that it is the real one */
-    LINE_SIZE = 160,
 };
 
 /* --- data directories ------------------------------------------------------------------------- */
@@ -129,7 +129,8 @@ static int64_t probe(const struct dump_load *load, struct buf *why)
     if (loader->ready_n == 0)
         return listens ? STEADY_MS : STEADY_LOCAL_MS;
     cleanup_free const char **argv = terminated(loader->ready, loader->ready_n);
-    if (container_exec(load->rt, load->container, argv, READY_MAX_MS, why, &code, &err) == 0 &&
+    if (secret_mask_exec(load->mask, load->rt, load->container, argv, false, READY_MAX_MS, why,
+                         &code, &err) == 0 &&
         code == 0)
         return listens ? 0 : STEADY_LOCAL_MS;
     buf_puts(why, err.msg);
@@ -187,20 +188,13 @@ struct feed {
     bool may_send, closed;
     int exit_code; /* -1: it runs */
     struct shim_frames frames;
-    char line[LINE_SIZE], last[LINE_SIZE], error[LINE_SIZE]; /* of its standard error */
+    struct secret_line line, error; /* of its standard error: the last, and the first error */
 };
 
-static void add_char(struct feed *f, unsigned char c)
+static void note_line(struct feed *f)
 {
-    const size_t len = strlen(f->line);
-    if (c != '\n' && len + 1 < LINE_SIZE)
-        f->line[len] = (char)(c < ' ' || c > '~' ? '?' : c);
-    if (c != '\n' || len == 0)
-        return;
-    if (!*f->error && dump_load_is_error(f->line))
-        memcpy(f->error, f->line, LINE_SIZE);
-    memcpy(f->last, f->line, LINE_SIZE);
-    memset(f->line, 0, LINE_SIZE);
+    if (f->error.len == 0 && dump_load_is_error(f->line.text))
+        f->error = f->line;
 }
 
 static void take_output(struct feed *f, struct shim_message *m)
@@ -209,8 +203,8 @@ static void take_output(struct feed *f, struct shim_message *m)
     size_t len;
     attach_send(f->shim, &(struct shim_message){.kind = SHIM_ACK, .offset = m->offset + m->len});
     for (int stream; (stream = shim_frames_next(&f->frames, &m->data, &m->len, &piece, &len)) > 0;)
-        for (size_t i = 0; i < len && stream == STDERR_FILENO; i++)
-            add_char(f, piece[i]);
+        while (stream == STDERR_FILENO && secret_line_take(&f->line, &piece, &len))
+            note_line(f);
 }
 
 static int receive(struct feed *f, struct err *err)
@@ -248,15 +242,15 @@ static int send_more(struct feed *f, struct err *err)
     return 0;
 }
 
-static int judge(struct feed *f, struct err *err)
+static int judge(const struct dump_load *load, struct feed *f, struct err *err)
 {
-    add_char(f, '\n');
-    const char *said = *f->error ? f->error : f->last;
+    note_line(f);
+    cleanup_free char *said = secret_mask_line(load->mask, f->error.len > 0 ? &f->error : &f->line);
     if (f->exit_code != 0)
-        return err_set(err, ERR_FAILED, "the restore command exited with code %d%s%s", f->exit_code,
-                       *said ? ": " : "", said);
-    if (*f->error)
-        return err_set(err, ERR_FAILED, "the restore command reported an error: %s", f->error);
+        return err_set(err, ERR_FAILED, "the restore command exited with code %d%s%.159s",
+                       f->exit_code, *said ? ": " : "", said);
+    if (f->error.len > 0)
+        return err_set(err, ERR_FAILED, "the restore command reported an error: %.159s", said);
     if (f->taken < f->size)
         return err_set(err, ERR_FAILED, "the restore command did not read the whole dump");
     return 0;
@@ -274,7 +268,7 @@ static int feed(const struct dump_load *load, struct feed *f, struct err *err)
             return err->code;
         atomic_store(load->percent, (int64_t)(f->taken * 99 / (f->size + 1)));
     }
-    return judge(f, err);
+    return judge(load, f, err);
 }
 
 int dump_load_run(const struct dump_load *load, struct err *err)

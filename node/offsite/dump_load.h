@@ -14,6 +14,7 @@
 #include <stdatomic.h>
 
 struct runtime;
+struct secret_mask;
 
 /* What the loop's thread knows of the task. */
 enum dump_load_task {
@@ -27,6 +28,7 @@ enum dump_load_task {
 struct dump_load {
     struct runtime *rt;
     const char *container;
+    const struct secret_mask *mask; /* of that container */
     const char *netns;    /* NULL unless the container has a network namespace to itself */
     const char *data_dir; /* NULL: it is no known database, so @task says when it is ready */
     const _Atomic enum dump_load_task *task;

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/list.h"
 #include "base/log.h"
 #include "base/reason.h"
 #include "node/backup/daemon_parts.h"
@@ -31,12 +32,17 @@ enum {
     RETRY_MS = 1000,
     SLEEP_MAX_MS = 10 * 60000, /* the clock may be set, or the machine suspended */
     LEADERLESS_MS = 30000,
+    /* How long a claim that waits for a service keeps the turn. It doubles with each claim that
+     * stands aside already, so that not all databases of a node are dumped at once. */
+    PATIENCE_MS = 5000,
+    PATIENCE_DOUBLINGS_MAX = 7,
 };
 
 /* The work for one target. */
 struct lane {
-    int64_t target_id; /* 0: the lane is free */
-    struct claim *claim;
+    int64_t target_id;     /* 0: the lane is free */
+    struct claim **claims; /* the oldest first; all but one at most stand aside */
+    size_t claims_n;
     int64_t search_ms;     /* boot time of the next search for due jobs */
     int64_t not_before_ms; /* ... however much changes */
     struct sealed access;  /* as last seen */
@@ -55,7 +61,7 @@ struct offsite {
     size_t urls_n;
     int64_t synced_ms;   /* boot time at which there last was a leader */
     int64_t state_index; /* due_jobs_state_index(); -1: not known */
-    /* A removed target keeps its lane until its claim is done. */
+    /* A removed target keeps its lane until its claims are done. */
     struct lane lanes[2 * OFFSITE_TARGETS_MAX];
 };
 
@@ -76,22 +82,32 @@ static void wake(void *arg)
 struct orphan_search {
     int64_t node_id;
     const char *target;
+    const struct lane *lane;
     struct offsite_job job;
 };
+
+static bool has_claim(const struct lane *lane, int64_t index)
+{
+    for (size_t i = 0; i < lane->claims_n; i++)
+        if (lane->claims[i]->index == index)
+            return true;
+    return false;
+}
 
 static void note_orphan(void *arg, const void *row)
 {
     struct orphan_search *search = arg;
     const struct offsite_job *job = row;
     if (search->job.id == 0 && job->running.index != 0 && job->running.node_id == search->node_id &&
-        str_equal(job->target, search->target))
+        str_equal(job->target, search->target) && !has_claim(search->lane, job->running.index))
         record_copy(&offsite_job_type, job, &search->job);
 }
 
-static struct claim *adopt_orphan(struct offsite *o, const struct offsite_target *target)
+static struct claim *adopt_orphan(struct offsite *o, const struct lane *lane,
+                                  const struct offsite_target *target)
 {
     struct daemon *d = o->daemon;
-    struct orphan_search search = {.node_id = d->id, .target = target->name};
+    struct orphan_search search = {.node_id = d->id, .target = target->name, .lane = lane};
     store_each(d->store, TABLE_OFFSITE_JOB, note_orphan, &search);
     struct claim *claim = search.job.id ? claim_adopt(d, target, &search.job, wake, o) : NULL;
     record_release(&offsite_job_type, &search.job);
@@ -124,16 +140,18 @@ static void search(struct offsite *o, struct lane *lane, const struct offsite_ta
 {
     cleanup_of(due_jobs) struct due_jobs due = {0};
     int64_t began_ms = clock_boot_ms();
-    lane->claim = adopt_orphan(o, target);
-    if (lane->claim)
+    struct claim *orphan = adopt_orphan(o, lane, target);
+    if (orphan) {
+        LIST_ADD(lane->claims) = orphan;
         return;
+    }
     note_changes(o, lane, target);
     struct due_query query = claim_query(o->daemon, target);
     query.retry_index = lane->retry_index;
     query.state_changed_ms = lane->state_changed_ms;
     due_jobs_find(&query, &due);
     if (due.items_n > 0)
-        lane->claim = claim_begin(o->daemon, target, &due, wake, o);
+        LIST_ADD(lane->claims) = claim_begin(o->daemon, target, &due, wake, o);
     int64_t gap_ms = MIN(GAP_FACTOR * (clock_boot_ms() - began_ms), GAP_MAX_MS);
     lane->not_before_ms = clock_boot_ms() + MAX(GAP_MS, gap_ms);
     lane->search_ms = clock_boot_ms() + MIN(due.wake_ms - query.now_ms, SLEEP_MAX_MS);
@@ -151,34 +169,79 @@ static void cancel_if_cut_off(const struct offsite *o, struct claim *claim)
     claim_cancel(claim, &err);
 }
 
+/* Poll the claims, and free those that are done. Returns the boot time of the next poll. */
+static int64_t poll_claims(struct offsite *o, struct lane *lane, int64_t now_ms)
+{
+    int64_t next_ms = INT64_MAX;
+    size_t kept = 0;
+    for (size_t i = 0; i < lane->claims_n; i++) {
+        struct claim *claim = lane->claims[i];
+        cancel_if_cut_off(o, claim);
+        const int64_t delay_ms = claim_poll(claim);
+        if (delay_ms >= 0) {
+            next_ms = MIN(next_ms, now_ms + delay_ms);
+            lane->claims[kept++] = claim;
+            continue;
+        }
+        if (claim->index == 0)
+            lane->not_before_ms = MAX(lane->not_before_ms, now_ms + RETRY_MS);
+        lane->search_ms = 0;
+        claim_free(claim);
+    }
+    lane->claims_n = kept;
+    if (kept == 0)
+        free(steal(&lane->claims));
+    return next_ms;
+}
+
+/* Take the turn from a claim whose service is slow, and give it to one that waits for it. Returns
+ * true if a claim has it then. */
+static bool pass_turn(struct lane *lane, int64_t now_ms)
+{
+    for (size_t i = 0; i < lane->claims_n; i++) {
+        struct claim *claim = lane->claims[i];
+        const int64_t since_ms = claim->service_wait_ms;
+        const int64_t patience_ms = (int64_t)PATIENCE_MS
+                                    << MIN(lane->claims_n - 1, (size_t)PATIENCE_DOUBLINGS_MAX);
+        if (!claim->is_aside && (since_ms == 0 || now_ms - since_ms < patience_ms))
+            return true;
+        if (!claim->is_aside)
+            lane->search_ms = 0;
+        claim->is_aside = true;
+    }
+    for (size_t i = 0; i < lane->claims_n; i++) {
+        if (lane->claims[i]->service_wait_ms == 0) {
+            lane->claims[i]->is_aside = false;
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns the boot time of its next poll; INT64_MAX: none. */
 static int64_t poll_lane(struct offsite *o, struct lane *lane, bool synced)
 {
     struct daemon *d = o->daemon;
     cleanup_of(offsite_target) struct offsite_target target = {0};
-    int64_t now_ms = clock_boot_ms();
-    if (lane->claim) {
-        cancel_if_cut_off(o, lane->claim);
-        int64_t delay_ms = claim_poll(lane->claim);
-        if (delay_ms >= 0)
-            return now_ms + delay_ms;
-        if (lane->claim->index == 0)
-            lane->not_before_ms = MAX(lane->not_before_ms, now_ms + RETRY_MS);
-        lane->search_ms = 0;
-        claim_free(steal(&lane->claim));
-    }
+    const int64_t now_ms = clock_boot_ms(), poll_ms = poll_claims(o, lane, now_ms);
+    const size_t claims_n = lane->claims_n;
+    if (pass_turn(lane, now_ms))
+        return poll_ms;
     if (d->stopping || d->removed || d->is_copy ||
         store_get(d->store, TABLE_OFFSITE_TARGET, lane->target_id, &target) < 0) {
-        record_release(&sealed_type, &lane->access);
-        *lane = (struct lane){0};
-        return INT64_MAX;
+        if (claims_n == 0) {
+            record_release(&sealed_type, &lane->access);
+            *lane = (struct lane){0};
+        }
+        return poll_ms;
     }
     if (now_ms >= MAX(lane->search_ms, lane->not_before_ms)) {
         if (!synced)
-            return now_ms + RETRY_MS;
+            return MIN(poll_ms, now_ms + RETRY_MS);
         search(o, lane, &target);
     }
-    return lane->claim ? now_ms + RETRY_MS : MAX(lane->search_ms, lane->not_before_ms);
+    return MIN(poll_ms, lane->claims_n > claims_n ? now_ms + RETRY_MS
+                                                  : MAX(lane->search_ms, lane->not_before_ms));
 }
 
 /* --- all targets ------------------------------------------------------------------------------ */
@@ -191,7 +254,7 @@ static void add_lane(void *arg, const void *row)
     for (struct lane *lane = o->lanes; lane < o->lanes + ARRAY_SIZE(o->lanes); lane++) {
         /* A target that was removed and added again has the same jobs. */
         if (lane->target_id == target->id ||
-            (lane->claim && str_equal(lane->claim->target.name, target->name)))
+            (lane->claims_n > 0 && str_equal(lane->claims[0]->target.name, target->name)))
             return;
         if (lane->target_id == 0 && !unused)
             unused = lane;
@@ -237,7 +300,7 @@ static void add_url(void *arg, const void *row)
 static void sweep_if_due(struct offsite *o)
 {
     for (size_t i = 0; i < ARRAY_SIZE(o->lanes); i++)
-        if (o->lanes[i].claim)
+        if (o->lanes[i].claims_n > 0)
             return;
     o->has_new_urls = false;
     o->sweeping = true;
@@ -327,24 +390,33 @@ void offsite_stop(struct daemon *d)
         poll_all(d->backup->offsite);
 }
 
+static bool get_progress(const struct claim *claim, enum offsite_kind kind, const char *item,
+                         struct offsite_progress *ret)
+{
+    for (const struct claim_job *job = claim->jobs; job < claim->jobs + claim->jobs_n; job++) {
+        if (job->ended || job->item.kind != kind ||
+            !str_equal(str_or_empty(job->item.item), str_or_empty(item)))
+            continue;
+        bool current = claim->current == job;
+        *ret =
+            (struct offsite_progress){.step = job->step,
+                                      .done_bytes = current ? claim->repository->done_bytes : 0,
+                                      .total_bytes = current ? claim->repository->total_bytes : 0};
+        return true;
+    }
+    return false;
+}
+
 bool offsite_progress_get(const struct daemon *d, const char *target, enum offsite_kind kind,
                           const char *item, struct offsite_progress *ret)
 {
     const struct offsite *o = d->backup->offsite;
     for (size_t i = 0; o && i < ARRAY_SIZE(o->lanes); i++) {
-        const struct claim *claim = o->lanes[i].claim;
-        if (!claim || !claim->repository || !str_equal(claim->target.name, target))
-            continue;
-        for (const struct claim_job *job = claim->jobs; job < claim->jobs + claim->jobs_n; job++) {
-            if (job->ended || job->item.kind != kind ||
-                !str_equal(str_or_empty(job->item.item), str_or_empty(item)))
-                continue;
-            bool current = claim->current == job;
-            *ret = (struct offsite_progress){
-                .step = job->step,
-                .done_bytes = current ? claim->repository->done_bytes : 0,
-                .total_bytes = current ? claim->repository->total_bytes : 0};
-            return true;
+        for (size_t k = 0; k < o->lanes[i].claims_n; k++) {
+            const struct claim *claim = o->lanes[i].claims[k];
+            if (claim->repository && str_equal(claim->target.name, target) &&
+                get_progress(claim, kind, item, ret))
+                return true;
         }
     }
     return false;

@@ -2,9 +2,10 @@
 /*
  * offsite - runs this node's off-site backups, prunes and drills when they are due.
  *
- * It is level-triggered: changes and one timer only wake it, and the state decides. It runs one
- * claim (store/offsite.h) at a time for each target. Without a target, it has no timer, thread or
- * memory. Loop thread.
+ * It is level-triggered: changes and one timer only wake it, and the state decides. For each
+ * target, one claim (store/offsite.h) at a time has the turn. One that waits long for a service
+ * stands aside, so that a service cannot hold up the backups of other stacks. Without a target, it
+ * has no timer, thread or memory. Loop thread.
  */
 #ifndef WHERRY_NODE_OFFSITE_OFFSITE_H
 #define WHERRY_NODE_OFFSITE_OFFSITE_H

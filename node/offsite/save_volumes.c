@@ -16,6 +16,7 @@
 #include "node/offsite/item_tasks.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
+#include "node/task/secret_mask.h"
 #include "node/task/sleep.h"
 #include "node/task/volume_hold.h"
 #include "store/slot_data.h"
@@ -175,8 +176,7 @@ static void inspect(struct claim *claim)
 }
 
 /* The command is the service's newest, since adding it need not replace the tasks. */
-static int prepare_dump(const struct daemon *d, struct capture *c, const struct agent *a,
-                        struct err *err)
+static int prepare_dump(struct daemon *d, struct capture *c, const struct agent *a, struct err *err)
 {
     const char *name = c->job->item.dump_service;
     cleanup_of(service) struct service service = {0};
@@ -188,6 +188,7 @@ static int prepare_dump(const struct daemon *d, struct capture *c, const struct 
                               name, name);
     record_copy(&backup_spec_type, &service.spec.backup, &c->backup);
     str_fill(c->container, sizeof(c->container), a->id);
+    c->mask = secret_mask_new(d, &a->spec);
     return 0;
 }
 
@@ -199,6 +200,8 @@ static bool dump(struct claim *claim, struct saving *s)
         if (c->job->ended || c->method != OFFSITE_DUMP || c->dump)
             continue;
         s->waiting_ms = s->waiting_ms ? s->waiting_ms : clock_boot_ms();
+        if (claim->service_wait_ms == 0)
+            claim->service_wait_ms = s->waiting_ms;
         bool overdue = clock_boot_ms() - s->waiting_ms >= TASK_WAIT_MS;
         const struct agent *a = item_tasks_find_dumper(claim->daemon, &c->job->item, overdue);
         c->job->step = a ? "dumping" : "waiting for a running task";
@@ -233,6 +236,8 @@ static void take_hold(struct claim *claim, struct saving *s)
         return;
     s->hold = volume_hold_take(claim->daemon, volumes, n, true, purpose);
     s->held_ms = clock_boot_ms();
+    if (claim->service_wait_ms == 0)
+        claim->service_wait_ms = s->held_ms;
 }
 
 static void hold(struct claim *claim, struct saving *s)
@@ -240,6 +245,7 @@ static void hold(struct claim *claim, struct saving *s)
     bool copies = false;
     if (s->hold && !volume_hold_is_quiet(s->hold))
         return;
+    claim->service_wait_ms = 0;
     s->stage = STAGE_UPLOADS;
     for (struct capture *c = s->captures; c < s->captures + claim->jobs_n; c++) {
         if (c->job->ended || (c->method != OFFSITE_SNAPSHOT && !c->needs_hold))
@@ -263,7 +269,8 @@ static void upload(struct claim *claim, struct saving *s)
     }
     if (!next || !next->in_place)
         volume_hold_release(steal(&s->hold));
-    if (!next)
+    /* Services that are stopped do not wait for the turn. */
+    if (!next || (claim->is_aside && !next->in_place))
         return;
     next->job->step = next->in_place ? "uploading while its services are stopped" : "uploading";
     s->current = next;

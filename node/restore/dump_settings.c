@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/open_inside.h"
-#include "runtime/container/container.h"
+#include "node/task/secret_mask.h"
 #include "runtime/database/database_scan.h"
 
 #include <dirent.h>
@@ -111,10 +111,11 @@ static void reload_postgres(const struct dump_load *load, int dir)
         read_setting(dir, "postmaster.pid", &text) ? strtol(str_or_empty(text.data), NULL, 10) : 0;
     cleanup_free char *script = str_printf("kill -HUP %ld", pid);
     int code;
+    buf_reset(&text);
     if (pid > 0)
-        container_exec_as_user(load->rt, load->container,
-                               (const char *[]){"sh", "-c", script, NULL}, RELOAD_MAX_MS, &text,
-                               &code, &(struct err){0});
+        secret_mask_exec(load->mask, load->rt, load->container,
+                         (const char *[]){"sh", "-c", script, NULL}, true, RELOAD_MAX_MS, &text,
+                         &code, &(struct err){0});
 }
 
 char *dump_settings_restore(const struct dump_load *load, const char *top, const char *database,

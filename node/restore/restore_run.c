@@ -17,6 +17,7 @@
 #include "node/task/image_prefetch.h"
 #include "node/task/reconcile.h"
 #include "node/task/restore_gate.h"
+#include "node/task/secret_mask.h"
 #include "node/task/volume_gate.h"
 #include "node/transfer/transfer.h"
 #include "store/file_volume.h"
@@ -59,6 +60,7 @@ static void drop_work(struct restore_run *run)
     check(!run->busy);
     if (run->work) {
         record_release(&restore_input_type, &run->work->in);
+        secret_mask_free(run->work->mask);
         free(run->work->note);
     }
     free(steal(&run->work));
@@ -380,6 +382,7 @@ static void start_load(struct restore_run *run, const struct offsite_restore *ro
         return;
     struct restore_input *in = prepare(run, row);
     in->container = str_copy(a->id);
+    run->work->mask = secret_mask_new(run->daemon, &a->spec);
     if (!a->spec.options.network_host && a->task.network_task == 0)
         in->netns = str_copy(a->netns);
     start(run);

@@ -555,6 +555,7 @@ int restore_work_load(struct restore_work *work, struct err *err)
     cleanup_free char *data_dir = str_printf("%s/%s", dir, str_or_empty(database.data));
     const struct dump_load load = {.rt = work->rt,
                                    .container = work->in.container,
+                                   .mask = work->mask,
                                    .netns = work->in.netns,
                                    .data_dir = database.len > 0 ? data_dir : NULL,
                                    .task = &work->task,

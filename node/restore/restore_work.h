@@ -44,6 +44,7 @@ struct restore_work {
     struct runtime *rt;
     struct restore_input in;
     const struct restic *restic; /* for restore_work_fetch() */
+    struct secret_mask *mask;    /* for restore_work_load(); owned */
     struct exchanges *exchanges;
     struct transfer **transfer; /* of a move, from its first step to its last */
     atomic_bool *cancel;

@@ -1,13 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/session/container_work.h"
 
+#include "base/base.h"
 #include "base/clock.h"
-#include "base/mem.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/common/waiters.h"
 #include "node/session/daemon_parts.h"
+#include "node/task/agent.h"
+#include "node/task/daemon_parts.h"
+#include "node/task/reconcile.h"
+#include "node/task/secret_mask.h"
+#include "node/task/standalone.h"
 
 #include <stdlib.h>
 
@@ -51,6 +56,7 @@ static void release_work(struct container_work *w)
     record_release(w->verb->request, w->request);
     free(w->reply);
     free(w->request);
+    secret_mask_free(w->mask);
 }
 
 static void answer(struct container_work *w)
@@ -74,14 +80,38 @@ static void on_done(void *arg)
     free(arg);
 }
 
+/* A standalone container has no secrets. Those of any other without an agent are not known. */
+static struct secret_mask *mask_of(struct daemon *d, const char *id)
+{
+    const struct agent *a = d->task->reconcile && *id == 't'
+                                ? reconcile_find(d->task->reconcile, strtoll(id + 1, NULL, 10))
+                                : NULL;
+    return secret_mask_new(d, a ? &a->spec : standalone_is_id(id) ? &(struct spec){0} : NULL);
+}
+
+static void begin(struct api_call *c, const void *request, bool is_masked,
+                  void (*run)(struct container_work *w))
+{
+    struct container_work *w = mem_alloc(1, sizeof(*w));
+    if (!init_work(w, c, request, FORWARD_MS, run)) {
+        free(w);
+        return;
+    }
+    if (is_masked)
+        w->mask = mask_of(c->daemon, w->target.id);
+    daemon_job(c->daemon, POOL_CALLS, on_work, on_done, w);
+}
+
 void container_work_begin(struct api_call *c, const void *request,
                           void (*run)(struct container_work *w))
 {
-    struct container_work *w = mem_alloc(1, sizeof(*w));
-    if (init_work(w, c, request, FORWARD_MS, run))
-        daemon_job(c->daemon, POOL_CALLS, on_work, on_done, w);
-    else
-        free(w);
+    begin(c, request, false, run);
+}
+
+void container_work_begin_masked(struct api_call *c, const void *request,
+                                 void (*run)(struct container_work *w))
+{
+    begin(c, request, true, run);
 }
 
 static void on_look(void *arg)

@@ -17,6 +17,7 @@
 
 struct api_call;
 struct runtime;
+struct secret_mask;
 struct verb;
 
 struct container_work {
@@ -24,9 +25,10 @@ struct container_work {
     const struct verb *verb;
     struct runtime *runtime;
     struct container_target target;
-    void *request; /* a copy */
-    void *reply;   /* zeroed; a record of the verb's reply type, which is released */
-    bool ready;    /* of a wait: the reply is to be sent now */
+    struct secret_mask *mask; /* only after container_work_begin_masked() */
+    void *request;            /* a copy */
+    void *reply;              /* zeroed; a record of the verb's reply type, which is released */
+    bool ready;               /* of a wait: the reply is to be sent now */
     struct err err;
     void (*run)(struct container_work *w);
 };
@@ -36,8 +38,12 @@ struct container_work {
 void container_work_begin(struct api_call *c, const void *request,
                           void (*run)(struct container_work *w));
 
-/* The same again and again, until @run has set w->ready or w->err, or @wait_ms (at most 30 s) is
- * over: then the reply is sent as the last run left it. */
+/* The same for work that reads text from the container, and needs w->mask for that. */
+void container_work_begin_masked(struct api_call *c, const void *request,
+                                 void (*run)(struct container_work *w));
+
+/* As container_work_begin(), again and again, until @run has set w->ready or w->err, or @wait_ms
+ * (at most 30 s) is over: then the reply is sent as the last run left it. */
 void container_work_wait(struct api_call *c, const void *request, int64_t wait_ms,
                          void (*run)(struct container_work *w));
 

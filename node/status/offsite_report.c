@@ -24,6 +24,16 @@ struct reporting {
     const struct offsite_target *target;
     int64_t coordinator;
     int64_t active_ms; /* when a job of the target was last at work */
+    const struct caller *caller;
+    struct runner *runners;
+    size_t runners_n;
+};
+
+/* A job of the target that is running. */
+struct runner {
+    const struct offsite_item *item;
+    int64_t node_id;
+    int64_t index;
 };
 
 static bool is_backup(enum offsite_kind kind)
@@ -125,6 +135,53 @@ static enum offsite_job_state state_of(const struct reporting *r, const struct o
     return str_equal(info->schedule, OFFSITE_OFF) ? BACKUP_OFF : BACKUP_PENDING;
 }
 
+/* A prune excludes everything, and a stack has one claim on a node. Else it is the newest claim
+ * there that has the turn, since the older ones have stood aside for it. */
+static const struct runner *find_obstacle(const struct reporting *r,
+                                          const struct offsite_item *item)
+{
+    const int64_t node_id = item->node_id ?: r->coordinator;
+    const struct runner *newest = NULL;
+    for (size_t i = 0; i < r->runners_n; i++) {
+        const struct runner *runner = &r->runners[i];
+        if (runner->item->kind == OFFSITE_PRUNE || item->kind == OFFSITE_PRUNE)
+            return runner;
+        if (runner->node_id != node_id)
+            continue;
+        if (*str_or_empty(item->stack) && str_equal(runner->item->stack, item->stack))
+            return runner;
+        if (!newest || runner->index > newest->index)
+            newest = runner;
+    }
+    return newest;
+}
+
+static char *describe_wait(const struct reporting *r, const struct offsite_item *item)
+{
+    const struct runner *runner = find_obstacle(r, item);
+    if (!runner)
+        return NULL;
+    const struct offsite_item *other = runner->item;
+    if (!*str_or_empty(other->item))
+        return str_printf("the %s", other->kind == OFFSITE_STATE ? "backup of the state"
+                                                                 : offsite_kind_names[other->kind]);
+    if (!caller_sees(r->caller, str_or_empty(other->stack)))
+        return str_copy("a backup of another stack");
+    const char *drilled = offsite_drill_volume(other->kind, other->item);
+    return str_printf("the %s of %s", drilled ? "drill" : "backup", drilled ?: other->item);
+}
+
+static void find_runners(struct reporting *r, const struct offsite_item *items, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        cleanup_of(offsite_job) struct offsite_job job = {0};
+        offsite_job_find(r->store, r->target->name, items[i].kind, items[i].item, &job);
+        if (job.running.index != 0)
+            LIST_ADD(r->runners) =
+                (struct runner){&items[i], job.running.node_id, job.running.index};
+    }
+}
+
 static struct offsite_job_info describe(const struct reporting *r, const struct offsite_item *item)
 {
     const struct offsite_target *target = r->target;
@@ -144,6 +201,9 @@ static struct offsite_job_info describe(const struct reporting *r, const struct 
     info.due_ms = due_ms == INT64_MAX ? 0 : due_ms;
     info.running = job.running.index != 0 && !info.blocked;
     info.state = state_of(r, item, &job, &info);
+    const bool is_due = is_backup(item->kind) && info.node && due_ms <= r->now_ms;
+    if (!info.running && !info.blocked && (info.requested || is_due))
+        info.waits_for = describe_wait(r, item);
     const char *database = *str_or_empty(item->database) ? item->database : job.good.live_database;
     if (info.state == BACKUP_OFF || item->writers_n == 0 || info.files <= 0)
         return info;
@@ -217,6 +277,8 @@ static void report_target(struct reporting *r, const struct caller *caller,
         LIST_ADD(info.expired) = str_copy(id);
     copy_damage(&t->damage, caller, &info.damage);
     store_each(r->store, TABLE_OFFSITE_JOB, note_activity, r);
+    if (r->active_ms >= r->now_ms)
+        find_runners(r, items, n);
     for (size_t i = 0; i < n; i++) {
         if (items[i].kind == OFFSITE_IMAGE || !offsite_target_covers(t, &items[i]) ||
             !caller_sees(caller, str_or_empty(items[i].stack)))
@@ -227,6 +289,7 @@ static void report_target(struct reporting *r, const struct caller *caller,
         LIST_ADD(reply->jobs) = job;
     }
     LIST_ADD(reply->targets) = info;
+    free(r->runners);
 }
 
 void offsite_report(struct store *store, const struct caller *caller, int64_t now_ms,
@@ -244,8 +307,11 @@ void offsite_report(struct store *store, const struct caller *caller, int64_t no
     ARRAY_ADD(items, items_n) = (struct offsite_item){.kind = OFFSITE_DRILL};
     ARRAY_ADD(items, items_n) = (struct offsite_item){.kind = OFFSITE_PRUNE};
     for (size_t i = 0; i < targets_n; i++) {
-        struct reporting r = {
-            .store = store, .now_ms = now_ms, .target = &targets[i], .coordinator = coordinator};
+        struct reporting r = {.store = store,
+                              .now_ms = now_ms,
+                              .target = &targets[i],
+                              .coordinator = coordinator,
+                              .caller = caller};
         size_t n = items_n;
         offsite_drills_add(store, &targets[i], &items, &n);
         report_target(&r, caller, items, n, ret);

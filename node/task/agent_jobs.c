@@ -16,6 +16,7 @@
 #include "node/task/quota_keeper.h"
 #include "node/task/reconcile.h"
 #include "node/task/replica_volumes.h"
+#include "node/task/secret_mask.h"
 #include "node/task/task_container.h"
 #include "node/task/task_facts.h"
 #include "node/task/task_files.h"
@@ -665,6 +666,11 @@ static void work_start(void *arg)
 
 static void done_start(struct agent_job *job)
 {
+    if (job->err.code != 0) {
+        struct secret_mask *mask = secret_mask_new(job->agent->daemon, &job->agent->spec);
+        secret_mask_error(mask, &job->err);
+        secret_mask_free(mask);
+    }
     job->agent->step = job->step;
     if (job->step != 0 && job->err.code != 0)
         agent_steps_describe(job->agent, job->err.msg, sizeof(job->err.msg));

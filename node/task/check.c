@@ -27,8 +27,9 @@ struct check_job {
     int64_t run;
     const char *name;
     check_cb done;
-    char **argv;        /* NULL-terminated, owned; NULL: @probe asks */
-    struct probe probe; /* owned */
+    char **argv;              /* NULL-terminated, owned; NULL: @probe asks */
+    struct probe probe;       /* owned */
+    struct secret_mask *mask; /* of a command; owned */
     int64_t timeout_ms;
     int64_t started_ms; /* wall time */
     struct buf output;
@@ -52,8 +53,8 @@ static void work(void *arg)
     struct container_state state;
     struct err ignored;
     if (job->argv)
-        container_exec_as_user(job->runtime, job->id, (const char *const *)job->argv,
-                               job->timeout_ms, &job->output, &job->exit_code, &job->err);
+        secret_mask_exec(job->mask, job->runtime, job->id, (const char *const *)job->argv, true,
+                         job->timeout_ms, &job->output, &job->exit_code, &job->err);
     else
         probe_run(&job->probe, job->timeout_ms, &job->err);
     /* A restart for its health would end a pause that a backup relies on. */
@@ -78,10 +79,9 @@ static char *last_line(const struct buf *output)
     return line;
 }
 
-static char *describe_failure(const struct agent *a, const struct check_job *job)
+static char *describe_failure(const struct check_job *job)
 {
     cleanup_free char *line = last_line(&job->output);
-    secret_mask(a->daemon, &a->spec, line);
     char *text =
         job->argv && job->err.code == ERR_TIMEOUT
             ? str_printf("%s: timed out after %g s", job->name, (double)job->timeout_ms / 1000)
@@ -98,7 +98,7 @@ static void hand_over(struct agent *a, const struct check_job *job)
     const enum check_verdict verdict = code == ERR_BUSY                   ? CHECK_SKIPPED
                                        : code == 0 && job->exit_code == 0 ? CHECK_PASSED
                                                                           : CHECK_FAILED;
-    cleanup_free char *message = verdict == CHECK_FAILED ? describe_failure(a, job) : NULL;
+    cleanup_free char *message = verdict == CHECK_FAILED ? describe_failure(job) : NULL;
     job->done(
         a, &(struct check_result){.verdict = verdict,
                                   .is_missing = job->exit_code == EXIT_CANNOT_RUN ||
@@ -120,6 +120,7 @@ static void on_done(void *arg)
         free(job->argv[i]);
     free(job->argv);
     probe_release(&job->probe);
+    secret_mask_free(job->mask);
     buf_release(&job->output);
     free(job);
     if (!a->daemon->stopping)
@@ -159,6 +160,7 @@ void check_run(struct agent *a, const struct health_spec *health, const char *na
                               .started_ms = clock_wall_ms()};
     memcpy(job->id, a->id, sizeof(job->id));
     if (health->probe == PROBE_COMMAND) {
+        job->mask = secret_mask_new(a->daemon, &a->spec);
         job->argv = mem_alloc(health->test_n + 1, sizeof(char *));
         for (size_t i = 0; i < health->test_n; i++)
             job->argv[i] = str_copy(health->test[i]);

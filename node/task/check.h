@@ -25,7 +25,7 @@ struct check_result {
     const char *message; /* why it failed: one line without secrets, that begins with its name */
     int64_t started_ms;  /* wall time */
     int exit_code;       /* -1: it has none */
-    const char *output;
+    const char *output;  /* without secrets */
 };
 
 typedef void (*check_cb)(struct agent *a, const struct check_result *result);

@@ -8,6 +8,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/task/agent.h"
+#include "node/task/secret_mask.h"
 #include "runtime/container/attach.h"
 #include "runtime/container/exec.h"
 #include "runtime/container/freeze.h"
@@ -24,7 +25,7 @@ struct hooks {
     size_t begun;   /* commands so far */
     int fd;         /* to the shim of the one under way, or -1 */
     struct shim_frames frames;
-    char output[80]; /* the first line of what it wrote last */
+    struct secret_line lines[2]; /* the last of stdout and of stderr */
     struct err err;
 };
 
@@ -106,16 +107,24 @@ static void take_output(struct hooks *h, struct shim_message *m)
     const unsigned char *piece;
     size_t len;
     attach_send(h->fd, &(struct shim_message){.kind = SHIM_ACK, .offset = m->offset + m->len});
-    while (shim_frames_next(&h->frames, &m->data, &m->len, &piece, &len) > 0)
-        for (size_t i = 0; i < len && i + 1 < sizeof(h->output) && piece[i] != '\n'; i++) {
-            h->output[i] = (char)(piece[i] < ' ' || piece[i] > '~' ? '?' : piece[i]);
-            h->output[i + 1] = '\0';
-        }
+    for (int stream; (stream = shim_frames_next(&h->frames, &m->data, &m->len, &piece, &len)) > 0;)
+        while (len > 0)
+            secret_line_take(&h->lines[stream == STDERR_FILENO], &piece, &len);
+}
+
+static void note_failure(struct agent *a, int code)
+{
+    struct hooks *h = a->hooks;
+    struct secret_mask *mask = secret_mask_new(a->daemon, &a->spec);
+    cleanup_free char *said = secret_mask_line(mask, &h->lines[h->lines[1].len > 0]);
+    secret_mask_free(mask);
+    err_set(&h->err, ERR_FAILED, "exited with code %d%s%.79s", code, *said ? ": " : "", said);
 }
 
 /* Read what the shim has to say; at the command's end let go of it. */
-static void follow(struct hooks *h)
+static void follow(struct agent *a)
 {
+    struct hooks *h = a->hooks;
     unsigned char packet[SHIM_MESSAGE_MAX + 1];
     struct shim_message m;
     for (int i = 0; i < MESSAGES_MAX && h->fd >= 0; i++) {
@@ -127,8 +136,7 @@ static void follow(struct hooks *h)
         else if (m.kind == SHIM_OUTPUT)
             take_output(h, &m);
         else if (m.kind == SHIM_EXITED && m.code != 0)
-            err_set(&h->err, ERR_FAILED, "exited with code %d%s%s", m.code, *h->output ? ": " : "",
-                    h->output);
+            note_failure(a, m.code);
         if (rv < 0 || m.kind == SHIM_EXITED)
             hang_up(h);
     }
@@ -140,7 +148,7 @@ static void follow(struct hooks *h)
 static bool step(struct agent *a, const struct hook_spec *list, size_t n)
 {
     struct hooks *h = a->hooks;
-    follow(h);
+    follow(a);
     if (h->fd >= 0)
         return false;
     if (h->err.code != 0 || h->begun >= n)

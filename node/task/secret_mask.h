@@ -1,18 +1,82 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * secret_mask - hides a task's secrets in output that becomes part of its status.
+ * secret_mask - hides a container's secrets in text that comes out of it.
  *
- * A status is stored unencrypted on every node and in backups, and viewers and notifiers get it.
- * Loop thread.
+ * A status, an event or an error is stored unencrypted, and viewers, notifiers and support bundles
+ * get it. So all text from a container passes through here before it is cleaned, cut or kept. Only
+ * logs and exec sessions do not. tests/container_text.sh lists the readers of such text.
+ *
+ *     struct secret_mask *mask = secret_mask_new(d, &agent->spec);     on the loop
+ *     secret_mask_exec(mask, rt, id, ...);                             on a worker
+ *     secret_mask_free(mask);
+ *
+ * Each line of a secret becomes asterisks, also if it is URL-encoded or escaped with backslashes.
+ * That guards against accidents: a program can always print a secret in some other form. Only
+ * secret_mask_new() needs the loop thread.
  */
 #ifndef WHERRY_NODE_TASK_SECRET_MASK_H
 #define WHERRY_NODE_TASK_SECRET_MASK_H
 
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct buf;
+struct container_process;
 struct daemon;
+struct err;
+struct runtime;
+struct secret_mask;
 struct spec;
 
-/* Overwrite with asterisks each line of a secret of @spec that @text quotes, unless it is shorter
- * than four bytes. @text becomes empty if a secret cannot be opened. */
-void secret_mask(struct daemon *d, const struct spec *spec, char *text);
+enum {
+    SECRET_LINE_MAX = 4096,
+};
+
+/* The mask for a container of @spec. If @spec is NULL, or one of its secrets cannot be opened, the
+ * mask makes every text empty. */
+struct secret_mask *secret_mask_new(struct daemon *d, const struct spec *spec);
+
+/* The mask for the secret that is the @len bytes at @value. */
+struct secret_mask *secret_mask_of(const char *value, size_t len);
+
+/* Wipe and free @mask. NULL is fine. */
+void secret_mask_free(struct secret_mask *mask);
+
+/* Mask @text in place. Lines of a secret that are shorter than four bytes stay. If @is_cut, the end
+ * of the text is lost, so the beginning of a secret is masked there too. */
+void secret_mask_text(const struct secret_mask *mask, char *text, bool is_cut);
+
+/* Mask the message of @err, which may quote the container's variables or arguments. */
+void secret_mask_error(const struct secret_mask *mask, struct err *err);
+
+/* --- commands and processes ------------------------------------------------------------------- */
+
+/* As container_exec(), or container_exec_as_user() if @as_user. @output must be empty, and gets the
+ * masked output. Blocks. */
+int secret_mask_exec(const struct secret_mask *mask, struct runtime *rt, const char *id,
+                     const char *const *argv, bool as_user, int64_t timeout_ms, struct buf *output,
+                     int *ret_exit_code, struct err *err);
+
+/* As container_processes(), with commands that may be shown. Blocks. */
+int secret_mask_processes(const struct secret_mask *mask, struct runtime *rt, const char *id,
+                          struct container_process **ret, size_t *ret_n, struct err *err);
+
+/* --- streams ---------------------------------------------------------------------------------- */
+
+/* Collects the lines of one stream, whose pieces may end within a secret. Start with zeros. */
+struct secret_line {
+    char text[SECRET_LINE_MAX + 1]; /* not masked: to decide by, and never to show */
+    size_t len;
+    bool is_cut;
+    bool is_complete;
+};
+
+/* Consume the *@len bytes at *@piece up to the end of a line that is not blank. Returns true if
+ * @line is then complete. It stays as it is until the next such line begins. */
+bool secret_line_take(struct secret_line *line, const unsigned char **piece, size_t *len);
+
+/* The masked text of @line, complete or not, in printable ASCII. The caller frees it. */
+char *secret_mask_line(const struct secret_mask *mask, const struct secret_line *line);
 
 #endif

@@ -272,6 +272,12 @@ static bool is_get(struct http_request *r)
     return false;
 }
 
+static bool requires_post(const struct daemon *d)
+{
+    cleanup_of(cluster) struct cluster cluster = {0};
+    return d->store && store_get(d->store, TABLE_CLUSTER, 1, &cluster) == 0 && cluster.require_post;
+}
+
 /* A change by GET is what programs written for release 0.8.0 may ask for. A browser does so for any
  * page that has a link or an image in it. */
 static void call_by_get(struct web *web, struct http_request *r, const struct verb *verb)
@@ -279,6 +285,10 @@ static void call_by_get(struct web *web, struct http_request *r, const struct ve
     char text[200];
     if (verb_only_reads(verb)) {
         call_verb(web, r, verb);
+    } else if (requires_post(web->daemon)) {
+        snprintf(text, sizeof(text), "%s makes changes: call it with POST", verb->name);
+        http_add_header(r, "Allow", "POST");
+        http_refuse(r, 405, ERR_INVALID, text);
     } else if (http_is_browser(r)) {
         snprintf(text, sizeof(text), "%s makes changes: a browser must call it with POST",
                  verb->name);

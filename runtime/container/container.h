@@ -97,8 +97,12 @@ char *container_file_path(const struct runtime *rt, const char *id, const char *
 /* Ids of all containers on this machine, in order; free with image_strings_free(). */
 int container_list(struct runtime *rt, char ***ret_ids, struct err *err);
 
-/* Run @argv inside a running container and wait at most @timeout_ms. Its output (both streams, at
- * most 4096 bytes) is appended to @output. ERR_TIMEOUT kills it. */
+enum {
+    CONTAINER_EXEC_OUTPUT_MAX = 4096,
+};
+
+/* Run @argv inside a running container and wait at most @timeout_ms. Its output (both streams, up
+ * to CONTAINER_EXEC_OUTPUT_MAX bytes) is appended to @output. ERR_TIMEOUT kills it. */
 int container_exec(struct runtime *rt, const char *id, const char *const *argv, int64_t timeout_ms,
                    struct buf *output, int *ret_exit_code, struct err *err);
 

@@ -17,7 +17,6 @@
 #include <unistd.h>
 
 enum {
-    EXEC_OUTPUT_MAX = 4096,
     END_MS = 15000, /* for the OCI runtime to start the reaper, on a slow machine, and to end */
 };
 
@@ -91,8 +90,8 @@ static int exec_and_wait(struct runtime *rt, const char *id, const char *const *
                          : oci_exec_argv(rt, id, pid_file, all);
     int64_t begin = clock_boot_ms();
     rv = process_run((const char *const *)oci, oci_of(rt, id)->hide,
-                     timeout_ms + (reaped ? END_MS : 0), EXEC_OUTPUT_MAX, output, ret_exit_code,
-                     err);
+                     timeout_ms + (reaped ? END_MS : 0), CONTAINER_EXEC_OUTPUT_MAX, output,
+                     ret_exit_code, err);
     image_strings_free(oci);
     bool ended = rv == 0 && reaped && *ret_exit_code == 128 + SIGKILL &&
                  clock_boot_ms() - begin >= timeout_ms;

@@ -186,6 +186,12 @@ int apply_cluster_set(struct apply *apply, const struct change_cluster_set *chan
         apply_event(apply, "cluster", cluster.uuid, "rebalancing is %s",
                     change->no_rebalance ? "off" : "on");
     }
+    if (change->set_require_post && cluster.require_post != change->require_post) {
+        cluster.require_post = change->require_post;
+        apply_put(apply, TABLE_CLUSTER, &cluster);
+        apply_event(apply, "cluster", cluster.uuid, "the HTTP API %s changes by GET",
+                    change->require_post ? "refuses" : "accepts");
+    }
     const bool viewer = change->docker == DOCKER_ROLE_VIEWER;
     if (change->docker != DOCKER_ROLE_DEFAULT && cluster.docker_viewer != viewer) {
         cluster.docker_viewer = viewer;

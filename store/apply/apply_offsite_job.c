@@ -55,6 +55,23 @@ int apply_offsite_request(struct apply *apply, const struct change_offsite_reque
     return 0;
 }
 
+int apply_offsite_cancel(struct apply *apply, const struct change_offsite_cancel *change,
+                         struct err *err)
+{
+    (void)err;
+    for (size_t i = 0; i < change->names_n; i++) {
+        cleanup_of(offsite_job) struct offsite_job job = {0};
+        if (store_find(apply->store, TABLE_OFFSITE_JOB, str_or_empty(change->names[i]), &job) < 0 ||
+            job.running.index == 0)
+            continue;
+        job.running.canceled = true;
+        apply_put(apply, TABLE_OFFSITE_JOB, &job);
+        apply_event(apply, job.kind == OFFSITE_VOLUME ? "volume" : "cluster", label_of(&job),
+                    "backup job for target %s canceled", job.target);
+    }
+    return 0;
+}
+
 /* --- the end of a run ------------------------------------------------------------------------- */
 
 static void finish(struct apply *apply, struct offsite_job *job, const struct offsite_run *result)

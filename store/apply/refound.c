@@ -233,6 +233,9 @@ static int put_cluster(struct apply *apply, struct cluster *old, const struct re
     cluster.no_rebalance = old->no_rebalance;
     cluster.docker_viewer = old->docker_viewer;
     cluster.copies = old->copies;
+    cluster.sleep_reservation = old->sleep_reservation;
+    cluster.log_history_bytes = old->log_history_bytes;
+    cluster.require_post = old->require_post;
     cluster.saved_labels = steal(&old->saved_labels);
     cluster.saved_labels_n = old->saved_labels_n;
     old->saved_labels_n = 0;

@@ -21,7 +21,8 @@ services:
     image: demo/busybox:1
     command: sh -c 'echo row >/data/table; exec sleep 1000'
     volumes: [db:/data]
-    x-wherry: {backup: {dump: cat /data/table | tr a-z A-Z}}
+    secrets: [{source: pw, x-wherry: {env: PW}}]
+    x-wherry: {backup: {dump: 'echo "db://app:$$PW@db" >&2; cat /data/table | tr a-z A-Z'}}
   cache:
     image: demo/busybox:1
     command: sh -c 'trap "echo flushed >/data/state; exit 1" TERM; echo dirty >/data/state; sleep 1000 & wait'
@@ -29,6 +30,7 @@ services:
     volumes: [cache:/data]
     x-wherry: {backup: {stop: true}}
 volumes: {files: {}, db: {}, cache: {}}
+secrets: {pw: {x-wherry: {generate: 32}}}
 YAML
 )
 volumes=$LAB_DATA/1/volumes
@@ -69,6 +71,7 @@ before=$(snapshots)
 rm "$volumes/app_db/table"
 test_case "a failure in the dump's pipe fails the backup, with the command's message" \
     says "dump command failed.*can't open '/data/table'" w 1 backup now app_db
+test_case "that message has no secret" has_but_lacks 'db://app:\*{32}@db' 'app:[^*]' w 1 backup ls
 : >"$volumes/app_db/table"
 test_case "an empty dump fails the backup" says "wrote nothing to stdout" w 1 backup now app_db
 

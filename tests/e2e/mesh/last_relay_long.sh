@@ -53,10 +53,8 @@ YAML
 w 3 leave --yes >/dev/null
 no_device() { ! ip -n "$LAB-$1" link show wherry1; }
 for n in 1 2 4; do wait_for 30 "no WireGuard on n$n" no_device $n; done
-test_case "7400/udp can be published while encryption is off" w 2 deploy -d -f "$port"
-test_case "encryption does not take the port away" says "port.a publishes port 7400/udp" w 2 network encrypt on
-w 2 rm port >/dev/null
-test_case "without that service it starts" w 2 network encrypt on
+test_case "7400/udp is reserved also while encryption is off" says "7400/udp is reserved" w 2 deploy -d -f "$port"
+test_case "encryption starts again" w 2 network encrypt on
 limited=$(w 2 token create -q --role deployer --stack port)
 test_case "a limited token sees the mode, and no false count" \
     [ "$(in_host 9 "$WHERRY" -H "$PREFIX.2" --token "$limited" network encrypt)" = "Encryption is on: all nodes encrypt." ]

@@ -35,11 +35,21 @@ test_case "a port that a member's process holds" says "port 8081/tcp is in use b
 nothing() { [ "$(w 1 ls --json | jq length)" = 0 ]; }
 test_case "nothing was deployed" nothing
 test_case "asked from the other" says "is in use by python3 .* on n2" w 2 deploy -f "$(app 8081:80)"
+host_port() { # host_port NODE
+    w 1 deploy -d -f "$(compose own <<<"services: {web: {image: 'demo/web:1', ports: [{target: 80, published: 8081, mode: host}],
+  deploy: {replicas: 0, placement: {constraints: [node.hostname == $1]}}}}")" own
+}
+test_case "a host port needs to be free only where its service may run" host_port n1
+test_case "and is checked when that changes" says "is in use by python3 .* on n2" host_port n2
+unserve
+serve 1 8081 0.0.0.0
+test_case "what is deployed can be deployed again" host_port n1
+w 1 rm own >/dev/null
 unserve
 serve 1 8081 127.0.0.1
 test_case "a port of localhost" says "is in use by python3 .* on n1" w 1 deploy -f "$(app 8081:80)"
 unserve
-test_case "a port of the daemon" says "is in use by wherry" w 1 deploy -f "$(app 7400:80)"
+test_case "a port of the daemon" says "7400/tcp is reserved" w 1 deploy -f "$(app 7400:80)"
 test_case "free ports" w 1 deploy -f "$(app 8081:80)"
 test_case "answer" wait_for 10 "both" get 1 2 8081
 

@@ -152,6 +152,30 @@ masks_output() {
         no_file_has -E 'app:third|correct-horse' "$LAB_DATA/1/raft"
 }
 test_case "a health check's output is stored without the secrets" masks_output
+test_case "and so is its log" has_but_lacks 'no db://app:\*{5}@db' app:third docker_get /containers/shop.web.1/json
+talker=$(compose talker <<'END'
+services:
+  hook:
+    image: demo/busybox:1
+    command: [sleep, "1000"]
+    stop_grace_period: 1ms
+    secrets: [{source: pw, x-wherry: {env: PW}}]
+    post_start: [{command: [sh, -c, 'printf "%060d$$PW" 0 | head -c 70; sleep 0.2; echo "$$PW" | cut -c 11-; false']}]
+  server:
+    image: demo/busybox:1
+    command: sh -c 'exec sh -c "sleep 1000; true" --requirepass "$$PW"'
+    stop_grace_period: 1ms
+    secrets: [{source: pw, x-wherry: {env: PW}}]
+secrets:
+  pw: {x-wherry: {generate: 32}}
+END
+)
+w 1 deploy -d -f "$talker" >/dev/null
+test_case "a hook's output is masked before it is cut" \
+    wait_for 30 "the masked output" has_but_lacks 'post_start: exited with code 1: 0{60}\*{19}' "0{60}[^*]" w 1 events
+test_case "top masks the arguments of processes" \
+    wait_for 30 "the masked arguments" has_but_lacks 'requirepass \*{32}' "requirepass [^*\"]" as "$viewer" container top talker.server.1
+w 1 rm talker >/dev/null && w 1 secret rm talker_pw >/dev/null
 
 test_case "run does not pass on encrypted variables" says "encrypted with sops" w 1 run --env-file "$dir/.env" demo/busybox:1 true
 test_case "secret create says that it does not decrypt" grep "stored as it is" <(w 1 secret create sealed "$dir/.env" 2>&1)

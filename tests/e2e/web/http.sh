@@ -52,6 +52,8 @@ test_case "is made" wait_for 10 "two tasks" scaled
 # A change by GET, as programs of release 0.8.0 may send it; a browser sends such for any page.
 scale='/v1/service.scale?name=shop.web&replicas'
 headers() { get 2 "$admin" "$scale=$1" -o /dev/null -D - "${@:2}" | tr -d '\r'; }
+test_case "a new cluster refuses a change by GET" is "$(headers 1 | grep -E '^(HTTP|Allow)' | cut -d" " -f2 | xargs)" "405 POST"
+test_case "that can be turned off" w 2 cluster set require_post=off
 test_case "a change by GET is made, and deprecated" eval 'headers 3 | grep "^Deprecation: @"'
 for header in "Sec-Fetch-Site: cross-site" "Origin: null" "Referer: http://page.example/"; do
     test_case "none with ${header%%:*}" is "$(headers 1 -H "$header" | head -1 | cut -d" " -f2)" 403

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * In place of commands in containers. "dump" prints the program's rows, and "load" replaces them.
- * A check passes while the program serves, and any other command does nothing. A thread plays the
- * command's shim.
+ * "stall" never ends. A check passes while the program serves, and any other command does nothing.
+ * A thread plays the command's shim.
  */
 #include "world.h"
 
@@ -131,7 +131,8 @@ static void *be_shim(void *arg)
         dump(e);
     if (str_equal(e->command, "load") && receive_until(e, SHIM_CLOSE_INPUT, &input))
         file_write_fast(e->rows, input.data, input.len - 1, 0644, NULL);
-    send_message(e->fd, &(struct shim_message){.kind = SHIM_EXITED});
+    if (!str_equal(e->command, "stall"))
+        send_message(e->fd, &(struct shim_message){.kind = SHIM_EXITED});
     fiber_sleep(1);
     receive_until(e, SHIM_END, &input);
     close(e->fd);

@@ -207,12 +207,29 @@ static void files_that_are_none_of_a_zone(void **state)
     assert_int_equal(zone_load("Europe", &zone, &err), ERR_NOTFOUND);
 }
 
+static void times_that_are_close_together(void **state)
+{
+    static const char *const near[] = {"@every 14m", "* 3 * * *", "0,50 * * * *",
+                                       "5,55 0,23 * * *"};
+    static const char *const apart[] = {"@every 15m", "*/15 * * * *", "0,50 3 * * *", "@hourly"};
+    struct cron cron;
+    struct err err;
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(near); i++) {
+        assert_int_equal(cron_parse(near[i], &cron, &err), 0);
+        assert_true(cron_repeats_within(&cron, 15));
+        assert_int_equal(cron_parse(apart[i], &cron, &err), 0);
+        assert_false(cron_repeats_within(&cron, 15));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(times_that_come_next),
         cmocka_unit_test(zones_are_as_the_system_has_them),
         cmocka_unit_test(never),
+        cmocka_unit_test(times_that_are_close_together),
         cmocka_unit_test(the_last_that_came),
         cmocka_unit_test(what_is_wrong_is_said),
         cmocka_unit_test(files_that_are_none_of_a_zone),

@@ -91,6 +91,31 @@ static void a_request_comes_first_and_needs_no_schedule(void **state)
     assert_string_equal(due(w, 1), "volume/removed");
 }
 
+static void stacks_take_turns_however_often_one_of_them_asks(void **state)
+{
+    struct world *w = *state;
+    struct mount_spec mount = {.source = "bank_a", .target = "/a"};
+    struct deploy_service db = {
+        .name = "db", .spec = {.image = "i", .replicas = 1, .mounts = &mount, .mounts_n = 1}};
+    must(w, CHANGE_STACK_DEPLOY,
+         &(struct change_stack_deploy){.name = "bank",
+                                       .project = "p2",
+                                       .services = &db,
+                                       .services_n = 1,
+                                       .own_volumes = &(struct deploy_volume){.name = "bank_a"},
+                                       .own_volumes_n = 1});
+    start_task(w, "bank.db", 1, 2);
+    request(w, (struct offsite_job_key){OFFSITE_VOLUME, "app_c"});
+    assert_string_equal(due(w, 2), "volume/app_c");
+    run_job(w, 2, OFFSITE_VOLUME, "app_c", "");
+    request(w, (struct offsite_job_key){OFFSITE_VOLUME, "app_c"});
+    assert_string_equal(due(w, 2), "volume/bank_a");
+    run_job(w, 2, OFFSITE_VOLUME, "bank_a", "");
+    assert_string_equal(due(w, 2), "volume/app_c");
+    claim(w, 2, OFFSITE_VOLUME, "app_c");
+    assert_string_equal(due(w, 2), "+3600000");
+}
+
 static void failures_are_retried_later_and_later_but_at_once_with_new_credentials(void **state)
 {
     struct world *w = *state;
@@ -264,6 +289,7 @@ int main(void)
         TEST(failures_are_retried_later_and_later_but_at_once_with_new_credentials),
         TEST(a_failed_run_that_stopped_a_service_is_retried_much_later),
         TEST(an_empty_volume_is_backed_up_as_soon_as_it_has_data),
+        TEST(stacks_take_turns_however_often_one_of_them_asks),
         TEST(a_backup_from_the_future_does_not_count),
         TEST(the_state_is_saved_soon_after_a_deploy),
         TEST(nothing_that_waits_for_its_restore_is_backed_up),

@@ -129,6 +129,10 @@ static void security_settings_survive_a_restore(void **state)
     must(w, CHANGE_CLUSTER_SET,
          &(struct change_cluster_set){.docker = DOCKER_ROLE_VIEWER,
                                       .encryption = ENCRYPTION_WAN,
+                                      .set_require_post = true,
+                                      .require_post = true,
+                                      .sleep_reservation = 50,
+                                      .log_history_bytes = -1,
                                       .set_isolate = true,
                                       .isolate = (char *[]){"token:deployer"},
                                       .isolate_n = 1});
@@ -140,6 +144,9 @@ static void security_settings_survive_a_restore(void **state)
     assert_int_equal(store_refound(store, &refound, &result, &err), 0);
     assert_int_equal(store_get(store, TABLE_CLUSTER, 1, &cluster), 0);
     assert_true(cluster.docker_viewer);
+    assert_true(cluster.require_post);
+    assert_int_equal(cluster.sleep_reservation, 50);
+    assert_int_equal(cluster.log_history_bytes, -1);
     assert_int_equal(cluster.encryption, ENCRYPTION_WAN);
     assert_int_equal(cluster.isolate_n, 1);
     assert_string_equal(cluster.isolate[0], "token:deployer");
