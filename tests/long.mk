@@ -38,7 +38,8 @@ LONG_docker = $(call scripts,e2e/docker/differential_commands e2e/docker/differe
 LONG_ui = $(call scripts,e2e/web/ui) $(wildcard tests/e2e/web/*_long.sh)
 LONG_vm = $(wildcard tests/e2e/vm/vm_*.sh)
 LONG_replicas = $(call scripts,vm/replicas/incidents vm/replicas/killed_daemons vm/replicas/operations vm/replicas/backup vm/replicas/guide \
-  vm/replicas/failover vm/replicas/encryption vm/replicas/damaged_copy vm/replicas/old_disks vm/replicas/host vm/replicas/guard)
+  vm/replicas/failover vm/replicas/encryption vm/replicas/damaged_copy vm/replicas/old_disks vm/replicas/host vm/replicas/guard \
+  vm/replicas/upgrade)
 LONG_power-cuts = $(call scripts,vm/replicas/power_cuts)
 LONG_boot = $(call scripts,vm/systemd vm/shutdown vm/check)
 LONG_os = $(filter-out %/lib.sh,$(wildcard tests/vm/os/*.sh)) $(wildcard tests/e2e/machines/os_*.sh)

@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # The first process of a guest that is a node (lib.sh). Its argument is "N,PREFIX,LAB".
 IFS=, read -r n prefix lab <<<"$1"
-export PATH=/usr/local/bin:/usr/sbin:/usr/bin WHERRY_HOST=unix:///run/$lab/$n/wherry.sock
 export DATA=/var/lib/$lab/$n RUN=/run/$lab/$n
+export PATH=$DATA/programs:/usr/local/bin:/usr/sbin:/usr/bin WHERRY_HOST=unix:///run/$lab/$n/wherry.sock
+set +h # the programs may be deleted
 options=(--name "n$n" --data "$DATA" --run "$RUN" --address "$prefix.$n")
 mkdir -p "$DATA" "$RUN" /mnt /var/{lock,log,lib/drbd} /run/{lock,sshd}
 mount --bind /data "$DATA"

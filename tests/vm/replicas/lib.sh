@@ -4,7 +4,7 @@
 # A cluster with real DRBD, which needs a kernel for each node: n1 and n2 are QEMU guests, and n3 is a
 # witness in a network namespace. PostgreSQL runs on it, and a client notes every acknowledged commit.
 #
-#   replicas_begin NAME        the cluster, still in namespaces
+#   replicas_begin NAME [DIR]  the cluster, still in namespaces; with the programs in DIR until $DATA/programs is deleted
 #   create_shop                the database, stopped, on an ordinary volume
 #   replicas_boot              n1 and n2 become guests
 #   power_off N, power_on N    a guest
@@ -131,7 +131,9 @@ replicas_begin() {
     local n
     "$top/tests/e2e/lib/apps/images.sh" "$images/apps" postgres >/dev/null && unpack_sshd "$top/build/sshd" &&
         SSHD=$top/build/sshd "$top/tests/vm/image.sh" "$vm" "$(dirname "$WHERRY")/.." "$images/apps/postgres.tar" || exit 1
+    [ $# = 1 ] || WHERRY=$2/wherry
     begin "$1" 2
+    [ $# = 1 ] || for n in 1 2; do cp -r "$2" "$LAB_DATA/$n/programs"; done
     trap replicas_finish EXIT
     cp --sparse=always "$vm/replicas.img" "$LAB_DATA/root.img"
     host_up 3 --witness
