@@ -33,7 +33,8 @@
     X(ERR_CANCELED, 15, 12, "canceled")                                                            \
     X(ERR_NOTLEADER, 16, 7, "not the leader")                                                      \
     X(ERR_FAILED, 17, 1, "failed")                                                                 \
-    X(ERR_INTERNAL, 18, 70, "internal error")
+    X(ERR_INTERNAL, 18, 70, "internal error")                                                      \
+    X(ERR_DANGEROUS, 19, 13, "dangerous")
 
 enum err_code {
     ERR_OK = 0,

@@ -65,6 +65,8 @@ static int reason_of_code(enum err_code code)
         return REASON_FAILED;
     case ERR_INTERNAL:
         return REASON_INTERNAL_ERROR;
+    case ERR_DANGEROUS:
+        return REASON_DANGEROUS;
     }
     return REASON_FAILED;
 }

@@ -36,6 +36,7 @@ struct err;
     X(NOT_LEADER, "not_leader")                                                                    \
     X(FAILED, "failed")                                                                            \
     X(INTERNAL_ERROR, "internal_error")                                                            \
+    X(DANGEROUS, "dangerous")                                                                      \
     /* Errors about a named object */                                                              \
     X(NO_SUCH_STACK, "no_such_stack")                                                              \
     X(NO_SUCH_SERVICE, "no_such_service")                                                          \
@@ -95,6 +96,19 @@ struct err;
     X(DEVICE_BUSY, "device_busy")                                                                  \
     X(MOUNT_NOT_RESPONDING, "mount_not_responding")                                                \
     X(CONNECTION_REFUSED, "connection_refused")                                                    \
+    /* Checks of a deploy */                                                                       \
+    X(STORAGE_CHANGED, "storage_changed")                                                          \
+    X(SECOND_WRITER, "second_writer")                                                              \
+    X(SETTING_LOST, "setting_lost")                                                                \
+    X(FILE_LOST, "file_lost")                                                                      \
+    X(FILE_CONFLICT, "file_conflict")                                                              \
+    X(PROTECTION_LOST, "protection_lost")                                                          \
+    X(PROJECT_MOVED, "project_moved")                                                              \
+    X(NOT_OWNER, "not_owner")                                                                      \
+    X(SETTING_IGNORED, "setting_ignored")                                                          \
+    X(ACCESS_WARNING, "access_warning")                                                            \
+    X(IMAGE_WARNING, "image_warning")                                                              \
+    X(COPIES_WARNING, "copies_warning")                                                            \
     /* Commands in containers, and tasks */                                                        \
     X(COMMAND_NOT_FOUND, "command_not_found")                                                      \
     X(START_FILE_MISSING, "start_file_missing")                                                    \
@@ -226,6 +240,8 @@ struct err;
     X(NOTIFIER_FAILING, "notifier_failing")                                                        \
     X(GIT_POLL_FAILED, "git_poll_failed")                                                          \
     X(GIT_DEPLOY_FAILED, "git_deploy_failed")                                                      \
+    X(GIT_COMMIT_HELD, "git_commit_held")                                                          \
+    X(GIT_DEPLOY_WARNINGS, "git_deploy_warnings")                                                  \
     X(GIT_TOKEN_REVOKED, "git_token_revoked")                                                      \
     X(GIT_PAUSED, "git_paused")                                                                    \
     X(GIT_PREVIEW_LIMIT, "git_preview_limit")                                                      \

@@ -162,6 +162,7 @@ const struct topic topics[] = {
      "  10  corrupt or unsafe data\n"
      "  11  input/output error, or no space left\n"
      "  12  canceled\n"
+     "  13  dangerous, and refused because of --strict\n"
      "  70  internal error (a bug)\n\n"
      "'exec' and 'run' exit with the status of their command. 'plan --exit-code' exits\n"
      "with 2 if there are changes, and 'status' with 1 if something needs attention.\n"

@@ -268,6 +268,7 @@ struct change_stack_deploy {
     char **keep FIELD(.since = 10);        /* services that @prune spares */
     size_t keep_n;
     struct sealed_project stored FIELD(.since = 10); /* like @source */
+    struct stack_inputs inputs FIELD(.since = 11);   /* replace the stack's, if they are known */
 } RECORD(change_stack_deploy);
 
 /* All services of the stack are marked removed; the stack goes with the last task. Volumes stay. */

@@ -116,7 +116,7 @@ struct git_stack {
     char *deployed_ref; /* "": the next commit need not follow from @deployed */
     bool applied;       /* @commit is applied; what is left is to wait for the services */
     bool adopt;         /* the next deploy takes over a stack from elsewhere */
-    bool forced;        /* the next deploy may replace files that a container has changed */
+    bool forced;        /* the next deploy is not held for dangerous findings */
     int64_t token_id;   /* of the deploy under way */
     char *error;        /* of the last attempt; it stays until one succeeds */
     int64_t retries;    /* attempts in a row that failed for a reason that may pass */
@@ -128,6 +128,9 @@ struct git_stack {
     bool expires;    /* it is removed for its age, and its branch still exists */
     int64_t created_index;
     int64_t modified_index;
+    bool held FIELD(.since = 11);       /* @error is a dangerous finding, which a user may accept */
+    char **warnings FIELD(.since = 11); /* of the last deploy that was applied */
+    size_t warnings_n;
 } RECORD(git_stack);
 
 /* Add a source, or replace the one at @expected_revision (ERR_CONFLICT). Its commit is deployed
@@ -185,6 +188,9 @@ struct git_outcome {
     bool moved;  /* the ref has another commit by now, so nothing was tried */
     char *subject;
     char *log;
+    bool held FIELD(.since = 11); /* these two as in struct git_stack */
+    char **warnings FIELD(.since = 11);
+    size_t warnings_n;
 } RECORD(git_outcome);
 
 /* ERR_CONFLICT unless the deploy with that token is still the row's. */

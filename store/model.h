@@ -18,6 +18,7 @@
 #include "store/node_swap.h"
 #include "store/replication_state.h"
 #include "store/spec.h"
+#include "store/stack_inputs.h"
 
 /* A value encrypted by a key that the state does not hold (cluster/pki/seal.h). */
 struct sealed {
@@ -129,6 +130,7 @@ struct stack {
     int64_t updated_ms;
     int64_t created_index;
     int64_t modified_index;
+    struct stack_inputs inputs FIELD(.since = 11);
 } RECORD(stack);
 
 /* Where the replacement of tasks by those of service.revision is. */

@@ -2,6 +2,7 @@
 #include "store/storage.h"
 
 #include "base/base.h"
+#include "base/fileset.h"
 #include "store/host_path.h"
 #include "store/replication.h"
 
@@ -22,6 +23,37 @@ enum storage_class storage_of_mount(const struct mount_spec *mount, const struct
     if (!*str_or_empty(mount->source))
         return STORAGE_SLOT;
     return volume ? storage_of_volume(volume) : STORAGE_VOLUME;
+}
+
+static bool overlap(const char *a, const char *b)
+{
+    cleanup_free char *x = host_path_clean(a), *y = host_path_clean(b);
+    return fileset_below(x, y) || fileset_below(y, x);
+}
+
+static bool write_same_volume(const struct mount_spec *a, const struct mount_spec *b)
+{
+    if (a->kind != MOUNT_VOLUME || b->kind != MOUNT_VOLUME || a->read_only || b->read_only ||
+        !*str_or_empty(a->source) || !str_equal(a->source, b->source))
+        return false;
+    cleanup_free char *x = str_printf("/%s", str_or_empty(a->subpath));
+    cleanup_free char *y = str_printf("/%s", str_or_empty(b->subpath));
+    return overlap(x, y);
+}
+
+char *storage_written_by_both(const struct spec *a, const struct spec *b)
+{
+    for (size_t i = 0; i < a->mounts_n; i++)
+        for (size_t k = 0; k < b->mounts_n; k++)
+            if (write_same_volume(&a->mounts[i], &b->mounts[k]))
+                return str_printf("volume %s", a->mounts[i].source);
+    cleanup_path_uses struct path_uses first = path_uses_of(a), second = path_uses_of(b);
+    for (size_t i = 0; i < first.n; i++) {
+        const struct path_use *x = &first.list[i], *y = path_uses_find(&second, x->path);
+        if (y && x->writable && y->writable && x->kind == PATH_KIND_DATA)
+            return str_copy(x->path);
+    }
+    return NULL;
 }
 
 bool spec_writes_storage(const struct spec *spec)

@@ -31,6 +31,10 @@ enum storage_class storage_of_mount(const struct mount_spec *mount, const struct
 /* True when a task of @spec can write to a volume or to data at a host path. */
 bool spec_writes_storage(const struct spec *spec);
 
+/* Storage that tasks of both @a and @b can write to, as a new string for people ("volume app_data"
+ * or a host path), or NULL. */
+char *storage_written_by_both(const struct spec *a, const struct spec *b);
+
 /* True when two descriptions of a volume mount the same file system in the same way, or none. */
 bool storage_same_mount(const struct volume *a, const struct volume *b);
 

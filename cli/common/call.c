@@ -292,6 +292,21 @@ void cli_print_json_one(struct cli *cli, const struct record_type *type, const v
     cli_print_json(cli, type, record, 1);
 }
 
+static struct buf *collected_warnings;
+
+void cli_collect_warnings(struct buf *lines)
+{
+    collected_warnings = lines;
+}
+
+void cli_note_warning(const char *text)
+{
+    static const char prefix[] = "warning: ";
+    if (collected_warnings)
+        buf_printf(collected_warnings, "%s\n",
+                   text + (str_starts(text, prefix) ? strlen(prefix) : 0));
+}
+
 void cli_warn(const char *fmt, ...)
 {
     cleanup_buf struct buf text = BUF_INIT;
@@ -303,4 +318,5 @@ void cli_warn(const char *fmt, ...)
     text_clean(text.data, &clean);
     fflush(stdout);
     fprintf(stderr, "wherry: %s\n", clean.data);
+    cli_note_warning(str_or_empty(clean.data));
 }

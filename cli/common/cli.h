@@ -202,6 +202,12 @@ void cli_print_json(struct cli *cli, const struct record_type *type, const void 
 /* Print one record as a JSON array of one, or as --format says. */
 void cli_print_json_one(struct cli *cli, const struct record_type *type, const void *record);
 
+/* From now on, also append each warning to @lines. NULL ends that. */
+void cli_collect_warnings(struct buf *lines);
+
+/* Collect the line @text, a warning that was printed without cli_warn(). */
+void cli_note_warning(const char *text);
+
 /* A line "wherry: …" on stderr. Control characters in it are shown as '?'. */
 void cli_warn(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 

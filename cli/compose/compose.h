@@ -31,6 +31,7 @@
 
 #include "cli/compose/compose_build.h"
 #include "cli/compose/sops/sops.h"
+#include "cluster/api/api_deploy.h"
 #include "store/model.h"
 
 struct compose_inputs;
@@ -84,6 +85,8 @@ struct compose_project {
      * labels. In specs they go by "base". */
     struct content *contents;
     size_t contents_n;
+    /* Its inputs and findings, for the checks of a deploy. They are not part of what it says. */
+    struct deploy_files read;
 } RECORD_AS(compose_project, "project");
 
 /* The value of environment variable @name, or NULL. Borrowed until the next call. */

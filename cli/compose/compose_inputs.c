@@ -81,6 +81,7 @@ char *compose_inputs_digest(const struct compose_project *project)
     char hex[DIGEST_HEX + 1];
     struct compose_project rest = *project;
     rest.builds_n = 0;
+    rest.read = (struct deploy_files){0};
     record_encode(&compose_project_type, &rest, &encoded);
     digest_of(encoded.data, encoded.len, hash);
     hex_encode(hash, sizeof(hash), hex);

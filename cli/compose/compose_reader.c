@@ -256,10 +256,32 @@ static const char *get_in(struct reader *r, const struct compose_file *file, con
     return value ? value : compose_env_get(&file->defaults, name);
 }
 
+static bool has_string(char *const *strings, size_t n, const char *wanted)
+{
+    for (size_t i = 0; i < n; i++)
+        if (strcmp(strings[i], wanted) == 0)
+            return true;
+    return false;
+}
+
+void compose_note_input(struct reader *r, const char *name, bool has_value)
+{
+    struct deploy_files *read = &r->project.read;
+    char ***names = has_value ? &read->inputs.names : &read->unset;
+    size_t *n = has_value ? &read->inputs.names_n : &read->unset_n;
+    if (*n < STACK_INPUTS_MAX && strlen(name) <= STACK_INPUT_BYTES_MAX &&
+        !has_string(*names, *n, name))
+        compose_strings_add(names, n, str_copy(name));
+}
+
 static const char *text_get(void *data, const char *name)
 {
     struct compose_place *place = data;
-    return get_in(place->reader, file_at(place->at), name);
+    const char *value = get_in(place->reader, file_at(place->at), name);
+    /* Wherry's own depend on who deploys. */
+    if (!str_starts(name, "WHERRY_"))
+        compose_note_input(place->reader, name, value && *value);
+    return value;
 }
 
 static bool is_secret_in(struct reader *r, const struct compose_file *file, const char *name)

@@ -95,9 +95,9 @@ static const struct command git_sync = {
     .examples = "  wherry git sync shop\n",
     .options =
         (const struct arg_option[]){
-            ARG_OPTION(struct sync_options, ARG_FLAG, force, 0, "force", NULL,
-                       "deploy the newest commit even after a force push or a rollback, or over "
-                       "changed files"),
+            ARG_OPTION(
+                struct sync_options, ARG_FLAG, force, 0, "force", NULL,
+                "deploy the newest commit even if it is held, or after a force push or a rollback"),
             ARG_OPTION(struct sync_options, ARG_FLAG, detach, 'd', "detach", NULL, "do not wait"),
             ARG_END,
         },

@@ -27,6 +27,8 @@
 enum {
     ORDER_MAX = 4 << 20,
     ROLLOUT_MS = 300000,
+    WARNINGS_MAX = 20,
+    WARNING_BYTES_MAX = 500,
 };
 
 /* --- deploy ----------------------------------------------------------------------------------- */
@@ -80,7 +82,7 @@ static int deploy_checkout(struct cli *cli, struct git_order *order, struct err 
                                         .commit = row->commit,
                                         .prune = s->prune || preview,
                                         .adopt = row->adopt,
-                                        .keep_changed = !preview && !row->forced,
+                                        .holds = !preview && !row->forced,
                                         .ret_applied = &order->stack.applied};
     int rv = project_deploy_commit(cli, &project, &from, err);
     compose_project_release(&project);
@@ -190,7 +192,7 @@ static int run_job(struct cli *cli, const void *options, int words_n, char **wor
 {
     cleanup_of(git_order) struct git_order order = {0};
     cleanup_of(git_answer) struct git_answer answer = {0};
-    cleanup_buf struct buf encoded = BUF_INIT, error = BUF_INIT;
+    cleanup_buf struct buf encoded = BUF_INIT, error = BUF_INIT, warnings = BUF_INIT;
     struct err why;
     (void)options, (void)words_n, (void)words;
     if (read_order(&order, err) < 0)
@@ -204,12 +206,21 @@ static int run_job(struct cli *cli, const void *options, int words_n, char **wor
     cli->host = order.host;
     cli->token = order.token;
     cli->is_stored = true;
+    cli_collect_warnings(&warnings);
     int rv = order.kind == GIT_JOB_POLL     ? git_sandbox_run(&order, git_fetch_refs, &answer, &why)
              : order.kind == GIT_JOB_DEPLOY ? deploy(cli, &order, &answer, &why)
                                             : clean(cli, &order, &why);
     clearenv(); /* it points into the order */
+    cli_collect_warnings(NULL);
+    for (char *rest = warnings.data, *line; (line = strsep(&rest, "\n"));)
+        if (*line && answer.outcome.warnings_n < WARNINGS_MAX)
+            LIST_ADD(answer.outcome.warnings) = str_printf("%.*s", WARNING_BYTES_MAX, line);
     if (rv < 0) {
         text_clean(why.msg, &error);
+        answer.outcome.held = rv == ERR_DANGEROUS;
+        if (answer.outcome.held)
+            buf_printf(&error, "; to deploy it anyway, run 'wherry git sync --force %s'",
+                       order.stack.name);
         answer.outcome.error = buf_take(&error);
         /* After a rollout's timeout, the commit is applied and its services carry on. A conflict
          * after it was applied means that a later deploy has replaced it. */

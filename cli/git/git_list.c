@@ -17,12 +17,24 @@ static void add_row(struct table *table, const struct git_source_info *source,
     table_add(table, own ? s->url : stack->host);
     table_add(table, stack->branch ?: s->branch ?: s->tag);
     table_addf(table, "%.7s", str_or_empty(stack->deployed));
-    table_add(table, own ? source->state : git_state_names[stack->state]);
+    const char *state = own ? source->state : git_state_names[stack->state];
+    table_add(table, stack->held && str_equal(state, "failed") ? "held" : state);
     table_add(table, units_ago(stack->since_ms, clock_wall_ms(), ago));
     if (*error && stack->state == GIT_FAILED && str_equal(error, stack->error))
         table_addf(table, "%.7s: %s", str_or_empty(stack->commit), error);
     else
         table_add(table, *error ? error : stack->subject);
+}
+
+static void add_warnings(const struct git_stack_info *stack, struct buf *out)
+{
+    if (stack->warnings_n > 0)
+        buf_printf(out, "\nWarnings of the last deploy of %s:\n", stack->name);
+    for (size_t i = 0; i < stack->warnings_n; i++) {
+        buf_puts(out, "  ");
+        text_clean(str_or_empty(stack->warnings[i]), out);
+        buf_puts(out, "\n");
+    }
 }
 
 static int run_ls(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
@@ -50,6 +62,8 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
     }
     table_print(&table, &out);
     table_release(&table);
+    for (size_t i = 0; i < list.sources_n; i++)
+        add_warnings(&list.sources[i].stack, &out);
     fputs(out.data, stdout);
     return 0;
 }

@@ -204,7 +204,8 @@ static int add_stack(struct compose_project *p, const char *root, struct err *er
             rv = file_write_fast(lacks, "", 0, 0600, err);
     }
     struct compose_project packed = *p; /* shallow */
-    packed.skipped_n = 0;               /* older releases refuse the field */
+    packed.skipped_n = 0;               /* older releases refuse these fields */
+    packed.read = (struct deploy_files){0};
     record_encode(&compose_project_type, &packed, &bytes);
     return rv < 0 ? rv : file_write_fast(path, bytes.data, bytes.len, 0600, err);
 }

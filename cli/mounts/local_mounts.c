@@ -174,14 +174,18 @@ int local_mounts_prepare(struct cli *cli, struct compose_project *project,
                          const struct local_mounts_options *options, struct err *err)
 {
     cleanup_beside struct local_mounts b = {.cli = cli, .project = project, .options = *options};
+    const size_t first = project->read.findings_n;
     int rv = survey(&b, err);
     if (rv < 0)
         return rv;
     warn_lines(&b.warnings);
-    if (options->yes)
+    if (options->yes || (options->strict && project->read.findings_n > first)) {
         warn_lines(&b.questions);
-    else if (b.questions.len > 0)
+    } else if (b.questions.len > 0) {
         rv = confirm(b.questions.data, "deploy", err);
+        for (size_t i = first; i < project->read.findings_n; i++)
+            project->read.findings[i].is_confirmed = true;
+    }
     for (size_t i = 0; i < b.n && rv == 0; i++)
         rv = send_source(&b, &b.sources[i], err);
     return rv < 0 ? rv : local_mounts_rewrite(&b, err);

@@ -16,14 +16,16 @@ struct cli;
 
 struct local_mounts_options {
     bool yes;             /* replace and delete without asking */
-    bool keep_changed;    /* fail rather than replace what a container has changed in a volume */
+    bool strict;          /* do not ask if the deploy will be refused for a dangerous finding */
+    bool keep_changed;    /* fail if it is unknown whether a container has changed a volume */
     bool keep_data;       /* send nothing into volumes that exist */
     bool mirror;          /* also delete files that other checkouts sent */
     const char *checkout; /* its lasting name, if the directory is a temporary one; else NULL */
 };
 
 /* Send what @project mounts, asking first if that costs data, and make it ready to deploy. Prints a
- * line for each path with news. A project that mounts no paths makes no call. */
+ * line for each path with news, and adds its findings to @project. A project that mounts no paths
+ * makes no call. */
 int local_mounts_prepare(struct cli *cli, struct compose_project *project,
                          const struct local_mounts_options *options, struct err *err);
 

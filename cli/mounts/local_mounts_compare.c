@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/plural.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/files_send.h"
 #include "cli/mounts/local_mounts_internal.h"
@@ -15,6 +16,18 @@ static void change_all(struct local_mounts *b, const struct source *root)
 {
     for (size_t i = 0; i < b->n; i++)
         b->sources[i].changed |= b->sources[i].root == root;
+}
+
+/* Takes over @message. If @lines is not NULL, it is shown among those. */
+static void add_danger(struct local_mounts *b, struct buf *lines, int reason, char *message)
+{
+    if (lines)
+        buf_printf(lines, "%s\n", message);
+    LIST_ADD(b->project->read.findings) =
+        (struct deploy_finding){.level = DEPLOY_DANGEROUS,
+                                .reason = str_copy(reason_name(reason)),
+                                .object = str_copy(b->project->name),
+                                .message = message};
 }
 
 static void list_paths(struct local_mounts *b, const struct files_paths *paths)
@@ -97,11 +110,10 @@ static int compare_on(struct local_mounts *b, struct source *s, const char *node
         return err_set(err, ERR_UNAVAILABLE,
                        "%.40s: cannot compare it with its volume on %.63s: %.90s", s->name, node,
                        why.msg);
-    if (rv == 0 && b->options.keep_changed && reply.conflicts.first_n > 0)
-        return err_set(err, ERR_INVALID,
-                       "%.40s: the commit would replace %.40s, which a container has changed; "
-                       "revert that, or run 'wherry git sync --force %s'",
-                       s->name, str_or_empty(reply.conflicts.first[0]), b->project->name);
+    if (rv == 0 && reply.conflicts.first_n > 0)
+        add_danger(b, NULL, REASON_FILE_CONFLICT,
+                   str_printf("%s: the deploy would replace %s, which a container has changed",
+                              s->name, str_or_empty(reply.conflicts.first[0])));
     if (rv == 0) {
         take_answer(b, s, node, &reply);
     } else {
@@ -141,8 +153,9 @@ static void compare_place(struct local_mounts *b, struct source *s)
         return;
     change_all(b, s);
     if (file_exists(before) || s->kind == SOURCE_MISSING)
-        buf_printf(&b->questions, "%s would change from %s to %s; no data is moved.\n", s->name,
-                   before, place);
+        add_danger(
+            b, &b->questions, REASON_STORAGE_CHANGED,
+            str_printf("%s would change from %s to %s; no data is moved.", s->name, before, place));
 }
 
 /* --- files that travel ------------------------------------------------------------------------ */
@@ -173,10 +186,12 @@ static void compare_copies(struct local_mounts *b, const struct source *s,
         if (reply.conflicts.first_n == 0)
             continue;
         if (changed)
-            buf_printf(&b->questions,
-                       "%s: changed both locally and by a container on %s, whose version would be "
-                       "left unused in %s\n",
-                       s->name, request.node, str_or_empty(reply.conflicts.first[0]));
+            add_danger(
+                b, &b->questions, REASON_FILE_CONFLICT,
+                str_printf(
+                    "%s: changed both locally and by a container on %s, whose version would be "
+                    "left unused in %s",
+                    s->name, request.node, str_or_empty(reply.conflicts.first[0])));
         else
             buf_printf(&b->warnings,
                        "%s: a container changed its copy in %s, which exists only on %s; mount a "
@@ -185,20 +200,41 @@ static void compare_copies(struct local_mounts *b, const struct source *s,
     }
 }
 
+/* True if a service reads something else now where it would get @s. The daemon tells of what it
+ * writes to. */
+static bool takes_a_place(const struct local_mounts *b, const struct source *s)
+{
+    for (size_t i = 0; i < b->project->services_n; i++) {
+        const struct compose_service *service = &b->project->services[i];
+        for (size_t k = 0; k < service->spec.mounts_n; k++) {
+            const struct mount_spec *m = &service->spec.mounts[k];
+            const struct mount_spec *old = m->kind == MOUNT_FILES && str_equal(m->source, s->name)
+                                               ? local_mounts_deployed(b, service->name, m->target)
+                                               : NULL;
+            if (old && (old->read_only || old->kind == MOUNT_BIND) &&
+                !str_equal(old->source, s->name))
+                return true;
+        }
+    }
+    return false;
+}
+
 int local_mounts_compare(struct local_mounts *b, struct source *s, struct err *err)
 {
     const struct mount_spec *old = deployed_mount(b, s);
     bool changed = old && !str_equal(old->digest, s->scan.digest);
-    if (changed && s->kind == SOURCE_MISSING)
-        buf_printf(&b->questions,
-                   "%s no longer exists locally; its services would get an empty directory.\n",
-                   s->name);
+    const bool is_new = !old && s->fate == FATE_TRAVELS && !s->known;
+    if (s->kind == SOURCE_MISSING && (changed || (is_new && takes_a_place(b, s))))
+        add_danger(b, changed ? &b->questions : NULL, REASON_FILE_LOST,
+                   str_printf("%s %s locally; its services would get an empty directory.", s->name,
+                              changed ? "no longer exists" : "does not exist"));
     else if (changed && s->fate == FATE_TRAVELS && s->kind == SOURCE_FOLDER &&
              local_mounts_is_placeholder(s))
-        buf_printf(&b->warnings,
-                   "%s has only placeholder files here, and its services get nothing else; "
-                   "'wherry rollback' brings the earlier files back\n",
-                   s->name);
+        add_danger(
+            b, &b->warnings, REASON_FILE_LOST,
+            str_printf("%s has only placeholder files here, and its services get nothing else; "
+                       "'wherry rollback' brings the earlier files back",
+                       s->name));
     else if (old && !old->read_only)
         compare_copies(b, s, old, changed);
     if (s->fate != FATE_VOLUME || !s->known)

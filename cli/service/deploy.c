@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* deploy and plan: from a Compose file to services that run. */
 #include "base/base.h"
+#include "base/reason.h"
 #include "cli/builds/project_build.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/compose/compose_inputs.h"
 #include "cli/mounts/local_mounts.h"
+#include "cli/service/deploy_findings.h"
 #include "cli/service/plan.h"
 #include "cli/service/project.h"
 #include "cli/service/replace_secrets.h"
@@ -80,15 +82,23 @@ struct plan_options {
     bool adopt;
     bool pull;
     bool exit_code;
+    bool strict; /* of a deploy with --dry-run */
     bool renew_volumes;
     struct local_mounts_options beside;
     struct build_options builds;
 };
 
-static void print_warnings(char *const *warnings, size_t n)
+/* @plan has been shown. */
+static void print_warnings(char *const *warnings, size_t n, const struct plan_reply *plan)
 {
-    for (size_t i = 0; i < n; i++)
-        cli_warn("%s", warnings[i]);
+    for (size_t i = 0; i < n; i++) {
+        bool is_shown = deploy_findings_has(plan, warnings[i]);
+        for (size_t k = 0; k < plan->items_n; k++)
+            is_shown |= str_equal(plan->items[k].action, "data") &&
+                        str_ends(warnings[i], str_or_empty(plan->items[k].detail));
+        if (!is_shown)
+            cli_warn("%s", warnings[i]);
+    }
 }
 
 static int run_plan(struct cli *cli, const void *options, int words_n, char **words,
@@ -107,7 +117,7 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
     builds.pull = o->pull;
     builds.dry_run = true;
     if (!cli->program->update &&
-        (upgrade_check(cli, &project, err) < 0 || selection_check_writers(cli, &project, err) < 0 ||
+        (upgrade_check(cli, &project, err) < 0 ||
          project_build(cli, &project, &builds, &images, err) < 0 ||
          local_mounts_dry_run(cli, &project, &o->beside, &mounts, err) < 0)) {
         stack_claim_explain(cli, &project, err->code);
@@ -126,6 +136,7 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
     request.adopt = o->adopt;
     request.pull = o->pull;
     request.renew_volumes = o->renew_volumes;
+    deploy_findings_prepare(&project, deployer_of(o->strict, o->beside.yes), &request);
     project_check_storage(cli, &request);
     int rv = project_call(cli, "stack.plan", &request, &plan, err);
     if (rv == 0) {
@@ -139,14 +150,17 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
         return rv;
     local_mounts_add_notes(&plan, &mounts);
     project_build_report(&images, &plan);
+    deploy_findings_add_items(&plan);
     if (cli->json)
         cli_print_json(cli, &plan_item_type, plan.items, plan.items_n);
     else
         plan_print(&plan, "No changes: the stack is up to date.");
-    print_warnings(plan.warnings, plan.warnings_n);
+    print_warnings(plan.warnings, plan.warnings_n, &plan);
     cli->exit_status = o->exit_code && plan.changes ? 2 : 0;
+    if (o->strict)
+        rv = deploy_findings_judge(&plan, plan.findings_n, DEPLOYER_STRICT, "deploy", err);
     record_release(&plan_reply_type, &plan);
-    return 0;
+    return rv;
 }
 
 const struct command command_plan = {
@@ -159,7 +173,8 @@ const struct command command_plan = {
                "(home), which services stay on one node (together, apart), which mounts get\n"
                "other storage than before (data), and which volumes change their number of\n"
                "copies (convert) or their size (resize). With a backup target, it shows what is\n"
-               "backed up, when and how (backup). Nothing is changed.",
+               "backed up, when and how (backup). What else a running service would lose is\n"
+               "marked as dangerous. Nothing is changed.",
     .examples = "  wherry plan\n"
                 "  wherry plan -f compose.yaml -f production.yaml\n"
                 "  wherry plan -f shop/compose.yaml --json\n",
@@ -200,12 +215,14 @@ struct deploy_options {
     bool pull;
     bool detach;
     bool dry_run;
+    bool strict;
     bool renew_volumes;
     struct local_mounts_options beside;
     struct build_options builds;
     int64_t timeout_ms;
     const char *commit; /* of a deploy from git */
     bool *ret_applied;  /* likewise */
+    enum deployer who;  /* not an option */
 };
 
 /* "app.web is failing" for a service of @request that needs a fix, as a new string; else NULL. */
@@ -230,26 +247,21 @@ static char *find_failing(struct cli *cli, const struct deploy_request *request)
     return NULL;
 }
 
-/* Say what is about to change. A plan that cannot be had is no reason not to deploy: what is wrong
- * with the deploy, the deploy itself says. Returns false if nothing will change. */
-static bool announce(struct cli *cli, const struct deploy_request *request)
+/* Say what @plan is about to change. */
+static void announce(struct cli *cli, const struct deploy_request *request,
+                     const struct plan_reply *plan)
 {
     cleanup_buf struct buf out = BUF_INIT;
-    struct plan_reply plan;
     struct table table;
-    struct err err;
-    struct deploy_request brief = *request;
-    brief.brief = true;
-    if (project_call(cli, "stack.plan", &brief, &plan, &err) < 0)
-        return true;
     table_init(&table, (const char *[]){"", "", "", NULL});
-    for (size_t i = 0; i < plan.items_n; i++) {
-        const struct plan_item *item = &plan.items[i];
-        if (str_equal(item->action, "data"))
-            cli_warn("%s: %s", item->object, item->detail);
+    for (size_t i = 0; i < plan->items_n; i++) {
+        const struct plan_item *item = &plan->items[i];
+        cleanup_free char *text = str_printf("%s: %s", item->object, str_or_empty(item->detail));
+        if (str_equal(item->action, "data") && !deploy_findings_has(plan, text))
+            cli_warn("%s", text);
         if (str_equal(item->action, PLAN_BACKUP_RISK))
             cli_warn("warning: %s", item->detail);
-        if (!(plan.changes && str_equal(item->action, PLAN_BACKUP)) &&
+        if (!(plan->changes && str_equal(item->action, PLAN_BACKUP)) &&
             !str_equal(item->action, "create") && !str_equal(item->action, "update") &&
             !str_equal(item->action, "scale") && !str_equal(item->action, "remove") &&
             !str_equal(item->action, "convert") && !str_equal(item->action, "resize"))
@@ -260,17 +272,38 @@ static bool announce(struct cli *cli, const struct deploy_request *request)
     }
     table_print(&table, &out);
     table_release(&table);
-    cleanup_free char *failing = plan.changes ? NULL : find_failing(cli, request);
+    cleanup_free char *failing = plan->changes ? NULL : find_failing(cli, request);
     if (failing)
         buf_printf(&out, "No changes: this version is already deployed, but %s.\n", failing);
-    else if (!plan.changes)
+    else if (!plan->changes)
         buf_printf(&out, "%s: stack %s is up to date.\n",
                    request->adopt ? "No changes" : "Nothing to do", request->name);
     fputs(str_or_empty(out.data), stdout);
     fflush(stdout);
-    bool changes = plan.changes;
-    record_release(&plan_reply_type, &plan);
-    return changes;
+}
+
+/* Fill @ret with the plan for @request, show it, and settle its dangers. A plan that cannot be had
+ * is no reason not to deploy: what is wrong with the deploy, the deploy itself says. */
+static int review(struct cli *cli, enum deployer who, struct deploy_request *request,
+                  struct plan_reply *ret, struct err *err)
+{
+    struct deploy_request brief = *request;
+    struct err why;
+    brief.brief = true;
+    /* An older node would deploy without the checks. */
+    int rv = who == DEPLOYER_STRICT ? cli_call(cli, "stack.plan", &brief, ret, &why)
+                                    : project_call(cli, "stack.plan", &brief, ret, &why);
+    if (rv < 0 && why.reason == REASON_UNKNOWN_FIELD && who == DEPLOYER_STRICT)
+        return err_set(err, ERR_UNSUPPORTED, "the node is too old for --strict; upgrade it");
+    if (rv < 0) {
+        *ret = (struct plan_reply){.changes = true};
+        return 0;
+    }
+    announce(cli, request, ret);
+    rv = deploy_findings_judge(ret, request->files.findings_n, who, "deploy", err);
+    if (rv > 0)
+        request->on_danger = ON_DANGER_ACCEPT;
+    return rv < 0 ? rv : 0;
 }
 
 static int send(struct cli *cli, const struct deploy_request *request, struct deploy_reply *ret,
@@ -366,9 +399,8 @@ static int wait_deployed(struct cli *cli, const struct deploy_options *o,
     return rv;
 }
 
-static int deploy(struct cli *cli, const struct deploy_options *o,
-                  const struct compose_project *project, const char *origin,
-                  const struct buf *stored, struct err *err)
+static int deploy(struct cli *cli, const struct deploy_options *o, struct compose_project *project,
+                  const char *origin, const struct buf *stored, struct err *err)
 {
     struct deploy_request request;
     struct deploy_reply reply;
@@ -391,20 +423,23 @@ static int deploy(struct cli *cli, const struct deploy_options *o,
     if (cli->program->update)
         stored_update_amend(cli->program->update, &request);
     project_check_storage(cli, &request);
-    bool changes = announce(cli, &request);
+    deploy_findings_prepare(project, o->who, &request);
+    cleanup_of(plan_reply) struct plan_reply plan = {0};
+    int rv = review(cli, o->who, &request, &plan, err);
     if (stored)
         request.stored = (struct bytes){(unsigned char *)stored->data, stored->len};
-    int rv = send(cli, &request, &reply, err);
+    if (rv == 0)
+        rv = send(cli, &request, &reply, err);
     if (rv == 0) {
         if (o->ret_applied)
             *o->ret_applied = true;
         print_left(project, reply.left, reply.left_n);
         print_left(project, request.keep, request.keep_n);
-        print_warnings(reply.warnings, reply.warnings_n);
+        print_warnings(reply.warnings, reply.warnings_n, &plan);
         for (size_t i = 0; i < reply.notes_n; i++)
             puts(reply.notes[i]);
         if (!o->detach)
-            rv = wait_deployed(cli, o, &request, &reply, changes, err);
+            rv = wait_deployed(cli, o, &request, &reply, plan.changes, err);
         slot_advice_print(cli, &request, o->detach);
         if (rv == 0)
             print_sites(cli, &request, !o->detach);
@@ -429,11 +464,12 @@ int project_deploy_commit(struct cli *cli, struct compose_project *project,
     const struct deploy_options o = {
         .prune = from->prune,
         .adopt = from->adopt,
-        .beside = {.yes = true, .keep_changed = from->keep_changed, .checkout = from->origin},
+        .beside = {.yes = true, .keep_changed = from->holds, .checkout = from->origin},
+        .who = from->holds ? DEPLOYER_STRICT : DEPLOYER_CONFIRMED,
         .commit = from->commit,
         .ret_applied = from->ret_applied};
     if ((o.prune && selection_find_deployed(cli, project, err) < 0) ||
-        upgrade_check(cli, project, err) < 0 || selection_check_writers(cli, project, err) < 0 ||
+        upgrade_check(cli, project, err) < 0 ||
         project_build(cli, project, &o.builds, NULL, err) < 0 ||
         local_mounts_prepare(cli, project, &o.beside, err) < 0)
         return err->code;
@@ -443,7 +479,8 @@ int project_deploy_commit(struct cli *cli, struct compose_project *project,
 static int run_deploy(struct cli *cli, const void *options, int words_n, char **words,
                       struct err *err)
 {
-    const struct deploy_options *o = options;
+    struct deploy_options own = *(const struct deploy_options *)options;
+    const struct deploy_options *o = &own;
     struct compose_project project;
     cleanup_buf struct buf stored = BUF_INIT;
     if (o->renew_volumes && slot_advice_check_renew(cli, err) < 0)
@@ -455,6 +492,7 @@ static int run_deploy(struct cli *cli, const void *options, int words_n, char **
                                                .builds = o->builds,
                                                .prune = o->prune,
                                                .adopt = o->adopt,
+                                               .strict = o->strict,
                                                .renew_volumes = o->renew_volumes,
                                                .pull = o->pull},
                         words_n, words, err);
@@ -465,12 +503,13 @@ static int run_deploy(struct cli *cli, const void *options, int words_n, char **
         compose_project_release(&project);
         return err->code;
     }
+    own.who = deployer_of(o->strict, o->beside.yes); /* reading may have turned to the terminal */
+    own.beside.strict = o->strict;
     struct build_options builds = o->builds;
     builds.pull = o->pull;
     bool ready =
         cli->program->update || ((o->adopt || stack_claim_check(cli, &project, err) == 0) &&
                                  upgrade_check(cli, &project, err) >= 0 &&
-                                 selection_check_writers(cli, &project, err) >= 0 &&
                                  project_build(cli, &project, &builds, NULL, err) >= 0 &&
                                  local_mounts_prepare(cli, &project, &o->beside, err) >= 0);
     int rv = ready ? deploy(cli, o, &project, NULL, &stored, err) : err->code;
@@ -493,6 +532,9 @@ const struct command command_deploy = {
                "Each image tag is resolved to a digest once. All replicas run that digest until\n"
                "you change the image in the file or use --pull. A service with build: is built\n"
                "first if its source has changed.\n\n"
+               "A finding is dangerous if a running service would lose data, a setting, a file\n"
+               "or its protection. On a terminal you are asked. A script gets a warning, or\n"
+               "with --strict a refusal.\n\n"
                "FILE can also hold Kubernetes manifests, or be a directory of them. With -f -,\n"
                "they are read from standard input. STACK then defaults to the name of the Helm\n"
                "release.",
@@ -521,7 +563,8 @@ const struct command command_deploy = {
                        "also delete files from those volumes that another checkout deployed"),
             ARG_OPTION(
                 struct deploy_options, ARG_FLAG, beside.yes, 'y', "yes", NULL,
-                "do not ask before overwriting or deleting files, or pruning for piped manifests"),
+                "do not ask about dangerous findings, files, or pruning for piped manifests"),
+            STRICT_OPTION(struct deploy_options),
             ARG_OPTION(struct deploy_options, ARG_FLAG, detach, 'd', "detach", NULL,
                        "do not wait for services to start"),
             ARG_OPTION(struct deploy_options, ARG_FLAG, dry_run, 0, "dry-run", NULL,

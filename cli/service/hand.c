@@ -8,6 +8,7 @@
 #include "cli/common/commands.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/service/dependents_first.h"
+#include "cli/service/deploy_findings.h"
 #include "cli/service/rollout.h"
 #include "cli/service/stack_rollback.h"
 #include "cli/service/stop_on_full_disk.h"
@@ -187,6 +188,12 @@ HAND_COMMAND(restart, "replace all tasks of services, a few at a time",
 
 /* --- rollback --------------------------------------------------------------------------------- */
 
+struct rollback_options {
+    struct hand_options hand;
+    bool yes;
+    bool strict;
+};
+
 /* The services to roll back, each with its revision; 0: the default. */
 struct rollbacks {
     struct names names;
@@ -326,6 +333,27 @@ static void print_target(struct cli *cli, char *name)
     fflush(stdout);
 }
 
+/* A rollback that cannot be foreseen says why itself, but --strict must not go on unchecked. */
+static int check_dangers(struct cli *cli, const struct rollback_options *o,
+                         const struct rollbacks *all, struct err *err)
+{
+    cleanup_of(plan_reply) struct plan_reply found = {0};
+    for (size_t i = 0; i < all->names.n; i++) {
+        cleanup_of(plan_reply) struct plan_reply plan = {0};
+        const struct dry_run_request request = {.action = (char[]){"rollback"},
+                                                .name = all->names.items[i],
+                                                .revision = all->revisions[i]};
+        struct err why;
+        if (cli_call(cli, "service.foresee", &request, &plan, &why) < 0 && o->strict &&
+            why.reason != REASON_REVISION_IS_CURRENT)
+            return err_set_from(err, &why, why.code, "%s", why.msg);
+        for (size_t k = 0; k < plan.findings_n; k++)
+            record_copy(&deploy_finding_type, &plan.findings[k], &LIST_ADD(found.findings));
+    }
+    int rv = deploy_findings_judge(&found, 0, deployer_of(o->strict, o->yes), "roll back", err);
+    return rv < 0 ? rv : 0;
+}
+
 static int run_rollback(struct cli *cli, const void *options, int words_n, char **words,
                         struct err *err)
 {
@@ -335,7 +363,10 @@ static int run_rollback(struct cli *cli, const void *options, int words_n, char 
         return err_set(err, ERR_INVALID, "invalid revision number '%.40s'; see 'wherry history %s'",
                        words[1], words[0]);
     struct rollbacks all = {0};
+    const struct rollback_options *o = options;
     int rv = choose_rollback(cli, words[0], revision, &all, err);
+    if (rv == 0)
+        rv = check_dangers(cli, o, &all, err);
     for (size_t i = 0; i < all.names.n && rv == 0; i++) {
         struct service_act_request request = {.name = all.names.items[i],
                                               .action = (char *)(uintptr_t) "back",
@@ -349,7 +380,7 @@ static int run_rollback(struct cli *cli, const void *options, int words_n, char 
     for (size_t i = 0; i < all.stack.services_n && rv == 0; i++)
         rv = check_not_deployed_since(cli, &all.stack.services[i], err);
     if (rv == 0)
-        rv = wait_for_all(cli, options, &all.names, "The rollback", err);
+        rv = wait_for_all(cli, &o->hand, &all.names, "The rollback", err);
     record_release(&service_list_reply_type, &all.stack);
     names_release(&all.names);
     free(all.revisions);
@@ -369,8 +400,18 @@ const struct command command_rollback = {
     .examples = "  wherry rollback app.web\n"
                 "  wherry rollback app.web 3\n"
                 "  wherry rollback app\n",
-    .options = hand_options,
-    .options_size = sizeof(struct hand_options),
+    .options =
+        (const struct arg_option[]){
+            ARG_OPTION(struct rollback_options, ARG_FLAG, hand.detach, 'd', "detach", NULL,
+                       "do not wait"),
+            ARG_OPTION(struct rollback_options, ARG_DURATION, hand.timeout_ms, 0, "timeout",
+                       "DURATION", "how long to wait (default 5m)"),
+            ARG_OPTION(struct rollback_options, ARG_FLAG, yes, 'y', "yes", NULL,
+                       "do not ask if a service would lose data or its protection"),
+            STRICT_OPTION(struct rollback_options),
+            ARG_END,
+        },
+    .options_size = sizeof(struct rollback_options),
     .words_min = 1,
     .words_max = 2,
     .run = run_rollback,

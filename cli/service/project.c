@@ -22,6 +22,7 @@ static void print_note(const char *kind, const char *text)
     cleanup_buf struct buf clean = BUF_INIT;
     text_clean(text, &clean);
     fprintf(stderr, "%s: %s\n", kind, str_or_empty(clean.data));
+    cli_note_warning(str_or_empty(clean.data));
 }
 
 static void print_notes(const struct compose_errors *errors)
@@ -204,7 +205,10 @@ static bool drop_descriptions(struct deploy_request *request)
  * marked secret, and need not be told to. False: there is nothing of that. */
 static bool drop_level_11(struct deploy_request *request)
 {
-    bool any = request->kept_by_user;
+    bool any = request->kept_by_user || request->files.is_whole;
+    record_release(&deploy_files_type, &request->files);
+    request->files = (struct deploy_files){0};
+    request->on_danger = ON_DANGER_WARN;
     request->kept_by_user = false;
     for (size_t i = 0; i < request->services_n; i++) {
         struct spec *spec = &request->services[i].spec;

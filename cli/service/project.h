@@ -75,11 +75,11 @@ struct project_commit {
     const char *commit;
     bool prune;
     bool adopt;
-    bool keep_changed; /* as in struct local_mounts_options */
+    bool holds;        /* fail with ERR_DANGEROUS rather than accept a dangerous finding */
     bool *ret_applied; /* set once the cluster has accepted the deploy */
 };
 
-/* As 'wherry deploy --yes' for @project, which was read from a temporary checkout of @from. */
+/* As 'wherry deploy' for @project, which was read from a temporary checkout of @from. */
 int project_deploy_commit(struct cli *cli, struct compose_project *project,
                           const struct project_commit *from, struct err *err);
 

@@ -96,55 +96,6 @@ void selection_drop_sidecars(struct cli *cli, const struct compose_project *proj
     }
 }
 
-static bool writes_volume(const struct mount_spec *mount)
-{
-    return mount->kind == MOUNT_VOLUME && !mount->read_only && *str_or_empty(mount->source);
-}
-
-/* A named volume that both write to, or NULL. Jobs and sidecars share their volumes on purpose. */
-static const char *common_volume(const struct spec *a, const struct spec *b)
-{
-    if (mode_is_job(a->mode) || mode_is_job(b->mode) || a->sidecar || b->sidecar)
-        return NULL;
-    for (size_t i = 0; i < a->mounts_n; i++)
-        for (size_t k = 0; k < b->mounts_n; k++)
-            if (writes_volume(&a->mounts[i]) && writes_volume(&b->mounts[k]) &&
-                str_equal(a->mounts[i].source, b->mounts[k].source))
-                return a->mounts[i].source;
-    return NULL;
-}
-
-int selection_check_writers(struct cli *cli, const struct compose_project *project, struct err *err)
-{
-    cleanup_of(service_list_reply) struct service_list_reply list = {0};
-    struct err ignored; /* the stack is new, or the deploy itself reports it */
-    if (project->volumes_n == 0 && !project->manifests)
-        return 0;
-    if (cli_call(cli, "service.list", &(struct filter_request){project->name}, &list, &ignored) < 0)
-        return 0;
-    for (size_t i = 0; i < list.services_n; i++) {
-        const struct service_info *old = &list.services[i];
-        const char *dot = strchr(str_or_empty(old->name), '.');
-        if (!dot || old->removed || old->stopped || !str_equal(old->stack, project->name) ||
-            has_service(project, dot + 1))
-            continue;
-        for (size_t k = 0; k < project->services_n; k++) {
-            const struct compose_service *new = &project->services[k];
-            const char *volume = common_volume(&old->spec, &new->spec);
-            if (!volume || is_deployed(&list, project->name, new->name))
-                continue;
-            cleanup_free char *text =
-                str_printf("%s.%s would write to volume %s while %s still does; if it was renamed, "
-                           "run 'wherry stop %s' first",
-                           project->name, new->name, volume, old->name, old->name);
-            if (project->manifests)
-                return err_set(err, ERR_INVALID, "%s", text);
-            cli_warn("warning: %s", text);
-        }
-    }
-    return 0;
-}
-
 int selection_confirm_prune(struct cli *cli, const struct compose_project *project, struct err *err)
 {
     cleanup_of(service_list_reply) struct service_list_reply list = {0};

@@ -38,12 +38,6 @@ void selection_spared_release(struct selection_spared *spared);
 void selection_drop_sidecars(struct cli *cli, const struct compose_project *project,
                              struct deploy_request *request, struct selection_spared *spared);
 
-/* Find a new service of @project that writes to the same volume as a running one that the file no
- * longer has, which is what a rename does. Manifests are then refused with ERR_INVALID, and a
- * Compose file gets a warning. */
-int selection_check_writers(struct cli *cli, const struct compose_project *project,
-                            struct err *err);
-
 /* Correct what @plan says about the skipped services of @project. */
 void selection_describe(const struct compose_project *project, struct plan_reply *plan);
 

@@ -20,11 +20,16 @@ static void print_lines(const char *text)
     }
 }
 
+bool confirm_is_possible(void)
+{
+    return isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
+}
+
 int confirm(const char *warning, const char *what, struct err *err)
 {
     char answer[16] = "";
     print_lines(warning);
-    if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
+    if (!confirm_is_possible())
         return err_set(err, ERR_CANCELED, "nothing was changed: to %s anyway, add --yes", what);
     fprintf(stderr, "%c%s anyway? [y/N] ", what[0] - 'a' + 'A', what + 1);
     if (fgets(answer, sizeof(answer), stdin))

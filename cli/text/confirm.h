@@ -5,7 +5,12 @@
 #ifndef WHERRY_CLI_TEXT_CONFIRM_H
 #define WHERRY_CLI_TEXT_CONFIRM_H
 
+#include <stdbool.h>
+
 struct err;
+
+/* True if there is a terminal on which to ask. */
+bool confirm_is_possible(void);
 
 /* Print @warning, lines of what @what ("remove n3") would cost, to stderr, and ask on a terminal
  * whether to do it. Returns 0 for yes; ERR_CANCELED for no, and where there is nobody to ask: then

@@ -16,6 +16,7 @@
 #include "cluster/api/api_build.h"
 #include "cluster/api/api_container.h"
 #include "cluster/api/api_content.h"
+#include "cluster/api/api_deploy.h"
 #include "cluster/api/api_discover.h"
 #include "cluster/api/api_docker.h"
 #include "cluster/api/api_egress.h"
@@ -396,6 +397,8 @@ struct deploy_request {
     /* A user has marked the kept secrets, so none of them may be a setting of a chart. It only
      * matters for names with a dot, and release 0.10.0 refuses it. */
     bool kept_by_user;
+    enum on_danger on_danger;
+    struct deploy_files files;
 } RECORD(deploy_request);
 
 /* The revision that a deploy has left a service at. It may have a newer one already. */
@@ -415,6 +418,8 @@ struct deploy_reply {
     size_t notes_n;
     struct deployed_service *services; /* of the request; none from a release before 0.11.0 */
     size_t services_n;
+    struct deploy_finding *findings; /* the messages of the node's own are among @warnings too */
+    size_t findings_n;
 } RECORD(deploy_reply);
 
 /* One line of a plan: action "create", "update", "scale", "keep", "remove", "leave" for a service;
@@ -426,6 +431,7 @@ struct plan_item {
     char *node;         /* where the slot's task is in the end, or for "stop" was */
     char *detail;       /* what changes, or why it waits */
     bool settings_only; /* an update of settings that restart nothing; @detail names no field */
+    char *reason;       /* of the actions "data" and "dangerous", which are findings */
 } RECORD(plan_item);
 
 struct plan_reply {
@@ -434,6 +440,8 @@ struct plan_reply {
     size_t items_n;
     char **warnings;
     size_t warnings_n;
+    struct deploy_finding *findings; /* as in struct deploy_reply */
+    size_t findings_n;
 } RECORD(plan_reply);
 
 struct service_info {

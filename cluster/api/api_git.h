@@ -49,6 +49,9 @@ struct git_stack_info {
     char *error;
     char *log;          /* the end of the last deploy's output; only if the request has a name */
     int64_t expires_ms; /* of a preview */
+    bool held;          /* it has failed for a dangerous finding, which a forced sync accepts */
+    char **warnings;    /* of the last deploy that was applied */
+    size_t warnings_n;
 } RECORD(git_stack_info);
 
 struct git_source_info {
@@ -81,7 +84,7 @@ struct git_list_reply {
 /* Poll now, and retry a failed deploy. The reply does not wait for either. */
 struct git_sync_request {
     char *name;
-    bool force; /* deploy even after a force push or a rollback */
+    bool force; /* deploy even after a force push or a rollback, or if the commit is held */
 } RECORD(git_sync_request);
 
 #endif

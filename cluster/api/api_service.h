@@ -23,6 +23,7 @@ struct dry_run_request {
     char *action;
     char *name;
     int64_t replicas;
+    int64_t revision; /* of "rollback"; 0: the default */
 } RECORD(dry_run_request);
 
 /* End the tasks of @services on member @node if its disk is full, since it then takes no changes.

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* service.foresee: what scaling a service or draining a member would do. */
+/* service.foresee: what scaling or rolling back a service, or draining a member would do. */
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
+#include "node/leader/dangers.h"
 #include "node/leader/foresee.h"
+#include "node/leader/storage_plan.h"
 
 struct foreseeing {
     struct api_call *call;
@@ -14,12 +16,15 @@ struct foreseeing {
     struct store *copy; /* the change is made in it */
     struct plan_reply reply;
     bool rests;
+    char *stack; /* of a rollback, of which only the dangers are told */
 };
 
 static void work(void *arg)
 {
     struct foreseeing *f = arg;
-    f->rests = foresee_tasks(f->before, f->copy, NULL, &f->reply);
+    if (f->stack)
+        dangers_compare(&(struct plan_states){f->before, f->copy}, f->stack, &f->reply);
+    f->rests = f->stack || foresee_tasks(f->before, f->copy, NULL, &f->reply);
     f->reply.changes = f->reply.items_n > 0;
 }
 
@@ -51,6 +56,7 @@ static void done(void *arg)
     record_release(&plan_reply_type, &f->reply);
     store_free(f->before);
     store_free(f->copy);
+    free(f->stack);
     free(f);
 }
 
@@ -72,6 +78,21 @@ static int scale(struct api_call *c, struct store *copy, const struct dry_run_re
     return rv;
 }
 
+static int roll_back(struct api_call *c, struct store *copy, const struct dry_run_request *r,
+                     char **ret_stack, struct err *err)
+{
+    cleanup_of(service) struct service s = {0};
+    const char *name = str_or_empty(r->name);
+    if (store_find(copy, TABLE_SERVICE, name, &s) < 0 || !caller_sees(&c->caller, s.stack))
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, name,
+                              "no such service: %.130s (see 'wherry ls')", name);
+    const struct change_service_rollback change = {s.stack, s.name, s.revision, r->revision};
+    if (foresee_apply(copy, clock_wall_ms(), CHANGE_SERVICE_ROLLBACK, &change, err) < 0)
+        return err->code;
+    *ret_stack = str_copy(s.stack);
+    return 0;
+}
+
 static int drain(struct store *copy, const struct dry_run_request *r, struct err *err)
 {
     struct node node;
@@ -88,12 +109,15 @@ void api_service_foresee(struct api_call *c, const void *request)
 {
     const struct dry_run_request *r = request;
     struct store *before = NULL, *copy = NULL;
+    char *stack = NULL;
     struct err err = {0};
     int rv = foresee_copy(c->daemon->store, &before, &err);
     if (rv == 0)
         rv = foresee_copy(c->daemon->store, &copy, &err);
     if (rv == 0 && str_equal(r->action, "scale"))
         rv = scale(c, copy, r, &err);
+    else if (rv == 0 && str_equal(r->action, "rollback"))
+        rv = roll_back(c, copy, r, &stack, &err);
     else if (rv == 0 && str_equal(r->action, "drain"))
         rv = drain(copy, r, &err);
     else if (rv == 0)
@@ -107,6 +131,6 @@ void api_service_foresee(struct api_call *c, const void *request)
         return;
     }
     struct foreseeing *f = mem_alloc(1, sizeof(*f));
-    *f = (struct foreseeing){.call = c, .before = before, .copy = copy};
+    *f = (struct foreseeing){.call = c, .before = before, .copy = copy, .stack = stack};
     daemon_job(c->daemon, POOL_CALLS, work, done, f);
 }

@@ -207,8 +207,9 @@ static int check_new_volume(const struct caller *caller, const char *stack, cons
     bool is_allowed = caller->token.stacks_n == 0 || !has_stack || is_named_after(name, stack);
     for (size_t i = 0; i < caller->token.stacks_n; i++)
         is_allowed |= is_named_after(name, caller->token.stacks[i]);
-    return is_allowed ? 0
-                      : err_set(err, ERR_DENIED,
+    return is_allowed
+               ? 0
+               : err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, name,
                                 "this token cannot create volume %.100s, whose name may be that of "
                                 "another stack's; begin it with '%.63s_'",
                                 name, stack);
@@ -231,9 +232,9 @@ static int check_volume(struct store *store, const struct caller *caller, const 
         sees = caller->token.stacks_n == 0 || is_named_after(name, stack);
     }
     return sees ? host_access_check_volume(&volume, err)
-                : err_set(err, ERR_DENIED,
-                          "volume %.100s does not belong to a stack that this token can access",
-                          name);
+                : err_set_reason(
+                      err, ERR_DENIED, REASON_NOT_OWNER, name,
+                      "volume %.100s does not belong to a stack that this token can access", name);
 }
 
 /* Other stacks' volumes come first, so that no error describes one. */

@@ -9,6 +9,7 @@
 #include "node/member/propose.h"
 #include "node/trust/git_credentials.h"
 #include "store/git_state.h"
+#include "store/level.h"
 
 #include <sys/param.h>
 
@@ -46,10 +47,13 @@ static bool has_come(struct gitops *g, int64_t wall_ms)
 static void on_deployed(void *arg)
 {
     struct git_task *t = arg;
+    struct change_git_end change = {t->order.stack.id, t->token_id, t->answer.outcome};
+    if (store_level(t->gitops->daemon->store) < STACK_INPUTS_LEVEL) {
+        change.outcome.held = false;
+        change.outcome.warnings_n = 0;
+    }
     if (!git_task_is_canceled(t))
-        git_task_propose(
-            t, CHANGE_GIT_END,
-            &(struct change_git_end){t->order.stack.id, t->token_id, t->answer.outcome});
+        git_task_propose(t, CHANGE_GIT_END, &change);
     git_task_end(t);
 }
 

@@ -129,6 +129,7 @@ int http_status_of(int code)
         return 404;
     case ERR_EXISTS:
     case ERR_CONFLICT:
+    case ERR_DANGEROUS:
         return 409;
     case ERR_TOOBIG:
         return 413;

@@ -3,12 +3,12 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "node/leader/dangers.h"
 #include "node/leader/foresee.h"
 #include "node/leader/pin_rules.h"
 #include "node/leader/sleep_plan.h"
 #include "node/leader/storage_plan.h"
 #include "node/leader/survival.h"
-#include "store/dataset.h"
 #include "store/level.h"
 #include "store/lifecycle.h"
 #include "store/options.h"
@@ -218,7 +218,6 @@ static void add_addresses(struct plan_reply *reply, const char *action,
 static void compare_services(struct plan_reply *reply, struct store *old, struct store *new,
                              const struct change_stack_deploy *deploy)
 {
-    struct data_index *data = data_index_read(old);
     const struct plan_states states = {.before = old, .after = new};
     struct service *services;
     size_t n;
@@ -230,16 +229,13 @@ static void compare_services(struct plan_reply *reply, struct store *old, struct
         bool known = store_get(old, TABLE_SERVICE, services[i].id, &before) == 0;
         compare_service(reply, deploy, known ? &before : NULL, &services[i], &states);
         describe_hook(reply, known ? &before : NULL, &services[i]);
-        if (known && !services[i].removed)
-            storage_plan_switches(&states, data, &before, &services[i], reply);
         add_addresses(reply, "serve", &services[i], NULL);
         add_addresses(reply, "withdraw", known ? &before : NULL, &services[i]);
         if (known)
             record_release(&service_type, &before);
     }
     record_free_list(&service_type, services, n);
-    storage_plan_unmounted(&states, data, deploy->name, reply);
-    data_index_free(data);
+    dangers_compare(&states, deploy->name, reply);
 }
 
 static const char *describe_conversion(const struct volume *volume)
@@ -286,8 +282,9 @@ static void compare_volumes(struct plan_reply *reply, struct store *old, struct 
 }
 
 static int make_plan(struct store *store, const struct change_stack_deploy *deploy, bool brief,
-                     const struct plan_facts *facts, struct plan_reply *ret_reply, struct err *err)
+                     const struct plan_order *order, struct plan_reply *ret_reply, struct err *err)
 {
+    const struct plan_facts *facts = order->facts;
     struct store *copy;
     int64_t now_ms = clock_wall_ms();
     int rv = foresee_copy(store, &copy, err);
@@ -297,6 +294,8 @@ static int make_plan(struct store *store, const struct change_stack_deploy *depl
     if (rv == 0) {
         compare_services(ret_reply, store, copy, deploy);
         compare_volumes(ret_reply, store, copy);
+        if (order->request)
+            dangers_find_unset(&(struct plan_states){store, copy}, order->request, ret_reply);
         bool rests = facts && foresee_rest(copy, facts);
         if (!brief) {
             foresee_tasks(store, copy, deploy->name, ret_reply);
@@ -313,12 +312,11 @@ static int make_plan(struct store *store, const struct change_stack_deploy *depl
 int stack_plan(struct store *store, const struct change_stack_deploy *deploy, bool brief,
                struct plan_reply *ret_reply, struct err *err)
 {
-    return make_plan(store, deploy, brief, NULL, ret_reply, err);
+    return make_plan(store, deploy, brief, &(struct plan_order){0}, ret_reply, err);
 }
 
-int stack_plan_surveyed(struct store *store, const struct change_stack_deploy *deploy,
-                        const struct plan_facts *facts, struct plan_reply *ret_reply,
-                        struct err *err)
+int stack_plan_request(struct store *store, const struct plan_order *order,
+                       struct plan_reply *reply, struct err *err)
 {
-    return make_plan(store, deploy, false, facts, ret_reply, err);
+    return make_plan(store, order->change, !order->facts, order, reply, err);
 }

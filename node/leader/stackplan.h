@@ -18,11 +18,17 @@ struct plan_facts;
 int stack_plan(struct store *store, const struct change_stack_deploy *deploy, bool brief,
                struct plan_reply *ret_reply, struct err *err);
 
-/* The same, not brief, with what the nodes have said in @facts. The last items say whether the
- * stack survives the loss of a node (survival.h). */
-int stack_plan_surveyed(struct store *store, const struct change_stack_deploy *deploy,
-                        const struct plan_facts *facts, struct plan_reply *ret_reply,
-                        struct err *err);
+struct plan_order {
+    const struct change_stack_deploy *change;
+    const struct deploy_request *request; /* that it was made from, or NULL */
+    /* What the nodes have said, or NULL for a brief plan. With these, the last items say whether
+     * the stack survives the loss of a node (survival.h). */
+    const struct plan_facts *facts;
+};
+
+/* As stack_plan(), but @reply may have findings already. */
+int stack_plan_request(struct store *store, const struct plan_order *order,
+                       struct plan_reply *reply, struct err *err);
 
 /* Append the names of the fields in which two specs differ, "image, environment"; nothing when they
  * are the same. */

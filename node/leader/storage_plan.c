@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/fileset.h"
 #include "base/reason.h"
+#include "node/leader/dangers.h"
 #include "store/dataset.h"
 #include "store/storage.h"
 #include "store/volume_users.h"
@@ -12,6 +13,16 @@ static void find_volume(struct store *store, const struct mount_spec *mount, str
 {
     if (mount->kind == MOUNT_VOLUME)
         store_find(store, TABLE_VOLUME, str_or_empty(mount->source), ret);
+}
+
+static void add_change(struct plan_reply *reply, enum deploy_level level, const char *object,
+                       const char *detail)
+{
+    LIST_ADD(reply->items) = (struct plan_item){.action = str_copy("data"),
+                                                .object = str_copy(object),
+                                                .node = str_copy(""),
+                                                .detail = str_copy(detail)};
+    dangers_add(reply, level, REASON_STORAGE_CHANGED, object, "%s: %s", object, detail);
 }
 
 /* --- other storage at the same place ---------------------------------------------------------- */
@@ -136,14 +147,11 @@ void storage_plan_switches(const struct plan_states *states, const struct data_i
     cleanup_datasets struct datasets all = datasets_of_service(before, old, &old->spec);
     for (size_t i = 0; i < old->spec.mounts_n; i++) {
         const struct mount_spec *mount = &old->spec.mounts[i];
-        char *detail =
+        cleanup_free char *detail =
             describe_switch(states, mount, datasets_find_mounted(&all, mount), &new->spec);
+        cleanup_free char *title = detail ? str_printf("%s.%s", new->stack, new->name) : NULL;
         if (detail)
-            LIST_ADD(reply->items) =
-                (struct plan_item){.action = str_copy("data"),
-                                   .object = str_printf("%s.%s", new->stack, new->name),
-                                   .node = str_copy(""),
-                                   .detail = detail};
+            add_change(reply, DEPLOY_DANGEROUS, title, detail);
     }
 }
 
@@ -234,14 +242,14 @@ void storage_plan_unmounted(const struct plan_states *states, const struct data_
             !belongs_to(states->after, old, &row) || is_mounted(states->after, old->name))
             continue;
         cleanup_free char *location = location_of_volume(old);
-        if (!is_told(reply, location) && !stack_mounts_location(states->after, row.id, location))
-            LIST_ADD(reply->items) = (struct plan_item){
-                .action = str_copy("data"),
-                .object = str_copy(stack),
-                .node = str_copy(""),
-                .detail = str_printf("no service mounts %s, and its data is neither copied to the "
-                                     "new %s nor deleted",
-                                     location, fresh.data)};
+        if (is_told(reply, location) || stack_mounts_location(states->after, row.id, location))
+            continue;
+        cleanup_free char *detail =
+            str_printf("no service mounts %s, and its data is neither copied to the new %s nor "
+                       "deleted",
+                       location, fresh.data);
+        add_change(reply, is_mounted(states->before, old->name) ? DEPLOY_DANGEROUS : DEPLOY_WARNING,
+                   stack, detail);
     }
     record_free_list(&volume_type, volumes, n);
 }

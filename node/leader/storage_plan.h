@@ -18,16 +18,17 @@ struct plan_states {
     struct store *after;
 };
 
-/* Append a "data" item to @reply for each place where @old could write lasting data and @new has
- * other storage, as when a volume or a directory is renamed in the file. @before is the index of
- * the first state. */
+/* Append a "data" item and a finding to @reply for each place where @old could write lasting data
+ * and @new has other storage, as when a volume or a directory is renamed in the file. @before is
+ * the index of the first state. */
 void storage_plan_switches(const struct plan_states *states, const struct data_index *before,
                            const struct service *old, const struct service *new,
                            struct plan_reply *reply);
 
-/* Append a "data" item to @reply for each volume with data that @stack leaves unmounted while it
- * mounts a new one, unless storage_plan_switches() has told of it. That covers a volume that was
- * renamed while the stack was removed, or together with its service or its target. */
+/* Append a "data" item and a finding to @reply for each volume with data that @stack leaves
+ * unmounted while it mounts a new one, unless storage_plan_switches() has told of it. That covers a
+ * volume that was renamed while the stack was removed, or together with its service or its target.
+ */
 void storage_plan_unmounted(const struct plan_states *states, const struct data_index *before,
                             const char *stack, struct plan_reply *reply);
 

@@ -60,6 +60,19 @@ static void judge_stack(struct store *store, const struct git_stack *row, struct
         diagnose_add(to, REASON_GIT_DEPLOY_FAILED, is_note ? FINDING_NOTE : FINDING_WARNING, KIND,
                      row->name, stop, "%s", absence);
     }
+    if (row->warnings_n > 0 && !absence && !git_stack_is_preview(row)) {
+        cleanup_free char *all = str_printf("see 'wherry git ls %s'", row->name);
+        diagnose_add(to, REASON_GIT_DEPLOY_WARNINGS, FINDING_NOTE, KIND, row->name,
+                     row->warnings_n > 1 ? all : "", "its last deploy warned: %s",
+                     row->warnings[0]);
+    }
+    if (row->held && *str_or_empty(row->error)) {
+        cleanup_free char *accept = str_printf("push a fix, or see 'wherry git log %s'", row->name);
+        diagnose_add(to, REASON_GIT_COMMIT_HELD, is_note ? FINDING_NOTE : FINDING_WARNING, KIND,
+                     row->name, accept, "commit %.7s is held: %s", str_or_empty(row->commit),
+                     row->error);
+        return;
+    }
     cleanup_free char *rollback = git_stack_rollback(store, row);
     if (!rollback && !*str_or_empty(row->error))
         return;

@@ -51,7 +51,10 @@ static void describe_stack(const struct git_source *source, const struct git_sta
                                    .deployed = str_copy(row->deployed),
                                    .error = str_copy(row->error),
                                    .log = with_log ? str_copy(row->log) : NULL,
-                                   .expires_ms = expires ? git_preview_expiry_ms(source, row) : 0};
+                                   .expires_ms = expires ? git_preview_expiry_ms(source, row) : 0,
+                                   .held = row->held && row->state == GIT_FAILED};
+    for (size_t i = 0; i < row->warnings_n; i++)
+        LIST_ADD(ret->warnings) = str_copy(row->warnings[i]);
 }
 
 void git_describe_source(struct store *store, const struct git_source *source, int64_t now_ms,
@@ -81,10 +84,13 @@ void git_describe_source(struct store *store, const struct git_source *source, i
         char *failure = absence ?: git_stack_rollback(store, &rows[i]);
         if (absence)
             free(steal(&rows[i].deployed));
-        if (failure) {
+        if (failure && (absence || !rows[i].held)) {
+            rows[i].held = false;
             free(rows[i].error);
             rows[i].error = failure;
             rows[i].state = GIT_FAILED;
+        } else {
+            free(failure);
         }
         describe_stack(source, &rows[i], with_logs,
                        preview ? &LIST_ADD(ret->previews) : &ret->stack);

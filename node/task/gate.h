@@ -71,6 +71,7 @@ struct gate {
     X(hold_gate)       /* a backup or restore on this node */                                      \
     X(restore_gate)    /* a restore from a backup target */                                        \
     X(volume_gate)     /* a replicated volume is mounted */                                        \
+    X(writer_gate)     /* a removed service still writes to its storage */                         \
     X(slot_gate)       /* anonymous and per-replica volumes are here */                            \
     X(quota_gate)      /* the cgroup of its quota has memory for it */                             \
     X(disk_gate)       /* its stack is within its disk quota */                                    \

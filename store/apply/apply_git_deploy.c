@@ -24,6 +24,7 @@ void git_stack_want(struct apply *apply, struct git_stack *row, const struct git
     free(steal(&row->subject));
     row->commit_ms = apply->now_ms;
     row->applied = false;
+    row->forced &= !row->held; /* the user has not seen the findings of this commit */
     row->retries = 0;
     git_stack_enter(apply, row, GIT_PENDING);
     apply_put(apply, TABLE_GIT_STACK, row);
@@ -86,6 +87,14 @@ static void poll_again(struct apply *apply, const char *name)
     apply_git_act(apply, &(struct change_git_act){(char *)(uintptr_t)name, GIT_POLL}, &ignored);
 }
 
+static void set_warnings(struct git_stack *row, const struct git_outcome *outcome)
+{
+    while (row->warnings_n > 0)
+        free(row->warnings[--row->warnings_n]);
+    for (size_t i = 0; i < outcome->warnings_n; i++)
+        LIST_ADD(row->warnings) = str_copy(outcome->warnings[i]);
+}
+
 int apply_git_end(struct apply *apply, const struct change_git_end *change, struct err *err)
 {
     const struct git_outcome *outcome = &change->outcome;
@@ -96,17 +105,22 @@ int apply_git_end(struct apply *apply, const struct change_git_end *change, stru
         return err_set(err, ERR_CONFLICT, "the deploy of %s was superseded", row.name);
     bool failed = *str_or_empty(outcome->error);
     if (failed && row.retries == 0 && !outcome->moved)
-        apply_event_as(apply, EVENT_ERROR, "stack", row.name, "deploy of commit %.7s failed: %s",
-                       str_or_empty(row.commit), outcome->error);
+        apply_event_as(apply, EVENT_ERROR, "stack", row.name, "deploy of commit %.7s %s: %s",
+                       str_or_empty(row.commit), outcome->held ? "is held" : "failed",
+                       outcome->error);
     /* The first time that a ref has moved, the next poll is expected to bring the new commit. */
     bool waits = outcome->moved && row.retries == 0;
     git_stack_enter(apply, &row, waits ? GIT_PENDING : failed ? GIT_FAILED : GIT_DEPLOYED);
     row.retries = failed && outcome->retry ? row.retries + 1 : 0;
     row.forced &= row.retries > 0;
-    if (waits)
+    if (waits) {
         poll_again(apply, row.source);
-    else
+    } else {
         git_set_text(&row.error, outcome->error);
+        row.held = outcome->held;
+    }
+    if (row.applied)
+        set_warnings(&row, outcome);
     if (*str_or_empty(outcome->subject))
         git_set_text(&row.subject, outcome->subject);
     git_set_text(&row.log, outcome->log);

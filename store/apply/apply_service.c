@@ -55,10 +55,13 @@ static int port_is_taken(struct apply *apply, const struct service *service,
     check(store_get(apply->store, TABLE_SERVICE, owner_id, &owner) == 0);
     cleanup_free char *name =
         str_printf("%" PRId64 "/%s", port->published, protocol_names[port->protocol]);
-    err_set_reason(err, ERR_EXISTS, REASON_PORT_IN_USE, name,
-                   "%s.%s: port %" PRId64 "/%s is already published by %s.%s; choose another port",
-                   service->stack, service->name, port->published, protocol_names[port->protocol],
-                   owner.stack, owner.name);
+    const bool is_left_over =
+        owner.stack_id == service->stack_id && owner.modified_index != apply->index;
+    err_set_reason(
+        err, ERR_EXISTS, REASON_PORT_IN_USE, name,
+        "%s.%s: port %" PRId64 "/%s is already published by %s.%s; choose another port%s",
+        service->stack, service->name, port->published, protocol_names[port->protocol], owner.stack,
+        owner.name, is_left_over ? ", or add --prune if that is no longer in the file" : "");
     return ERR_EXISTS;
 }
 

@@ -162,6 +162,25 @@ static int check_precondition(const struct deploy *deploy, bool exists, struct e
     return 0;
 }
 
+static int set_inputs(struct stack *stack, const struct stack_inputs *inputs, struct err *err)
+{
+    bool fits = inputs->names_n <= STACK_INPUTS_MAX &&
+                strlen(str_or_empty(inputs->directory)) <= STACK_INPUT_BYTES_MAX;
+    for (size_t i = 0; i < inputs->names_n; i++)
+        fits &= strlen(str_or_empty(inputs->names[i])) <= STACK_INPUT_BYTES_MAX;
+    if (!fits)
+        return err_set(err, ERR_TOOBIG, "too many variables (limit %d), or a name is too long",
+                       STACK_INPUTS_MAX);
+    if (!inputs->is_known)
+        return 0;
+    cleanup_of(stack_inputs) struct stack_inputs old = stack->inputs;
+    struct stack_inputs new = *inputs; /* borrows */
+    if (!*str_or_empty(new.directory))
+        new.directory = old.directory;
+    record_copy(&stack_inputs_type, &new, &stack->inputs);
+    return 0;
+}
+
 static int deploy_stack(struct deploy *deploy, struct err *err)
 {
     struct apply *apply = deploy->apply;
@@ -175,7 +194,8 @@ static int deploy_stack(struct deploy *deploy, struct err *err)
     if (deploy->change->source.len > STACK_SOURCE_MAX)
         return err_set(err, ERR_TOOBIG, "the stack's source is too large (limit %d KiB)",
                        STACK_SOURCE_MAX >> 10);
-    if (stored_project_set(stack, &deploy->change->stored, err) < 0)
+    if (stored_project_set(stack, &deploy->change->stored, err) < 0 ||
+        set_inputs(stack, &deploy->change->inputs, err) < 0)
         return err->code;
     bytes_set(&stack->source, deploy->change->source.data, deploy->change->source.len);
     if (!exists) {

@@ -84,7 +84,7 @@ static const struct finding *find_kind(const struct outcome *result, const char 
 /* The first entry of the list that covers @finding, or NULL. */
 static const struct known_violation *find_known(const struct finding *finding)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(known_violations); i++)
+    for (size_t i = 0; known_violations[i].kind; i++)
         if (fnmatch(known_violations[i].kind, finding->kind, 0) == 0 &&
             (known_violations[i].circumstances & ~finding->circumstances) == 0)
             return &known_violations[i];
@@ -231,7 +231,7 @@ static void random_runs_find_only_known_violations(void **state)
 static void each_known_violation_shows_with_its_seed(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < ARRAY_SIZE(known_violations); i++) {
+    for (size_t i = 0; known_violations[i].kind; i++) {
         const struct outcome result = recall_seed(known_violations[i].seed);
         const struct finding *found = find_kind(&result, known_violations[i].kind);
         if (!found || find_known(found) != &known_violations[i])

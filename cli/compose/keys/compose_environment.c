@@ -222,6 +222,9 @@ static void load_env_file(struct reader *r, const struct env_entry *entry, struc
         return;
     }
     int rc = compose_read_saved(path, &text, &err);
+    cleanup_free char *input =
+        str_printf("%s%s", strchr(entry->path, '/') ? "" : "./", entry->path);
+    compose_note_input(r, input, rc == 0);
     if (rc == ERR_NOTFOUND && !entry->required)
         return;
     if (rc < 0) {

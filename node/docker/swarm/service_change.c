@@ -64,6 +64,18 @@ static void act(struct docker_request *q, const char *action)
                 on_written, NULL);
 }
 
+/* If the rollback cannot be foreseen, it says why itself. */
+static void on_foreseen(struct docker_request *q, const struct err *err, const void *reply,
+                        void *arg)
+{
+    const struct plan_reply *plan = reply;
+    struct writing *w = q->state;
+    (void)arg;
+    for (size_t i = 0; !err && i < plan->findings_n; i++)
+        json_array_append_new(w->warnings, docker_text(plan->findings[i].message));
+    act(q, "back");
+}
+
 static void on_deployed(struct docker_request *q, const struct err *err, const void *reply,
                         void *arg)
 {
@@ -220,8 +232,10 @@ static void update(struct docker_request *q)
     if (!swarm_at(q->body, "Name", NULL))
         swarm_put(q->body, "Name", json_string(name));
     if (str_equal(docker_query(q, "rollback"), "previous")) {
-        writing_begin(q, row.stack, row.name);
-        act(q, "back");
+        struct writing *w = writing_begin(q, row.stack, row.name);
+        docker_call(q, "service.foresee",
+                    &(struct dry_run_request){.action = (char[]){"rollback"}, .name = w->title},
+                    on_foreseen, NULL);
     } else if (!str_equal(swarm_text(q->body, "Name", NULL), name)) {
         docker_refuse(q, 501, "renaming services is not supported");
     } else {

@@ -44,6 +44,8 @@ const TONES = {
     "remove",
     "error",
     "unauthorized",
+    "held",
+    "dangerous",
   ],
   warn: [
     "waiting",

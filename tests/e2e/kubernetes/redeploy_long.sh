@@ -82,6 +82,14 @@ renamed_writer() {
 test_case "a renamed pod gets its claim only after the old one has stopped" renamed_writer
 
 compose_writer() { compose twice <<<"{services: {$1: {image: 'demo/busybox:1', command: sleep 999, stop_signal: KILL, volumes: ['data:/data']}}, volumes: {data: {}}}"; }
-renamed_service() { w 1 deploy -f "$(compose_writer old)" && w 1 plan -f "$(compose_writer new)" 2>&1 | grep "warning: twice.new would write to volume twice_data"; }
-test_case "a Compose file gets a warning for the same" renamed_service
+renamed_service() { w 1 deploy -f "$(compose_writer old)" && says "twice.new would write to volume twice_data" w 1 plan -f "$(compose_writer new)"; }
+test_case "a Compose file is refused for the same" renamed_service
+
+# answered ANSWER COMMAND...: on a terminal
+answered() { script -qec "WHERRY_HOST=unix://$LAB_RUN/1/wherry.sock $WHERRY ${*:2}" /dev/null <<<"$1"; }
+asks() {
+    says "would be removed first" answered n deploy -f "$(compose_writer new)" && w 1 exec twice.old true &&
+        answered y deploy -f "$(compose_writer new)" && w 1 exec twice.new true && lacks twice.old w 1 ls
+}
+test_case "on a terminal, the old service is replaced if the user agrees" asks
 finish

@@ -15,8 +15,7 @@ static const struct known_violation {
     unsigned circumstances;
     uint64_t seed;
 } known_violations[] = {
-    /* A plan runs other checks than a deploy. */
-    {"plan-misses-refusal", 0, 45},
+    {0},
 };
 
 #endif

@@ -59,7 +59,8 @@ static void plan_all(struct deploy_service *services, size_t n)
     }
     record_release(&plan_reply_type, &scene.plan);
     scene.plan = (struct plan_reply){0};
-    if (stack_plan_surveyed(lab.store, &deploy, &facts, &scene.plan, &err) < 0)
+    if (stack_plan_request(lab.store, &(struct plan_order){&deploy, .facts = &facts}, &scene.plan,
+                           &err) < 0)
         fail_msg("%s", err.msg);
     plan_facts_release(&facts);
 }

@@ -39,7 +39,7 @@ function Sync({ subject, ...props }) {
     <Dialog {...props} form subject={subject} request={{ name: subject, force }}>
       <p>Looks for a new commit now, and retries a deploy that has failed.</p>
       <Check value={force} set={setForce}>
-        Deploy the newest commit even after a force push or a rollback
+        Deploy the newest commit even if it is held, or after a force push or a rollback
       </Check>
     </Dialog>
   );
@@ -166,6 +166,11 @@ function Source({ source }) {
           <Words text={source.error} />
         </p>
       )}
+      {stack.warnings.map((text) => (
+        <p class="notice warn">
+          <Words text={text} />
+        </p>
+      ))}
       <Facts
         of={{
           Stack: <StackLink name={name} />,

@@ -4,7 +4,8 @@ import { useCall } from "../cluster.js";
 import { Commit, Facts, State, Words } from "../widgets.jsx";
 
 // A source is "stopped" when its token is gone, which is a failure and not a choice.
-export const stateOf = ({ state }) => (state === "stopped" ? "unauthorized" : state);
+export const stateOf = ({ state, stack }) =>
+  state === "stopped" ? "unauthorized" : state === "failed" && stack.held ? "held" : state;
 export const refOf = ({ settings, stack }) => stack.branch || settings.branch || settings.tag || "default branch";
 
 /** `{source, row}` of the stack `name`, which may be a preview; `{}` if git does not deploy it; null until that is known. */

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * deploy_findings - what the command line does with the findings of a deploy or a rollback.
+ *
+ * A person at a terminal is asked about dangerous ones. A script gets warnings, or with --strict a
+ * refusal. The daemon finds them (node/api/deploy_checks.h).
+ */
+#ifndef WHERRY_CLI_SERVICE_DEPLOY_FINDINGS_H
+#define WHERRY_CLI_SERVICE_DEPLOY_FINDINGS_H
+
+#include "cluster/api/api.h"
+
+struct compose_project;
+struct err;
+
+enum deployer {
+    DEPLOYER_SCRIPT,
+    DEPLOYER_PERSON,
+    DEPLOYER_STRICT,    /* a script with --strict, or git */
+    DEPLOYER_CONFIRMED, /* git, after a user has accepted the commit */
+};
+
+#define STRICT_OPTION(type)                                                                        \
+    ARG_OPTION(type, ARG_FLAG, strict, 0, "strict", NULL,                                          \
+               "change nothing and exit with status 13 if a finding is dangerous")
+
+/* Return who runs this command with these options. */
+enum deployer deployer_of(bool strict, bool yes);
+
+/* Tell @request, which is to borrow it, what the reader of @project knows, and who deploys it. */
+void deploy_findings_prepare(struct compose_project *project, enum deployer who,
+                             struct deploy_request *request);
+
+/* Show the dangerous findings of @plan but for the first @shown, which the client has supplied,
+ * and ask a person whether to @what ("deploy") anyway. Returns 1 if some were accepted, 0 if the
+ * command may go on otherwise, and else ERR_CANCELED or ERR_DANGEROUS. */
+int deploy_findings_judge(const struct plan_reply *plan, size_t shown, enum deployer who,
+                          const char *what, struct err *err);
+
+/* True if @text is the message of a dangerous finding of @plan. */
+bool deploy_findings_has(const struct plan_reply *plan, const char *text);
+
+/* Add an item to @plan for each of its dangerous findings, unless an item says so already. */
+void deploy_findings_add_items(struct plan_reply *plan);
+
+#endif
