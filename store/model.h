@@ -469,6 +469,7 @@ struct network {
     size_t labels_n;
     int64_t created_index;
     int64_t modified_index;
+    char *former_stack FIELD(.since = 11); /* see owner.h */
 } RECORD(network);
 
 struct volume {
@@ -502,6 +503,7 @@ struct volume {
     int64_t files_restored_ms FIELD(.since = 11);
     /* The node that became its home by taking the old one's name, until a task has run there. */
     int64_t namesake_id FIELD(.since = 11);
+    char *former_stack FIELD(.since = 11); /* see owner.h */
 } RECORD(volume);
 
 enum {

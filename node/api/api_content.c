@@ -79,6 +79,12 @@ static int check_set(struct api_call *c, const struct content_set_request *r, st
                             name,
                             "%s %s belongs to stack %s: edit its Compose file and deploy again",
                             word, name, newest.stack);
+    else if (exists && !r->update && *str_or_empty(newest.stack))
+        rv = err_set_reason(
+            err, ERR_EXISTS, REASON_SECRET_EXISTS, name,
+            "secret %.60s was generated for stack %.40s; choose another name, or run "
+            "'wherry secret update' to give that stack a value",
+            name, newest.stack);
     else if (exists && !r->update)
         rv = err_set_reason(
             err, ERR_EXISTS,

@@ -18,6 +18,7 @@
 #include "scheduler/device_fit.h"
 #include "scheduler/filter.h"
 #include "store/level.h"
+#include "store/owner.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -97,15 +98,6 @@ static int64_t wait_ms(int64_t bytes)
            (bytes > 0 && bytes <= FILESET_BYTES_MAX ? bytes / FILES_BYTES_PER_MS : 0);
 }
 
-/* A volume outlives its stack, and a new stack of that name takes it over. */
-static bool is_of_stack(struct store *store, const struct volume *volume, const char *stack)
-{
-    cleanup_of(stack) struct stack owner = {0};
-    if (store_get(store, TABLE_STACK, volume->stack_id, &owner) == 0)
-        return str_equal(owner.name, stack);
-    return str_starts(volume->name, stack) && volume->name[strlen(stack)] == '_';
-}
-
 /* --- look ------------------------------------------------------------------------------------- */
 
 static void list_volumes(struct store *store, const char *stack, struct files_look_reply *reply)
@@ -117,7 +109,7 @@ static void list_volumes(struct store *store, const char *stack, struct files_lo
     for (size_t i = 0; i < n; i++) {
         struct volume *v = &volumes[i];
         cleanup_of(node) struct node home = {0};
-        if (!str_starts(v->name, stack) || !is_of_stack(store, v, stack))
+        if (!str_starts(v->name, stack) || !volume_may_be_of_stack(store, v, stack))
             continue;
         bool member = store_get(store, TABLE_NODE, v->home_node_id, &home) == 0;
         reply->volumes[reply->volumes_n++] =
@@ -387,7 +379,7 @@ void api_files_compare(struct api_call *c, const void *request)
         err_set(&w->err, ERR_INVALID, "invalid file set, or too many mounts of it (limit %d)",
                 FILES_PARTS_MAX);
     else if (*volume && (store_find(d->store, TABLE_VOLUME, volume, &w->volume) < 0 ||
-                         !is_of_stack(d->store, &w->volume, stack) ||
+                         !volume_may_be_of_stack(d->store, &w->volume, stack) ||
                          (w->volume.home_node_id && w->volume.home_node_id != d->id)))
         err_set(&w->err, ERR_NOTFOUND, "stack %.63s has no volume %.100s on %.63s", stack, volume,
                 d->name);

@@ -40,6 +40,7 @@
 #include "node/status/diagnose_git.h"
 #include "node/status/diagnose_lost.h"
 #include "node/status/diagnose_offsite.h"
+#include "node/status/diagnose_owners.h"
 #include "node/status/diagnose_quotas.h"
 #include "node/status/diagnose_tunnels.h"
 #include "node/swap/swap.h"
@@ -389,6 +390,8 @@ static void judge_cluster(struct asking *a, const struct view *view, struct heal
     diagnose_copies(view, is_scoped(&call->caller) ? sees_service : NULL, &call->caller, reply);
     diagnose_offsite(d->store, &call->caller, view->now_ms, reply);
     diagnose_git(d->store, &call->caller, view->now_ms, reply);
+    if (!is_scoped(&call->caller))
+        diagnose_owners(d->store, tokens, c.tokens_n, reply);
     diagnose_quotas(d->store, &call->caller, NULL, reply);
     record_free_list(&token_type, tokens, c.tokens_n);
     reply->members = c.members;

@@ -19,6 +19,7 @@
 #include "node/auth/cluster_network_rights.h"
 #include "node/auth/egress_rights.h"
 #include "node/auth/isolation.h"
+#include "node/auth/name_rights.h"
 #include "node/auth/shared_access.h"
 #include "node/auth/stack_access.h"
 #include "node/common/daemon.h"
@@ -175,6 +176,16 @@ static int check_rights(struct deploying *w, struct err *err)
     return rv < 0 ? settle_refusal(w, err) : 0;
 }
 
+static int check_owners(struct deploying *w, struct err *err)
+{
+    if (str_equal(w->request.project, RUN_PROJECT)) /* its volumes are named by hand */
+        return 0;
+    struct change_stack_deploy change = deploying_change(w, store_of(w));
+    int rv = name_rights_check_volumes(store_of(w), &change, err);
+    free(change.services);
+    return rv;
+}
+
 /* --- the file by itself, and beside what is deployed ------------------------------------------ */
 
 static int check_specs(struct deploying *w, struct err *err)
@@ -249,6 +260,10 @@ static int resolve_contents(struct deploying *w, struct err *err)
     for (size_t i = 0; i < w->request.services_n && rv == 0; i++)
         rv = rights_check_secrets(store_of(w), &c->caller, w->request.services[i].name,
                                   &w->request.services[i].spec, err);
+    for (size_t i = 0; i < w->adds.n && rv == 0 && caller_is_deployer(&c->caller); i++)
+        if (rights_check_change(store_of(w), &c->caller, CHANGE_CONTENT_ADD, &w->adds.changes[i],
+                                err) < 0)
+            rv = settle_refusal(w, err);
     return rv < 0 ? rv : sites_check_deploy(c->daemon, &w->request, &w->adds, err);
 }
 
@@ -429,6 +444,7 @@ static const struct deploy_check {
     {.run = take_findings},
     {.run = isolate, .reason = REASON_SETTING_IGNORED},
     {.run = check_rights, .reason = REASON_PERMISSION_DENIED},
+    {.run = check_owners},
     {.run = check_specs},
     {.run = check_directory},
     {.run = keep_old_behaviour, .reason = REASON_SETTING_IGNORED},

@@ -5,21 +5,11 @@
 #include "base/reason.h"
 #include "node/auth/address_rights.h"
 #include "node/auth/cluster_network_rights.h"
+#include "node/auth/name_rights.h"
 #include "node/auth/rights.h"
 #include "store/change.h"
 #include "store/cluster_network.h"
 #include "store/store.h"
-
-/* A network that outlived its stack counts as that of the stack whose name it starts with. */
-static bool owns(struct store *store, const struct caller *caller, const char *stack,
-                 const struct network *network)
-{
-    cleanup_of(stack) struct stack owner = {0};
-    if (store_get(store, TABLE_STACK, network->stack_id, &owner) == 0)
-        return caller_sees(caller, owner.name);
-    return caller->token.stacks_n == 0 ||
-           (str_starts(network->name, stack) && network->name[strlen(stack)] == '_');
-}
 
 static bool is_joined(struct store *store, const char *stack, const char *service,
                       const char *network)
@@ -72,28 +62,13 @@ static int check_join(struct store *store, const struct caller *caller,
                               "service %.63s: network \"%.80s\" does not exist; create it with "
                               "'wherry network create'",
                               service, name);
-    if (network.stack_id == 0 || network.attachable || owns(store, caller, stack, &network) ||
-        is_joined(store, stack, service, name))
+    if (network.stack_id == 0 || network.attachable || is_joined(store, stack, service, name) ||
+        name_rights_check(store, caller, stack, OWNED_NETWORK, name, NULL) == 0)
         return 0;
     return err_set(err, ERR_DENIED,
                    "service %.40s: network %.60s belongs to another stack; set 'attachable: true' "
                    "on it there, or have an admin deploy this once",
                    service, name);
-}
-
-static int check_takeover(struct store *store, const struct caller *caller, const char *stack,
-                          const char *name, struct err *err)
-{
-    cleanup_of(network) struct network network = {0};
-    cleanup_of(stack) struct stack owner = {0};
-    if (store_find(store, TABLE_NETWORK, name, &network) < 0 || network.stack_id == 0 ||
-        store_get(store, TABLE_STACK, network.stack_id, &owner) == 0 ||
-        owns(store, caller, stack, &network))
-        return 0;
-    return err_set(err, ERR_DENIED,
-                   "network %.100s outlived its stack: taking it over requires a token for all "
-                   "stacks",
-                   name);
 }
 
 int network_rights_check(struct store *store, const struct caller *caller,
@@ -104,7 +79,8 @@ int network_rights_check(struct store *store, const struct caller *caller,
         cleanup_free char *name = defined_name(change, i);
         rv = cluster_network_check_name(caller, name, err);
         if (rv == 0)
-            rv = check_takeover(store, caller, str_or_empty(change->name), name, err);
+            rv = name_rights_check(store, caller, str_or_empty(change->name), OWNED_NETWORK, name,
+                                   err);
     }
     for (size_t i = 0; i < change->services_n && rv == 0; i++) {
         const struct deploy_service *service = &change->services[i];

@@ -10,6 +10,7 @@
 #include "node/auth/git_rights.h"
 #include "node/auth/host_access.h"
 #include "node/auth/isolation.h"
+#include "node/auth/name_rights.h"
 #include "node/auth/network_rights.h"
 #include "node/auth/offsite_rights.h"
 #include "node/auth/shared_access.h"
@@ -194,47 +195,17 @@ int rights_check_volume(const struct caller *caller, const struct volume *volume
     return is_admin(caller) ? 0 : host_access_check_volume(volume, err);
 }
 
-static bool is_named_after(const char *name, const char *stack)
-{
-    return str_starts(name, stack) && name[strlen(stack)] == '_';
-}
-
-/* A stack that is created later would take a volume called "STACK_NAME" for its own. */
-static int check_new_volume(const struct caller *caller, const char *stack, const char *name,
-                            struct err *err)
-{
-    const bool has_stack = *name != '_' && strchr(name, '_');
-    bool is_allowed = caller->token.stacks_n == 0 || !has_stack || is_named_after(name, stack);
-    for (size_t i = 0; i < caller->token.stacks_n; i++)
-        is_allowed |= is_named_after(name, caller->token.stacks[i]);
-    return is_allowed
-               ? 0
-               : err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, name,
-                                "this token cannot create volume %.100s, whose name may be that of "
-                                "another stack's; begin it with '%.63s_'",
-                                name, stack);
-}
-
-/* A volume with a scoped token: one of its stacks', a new one, or one that outlived its stack and
- * is called as those of @stack are. */
 static int check_volume(struct store *store, const struct caller *caller, const char *stack,
                         const char *name, struct err *err)
 {
     cleanup_of(volume) struct volume volume = {0};
-    struct stack owner;
-    if (store_find(store, TABLE_VOLUME, str_or_empty(name), &volume) < 0)
-        return check_new_volume(caller, stack, str_or_empty(name), err);
-    bool sees;
-    if (store_get(store, TABLE_STACK, volume.stack_id, &owner) == 0) {
-        sees = caller_sees(caller, owner.name);
-        record_release(&stack_type, &owner);
-    } else {
-        sees = caller->token.stacks_n == 0 || is_named_after(name, stack);
-    }
-    return sees ? host_access_check_volume(&volume, err)
-                : err_set_reason(
-                      err, ERR_DENIED, REASON_NOT_OWNER, name,
-                      "volume %.100s does not belong to a stack that this token can access", name);
+    if (!*str_or_empty(name))
+        return 0;
+    if (name_rights_check(store, caller, stack, OWNED_VOLUME, name, err) < 0)
+        return ERR_DENIED;
+    return store_find(store, TABLE_VOLUME, name, &volume) == 0
+               ? host_access_check_volume(&volume, err)
+               : 0;
 }
 
 /* Other stacks' volumes come first, so that no error describes one. */
@@ -247,6 +218,8 @@ static int check_spec(struct store *store, const struct caller *caller, const ch
     for (size_t i = 0; i < spec->mounts_n && rv == 0; i++)
         if (spec->mounts[i].kind == MOUNT_VOLUME)
             rv = check_volume(store, caller, stack, spec->mounts[i].source, err);
+    if (rv == 0)
+        rv = name_rights_check_service(store, caller, stack, name, spec, err);
     if (rv == 0)
         rv = host_access_check(store, spec, name, err);
     if (rv == 0)
@@ -485,6 +458,11 @@ static int check_by_hand(struct store *store, const struct caller *caller, int k
     if (kind == CHANGE_NETWORK_CREATE)
         return check_subnets(store, network->network.name, network->network.prefix,
                              network->network.prefix6, err);
+    if (of_stack &&
+        name_rights_check(store, caller, add->content.stack,
+                          add->content.kind == CONTENT_SECRET ? OWNED_SECRET : OWNED_CONFIG,
+                          str_or_empty(add->content.base), err) < 0)
+        return ERR_DENIED;
     if (of_stack && cluster_network_check(store, caller, add->content.stack, NULL, err) < 0)
         return ERR_DENIED;
     if (kind == CHANGE_CONTENT_ADD)

@@ -9,6 +9,7 @@
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"
 #include "store/forward_auth.h"
+#include "store/owner.h"
 #include "store/pre_start.h"
 #include "store/route.h"
 #include "store/store.h"
@@ -63,24 +64,13 @@ static bool mounts_volume(const struct service *service, const struct spec *spec
     return false;
 }
 
-bool shared_access_stack_owns(struct store *store, const char *stack, const char *name)
-{
-    cleanup_of(volume) struct volume volume = {0};
-    cleanup_of(stack) struct stack owner = {0};
-    if (store_find(store, TABLE_VOLUME, name, &volume) < 0 || volume.stack_id == 0)
-        return false;
-    if (store_get(store, TABLE_STACK, volume.stack_id, &owner) == 0)
-        return str_equal(owner.name, stack);
-    return str_starts(name, stack) && name[strlen(stack)] == '_';
-}
-
 int shared_access_check_volume(struct store *store, const char *stack, const char *name,
                                struct err *err)
 {
     struct service *users;
     size_t n;
     int rv = 0;
-    const bool own = shared_access_stack_owns(store, stack, name);
+    const bool own = str_equal(owner_of(store, OWNED_VOLUME, name).stack, stack);
     volume_users_list(store, name, &users, &n);
     for (size_t i = 0; i < n && rv == 0; i++) {
         const bool same_stack = str_equal(users[i].stack, stack);

@@ -21,9 +21,6 @@ struct deploy_request;
 struct err;
 struct store;
 
-/* True if the volume @name belongs to @stack, or outlived a stack of that name. */
-bool shared_access_stack_owns(struct store *store, const char *stack, const char *name);
-
 /* ERR_DENIED if a service that reaches the host mounts the volume @name, which @stack wants to use.
  * A stack keeps the use of its own volumes when another stack mounts them, as backup tools do. */
 int shared_access_check_volume(struct store *store, const char *stack, const char *name,

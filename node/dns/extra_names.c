@@ -16,7 +16,7 @@ void service_extras_init(struct service_extras *extras, struct store *store, str
     cleanup_of(stack) struct stack stack = {0};
     bool has_names = spec->names_n > 0;
     for (size_t i = 0; i < spec->networks_n; i++)
-        has_names |= spec->networks[i].aliases_n > 0;
+        has_names |= spec->networks[i].aliases_n > 0 || spec->networks[i].full;
     *extras = (struct service_extras){
         .names = steal(&spec->names),
         .names_n = spec->names_n,

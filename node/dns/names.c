@@ -211,6 +211,25 @@ static void find_aliases(const struct names *names, const struct named_task *ask
     }
 }
 
+static int rank_of(const struct named_task *asker, const struct named_service *s)
+{
+    return asker && str_equal(asker->stack, s->stack) ? 0 : s->extras.by_deployer ? 2 : 1;
+}
+
+/* Where stacks share a name, the asker's own has it, and else those that no deployer controls. */
+static void keep_closest(const struct named_task *asker, struct meant *meant)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < meant->n; i++) {
+        const struct named_service *s = meant->services[i];
+        if (kept > 0 && rank_of(asker, s) < rank_of(asker, meant->services[0]))
+            kept = 0;
+        if (kept == 0 || rank_of(asker, s) == rank_of(asker, meant->services[0]))
+            meant->services[kept++] = s;
+    }
+    meant->n = kept;
+}
+
 /* Services that the labels from @first on mean. */
 static void find_meant(const struct names *names, const struct named_task *asker,
                        struct question *q, size_t first, struct meant *meant)
@@ -224,7 +243,8 @@ static void find_meant(const struct names *names, const struct named_task *asker
         find_named(names, asker, q->service, q->stack ? q->stack : own, meant);
     if (meant->n == 0 && !q->slot)
         find_aliases(names, asker, q->service, q->stack, meant);
-    if (meant->n == 0 && !q->stack && asker)
+    keep_closest(asker, meant);
+    if (!q->stack && asker && (meant->n == 0 || rank_of(asker, meant->services[0]) > 1))
         find_named(names, asker, q->service, NULL, meant);
     /* STACK_SERVICE, as Swarm calls it. */
     for (const char *at = q->service; meant->n == 0 && !q->stack && (at = strchr(at, '_')); at++) {
@@ -520,6 +540,7 @@ static bool find_plain(struct names *names, const struct named_task *asker, cons
     }
     if (meant->n == 0)
         find_container(names, asker, q, meant);
+    keep_closest(asker, meant);
     return meant->n > 0;
 }
 

@@ -6,6 +6,7 @@
 #include "base/reason.h"
 #include "node/leader/dangers.h"
 #include "store/dataset.h"
+#include "store/owner.h"
 #include "store/storage.h"
 #include "store/volume_users.h"
 
@@ -185,17 +186,6 @@ static bool stack_mounts_location(struct store *store, int64_t stack_id, const c
     return found;
 }
 
-/* The volumes of a removed stack keep its id, which no stack has; only their names tell whose they
- * were. */
-static bool belongs_to(struct store *store, const struct volume *volume, const struct stack *stack)
-{
-    cleanup_of(stack) struct stack owner = {0};
-    cleanup_free char *prefix = str_printf("%s_", stack->name);
-    return volume->stack_id == stack->id ||
-           (volume->stack_id != 0 && str_starts(volume->name, prefix) &&
-            store_get(store, TABLE_STACK, volume->stack_id, &owner) < 0);
-}
-
 static bool is_told(const struct plan_reply *reply, const char *location)
 {
     cleanup_free char *words = str_printf(" instead of %s;", location);
@@ -239,7 +229,8 @@ void storage_plan_unmounted(const struct plan_states *states, const struct data_
     for (size_t i = 0; i < n; i++) {
         const struct volume *old = &volumes[i];
         if (!*data_index_locate_volume(before, old).node_name ||
-            !belongs_to(states->after, old, &row) || is_mounted(states->after, old->name))
+            !volume_may_be_of_stack(states->after, old, stack) ||
+            is_mounted(states->after, old->name))
             continue;
         cleanup_free char *location = location_of_volume(old);
         if (is_told(reply, location) || stack_mounts_location(states->after, row.id, location))

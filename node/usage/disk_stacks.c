@@ -6,6 +6,7 @@
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 #include "runtime/common/quota.h"
+#include "store/owner.h"
 
 struct disk_stack *disk_stacks_find(const struct disk_watch *w, const char *name)
 {
@@ -153,13 +154,13 @@ static void on_stack(void *arg, const void *row)
     list_stack(arg, str_or_empty(((const struct stack *)row)->name));
 }
 
-/* A volume that outlived its stack still has the stack's name in front. */
-static struct disk_stack *owner_of(struct disk_watch *w, const struct volume *volume)
+static struct disk_stack *stack_of(struct disk_watch *w, const struct volume *volume)
 {
-    cleanup_of(stack) struct stack stack = {0};
+    const struct owner owner = owner_of_volume(w->daemon->store, volume);
     cleanup_free char *name = str_copy(str_or_empty(volume->name));
-    if (store_get(w->daemon->store, TABLE_STACK, volume->stack_id, &stack) == 0)
-        return disk_stacks_find(w, stack.name);
+    if (owner.kind == OWNER_STACK)
+        return disk_stacks_find(w, owner.stack);
+    /* Otherwise it counts for the longest name that fits. */
     for (char *end; (end = strrchr(name, '_'));) {
         *end = '\0';
         if (disk_stacks_find(w, name))
@@ -177,7 +178,7 @@ static void read_volumes(struct disk_watch *w)
         /* A copy that a move has left behind is not the owner's to delete. */
         bool elsewhere = volumes[i].home_node_id != 0 && volumes[i].home_node_id != w->daemon->id &&
                          volumes[i].replication.second_node_id != w->daemon->id;
-        struct disk_stack *s = elsewhere ? NULL : owner_of(w, &volumes[i]);
+        struct disk_stack *s = elsewhere ? NULL : stack_of(w, &volumes[i]);
         if (s)
             LIST_ADD(s->volumes) = steal(&volumes[i].name);
     }

@@ -8,6 +8,8 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/reason.h"
+#include "store/level.h"
+#include "store/owner.h"
 
 char *service_title(const struct service *service)
 {
@@ -164,6 +166,28 @@ static bool finds(struct apply *apply, enum sql_statement statement, int64_t id)
     return found;
 }
 
+/* What outlives @stack stays its own. */
+static void record_owner(struct apply *apply, const struct stack *stack)
+{
+    struct volume *volumes;
+    struct network *networks;
+    size_t n;
+    store_list(apply->store, TABLE_VOLUME, BY_STACK_ID, stack->id, &volumes, &n);
+    for (size_t i = 0; i < n; i++) {
+        free(volumes[i].former_stack);
+        volumes[i].former_stack = str_copy(stack->name);
+        apply_put(apply, TABLE_VOLUME, &volumes[i]);
+    }
+    record_free_list(&volume_type, volumes, n);
+    store_list(apply->store, TABLE_NETWORK, BY_STACK_ID, stack->id, &networks, &n);
+    for (size_t i = 0; i < n; i++) {
+        free(networks[i].former_stack);
+        networks[i].former_stack = str_copy(stack->name);
+        apply_put(apply, TABLE_NETWORK, &networks[i]);
+    }
+    record_free_list(&network_type, networks, n);
+}
+
 void stack_collect(struct apply *apply, int64_t stack_id)
 {
     cleanup_of(stack) struct stack stack = {0};
@@ -171,6 +195,8 @@ void stack_collect(struct apply *apply, int64_t stack_id)
         store_get(apply->store, TABLE_STACK, stack_id, &stack) < 0)
         return;
     networks_delete_of_stack(apply, stack_id);
+    if (store_level(apply->store) >= OWNER_LEVEL)
+        record_owner(apply, &stack);
     apply_delete(apply, TABLE_STACK, stack_id);
     apply_event(apply, "stack", stack.name, "removed");
 }

@@ -10,11 +10,10 @@
 #include "store/apply/storage_marks.h"
 #include "store/level.h"
 #include "store/options.h"
+#include "store/owner.h"
 #include "store/replication.h"
 #include "store/storage.h"
 #include "store/volume_operation.h"
-
-#define RUN_PROJECT "wherry run" /* as the CLI has always sent it */
 
 int volume_name_check(const char *name, struct err *err)
 {

@@ -342,6 +342,39 @@ static void a_single_task_gets_its_own_address_for_its_own_names(void **state)
     assert_false(resolves_to(w, other, "cache", own));
 }
 
+/* Deploy @stack with the one @service, which is in the network lan, there with @alias or none. */
+static void deploy_to_lan(struct world *w, char *stack, char *service, char *alias,
+                          bool by_deployer)
+{
+    struct attachment in = {
+        .network = "lan", .full = true, .aliases = &alias, .aliases_n = !!alias};
+    struct deploy_service one = {
+        .name = service, .spec = {.image = "i", .replicas = 1, .networks = &in, .networks_n = 1}};
+    must(w, CHANGE_STACK_DEPLOY,
+         &(struct change_stack_deploy){
+             .name = stack, .services = &one, .services_n = 1, .by_deployer = by_deployer});
+}
+
+static bool means(struct world *w, struct in_addr asker, const char *name, const char *service)
+{
+    return count(w, asker, name) == 1 &&
+           found.items[0].address.s_addr == service_address(w, service).s_addr;
+}
+
+static void a_shared_name_is_of_the_own_stack_and_else_of_an_admin(void **state)
+{
+    struct world *w = *state;
+    cleanup_of(task) struct task task = place_cache(w, 1, ENDPOINT_DEFAULT);
+    const struct in_addr asker = address(task.addresses[0].address);
+    deploy_to_lan(w, "other", "db", "store", false);
+    assert_true(resolves_to(w, asker, "store", task.addresses[1].address));
+    deploy_to_lan(w, "first", "web", "postgres", true);
+    assert_true(means(w, asker, "postgres", "first.web"));
+    deploy_to_lan(w, "second", "postgres", NULL, true);
+    deploy_to_lan(w, "infra", "postgres", NULL, false);
+    assert_true(means(w, asker, "postgres", "infra.postgres"));
+}
+
 static void a_replica_gets_the_address_of_its_service(void **state)
 {
     struct world *w = *state;
@@ -416,6 +449,7 @@ int main(void)
         TEST(an_answer_has_a_limit),
         TEST(a_single_task_gets_its_own_address_for_its_own_names),
         TEST(a_replica_gets_the_address_of_its_service),
+        TEST(a_shared_name_is_of_the_own_stack_and_else_of_an_admin),
         TEST(with_dnsrr_a_task_finds_itself_before_it_is_reported),
         TEST(a_name_may_end_in_a_network_of_the_asker),
     };

@@ -421,7 +421,7 @@ static void test_a_new_volume_is_not_named_after_another_stack(void **state)
     static const struct {
         char *name;
         int code;
-    } cases[] = {{"shop_data", 0},          {"shop_blog_data", 0},      {"data", 0},
+    } cases[] = {{"shop_data", 0},          {"shop_blog_data", 0},      {"data", ERR_DENIED},
                  {"blog_data", ERR_DENIED}, {"shop2_data", ERR_DENIED}, {"sho_data", ERR_DENIED},
                  {"blog_", ERR_DENIED},     {"a_shop_data", ERR_DENIED}};
     struct world *w = *state;

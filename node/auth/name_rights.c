@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/auth/name_rights.h"
+
+#include "base/base.h"
+#include "base/reason.h"
+#include "node/auth/rights.h"
+#include "store/change.h"
+#include "store/cluster_network.h"
+#include "store/level.h"
+#include "store/store.h"
+#include "store/volume_users.h"
+
+#include <strings.h>
+
+static bool is_limited(const struct caller *caller)
+{
+    return !caller->trusted && caller->token.stacks_n > 0;
+}
+
+/* --- volumes, networks, configs and secrets --------------------------------------------------- */
+
+static bool is_named_for(const struct caller *caller, const char *name)
+{
+    for (size_t i = 0; i < caller->token.stacks_n; i++)
+        if (name_is_of_stack(name, caller->token.stacks[i]))
+            return true;
+    return false;
+}
+
+int name_rights_check(struct store *store, const struct caller *caller, const char *stack,
+                      enum owned_kind kind, const char *name, struct err *err)
+{
+    const char *word = owned_kind_names[kind];
+    if (!is_limited(caller))
+        return 0;
+    const struct owner owner = owner_of(store, kind, name);
+    if (owner.kind == OWNER_NONE && !is_named_for(caller, name))
+        return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, name,
+                              "this token cannot create %s %.80s, a name that another stack may "
+                              "need; begin it with '%.63s_'",
+                              word, name, stack);
+    if (owner.kind == OWNER_NONE || (owner.kind == OWNER_STACK && caller_sees(caller, owner.stack)))
+        return 0;
+    const bool may_be_own = owner.kind == OWNER_UNCLEAR && name_is_of_stack(name, stack);
+    if (may_be_own && store_level(store) < OWNER_LEVEL) /* nothing could have been recorded */
+        return 0;
+    return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, name,
+                          may_be_own ? "%s %.100s has outlived a stack whose name is not known; "
+                                       "have an admin deploy this once"
+                                     : "%s %.100s does not belong to a stack that this token can "
+                                       "access",
+                          word, name);
+}
+
+/* --- names of services ------------------------------------------------------------------------ */
+
+static const struct attachment *find_attachment(const char *stack, const struct spec *spec,
+                                                const char *network)
+{
+    for (size_t i = 0; i < spec->networks_n; i++) {
+        cleanup_free char *name = attachment_network(stack, &spec->networks[i]);
+        if (str_equal(name, network))
+            return &spec->networks[i];
+    }
+    return NULL;
+}
+
+/* True if @service is known as @name in @network. */
+static bool answers_to(const struct service *service, const char *network, const char *name)
+{
+    const struct attachment *in = find_attachment(service->stack, &service->spec, network);
+    bool found = in && strcasecmp(service->name, name) == 0;
+    for (size_t i = 0; in && i < in->aliases_n; i++)
+        found |= strcasecmp(str_or_empty(in->aliases[i]), name) == 0;
+    for (size_t i = 0; in && i < service->spec.names_n; i++)
+        found |= strcasecmp(str_or_empty(service->spec.names[i].name), name) == 0;
+    return found;
+}
+
+/* The names that one service asks for. */
+struct naming {
+    struct store *store;
+    const struct caller *caller;
+    const char *service;
+    struct service deployed;
+    struct service *all; /* read at the first name that is new */
+    size_t all_n;
+};
+
+/* Another stack's service that has the container name @name, or with a @network that DNS name. */
+static bool is_taken(struct naming *n, const char *network, const char *name)
+{
+    if (!n->all)
+        store_list(n->store, TABLE_SERVICE, BY_NONE, 0, &n->all, &n->all_n);
+    for (const struct service *s = n->all; s && s < n->all + n->all_n; s++) {
+        const char *container = spec_is_solo(&s->spec) ? s->spec.solo.name : s->spec.container_name;
+        if (!s->removed && !caller_sees(n->caller, s->stack) &&
+            (network ? answers_to(s, network, name) : str_equal(container, name)))
+            return true;
+    }
+    return false;
+}
+
+static int check_dns_name(struct naming *n, const char *network, const char *name, struct err *err)
+{
+    cleanup_of(node) struct node node = {0};
+    /* Many stacks have a service called "web". Resolvers prefer their own, and then an admin's. */
+    if (str_equal(name, n->service) || (n->deployed.id && answers_to(&n->deployed, network, name)))
+        return 0;
+    const char *problem = strchr(name, '.')                                    ? "has a dot"
+                          : store_find(n->store, TABLE_NODE, name, &node) == 0 ? "is a node's"
+                          : is_taken(n, network, name)                         ? "is in use"
+                                                                               : NULL;
+    if (!problem)
+        return 0;
+    return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, name,
+                          "service %.30s: the name %.50s %s, and network %.40s is shared; choose "
+                          "another, or have an admin deploy this once",
+                          n->service, name, problem, network);
+}
+
+static int check_network(struct naming *n, const char *stack, const struct spec *spec,
+                         const struct attachment *in, struct err *err)
+{
+    cleanup_free char *network = attachment_network(stack, in);
+    const struct owner owner = owner_of(n->store, OWNED_NETWORK, network);
+    int rv = 0;
+    if (owner.kind == OWNER_NONE || str_equal(network, CLUSTER_NETWORK) ||
+        (owner.kind == OWNER_STACK && caller_sees(n->caller, owner.stack)))
+        return 0;
+    if (str_equal(network, SOLO_NETWORK) && !find_attachment(stack, &n->deployed.spec, network))
+        return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, network,
+                              "service %.63s: network %s is that of all standalone containers; "
+                              "have an admin deploy this once",
+                              n->service, network);
+    for (size_t i = 0; i < in->aliases_n && rv == 0; i++)
+        rv = check_dns_name(n, network, str_or_empty(in->aliases[i]), err);
+    for (size_t i = 0; i < spec->names_n && rv == 0; i++)
+        rv = check_dns_name(n, network, str_or_empty(spec->names[i].name), err);
+    return rv;
+}
+
+int name_rights_check_service(struct store *store, const struct caller *caller, const char *stack,
+                              const char *service, const struct spec *spec, struct err *err)
+{
+    struct naming n = {.store = store, .caller = caller, .service = service};
+    const char *container = str_or_empty(spec->container_name);
+    int rv = 0;
+    if (!is_limited(caller))
+        return 0;
+    store_find_service(store, stack, service, &n.deployed);
+    if (*container && !str_equal(container, n.deployed.spec.container_name) &&
+        is_taken(&n, NULL, container))
+        rv = err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, container,
+                            "service %.63s: another stack has the container_name %.63s; choose "
+                            "another, or leave it out",
+                            service, container);
+    for (size_t i = 0; i < spec->networks_n && rv == 0; i++)
+        rv = check_network(&n, stack, spec, &spec->networks[i], err);
+    record_release(&service_type, &n.deployed);
+    record_free_list(&service_type, n.all, n.all_n);
+    return rv;
+}
+
+/* --- another stack's volume ------------------------------------------------------------------- */
+
+static bool is_mounted_by(struct store *store, const char *volume, const char *stack)
+{
+    struct service *users;
+    size_t n;
+    bool found = false;
+    volume_users_list(store, volume, &users, &n);
+    for (size_t i = 0; i < n; i++)
+        found |= str_equal(users[i].stack, stack);
+    record_free_list(&service_type, users, n);
+    return found;
+}
+
+/* True if a deployer's token reaches the stack @owner, but not @stack. */
+static bool has_tenant(struct store *store, const char *owner, const char *stack)
+{
+    struct token *tokens;
+    size_t n;
+    bool found = false;
+    store_list(store, TABLE_TOKEN, BY_NONE, 0, &tokens, &n);
+    for (size_t i = 0; i < n; i++) {
+        const struct caller holder = {.token = tokens[i]}; /* borrows */
+        found |= tokens[i].role == TOKEN_DEPLOYER && caller_sees(&holder, owner) &&
+                 !caller_sees(&holder, stack);
+    }
+    record_free_list(&token_type, tokens, n);
+    return found;
+}
+
+int name_rights_check_volumes(struct store *store, const struct change_stack_deploy *change,
+                              struct err *err)
+{
+    const char *stack = str_or_empty(change->name);
+    for (size_t i = 0; i < change->volumes_n + change->own_volumes_n; i++) {
+        const char *name =
+            str_or_empty(i < change->volumes_n ? change->volumes[i]
+                                               : change->own_volumes[i - change->volumes_n].name);
+        const struct owner owner = owner_of(store, OWNED_VOLUME, name);
+        if (owner.kind == OWNER_STACK && !str_equal(owner.stack, stack) &&
+            has_tenant(store, owner.stack, stack) && !is_mounted_by(store, name, stack))
+            return err_set_reason(
+                err, ERR_EXISTS, REASON_NOT_OWNER, name,
+                "volume %.60s belongs to stack %.40s, whose token could read what "
+                "is written to it; rename it, or declare it external",
+                name, owner.stack);
+    }
+    return 0;
+}

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A token for the stack "shop" tries to get at the names of others. */
+#include "stage.h"
+
+#define WEB(keys, top) "services: {web: {image: web, " keys "}}\n" top "\n"
+#define SHARED         "networks: {shared: {external: true}}"
+
+enum {
+    EXISTS = 4,
+    DENIED = 6,
+};
+
+static const char *token;
+
+static void begin_with_tenant(void)
+{
+    form_cluster_of(1);
+    token = must_succeed(user_command_run(N1, "token create -q --role deployer --stack shop"));
+}
+
+/* The plan must end as the deploy does. */
+static const char *tenant_deploys(int status, const char *text)
+{
+    compose("shop", "%s", text);
+    exits(status, N1, "-H 10.0.0.1 --token %s plan -f shop/compose.yaml", token);
+    return exits(status, N1, "-H 10.0.0.1 --token %s deploy -f shop/compose.yaml", token);
+}
+
+static const char *admin_deploys(int status, const char *stack, const char *text)
+{
+    compose(stack, "%s", text);
+    return exits(status, N1, "deploy -f %s/compose.yaml", stack);
+}
+
+STAGED_RUN(owners_a_tenant_creates_only_names_of_its_own_stack)
+{
+    static const char *const files[] = {
+        WEB("volumes: ['v:/v']", "volumes: {v: {name: pgdata}}"),
+        WEB("networks: [n]", "networks: {n: {name: crm_default}}"),
+        WEB("secrets: [s]", "secrets: {s: {name: smtp, x-wherry: {generate: 20}}}"),
+        WEB("configs: [c]", "configs: {c: {name: crm_site, content: text}}"),
+    };
+    begin_with_tenant();
+    for (size_t i = 0; i < ARRAY_SIZE(files); i++)
+        expect(lines(tenant_deploys(DENIED, files[i]), "begin it with 'shop_'"));
+    admin_deploys(0, "shop", files[0]);
+    tenant_deploys(0, files[0]);
+}
+
+STAGED_RUN(owners_a_volume_keeps_its_stack_when_that_is_removed)
+{
+    begin_with_tenant();
+    admin_deploys(0, "shop_prod", WEB("volumes: ['data:/v']", "volumes: {data: {}}"));
+    succeeds(N1, "rm shop_prod");
+    tenant_deploys(DENIED, WEB("volumes: ['prod_data:/v']", "volumes: {prod_data: {}}"));
+    tenant_deploys(0, WEB("volumes: ['my_data:/v']", "volumes: {my_data: {}}"));
+    succeeds(N1, "rm shop");
+    tenant_deploys(0, WEB("volumes: ['my_data:/v']", "volumes: {my_data: {}}"));
+}
+
+STAGED_RUN(owners_a_new_stack_does_not_land_in_the_volume_of_a_tenant)
+{
+    begin_with_tenant();
+    tenant_deploys(0, WEB("volumes: ['prod_data:/v']", "volumes: {prod_data: {}}"));
+    expect(lines(
+        admin_deploys(EXISTS, "shop_prod", WEB("volumes: ['data:/v']", "volumes: {data: {}}")),
+        "shop_prod_data belongs to stack shop"));
+    admin_deploys(
+        0, "shop_prod",
+        WEB("volumes: ['shop_prod_data:/v']", "volumes: {shop_prod_data: {external: true}}"));
+}
+
+STAGED_RUN(owners_a_tenant_takes_no_names_in_a_shared_network)
+{
+    begin_with_tenant();
+    succeeds(N1, "network create shared");
+    admin_deploys(
+        0, "infra",
+        "services: {postgres: {image: db, container_name: bank, networks: [shared]}}\n" SHARED);
+    tenant_deploys(DENIED, WEB("networks: {shared: {aliases: [Postgres]}}", SHARED));
+    tenant_deploys(DENIED, WEB("networks: {shared: {aliases: [n1]}}", SHARED));
+    tenant_deploys(DENIED, WEB("networks: {shared: {aliases: [api.pay.test]}}", SHARED));
+    tenant_deploys(DENIED, WEB("networks: [shared], x-wherry: {names: [api.pay.test]}", SHARED));
+    tenant_deploys(DENIED, WEB("container_name: bank", ""));
+    tenant_deploys(
+        0, WEB("networks: {default: {aliases: [api.pay.test]}, shared: {aliases: [own]}}", SHARED));
+}
