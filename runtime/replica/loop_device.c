@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <linux/fs.h>
 #include <linux/loop.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -64,22 +65,40 @@ int loop_device_open(const char *file, struct loop_device *ret, struct err *err)
     return 0;
 }
 
+/* Open a device of the file @st that is smaller than it. Returns -1 if there is none. */
+static int open_smaller_device(const struct stat *st)
+{
+    glob_t found;
+    int device = -1;
+    if (glob("/dev/loop[0-9]*", GLOB_NOSORT, NULL, &found) != 0)
+        return -1;
+    for (size_t i = 0; i < found.gl_pathc && device < 0; i++) {
+        struct loop_info64 info;
+        cleanup_close int fd = open(found.gl_pathv[i], O_RDONLY | O_CLOEXEC);
+        uint64_t bytes;
+        if (fd >= 0 && ioctl(fd, LOOP_GET_STATUS64, &info) == 0 && info.lo_device == st->st_dev &&
+            info.lo_inode == st->st_ino && ioctl(fd, BLKGETSIZE64, &bytes) == 0 &&
+            (int64_t)bytes + SECTOR_BYTES <= st->st_size)
+            device = steal_fd(&fd);
+    }
+    globfree(&found);
+    return device;
+}
+
+int64_t loop_device_usable_bytes(const struct stat *st)
+{
+    cleanup_close int fd = open_smaller_device(st);
+    uint64_t bytes;
+    return fd >= 0 && ioctl(fd, BLKGETSIZE64, &bytes) == 0 ? (int64_t)bytes : st->st_size;
+}
+
 int loop_device_refresh(const char *file, struct err *err)
 {
     struct stat st;
-    glob_t found;
-    int rv = 0;
     if (stat(file, &st) < 0)
         return err_errno(err, errno, "stat %s", file);
-    if (glob("/dev/loop[0-9]*", GLOB_NOSORT, NULL, &found) != 0)
-        return 0;
-    for (size_t i = 0; i < found.gl_pathc && rv == 0; i++) {
-        struct loop_info64 info;
-        cleanup_close int fd = open(found.gl_pathv[i], O_RDONLY | O_CLOEXEC);
-        if (fd >= 0 && ioctl(fd, LOOP_GET_STATUS64, &info) == 0 && info.lo_device == st.st_dev &&
-            info.lo_inode == st.st_ino && ioctl(fd, LOOP_SET_CAPACITY, 0) < 0)
-            rv = err_errno(err, errno, "resize %s", found.gl_pathv[i]);
-    }
-    globfree(&found);
-    return rv;
+    cleanup_close int fd = open_smaller_device(&st);
+    if (fd >= 0 && ioctl(fd, LOOP_SET_CAPACITY, 0) < 0)
+        return err_errno(err, errno, "resize the loop device of %s", file);
+    return 0;
 }

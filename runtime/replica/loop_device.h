@@ -5,7 +5,10 @@
 #ifndef WHERRY_RUNTIME_REPLICA_LOOP_DEVICE_H
 #define WHERRY_RUNTIME_REPLICA_LOOP_DEVICE_H
 
+#include <stdint.h>
+
 struct err;
+struct stat;
 
 struct loop_device {
     int fd; /* -1: none */
@@ -21,7 +24,11 @@ void loop_device_close(struct loop_device *loop);
 
 #define cleanup_loop_device __attribute__((cleanup(loop_device_close)))
 
-/* Tell the devices of @file, if it has any, that it has grown. */
+/* Return the size of the file @st, or that of its device if that has not been told of its growth.
+ */
+int64_t loop_device_usable_bytes(const struct stat *st);
+
+/* Tell the device of @file, if it has one, that it has grown. */
 int loop_device_refresh(const char *file, struct err *err);
 
 #endif

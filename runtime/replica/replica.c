@@ -63,7 +63,7 @@ struct replica_info replica_inspect(const struct runtime *rt, const struct repli
         return (struct replica_info){0};
     int64_t allocated = (int64_t)st.st_blocks * 512 / MIB * MIB;
     return (struct replica_info){.exists = true,
-                                 .bytes = st.st_size,
+                                 .bytes = loop_device_usable_bytes(&st),
                                  .reserved_bytes = allocated > st.st_size ? allocated : st.st_size,
                                  .written_ms = (int64_t)st.st_mtim.tv_sec * 1000};
 }

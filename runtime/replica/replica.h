@@ -25,7 +25,7 @@ struct replica {
 
 struct replica_info {
     bool exists;
-    int64_t bytes;
+    int64_t bytes; /* as DRBD sees it, so an extension that was cut short is repeated */
     int64_t reserved_bytes;
     int64_t written_ms;
 };

@@ -63,7 +63,9 @@ YAML
 }
 fill() { w 3 exec grow.box fallocate -l "$2" "/data/$1"; } # fill FILE SIZE
 size_is() { [ "$(volume_field grow_data .copies.reserved_bytes)" = $(($1 << 30)) ] && copies_are current grow_data; }
-grows() { deploy_growing && fill a 1200M && await 60 "growth" size_is 3; }
+# A daemon that is killed while it extends its copy leaves an image that is larger than its loop device.
+extend_image() { guest $((3 - $(primary grow_data))) "fallocate -l 3G \$DATA/volumes/.copies/grow_data.*/image"; }
+grows() { deploy_growing && await 60 "two copies" size_is 2 && extend_image && fill a 1200M && await 60 "growth" size_is 3; }
 test_case "a volume without a size grows as it fills" grows
 
 has_no_room() {
