@@ -91,14 +91,9 @@ struct plan_options {
 /* @plan has been shown. */
 static void print_warnings(char *const *warnings, size_t n, const struct plan_reply *plan)
 {
-    for (size_t i = 0; i < n; i++) {
-        bool is_shown = deploy_findings_has(plan, warnings[i]);
-        for (size_t k = 0; k < plan->items_n; k++)
-            is_shown |= str_equal(plan->items[k].action, "data") &&
-                        str_ends(warnings[i], str_or_empty(plan->items[k].detail));
-        if (!is_shown)
+    for (size_t i = 0; i < n; i++)
+        if (!deploy_findings_has(plan, warnings[i]) && !deploy_findings_is_item(plan, warnings[i]))
             cli_warn("%s", warnings[i]);
-    }
 }
 
 static int run_plan(struct cli *cli, const void *options, int words_n, char **words,

@@ -78,29 +78,28 @@ bool deploy_findings_has(const struct plan_reply *plan, const char *text)
     return false;
 }
 
-static struct plan_item *find_item(struct plan_reply *plan, const struct deploy_finding *f)
+bool deploy_findings_is_item(const struct plan_reply *plan, const char *text)
 {
-    for (size_t i = 0; i < plan->items_n; i++)
-        if (str_equal(plan->items[i].action, "data") &&
-            str_ends(str_or_empty(f->message), str_or_empty(plan->items[i].detail)) &&
-            str_equal(plan->items[i].object, f->object))
-            return &plan->items[i];
-    return NULL;
+    for (size_t i = 0; i < plan->items_n; i++) {
+        const struct plan_item *item = &plan->items[i];
+        cleanup_free char *line = str_equal(item->action, "data")
+                                      ? str_printf("%s: %s", item->object, item->detail)
+                                      : NULL;
+        if (line && str_equal(line, text))
+            return true;
+    }
+    return false;
 }
 
 void deploy_findings_add_items(struct plan_reply *plan)
 {
     for (size_t i = 0; i < plan->findings_n; i++) {
         const struct deploy_finding *f = &plan->findings[i];
-        struct plan_item *item = find_item(plan, f);
-        if (!item && f->level == DEPLOY_DANGEROUS) {
-            item = &LIST_ADD(plan->items);
-            *item = (struct plan_item){.action = str_copy("dangerous"),
-                                       .object = str_copy(f->object),
-                                       .node = str_copy(""),
-                                       .detail = str_copy(f->message)};
-        }
-        if (item && !item->reason)
-            item->reason = str_copy(f->reason);
+        if (f->level == DEPLOY_DANGEROUS && !deploy_findings_is_item(plan, f->message))
+            LIST_ADD(plan->items) = (struct plan_item){.action = str_copy("dangerous"),
+                                                       .object = str_copy(f->object),
+                                                       .node = str_copy(""),
+                                                       .detail = str_copy(f->message),
+                                                       .reason = str_copy(f->reason)};
     }
 }

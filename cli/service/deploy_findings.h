@@ -40,6 +40,9 @@ int deploy_findings_judge(const struct plan_reply *plan, size_t shown, enum depl
 /* True if @text is the message of a dangerous finding of @plan. */
 bool deploy_findings_has(const struct plan_reply *plan, const char *text);
 
+/* True if the warning @text repeats a "data" item of @plan. */
+bool deploy_findings_is_item(const struct plan_reply *plan, const char *text);
+
 /* Add an item to @plan for each of its dangerous findings, unless an item says so already. */
 void deploy_findings_add_items(struct plan_reply *plan);
 

@@ -19,10 +19,12 @@ static void find_volume(struct store *store, const struct mount_spec *mount, str
 static void add_change(struct plan_reply *reply, enum deploy_level level, const char *object,
                        const char *detail)
 {
-    LIST_ADD(reply->items) = (struct plan_item){.action = str_copy("data"),
-                                                .object = str_copy(object),
-                                                .node = str_copy(""),
-                                                .detail = str_copy(detail)};
+    LIST_ADD(reply->items) =
+        (struct plan_item){.action = str_copy("data"),
+                           .object = str_copy(object),
+                           .node = str_copy(""),
+                           .detail = str_copy(detail),
+                           .reason = str_copy(reason_name(REASON_STORAGE_CHANGED))};
     dangers_add(reply, level, REASON_STORAGE_CHANGED, object, "%s: %s", object, detail);
 }
 

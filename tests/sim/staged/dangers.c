@@ -148,6 +148,16 @@ STAGED_RUN(dangers_other_storage_is_a_warning_for_a_script_unless_it_is_strict)
     expect(lines(succeeds(N1, DEPLOY), "instead of volume app_data") == 1);
 }
 
+STAGED_RUN(dangers_a_volume_that_gets_another_name_while_its_stack_is_removed_is_a_warning)
+{
+    static const char file[] = "services: {db: {image: db, volumes: ['data:/data']}}\n"
+                               "volumes: {data: {name: %s}}\n";
+    begin_by_hand(str_printf(file, "pgdata"));
+    succeeds(N1, "rm app");
+    compose("app", file, "postgres");
+    expect(lines(succeeds(N1, DEPLOY " --strict"), "no service mounts volume pgdata") == 1);
+}
+
 STAGED_RUN(dangers_git_holds_a_service_that_is_renamed_with_its_volume)
 {
     begin_from_git(DATABASE("db", "data", ""), " --prune");
