@@ -26,6 +26,11 @@ static struct owner guess_from(const char *name)
     return owned_by(stack);
 }
 
+bool name_is_unambiguous(const char *name)
+{
+    return guess_from(name).kind == OWNER_STACK;
+}
+
 static struct owner owner_of_row(struct store *store, int64_t stack_id, const char *former,
                                  const char *name)
 {

@@ -46,6 +46,9 @@ struct owner owner_of_volume(struct store *store, const struct volume *volume);
 /* True if @name has the form of those that @stack creates: "STACK_NAME". */
 bool name_is_of_stack(const char *name, const char *stack);
 
+/* True if @name has that form for exactly one stack. */
+bool name_is_unambiguous(const char *name);
+
 /* True if @volume belongs to @stack, or its owner is unclear and its name fits. This is no reason
  * to give a token access. */
 bool volume_may_be_of_stack(struct store *store, const struct volume *volume, const char *stack);

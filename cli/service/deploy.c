@@ -297,7 +297,7 @@ static int review(struct cli *cli, enum deployer who, struct deploy_request *req
     announce(cli, request, ret);
     rv = deploy_findings_judge(ret, request->files.findings_n, who, "deploy", err);
     if (rv > 0)
-        request->on_danger = ON_DANGER_ACCEPT;
+        request->on_danger = DANGER_ACCEPT;
     return rv < 0 ? rv : 0;
 }
 

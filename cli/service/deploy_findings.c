@@ -44,9 +44,9 @@ void deploy_findings_prepare(struct compose_project *project, enum deployer who,
     request->files.is_unnamed = project->unnamed;
     request->files.unselected = project->skipped;
     request->files.unselected_n = project->skipped_n;
-    request->on_danger = who == DEPLOYER_SCRIPT      ? ON_DANGER_WARN
-                         : who == DEPLOYER_CONFIRMED ? ON_DANGER_ACCEPT
-                                                     : ON_DANGER_REFUSE;
+    request->on_danger = who == DEPLOYER_SCRIPT      ? DANGER_WARN
+                         : who == DEPLOYER_CONFIRMED ? DANGER_ACCEPT
+                                                     : DANGER_REFUSE;
 }
 
 int deploy_findings_judge(const struct plan_reply *plan, size_t shown, enum deployer who,

@@ -208,7 +208,7 @@ static bool drop_level_11(struct deploy_request *request)
     bool any = request->kept_by_user || request->files.is_whole;
     record_release(&deploy_files_type, &request->files);
     request->files = (struct deploy_files){0};
-    request->on_danger = ON_DANGER_WARN;
+    request->on_danger = DANGER_WARN;
     request->kept_by_user = false;
     for (size_t i = 0; i < request->services_n; i++) {
         struct spec *spec = &request->services[i].spec;

@@ -22,9 +22,9 @@ struct deploy_finding {
 
 /* What a dangerous finding does to a deploy. It depends only on who deploys. */
 enum on_danger {
-    ON_DANGER_WARN,
-    ON_DANGER_REFUSE, /* with ERR_DANGEROUS */
-    ON_DANGER_ACCEPT, /* a person has seen the findings */
+    DANGER_WARN,
+    DANGER_REFUSE, /* with ERR_DANGEROUS */
+    DANGER_ACCEPT, /* a person has seen the findings */
 } WORDS(on_danger);
 
 /* What only the reader of a stack's files knows. */

@@ -111,6 +111,7 @@ struct restore_cancel_request {
 } RECORD(restore_cancel_request);
 
 struct restore_cancel_reply {
+    int64_t unused; /* releases up to 0.10.0 replied with struct empty */
     char **backups; /* the jobs that were canceled, as "TARGET/KIND/ITEM" */
     size_t backups_n;
 } RECORD(restore_cancel_reply);

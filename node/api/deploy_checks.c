@@ -178,7 +178,8 @@ static int check_rights(struct deploying *w, struct err *err)
 
 static int check_owners(struct deploying *w, struct err *err)
 {
-    if (str_equal(w->request.project, RUN_PROJECT)) /* its volumes are named by hand */
+    /* The volumes of a one-off command are named by hand, and viewers are not told of owners. */
+    if (str_equal(w->request.project, RUN_PROJECT) || !has_role(w, TOKEN_DEPLOYER))
         return 0;
     struct change_stack_deploy change = deploying_change(w, store_of(w));
     int rv = name_rights_check_volumes(store_of(w), &change, err);
@@ -428,8 +429,7 @@ static void try_out(struct deploying *w)
 /* A plan shows the findings instead. */
 static int judge_findings(struct deploying *w, struct err *err)
 {
-    return w->is_plan || w->request.on_danger != ON_DANGER_REFUSE ? 0
-                                                                  : dangers_refuse(&w->plan, err);
+    return w->is_plan || w->request.on_danger != DANGER_REFUSE ? 0 : dangers_refuse(&w->plan, err);
 }
 
 /* --- the list --------------------------------------------------------------------------------- */

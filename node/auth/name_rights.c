@@ -27,6 +27,18 @@ static bool is_named_for(const struct caller *caller, const char *name)
     return false;
 }
 
+static bool is_mounted_by(struct store *store, const char *volume, const char *stack)
+{
+    struct service *users;
+    size_t n;
+    bool found = false;
+    volume_users_list(store, volume, &users, &n);
+    for (size_t i = 0; i < n; i++)
+        found |= str_equal(users[i].stack, stack);
+    record_free_list(&service_type, users, n);
+    return found;
+}
+
 int name_rights_check(struct store *store, const struct caller *caller, const char *stack,
                       enum owned_kind kind, const char *name, struct err *err)
 {
@@ -41,11 +53,13 @@ int name_rights_check(struct store *store, const struct caller *caller, const ch
                               word, name, stack);
     if (owner.kind == OWNER_NONE || (owner.kind == OWNER_STACK && caller_sees(caller, owner.stack)))
         return 0;
-    const bool may_be_own = owner.kind == OWNER_UNCLEAR && name_is_of_stack(name, stack);
-    if (may_be_own && store_level(store) < OWNER_LEVEL) /* nothing could have been recorded */
+    /* What an admin has created for a stack has its name too. Older levels record no owners. */
+    const bool may_be_own = owner.kind != OWNER_STACK && name_is_of_stack(name, stack);
+    if (may_be_own && (name_is_unambiguous(name) || store_level(store) < OWNER_LEVEL ||
+                       (kind == OWNED_VOLUME && is_mounted_by(store, name, stack))))
         return 0;
     return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, name,
-                          may_be_own ? "%s %.100s has outlived a stack whose name is not known; "
+                          may_be_own ? "it is not known which stack %s %.100s is for; "
                                        "have an admin deploy this once"
                                      : "%s %.100s does not belong to a stack that this token can "
                                        "access",
@@ -163,18 +177,6 @@ int name_rights_check_service(struct store *store, const struct caller *caller, 
 }
 
 /* --- another stack's volume ------------------------------------------------------------------- */
-
-static bool is_mounted_by(struct store *store, const char *volume, const char *stack)
-{
-    struct service *users;
-    size_t n;
-    bool found = false;
-    volume_users_list(store, volume, &users, &n);
-    for (size_t i = 0; i < n; i++)
-        found |= str_equal(users[i].stack, stack);
-    record_free_list(&service_type, users, n);
-    return found;
-}
 
 /* True if a deployer's token reaches the stack @owner, but not @stack. */
 static bool has_tenant(struct store *store, const char *owner, const char *stack)

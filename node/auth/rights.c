@@ -199,7 +199,7 @@ static int check_volume(struct store *store, const struct caller *caller, const 
                         const char *name, struct err *err)
 {
     cleanup_of(volume) struct volume volume = {0};
-    if (!*str_or_empty(name))
+    if (!*str_or_empty(name) || *name == '_') /* anonymous, or a name that the store refuses */
         return 0;
     if (name_rights_check(store, caller, stack, OWNED_VOLUME, name, err) < 0)
         return ERR_DENIED;

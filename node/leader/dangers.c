@@ -312,7 +312,7 @@ static bool find_second_writer(const struct deploy_request *r, const struct serv
         dangers_add(plan, DEPLOY_DANGEROUS, REASON_SECOND_WRITER, title,
                     "%s.%s would write to %s while %s still does; %s", old->stack, new->name,
                     storage, title,
-                    r->on_danger == ON_DANGER_WARN
+                    r->on_danger == DANGER_WARN
                         ? "if it was renamed, add --prune, or stop the old service first"
                         : "that service is no longer in the file, and would be removed first");
         return true;
@@ -337,7 +337,7 @@ int dangers_replace_writers(struct store *store, struct deploy_request *r, struc
     }
     if (plan->findings_n == first)
         return 0;
-    if (r->on_danger == ON_DANGER_WARN)
+    if (r->on_danger == DANGER_WARN)
         return err_set_reason(err, ERR_INVALID, REASON_SECOND_WRITER, plan->findings[first].object,
                               "%s", plan->findings[first].message);
     char **const old_keep = r->keep;

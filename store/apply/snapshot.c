@@ -51,7 +51,13 @@ static void copy_contents(struct store *from, struct store *to)
     size_t n;
     contents_between(&apply, "", "~", &contents, &n);
     for (size_t i = 0; i < n; i++) {
-        bytes_set(&contents[i].data, NULL, 0); /* of a head that was no head */
+        /* A head has no labels, by which a stack adopts what a Docker client has made for it. */
+        if (!*str_or_empty(contents[i].stack)) {
+            const int64_t id = contents[i].id;
+            record_release(&content_type, &contents[i]);
+            check(store_get(from, TABLE_CONTENT, id, &contents[i]) == 0);
+        }
+        bytes_set(&contents[i].data, NULL, 0);
         row_put(to, TABLE_CONTENT, &contents[i]);
     }
     record_free_list(&content_type, contents, n);

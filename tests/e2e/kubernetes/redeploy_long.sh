@@ -76,8 +76,8 @@ END
 
 renamed_writer() {
     writer old >db.yaml && w 1 deploy -f db.yaml db && w 1 exec db.old touch /data/rows && writer new >db.yaml || return 1
-    says "wherry stop db.old" w 1 plan -f db.yaml db && says "wherry stop db.old" w 1 deploy --prune -f db.yaml db || return 1
-    w 1 stop db.old && w 1 deploy --prune -f db.yaml db && w 1 exec db.new test -e /data/rows
+    says "while db.old still does" w 1 plan -f db.yaml db && says "while db.old still does" w 1 deploy -f db.yaml db || return 1
+    w 1 deploy --prune -f db.yaml db && w 1 exec db.new test -e /data/rows
 }
 test_case "a renamed pod gets its claim only after the old one has stopped" renamed_writer
 

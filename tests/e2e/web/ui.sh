@@ -33,7 +33,7 @@ test_link() {
         has 'no such path' get /page/login -H "Authorization: Bearer $ticket" &&
         has ERR_DENIED get /page/login -d '' -H "Authorization: Bearer $ticket" -H 'Sec-Fetch-Site: same-site' &&
         has ERR_DENIED get / -H 'Host: other.test' -H 'Sec-Fetch-Site: same-origin' &&
-        has 'must call it with POST' get /v1/page.link -H "Authorization: Bearer $viewer" -H 'Sec-Fetch-Site: same-origin' &&
+        has 'call it with POST' get /v1/page.link -H "Authorization: Bearer $viewer" -H 'Sec-Fetch-Site: same-origin' &&
         [ "$(post "$ticket" /page/login | jq -r .token)" = "$viewer" ] &&
         has 'was already used' post "$ticket" /page/login &&
         says 'requires the admin role' "$WHERRY" -H "$PREFIX.1" --token "$viewer" ui --role admin

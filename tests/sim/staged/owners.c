@@ -58,6 +58,18 @@ STAGED_RUN(owners_a_volume_keeps_its_stack_when_that_is_removed)
     tenant_deploys(0, WEB("volumes: ['my_data:/v']", "volumes: {my_data: {}}"));
 }
 
+STAGED_RUN(owners_a_tenant_mounts_a_volume_that_was_created_for_its_stack)
+{
+    static const char file[] = WEB("volumes: ['v:/v']", "volumes: {v: {external: true, name: %s}}");
+    begin_with_tenant();
+    succeeds(N1, "volume create shop_data");
+    succeeds(N1, "volume create shop_prod_data");
+    tenant_deploys(0, str_printf(file, "shop_data"));
+    tenant_deploys(DENIED, str_printf(file, "shop_prod_data"));
+    admin_deploys(0, "shop", str_printf(file, "shop_prod_data"));
+    tenant_deploys(0, str_printf(file, "shop_prod_data"));
+}
+
 STAGED_RUN(owners_a_new_stack_does_not_land_in_the_volume_of_a_tenant)
 {
     begin_with_tenant();
