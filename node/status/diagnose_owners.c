@@ -6,6 +6,7 @@
 #include "node/status/diagnose.h"
 #include "store/level.h"
 #include "store/owner.h"
+#include "store/store.h"
 
 static const char *find_claimant(const struct token *tokens, size_t n, const char *volume)
 {

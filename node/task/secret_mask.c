@@ -26,7 +26,7 @@ struct secret_mask {
 /* URLs have "+" for a space, and a list of processes has "?" for a control character. */
 static char fold(char c)
 {
-    return (unsigned char)c < ' ' || c == 0x7f || c == '+' || c == '?' ? ' ' : c;
+    return (char)((unsigned char)c < ' ' || c == 0x7f || c == '+' || c == '?' ? ' ' : c);
 }
 
 /* Read one character of @text, in which @escape begins an escape, and return its length. */
@@ -255,7 +255,7 @@ int secret_mask_exec(const struct secret_mask *mask, struct runtime *rt, const c
         return rv;
     const bool is_cut = rv < 0 || output->len >= CONTAINER_EXEC_OUTPUT_MAX;
     for (size_t i = 0; i < output->len; i++)
-        output->data[i] = output->data[i] ?: '?';
+        output->data[i] = (char)(output->data[i] ?: '?');
     secret_mask_text(mask, output->data, is_cut);
     output->len = strlen(output->data);
     return rv;
