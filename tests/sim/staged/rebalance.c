@@ -42,6 +42,7 @@ STAGED_RUN(a_new_node_gets_its_share_of_tasks)
     programs_on_change = one_moves_at_a_time;
     start_and_join(N3, N1);
     within(90, is_spread());
+    within(10, lines(succeeds(N1, "ps --format {id} app"), "^[0-9]") == REPLICAS);
 
     const char *tasks = succeeds(N1, "ps --format {id} app");
     pass_time(CALM_MS);
