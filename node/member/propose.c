@@ -59,6 +59,7 @@ struct propose {
     struct daemon *daemon;
     struct controller *controller;
     struct proposal *proposals;
+    bool is_stopping; /* stop() is ending them */
 };
 
 enum {
@@ -318,14 +319,20 @@ static void step(void *self)
         controller_wake_in(p->controller, TICK_MS);
 }
 
+/* One that has succeeded may have its callback propose the next change, which is then canceled. */
 static void stop(void *self)
 {
     struct propose *p = self;
-    for (struct proposal *q = p->proposals, *next; q; q = next) {
-        next = q->next;
-        if (!q->abandoned)
-            end_unknown(q);
+    p->is_stopping = true;
+    for (struct proposal *q = p->proposals; q;) {
+        if (q->abandoned) {
+            q = q->next;
+            continue;
+        }
+        end_unknown(q);
+        q = p->proposals;
     }
+    p->is_stopping = false;
 }
 
 static void release(void *self)
@@ -391,7 +398,7 @@ void propose_request(struct propose *p, const struct caller *caller, enum change
                      const void *body, const unsigned char *request_id, int64_t begin,
                      int64_t timeout_ms, propose_cb cb, void *arg)
 {
-    check(!controller_is_stopped(p->controller));
+    check(!controller_is_stopped(p->controller) || p->is_stopping);
     struct proposal *q = add(p, timeout_ms, cb, arg);
     caller_copy(caller, &q->caller);
     const struct record_type *type = change_type((int)kind);
@@ -416,7 +423,8 @@ void propose_request(struct propose *p, const struct caller *caller, enum change
     else if (kind == CHANGE_TASK_REPORT || kind == CHANGE_NOTIFIER_MARK ||
              kind == CHANGE_SERVICE_STOP)
         record_lower(type, q->change.body, level);
-    start_attempt(q);
+    if (!p->is_stopping)
+        start_attempt(q);
 }
 
 void propose_on_apply(struct propose *p)

@@ -505,6 +505,23 @@ static void a_removed_machine_says_so(void **state)
     assert_non_null(strstr(e.result.err.msg, "removed"));
 }
 
+static void scale_again(void *arg, const struct change_result *result)
+{
+    (void)result;
+    scale(arg);
+}
+
+static void a_change_that_is_proposed_during_the_stop_is_canceled(void **state)
+{
+    struct change_service_scale body = {.stack = "app", .service = "web", .replicas = 2};
+    struct end next = {0};
+    (void)state;
+    propose_change(proposer, CHANGE_SERVICE_SCALE, &body, NULL, 10000, scale_again, &next);
+    close_all();
+    assert_int_equal(next.times, 1);
+    assert_int_equal(next.result.err.code, ERR_CANCELED);
+}
+
 static void a_stop_answers_everybody(void **state)
 {
     (void)state;
@@ -784,6 +801,7 @@ int main(void)
         TEST(what_only_a_leader_says_dies_with_its_term),
         TEST(a_removed_machine_says_so),
         TEST(a_stop_answers_everybody),
+        TEST(a_change_that_is_proposed_during_the_stop_is_canceled),
         TEST(a_member_speaks_for_itself_only),
         TEST(the_leader_looks_at_the_callers_token),
         TEST(a_wrong_clock_does_not_end_a_token),
