@@ -33,6 +33,13 @@ int64_t apply_next_id(struct apply *apply)
     return ++apply->store->meta.last_id;
 }
 
+/* The time keeps two restores of one backup apart. */
+void apply_skip_ids(struct apply *apply)
+{
+    const int64_t gap = 1000000;
+    apply->store->meta.last_id += gap + apply->now_ms % (8 * gap);
+}
+
 static int64_t *index_at(void *row, size_t offset)
 {
     return (int64_t *)(void *)((char *)row + offset);

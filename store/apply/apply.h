@@ -29,6 +29,10 @@ CHANGE_KINDS(X)
 /* A new id for a row of any kind but nodes. */
 int64_t apply_next_id(struct apply *apply);
 
+/* The state has lost its later history, so skip the IDs that may have been given out in that. Nodes
+ * still have containers and volumes that are named after them. */
+void apply_skip_ids(struct apply *apply);
+
 /* Write a row; sets created_index (of a new one) and modified_index. */
 void apply_put(struct apply *apply, enum table table, void *row);
 

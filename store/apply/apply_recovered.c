@@ -4,8 +4,13 @@
 #include "store/apply/apply.h"
 #include "store/apply/apply_offsite.h"
 #include "store/apply/apply_replication.h"
+#include "store/level.h"
 
 #include <inttypes.h>
+
+enum {
+    SKIP_IDS_LEVEL = 11,
+};
 
 /* What the others have in their logs may contradict this one's from here on. */
 static void cut_off(struct apply *apply, struct node *node)
@@ -38,6 +43,8 @@ int apply_recovered(struct apply *apply, const struct change_recovered *change, 
                             "node %" PRId64 " does not exist", change->node_id);
     if (rv < 0)
         return rv;
+    if (store_level(apply->store) >= SKIP_IDS_LEVEL)
+        apply_skip_ids(apply);
     cluster.epoch = change->epoch;
     apply_put(apply, TABLE_CLUSTER, &cluster);
     apply_event_as(apply, EVENT_WARNING, "cluster", cluster.uuid,

@@ -343,6 +343,7 @@ int store_refound(struct store *store, const struct refound *refound,
         .store = store, .index = store->meta.index, .now_ms = store->meta.time_ms};
     const struct store_meta before = store->meta;
     sql_run(sql(&store->sql, SQL_BEGIN));
+    apply_skip_ids(&apply);
     int rv = refound_all(&apply, refound, &result, err);
     store_forget_old(store, &before);
     sql_run(sql(&store->sql, SQL_COMMIT));

@@ -280,3 +280,22 @@ STAGED_RUN(a_cluster_restore_from_before_a_deploy_lets_the_next_one_send_its_fil
     deploy_pages(2);
     expect(!file_exists(page));
 }
+
+STAGED_RUN(a_restored_cluster_takes_no_later_container_for_one_of_its_tasks)
+{
+    static const char file[] =
+        "services: {web: {image: web, environment: {SERVICE: %s}, deploy: {replicas: 10}}}";
+    form_cluster_of(1);
+    compose("early", file, "early");
+    compose("late", file, "late");
+    succeeds(N1, "deploy -f early/compose.yaml");
+    succeeds(N1, "backup /server/state");
+    succeeds(N1, "deploy -f late/compose.yaml");
+    machine_cut_power(N1);
+    machine_lose_state(N1);
+    machine_start(N1);
+    pass_time(3000);
+    succeeds(N1, "restore /server/state");
+    pass_time(30000);
+    expect(running("early") == 10 && running("late") == 0);
+}
