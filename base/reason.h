@@ -103,7 +103,9 @@ struct err;
     X(FILE_LOST, "file_lost")                                                                      \
     X(FILE_CONFLICT, "file_conflict")                                                              \
     X(PROTECTION_LOST, "protection_lost")                                                          \
+    X(LFS_POINTER, "lfs_pointer")                                                                  \
     X(PROJECT_MOVED, "project_moved")                                                              \
+    X(NOTHING_NEW, "nothing_new")                                                                  \
     X(NOT_OWNER, "not_owner")                                                                      \
     X(SETTING_IGNORED, "setting_ignored")                                                          \
     X(ACCESS_WARNING, "access_warning")                                                            \
@@ -241,6 +243,8 @@ struct err;
     X(GIT_POLL_FAILED, "git_poll_failed")                                                          \
     X(GIT_DEPLOY_FAILED, "git_deploy_failed")                                                      \
     X(GIT_COMMIT_HELD, "git_commit_held")                                                          \
+    X(GIT_AWAITS_IMAGE, "git_awaits_image")                                                        \
+    X(GIT_ROLLED_BACK, "git_rolled_back")                                                          \
     X(GIT_DEPLOY_WARNINGS, "git_deploy_warnings")                                                  \
     X(GIT_TOKEN_REVOKED, "git_token_revoked")                                                      \
     X(GIT_PAUSED, "git_paused")                                                                    \

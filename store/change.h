@@ -269,6 +269,7 @@ struct change_stack_deploy {
     size_t keep_n;
     struct sealed_project stored FIELD(.since = 10); /* like @source */
     struct stack_inputs inputs FIELD(.since = 11);   /* replace the stack's, if they are known */
+    bool by_tenant FIELD(.since = 11);               /* its token is limited to stacks */
 } RECORD(change_stack_deploy);
 
 /* All services of the stack are marked removed; the stack goes with the last task. Volumes stay. */

@@ -2,6 +2,7 @@
 #include "store/disk_balance.h"
 
 #include "base/base.h"
+#include "store/level.h"
 #include "store/quota_cover.h"
 #include "store/quota_demand.h"
 #include "store/store.h"
@@ -38,6 +39,9 @@ void disk_balance_read(struct store *store, struct disk_balance *ret_balance)
                                    .bytes = bytes,
                                    .files = disk_files_allowed(bytes)};
         quota_each_stack(store, &quotas[i], add_stack, &limit);
+        for (size_t k = 0; k < limit.stacks_n && store_level(store) >= QUOTA_SHARES_LEVEL; k++)
+            if (!quota_overlooks_previews(store, limit.stacks[k]))
+                LIST_ADD(limit.previews) = str_copy(limit.stacks[k]);
         LIST_ADD(ret_balance->limits) = limit;
     }
     record_free_list(&stack_quota_type, quotas, n);
@@ -61,30 +65,47 @@ struct disk_use *disk_report_find(const struct disk_report *report, const char *
     return NULL;
 }
 
-struct disk_amount disk_balance_used(const struct disk_balance *balance,
-                                     const struct disk_limit *limit)
+static struct disk_amount used_by(const struct disk_balance *balance, char *const *stacks, size_t n)
 {
     struct disk_amount used = {0};
     for (size_t i = 0; i < balance->reports_n; i++)
-        for (size_t k = 0; k < limit->stacks_n; k++) {
-            const struct disk_use *use = disk_report_find(&balance->reports[i], limit->stacks[k]);
+        for (size_t k = 0; k < n; k++) {
+            const struct disk_use *use = disk_report_find(&balance->reports[i], stacks[k]);
             used.bytes += use ? use->bytes : 0;
             used.files += use ? use->files : 0;
         }
     return used;
 }
 
-bool disk_limit_covers(const struct disk_limit *limit, const char *stack)
+struct disk_amount disk_balance_used(const struct disk_balance *balance,
+                                     const struct disk_limit *limit)
 {
-    for (size_t i = 0; i < limit->stacks_n; i++)
-        if (str_equal(limit->stacks[i], stack))
+    return used_by(balance, limit->stacks, limit->stacks_n);
+}
+
+static bool is_among(char *const *stacks, size_t n, const char *stack)
+{
+    for (size_t i = 0; i < n; i++)
+        if (str_equal(stacks[i], stack))
             return true;
     return false;
 }
 
-static struct disk_room room_in(const struct disk_balance *balance, const struct disk_limit *limit)
+bool disk_limit_covers(const struct disk_limit *limit, const char *stack)
 {
-    const struct disk_amount used = disk_balance_used(balance, limit);
+    return is_among(limit->stacks, limit->stacks_n, stack);
+}
+
+/* A preview cannot give space back, so production may use it once more. */
+static struct disk_room room_in(const struct disk_balance *balance, const struct disk_limit *limit,
+                                const char *stack)
+{
+    struct disk_amount used = disk_balance_used(balance, limit);
+    if (!is_among(limit->previews, limit->previews_n, stack)) {
+        const struct disk_amount overlooked = used_by(balance, limit->previews, limit->previews_n);
+        used.bytes -= overlooked.bytes;
+        used.files -= overlooked.files;
+    }
     struct disk_room room = {.limit = limit,
                              .left = {limit->bytes - used.bytes, limit->files - used.files},
                              .margin = {limit->bytes / MARGIN_PARTS, limit->files / MARGIN_PARTS}};
@@ -103,7 +124,7 @@ struct disk_room disk_balance_room(const struct disk_balance *balance, const cha
     for (size_t i = 0; i < balance->limits_n; i++) {
         if (!disk_limit_covers(&balance->limits[i], stack))
             continue;
-        struct disk_room one = room_in(balance, &balance->limits[i]);
+        struct disk_room one = room_in(balance, &balance->limits[i], stack);
         if (!room.limit) {
             room = one;
             continue;

@@ -25,6 +25,8 @@ struct disk_limit {
     char *title;   /* quota_title() */
     char **stacks; /* that it covers, previews too */
     size_t stacks_n;
+    char **previews; /* those of them that do not count against the others */
+    size_t previews_n;
     int64_t bytes;
     int64_t files;
 } RECORD(disk_limit);

@@ -86,6 +86,11 @@ char *git_project(const char *name)
     return str_printf("git:%s", name);
 }
 
+char *git_previews_name(const char *name)
+{
+    return str_printf("%s_previews", name);
+}
+
 /* --- settings --------------------------------------------------------------------------------- */
 
 static int check_refs(const struct git_settings *s, struct err *err)
@@ -115,8 +120,8 @@ static int check_paths(const struct git_settings *s, struct err *err)
             return err_set(err, ERR_INVALID,
                            "invalid Compose file '%.80s': expected a path in the repository", file);
     }
-    for (size_t i = 0; i < s->env_n; i++) {
-        const char *entry = str_or_empty(s->env[i]);
+    for (size_t i = 0; i < s->env_n + s->preview_env_n; i++) {
+        const char *entry = str_or_empty(i < s->env_n ? s->env[i] : s->preview_env[i - s->env_n]);
         size_t len = strspn(entry, ALPHANUMERIC "_");
         if (len == 0 || entry[len] != '=')
             return err_set(err, ERR_INVALID, "invalid variable '%.40s': expected KEY=VALUE", entry);

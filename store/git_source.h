@@ -26,6 +26,7 @@ struct err;
 
 enum {
     GIT_SAFE_DEFAULTS_LEVEL = 11,
+    GIT_RECHECK_LEVEL = 11, /* from which rollbacks hold, and webhooks look for new images */
     GIT_SOURCES_MAX = 200,
     GIT_STACKS_MAX = 2000, /* rows, with those of expired previews */
     GIT_INTERVAL_MS = 60000,
@@ -64,7 +65,10 @@ struct git_settings {
     char **preview_files; /* replace @files for previews */
     size_t preview_files_n;
     int64_t preview_limit;
-    int64_t preview_ttl_ms; /* from a preview's last commit */
+    int64_t preview_ttl_ms;                /* from a preview's last commit */
+    char **preview_env FIELD(.since = 11); /* replace @env for previews */
+    size_t preview_env_n;
+    bool preview_schedules FIELD(.since = 11); /* their scheduled jobs run */
 } RECORD(git_settings);
 
 struct git_source {
@@ -101,6 +105,13 @@ enum git_state {
     GIT_EXPIRED, /* nothing is left of the preview; the next commit brings it back */
 } WORDS(git_state);
 
+/* What the next deploy of a row is for. */
+enum git_attempt {
+    GIT_NEW_COMMIT, /* it leaves a rollback alone unless the commit changes the stack */
+    GIT_RETRY,      /* a user wants the commit deployed, although it was rolled back */
+    GIT_RECHECK,    /* the commit is applied, but one of its tags may have a new image */
+} WORDS(git_attempt);
+
 struct git_stack {
     int64_t id;
     char *name;   /* of the stack */
@@ -131,6 +142,11 @@ struct git_stack {
     bool held FIELD(.since = 11);       /* @error is a dangerous finding, which a user may accept */
     char **warnings FIELD(.since = 11); /* of the last deploy that was applied */
     size_t warnings_n;
+    int64_t applied_index FIELD(.since = 11); /* of the deploy of @deployed */
+    enum git_attempt attempt FIELD(.since = 11);
+    bool is_called FIELD(.since = 11);    /* a webhook has come during the deploy under way */
+    bool awaits_image FIELD(.since = 11); /* @error is an image that CI may still be building */
+    char *yielded FIELD(.since = 11);     /* why a preview was last stopped (preview_yield.h) */
 } RECORD(git_stack);
 
 /* Add a source, or replace the one at @expected_revision (ERR_CONFLICT). Its commit is deployed
@@ -143,8 +159,8 @@ struct change_git_set {
 } RECORD(change_git_set);
 
 enum git_action {
-    GIT_POLL,
-    GIT_SYNC,  /* poll, and retry what has failed */
+    GIT_POLL,  /* a webhook: poll, retry a commit that was not applied, and look for new images */
+    GIT_SYNC,  /* the same, and retry whatever has failed */
     GIT_FORCE, /* poll, and deploy the newest commit whatever came before */
     GIT_PAUSE,
     GIT_RESUME,
@@ -191,6 +207,8 @@ struct git_outcome {
     bool held FIELD(.since = 11); /* these two as in struct git_stack */
     char **warnings FIELD(.since = 11);
     size_t warnings_n;
+    bool awaits_image FIELD(.since = 11); /* likewise */
+    bool unchanged FIELD(.since = 11);    /* it had nothing new, so the stack was left alone */
 } RECORD(git_outcome);
 
 /* ERR_CONFLICT unless the deploy with that token is still the row's. */
@@ -201,11 +219,12 @@ struct change_git_end {
 } RECORD(change_git_end);
 
 /* The next step in the removal of a preview: it begins because its time is up, or, for one that is
- * being removed, it is finished or has the @error. */
+ * being removed, it is finished or has the @error. With @yields, the preview is only stopped. */
 struct change_git_preview {
     int64_t stack_id;
     int64_t expected_index;
     char *error;
+    char *yields FIELD(.since = 11); /* why */
 } RECORD(change_git_preview);
 
 /* Credentials under the next cluster key. */
@@ -241,10 +260,20 @@ int git_tag_compare(const char *a, const char *b);
 /* The identity (stack.project) of a stack that the source @name deploys, as a new string. Pure. */
 char *git_project(const char *name);
 
+/* The name that stands for all previews of the source @name, as a new string. It is that of the age
+ * key which they share. Pure. */
+char *git_previews_name(const char *name);
+
 /* True for the row of a preview. */
 static inline bool git_stack_is_preview(const struct git_stack *row)
 {
     return row->host && *row->host;
+}
+
+/* True if the stack of that name, should it exist, is the preview. */
+static inline bool git_stack_is_live_preview(const struct git_stack *row)
+{
+    return git_stack_is_preview(row) && !row->taken_over && row->state != GIT_EXPIRED;
 }
 
 #endif

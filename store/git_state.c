@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/internal.h"
+#include "store/preview_yield.h"
 
 void git_stacks_of(struct store *store, const char *name, struct git_stack **ret, size_t *ret_n)
 {
@@ -18,6 +19,13 @@ void git_stacks_of(struct store *store, const char *name, struct git_stack **ret
     }
     *ret = rows;
     *ret_n = kept;
+}
+
+char *git_preview_source(struct store *store, const char *stack)
+{
+    cleanup_of(git_stack) struct git_stack row = {0};
+    const bool found = store_find(store, TABLE_GIT_STACK, str_or_empty(stack), &row) == 0;
+    return found && git_stack_is_live_preview(&row) ? steal(&row.source) : NULL;
 }
 
 int git_source_owner(struct store *store, const struct git_source *source, int64_t now_ms,
@@ -79,11 +87,30 @@ char *git_stack_rollback(struct store *store, const struct git_stack *row)
         return NULL;
     store_list(store, TABLE_SERVICE, BY_STACK_ID, stack.id, &services, &n);
     for (size_t i = 0; i < n && !message; i++)
-        if (has_failed_at(store, &services[i], row->commit))
+        if (has_failed_at(store, &services[i], row->deployed))
             message = str_printf("%s.%s was rolled back: %s", row->name, services[i].name,
                                  services[i].rollout_message);
     record_free_list(&service_type, services, n);
     return message;
+}
+
+char *git_stack_setback(struct store *store, const struct git_stack *row)
+{
+    if (row->applied && row->state <= GIT_FAILED && preview_has_yielded(store, row))
+        return str_printf("%s; its next commit or 'wherry git sync %s' starts it again",
+                          row->yielded, row->source);
+    return git_stack_rollback(store, row);
+}
+
+bool git_spec_follows_tag(const struct spec *spec, bool latest)
+{
+    const char *image = str_or_empty(spec->image);
+    image += str_starts(image, "docker.io/") ? strlen("docker.io/") : 0;
+    if (*str_or_empty(spec->built.source) || strchr(image, '@'))
+        return false;
+    return spec->pull_policy == PULL_ALWAYS ||
+           (latest && spec->pull_policy == PULL_MISSING && str_ends(image, ":latest") &&
+            strchr(image, '/') && !str_starts(image, "library/"));
 }
 
 int64_t git_preview_expiry_ms(const struct git_source *source, const struct git_stack *preview)

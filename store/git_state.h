@@ -10,6 +10,9 @@
 /* The rows of the source @name: its own stack and its previews. Free with record_free_list(). */
 void git_stacks_of(struct store *store, const char *name, struct git_stack **ret, size_t *ret_n);
 
+/* If @stack is a preview, return the name of its source as a new string, and otherwise NULL. */
+char *git_preview_source(struct store *store, const char *stack);
+
 /* ERR_DENIED, with what to do, if the token of @source is revoked or has expired at @now_ms.
  * Otherwise *@ret, which the caller releases, has the rights that it deploys with. */
 int git_source_owner(struct store *store, const struct git_source *source, int64_t now_ms,
@@ -28,6 +31,14 @@ enum git_presence git_stack_presence(struct store *store, const struct git_stack
  * failure, return that as a new message. This can happen after the deploy has ended. Otherwise
  * return NULL. */
 char *git_stack_rollback(struct store *store, const struct git_stack *row);
+
+/* Return why the stack of @row does not run the commit that was deployed to it, as a new message:
+ * that rollback, or that it is a preview which has yielded. Otherwise return NULL. */
+char *git_stack_setback(struct store *store, const struct git_stack *row);
+
+/* True if a deploy from git looks up the tag of @spec again. With @latest that includes a tag that
+ * is written as "latest", unless it is one of Docker's official images. Pure. */
+bool git_spec_follows_tag(const struct spec *spec, bool latest);
 
 /* When the time of @preview is up. */
 int64_t git_preview_expiry_ms(const struct git_source *source, const struct git_stack *preview);

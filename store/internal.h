@@ -134,7 +134,7 @@ enum mention {
     MENTION_ADDRESS,    /* services: of IPv6, kept for them */
     MENTION_HOME,       /* volumes: a member that may come back */
     MENTION_HOME_ID,    /* volumes: the member that has it, by its id */
-    MENTION_STACK,      /* configs and secrets */
+    MENTION_STACK,      /* configs, secrets and kept names */
     MENTION_NAME,       /* DNS records */
     MENTION_HOST,       /* services: the host of a route, and MENTION_ANY_HOST */
     MENTION_UNSETTLED,  /* certificates with an order or a problem, as MENTION_ANY_HOST */

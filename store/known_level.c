@@ -40,6 +40,8 @@ const struct schema_addition schema_additions[] = {
          " record BLOB NOT NULL)"},
     {10, "CREATE TABLE egress_policy(id INTEGER PRIMARY KEY, name TEXT NOT NULL UNIQUE,"
          " record BLOB NOT NULL)"},
+    {11, "CREATE TABLE kept_name(id INTEGER PRIMARY KEY, name TEXT NOT NULL UNIQUE,"
+         " record BLOB NOT NULL)"},
     {0},
 };
 

@@ -552,6 +552,8 @@ struct token {
     int64_t modified_index;
     bool once FIELD(.since = 10);       /* a join token that admits only one node */
     int64_t used_by FIELD(.since = 10); /* that node's ID */
+    char **domains FIELD(.since = 11); /* in which its stacks may have sites; none: any free name */
+    size_t domains_n;
 } RECORD(token);
 
 enum {

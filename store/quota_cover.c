@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "store/git_state.h"
+#include "store/level.h"
 #include "store/store.h"
 
 char *quota_title(enum quota_kind kind, const char *name)
@@ -26,17 +27,15 @@ bool quota_lists(const struct stack_quota *quota, const char *stack)
     return false;
 }
 
-static bool is_preview(const struct git_stack *row)
-{
-    return git_stack_is_preview(row) && !row->taken_over && row->state != GIT_EXPIRED;
-}
-
 char *quota_stack_of(struct store *store, const char *stack)
 {
-    cleanup_of(git_stack) struct git_stack row = {0};
-    stack = str_or_empty(stack);
-    const bool found = store_find(store, TABLE_GIT_STACK, stack, &row) == 0;
-    return str_copy(found && is_preview(&row) ? row.source : stack);
+    return git_preview_source(store, stack) ?: str_copy(str_or_empty(stack));
+}
+
+bool quota_overlooks_previews(struct store *store, const char *stack)
+{
+    cleanup_free char *source = git_preview_source(store, stack);
+    return !source && store_level(store) >= QUOTA_SHARES_LEVEL;
 }
 
 static void add_if_of_token(void *arg, const void *row)
@@ -72,7 +71,7 @@ void quota_each_stack(struct store *store, const struct stack_quota *quota,
         cb(arg, quota->stacks[i]);
         git_stacks_of(store, quota->stacks[i], &rows, &n);
         for (size_t k = 0; k < n; k++)
-            if (is_preview(&rows[k]))
+            if (git_stack_is_live_preview(&rows[k]))
                 cb(arg, rows[k].name);
         record_free_list(&git_stack_type, rows, n);
     }

@@ -29,6 +29,9 @@ void quota_cover_get(struct store *store, const char *stack, struct quota_cover 
 /* The stack that @stack counts as, as a new string: itself, or the source of a preview. */
 char *quota_stack_of(struct store *store, const char *stack);
 
+/* True if what previews use is no obstacle to @stack, because they yield (preview_yield.h). */
+bool quota_overlooks_previews(struct store *store, const char *stack);
+
 /* True when @quota names @stack, which is a result of quota_stack_of(). Pure. */
 bool quota_lists(const struct stack_quota *quota, const char *stack);
 

@@ -2,8 +2,10 @@
 #include "store/quota_demand.h"
 
 #include "base/base.h"
+#include "store/git_state.h"
 #include "store/node_labels.h"
 #include "store/quota_cover.h"
+#include "store/quota_shares.h"
 #include "store/sidecars.h"
 #include "store/store.h"
 
@@ -131,11 +133,36 @@ static void add_service(void *arg, const struct service *service)
     add_times(&demand->sum.tasks, 1, tasks);
 }
 
+struct demand_walk {
+    struct demand_sum demand;
+    bool with_previews, with_shares;
+};
+
+static void add_stack(void *arg, const char *stack)
+{
+    struct demand_walk *walk = arg;
+    struct store *store = walk->demand.store;
+    cleanup_free char *source = walk->with_previews ? NULL : git_preview_source(store, stack);
+    if (source)
+        return;
+    walk_stack(&(struct service_walk){store, add_service, &walk->demand}, stack);
+    if (walk->with_shares)
+        quota_shares_add(store, stack, &walk->demand.sum);
+}
+
+struct quota_amounts quota_demand_for(struct store *store, const struct stack_quota *quota,
+                                      const char *stack)
+{
+    struct demand_walk walk = {.demand.store = store,
+                               .with_previews = !stack || !quota_overlooks_previews(store, stack),
+                               .with_shares = quota_has_shares(&quota->limits)};
+    quota_each_stack(store, quota, add_stack, &walk);
+    return walk.demand.sum;
+}
+
 struct quota_amounts quota_demand(struct store *store, const struct stack_quota *quota)
 {
-    struct demand_sum demand = {.store = store};
-    quota_each_service(store, quota, add_service, &demand);
-    return demand.sum;
+    return quota_demand_for(store, quota, NULL);
 }
 
 /* Returns whether this limit is tighter than *@left was. */
@@ -179,7 +206,8 @@ int64_t quota_tasks_left(struct store *store, const struct service *service, cha
         each = demand_of_replica(store, service);
     for (size_t i = 0; i < cover.quotas_n; i++) {
         const struct quota_amounts *limits = &cover.quotas[i].limits;
-        const struct quota_amounts demand = quota_demand(store, &cover.quotas[i]);
+        const struct quota_amounts demand =
+            quota_demand_for(store, &cover.quotas[i], service->stack);
         bool tighter = tighten(&left, limits->tasks, demand.tasks, each.tasks);
         tighter |= tighten(&left, limits->memory_bytes, demand.memory_bytes, each.memory_bytes);
         tighter |= tighten(&left, limits->cpu_milli, demand.cpu_milli, each.cpu_milli);
@@ -220,6 +248,11 @@ void quota_bytes_text(int64_t bytes, struct buf *out)
     buf_puts(out, mib >= 1024 ? " GiB" : " MiB");
 }
 
+static void put_kib(int64_t bytes, struct buf *out)
+{
+    buf_printf(out, "%" PRId64 " KiB", (bytes + 1023) >> 10);
+}
+
 static void put_size_option(int64_t bytes, struct buf *out)
 {
     static const char *const units[] = {"", "k", "m", "g", "t"};
@@ -240,6 +273,12 @@ static const struct part {
     {"disk", offsetof(struct quota_amounts, disk_bytes), quota_bytes_text, put_size_option},
     {"tasks", offsetof(struct quota_amounts, tasks), put_count, put_count},
     {"processes", offsetof(struct quota_amounts, processes), put_count, put_count},
+    {"networks", offsetof(struct quota_amounts, networks), put_count, put_count},
+    {"volumes", offsetof(struct quota_amounts, volumes), put_count, put_count},
+    {"secrets", offsetof(struct quota_amounts, secrets_bytes), put_kib, put_size_option},
+    {"ports", offsetof(struct quota_amounts, ports), put_count, put_count},
+    {"hosts", offsetof(struct quota_amounts, hosts), put_count, put_count},
+    {"services", offsetof(struct quota_amounts, services), put_count, put_count},
 };
 
 static int64_t part_of(const struct quota_amounts *amounts, const struct part *part)

@@ -34,8 +34,12 @@ int64_t quota_tasks_of(struct store *store, const struct service *service);
 void quota_each_service(struct store *store, const struct stack_quota *quota,
                         void (*cb)(void *arg, const struct service *service), void *arg);
 
-/* What all those services count. */
+/* What all those services count. If @quota has a share, that includes all shares. */
 struct quota_amounts quota_demand(struct store *store, const struct stack_quota *quota);
+
+/* The part of it that counts when @stack asks for more; see quota_overlooks_previews(). */
+struct quota_amounts quota_demand_for(struct store *store, const struct stack_quota *quota,
+                                      const char *stack);
 
 /* How many tasks of @service fit besides those that it counts now, each with its sidecars.
  * INT64_MAX: no quota limits them. Negative: so many too many. With @ret_title, the quota_title()

@@ -11,6 +11,7 @@ enum {
     /* What a task counts at least, so that the others' limits cannot leave its node nothing. */
     TASK_MEMORY_MIN = 16 << 20,
     TASK_CPU_MIN = 10,
+    PRODUCTION_WEIGHT = 8, /* of a task in the division of what is left; a preview's is 1 */
 };
 
 #define DECLARED_MAX (INT64_C(1) << 51) /* above any quota, and sums do not overflow */
@@ -77,6 +78,7 @@ struct census {
     struct quota_sharer *memory, *cpu, *processes;
     int64_t *memory_most; /* the sum of the tasks' own limits */
     int64_t *memory_firm; /* what they declare, without the minimum for each */
+    int64_t weight;       /* of the tasks of the service at hand */
 };
 
 static int64_t add_capped(int64_t sum, int64_t more)
@@ -84,12 +86,13 @@ static int64_t add_capped(int64_t sum, int64_t more)
     return more < DECLARED_MAX - sum ? sum + more : DECLARED_MAX;
 }
 
-static void enter(struct quota_sharer *sharer, int64_t declared, bool has_limit, bool runs)
+static void enter(const struct census *c, struct quota_sharer *sharer, int64_t declared,
+                  bool has_limit, bool runs)
 {
-    sharer->tasks++;
+    sharer->tasks += c->weight;
     if (!runs) /* it follows or precedes a task that is counted */
         return;
-    sharer->unlimited += !has_limit;
+    sharer->unlimited += has_limit ? 0 : c->weight;
     sharer->declared = add_capped(sharer->declared, declared);
 }
 
@@ -97,10 +100,10 @@ static void enter_task(struct census *c, size_t at, const struct spec *spec, boo
 {
     const struct quota_amounts each = quota_demand_of_task(spec);
     const bool has_memory = spec->limits.memory_bytes > 0, has_cpu = spec->limits.cpu_milli > 0;
-    enter(&c->memory[at], max_of(each.memory_bytes, has_memory ? 0 : TASK_MEMORY_MIN), has_memory,
-          runs);
-    enter(&c->cpu[at], max_of(each.cpu_milli, has_cpu ? 0 : TASK_CPU_MIN), has_cpu, runs);
-    enter(&c->processes[at], 0, false, true);
+    enter(c, &c->memory[at], max_of(each.memory_bytes, has_memory ? 0 : TASK_MEMORY_MIN),
+          has_memory, runs);
+    enter(c, &c->cpu[at], max_of(each.cpu_milli, has_cpu ? 0 : TASK_CPU_MIN), has_cpu, runs);
+    enter(c, &c->processes[at], 0, false, true);
     c->memory_most[at] =
         add_capped(c->memory_most[at], has_memory ? each.memory_bytes : DECLARED_MAX);
     c->memory_firm[at] = add_capped(c->memory_firm[at], runs ? each.memory_bytes : 0);
@@ -117,6 +120,7 @@ static void enter_service(void *arg, const struct service *service)
     struct census *c = arg;
     struct task *tasks;
     size_t n;
+    c->weight = quota_overlooks_previews(c->store, service->stack) ? PRODUCTION_WEIGHT : 1;
     store_list(c->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
     for (size_t i = 0; i < n; i++) {
         const struct task *task = &tasks[i];

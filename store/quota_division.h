@@ -23,7 +23,7 @@ enum {
 struct quota_sharer {
     int64_t declared;
     int64_t used;
-    int64_t tasks;
+    int64_t tasks;     /* weighted */
     int64_t unlimited; /* of those tasks */
     int64_t part;      /* the result */
 };

@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
+#include "store/owner.h"
 #include "store/quota_cover.h"
 
 enum {
@@ -42,6 +43,7 @@ static const struct table_info tables[TABLE_MAX] = {
     [TABLE_OFFSITE_RESTORE] = {INFO(offsite_restore), .named = true},
     [TABLE_GIT_SOURCE] = {INFO(git_source), .named = true},
     [TABLE_GIT_STACK] = {INFO(git_stack), .named = true},
+    [TABLE_KEPT_NAME] = {INFO(kept_name), .named = true},
     [TABLE_REGISTRY] = {INFO(registry), .named = true},
     [TABLE_HOST_PATH] = {INFO(host_path), .named = true},
     [TABLE_ISSUER] = {INFO(issuer)},
@@ -119,6 +121,10 @@ static char *row_name(enum table table, const void *row)
     case TABLE_STACK_QUOTA: {
         const struct stack_quota *quota = row;
         return quota_title(quota->kind, quota->name);
+    }
+    case TABLE_KEPT_NAME: {
+        const struct kept_name *kept = row;
+        return kept_name_title(kept->kind, kept->name);
     }
     case TABLE_TOKEN: {
         const struct bytes *hash = &((const struct token *)row)->hash;

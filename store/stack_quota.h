@@ -13,6 +13,7 @@
 
 enum {
     QUOTA_LEVEL = 10,
+    QUOTA_SHARES_LEVEL = 11, /* from which there are shares, and previews yield */
     QUOTAS_MAX = 2000,
     QUOTA_UNLIMITED = -1, /* in a change: remove this limit */
 };
@@ -29,6 +30,13 @@ struct quota_amounts {
     int64_t disk_bytes;
     int64_t tasks;
     int64_t processes;
+    /* Shares of what the cluster has only so much of (quota_shares.h). */
+    int64_t networks FIELD(.since = 11);
+    int64_t volumes FIELD(.since = 11);
+    int64_t secrets_bytes FIELD(.since = 11);
+    int64_t ports FIELD(.since = 11);
+    int64_t hosts FIELD(.since = 11);
+    int64_t services FIELD(.since = 11);
 } RECORD(quota_amounts);
 
 /* One node's part of a quota. */

@@ -50,6 +50,7 @@ enum table {
     TABLE_OFFSITE_RESTORE,
     TABLE_GIT_SOURCE,
     TABLE_GIT_STACK,
+    TABLE_KEPT_NAME,
     TABLE_MAX
 };
 

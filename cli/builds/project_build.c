@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "cli/builds/build_follow.h"
 #include "cli/builds/build_source.h"
+#include "cli/common/stand_ins.h"
 #include "cli/text/units.h"
 
 /* One image. Several services may run it. */
@@ -105,6 +106,17 @@ static int build(struct run *run, struct unit *u, struct build_source *source, s
     return rv;
 }
 
+static void find_lfs_pointers(struct run *run, const struct unit *u,
+                              const struct build_source *source)
+{
+    cleanup_free char *what = str_printf("the build of %s", u->service->name);
+    for (size_t i = 0; i < source->scans_n; i++) {
+        const char *message = stand_ins_report_lfs(run->project, &source->scans[i], what);
+        if (message)
+            cli_warn("%s", message);
+    }
+}
+
 static int build_if_changed(struct run *run, struct unit *u, struct build_source *source,
                             struct err *err)
 {
@@ -117,6 +129,7 @@ static int build_if_changed(struct run *run, struct unit *u, struct build_source
     order->no_cache |= o->no_cache;
     if (build_source_scan(source, err) < 0)
         return err->code;
+    find_lfs_pointers(run, u, source);
     recipe_digest(&order->recipe, digest);
     const struct build_result *same = newest(u->found, digest);
     bool again = o->pull || (is_asked_for(run, u->build) && (order->pull || order->no_cache));
@@ -191,6 +204,17 @@ static int from_source(struct run *run, struct unit *u, struct err *err)
     return rv < 0 ? err_wrap(err, "build %s", u->service->name) : bases;
 }
 
+/* The tag of an image that CI builds has the commit, or is pulled at each deploy. */
+static void warn_of_skipped(const struct run *run, const struct unit *u)
+{
+    cleanup_free char *commit = str_printf("%.7s", str_or_empty(run->options->commit));
+    if (*commit && build_source_exists(u->build) && !strstr(u->build->order.image, commit) &&
+        u->service->spec.pull_policy != PULL_ALWAYS)
+        cli_warn("%s was not built, because image %s exists; set 'pull_policy: build' to build "
+                 "each commit, or 'pull_policy: always' if CI pushes it",
+                 u->service->name, u->build->order.image);
+}
+
 static int decide(struct run *run, struct unit *u, struct err *err)
 {
     const struct build_result *last = newest(u->found, NULL);
@@ -198,6 +222,7 @@ static int decide(struct run *run, struct unit *u, struct err *err)
     if (u->found->foreign) {
         if (build_source_exists(u->build) && !run->options->no_build)
             report(run, u, false, "image already exists; use --build to build it from source");
+        warn_of_skipped(run, u);
         return 0;
     }
     if (optional && !last && !u->found->node) {

@@ -22,6 +22,7 @@ struct build_options {
     bool no_cache;
     bool dry_run; /* only tell */
     const char *node;
+    const char *commit;    /* of a deploy from git, whose user expects the commit's code to run */
     struct arg_texts args; /* NAME=VALUE */
     char *const *services; /* only these, and what they start from; none: all */
     size_t services_n;

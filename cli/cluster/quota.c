@@ -43,6 +43,8 @@ static void add_quota(struct table *table, const struct quota_info *q)
     cleanup_buf struct buf stacks = BUF_INIT;
     for (size_t i = 0; i < q->stacks_n; i++)
         buf_printf(&stacks, "%s%s", i ? ", " : "", q->stacks[i]);
+    for (size_t i = 0; i < q->previews_n; i++)
+        buf_printf(&stacks, "%s%s", i ? ", " : "; previews: ", q->previews[i]);
     table_addf(table, "%s %s", quota_kind_names[q->kind], q->name);
     add_amount(table, q->declared.memory_bytes, q->limits.memory_bytes, units_memory);
     add_amount(table, q->declared.cpu_milli, q->limits.cpu_milli, units_cpu);
@@ -66,6 +68,31 @@ static void add_nodes(struct table *table, const struct quota_info *q)
     }
 }
 
+/* Few quotas name a share, so those have no columns. */
+static void add_shares(const struct quota_info *q, struct buf *out)
+{
+    const struct quota_amounts *held = &q->declared, *most = &q->limits;
+    const struct {
+        const char *name;
+        int64_t held, most;
+        const char *(*units)(int64_t, char[UNITS_TEXT]);
+    } shares[] = {{"networks", held->networks, most->networks, units_count},
+                  {"volumes", held->volumes, most->volumes, units_count},
+                  {"secrets", held->secrets_bytes, most->secrets_bytes, units_memory},
+                  {"ports", held->ports, most->ports, units_count},
+                  {"hosts", held->hosts, most->hosts, units_count},
+                  {"services", held->services, most->services, units_count}};
+    cleanup_buf struct buf line = BUF_INIT;
+    char first[UNITS_TEXT], second[UNITS_TEXT];
+    for (size_t i = 0; i < ARRAY_SIZE(shares); i++)
+        if (shares[i].most > 0)
+            buf_printf(&line, "%s%s %s / %s", line.len ? ", " : "", shares[i].name,
+                       shares[i].units(shares[i].held, first),
+                       shares[i].units(shares[i].most, second));
+    if (line.len > 0)
+        buf_printf(out, "Shares of %s %s: %s\n", quota_kind_names[q->kind], q->name, line.data);
+}
+
 static void print_quotas(const struct quota_info *quotas, size_t n, bool by_node)
 {
     static const char *const totals[] = {"QUOTA", "MEMORY",    "CPUS",   "TASKS",
@@ -78,6 +105,8 @@ static void print_quotas(const struct quota_info *quotas, size_t n, bool by_node
         (by_node ? add_nodes : add_quota)(&table, &quotas[i]);
     table_print(&table, &out);
     table_release(&table);
+    for (size_t i = 0; i < n && !by_node; i++)
+        add_shares(&quotas[i], &out);
     fputs(out.data, stdout);
 }
 
@@ -143,6 +172,12 @@ static int read_limit(const char *word, struct quota_amounts *limits, struct err
         {"disk=", "10g", &limits->disk_bytes, compose_size},
         {"tasks=", "10", &limits->tasks, read_count},
         {"processes=", "500", &limits->processes, read_count},
+        {"networks=", "50", &limits->networks, read_count},
+        {"volumes=", "200", &limits->volumes, read_count},
+        {"secrets=", "8m", &limits->secrets_bytes, compose_size},
+        {"ports=", "500", &limits->ports, read_count},
+        {"hosts=", "100", &limits->hosts, read_count},
+        {"services=", "300", &limits->services, read_count},
     };
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
         if (strncasecmp(word, keys[i].key, strlen(keys[i].key)) != 0)
@@ -159,7 +194,9 @@ static int read_limit(const char *word, struct quota_amounts *limits, struct err
     }
     return err_set(
         err, ERR_INVALID,
-        "invalid limit '%.60s': expected memory=, cpus=, disk=, tasks= or processes=", word);
+        "invalid limit '%.60s': expected memory=, cpus=, disk=, tasks=, processes=, networks=, "
+        "volumes=, secrets=, ports=, hosts= or services=",
+        word);
 }
 
 static int show_result(struct cli *cli, const struct change_quota_set *set, struct err *err)
@@ -215,7 +252,10 @@ static const struct command quota_set = {
                "name stay as they are, and the value 'none' removes one. The stack need not\n"
                "exist yet, and its quota stays when it is removed.\n\n"
                "A deploy beyond the quota is refused, and the kernel enforces it for running\n"
-               "tasks. Setting a quota stops no task.",
+               "tasks. Setting a quota stops no task, except those of previews.\n\n"
+               "A stack that a limited token can deploy also has a share of networks (32),\n"
+               "volumes (100), secrets (4m, with configs), ports (200), hosts (40) and services\n"
+               "(200). Name one of these as a limit to change it.",
     .examples = "  wherry quota set shop memory=2g cpus=1 disk=10g tasks=10\n"
                 "  wherry quota set --token alice memory=4g\n"
                 "  wherry quota set shop cpus=none\n",

@@ -9,6 +9,8 @@
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 
+#include <ctype.h>
+
 enum {
     CALL_PORT = 7401,
     CALL_PORT_STEP = 1, /* calls come in one port above the bus */
@@ -21,6 +23,7 @@ struct token_options {
     bool once;
     const char *role;
     struct arg_texts stacks;
+    struct arg_texts domains;
 };
 
 /* --- printing ----------------------------------------------------------------------------------
@@ -147,6 +150,16 @@ static int read_role(const char *text, enum token_role *ret, struct err *err)
                    text);
 }
 
+/* "*.Example.com." becomes "example.com". */
+static char *plain_domain(const char *text)
+{
+    text += str_starts(text, "*.") ? strlen("*.") : 0;
+    char *domain = str_printf("%.*s", (int)strlen(text) - str_ends(text, "."), text);
+    for (char *c = domain; *c; c++)
+        *c = (char)tolower((unsigned char)*c);
+    return domain;
+}
+
 static int run_create(struct cli *cli, const void *options, int words_n, char **words,
                       struct err *err)
 {
@@ -168,6 +181,11 @@ static int run_create(struct cli *cli, const void *options, int words_n, char **
         return err_set(
             err, ERR_INVALID,
             "--stack requires --role deployer or --role viewer: admins have access to everything");
+    cleanup_of(token_request) struct token_request owned = {0};
+    for (size_t i = 0; i < o->domains.n; i++)
+        LIST_ADD(owned.domains) = plain_domain(o->domains.items[i]);
+    request.domains = owned.domains;
+    request.domains_n = owned.domains_n;
     int rv = make_token(cli, &request, err);
     if (rv == 0 && !cli->quiet && !cli->json)
         warn_missing_stacks(cli, &request);
@@ -176,8 +194,8 @@ static int run_create(struct cli *cli, const void *options, int words_n, char **
 
 static const struct command token_create = {
     .name = "create",
-    .usage = "[--role ROLE] [--stack STACK]... [--ttl DURATION] [NAME] | --join [--witness] "
-             "[--once] [NAME]",
+    .usage = "[--role ROLE] [--stack STACK]... [--domain DOMAIN]... [--ttl DURATION] [NAME] | "
+             "--join [--witness] [--once] [NAME]",
     .summary = "create an API token or a join token",
     .details = "Create a token for using this cluster from another machine. The token is printed\n"
                "only once; the cluster stores only its hash.\n\n"
@@ -186,6 +204,7 @@ static const struct command token_create = {
                "With --join, create a join token for adding a node instead.",
     .examples = "  wherry token create laptop\n"
                 "  wherry token create --role deployer --stack shop --ttl 30d ci\n"
+                "  wherry token create --role deployer --stack blog --domain example.org ann\n"
                 "  wherry token create --role viewer dashboard\n"
                 "  wherry token create --join --ttl 1h\n",
     .options =
@@ -194,6 +213,8 @@ static const struct command token_create = {
                        "admin (default), deployer or viewer"),
             ARG_OPTION(struct token_options, ARG_TEXTS, stacks, 0, "stack", "STACK",
                        "limit the token to this stack (repeatable)"),
+            ARG_OPTION(struct token_options, ARG_TEXTS, domains, 0, "domain", "DOMAIN",
+                       "allow sites only in this domain, and reserve it for them (repeatable)"),
             ARG_OPTION(struct token_options, ARG_DURATION, ttl_ms, 0, "ttl", "DURATION",
                        "how long the token is valid (default: forever; 24h with --join)"),
             ARG_OPTION(struct token_options, ARG_FLAG, join, 0, "join", NULL,
@@ -221,6 +242,8 @@ static void add_token(struct table *table, const struct token_info *t)
     cleanup_buf struct buf stacks = BUF_INIT;
     for (size_t i = 0; i < t->stacks_n; i++)
         buf_printf(&stacks, "%s%s", i ? ", " : "", t->stacks[i]);
+    for (size_t i = 0; i < t->domains_n; i++)
+        buf_printf(&stacks, "%s%s", i ? ", " : " at ", t->domains[i]);
     table_addf(table, "%" PRId64, t->id);
     table_add(table, *str_or_empty(t->name) ? t->name : "-");
     /* --json keeps the words of release 0.8.0, "call" and "member". */

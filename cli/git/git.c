@@ -34,13 +34,19 @@ static bool is_under_way(const struct git_source_info *s)
 static int report(const struct git_source_info *s, int64_t since_ms, struct err *err)
 {
     bool ended = str_equal(s->state, "deployed") || str_equal(s->state, "failed");
-    if (ended && s->stack.since_ms != since_ms)
+    if (ended && s->stack.since_ms != since_ms &&
+        (!s->stack.rolled_back || *str_or_empty(s->error)))
         fputs(str_or_empty(s->stack.log), stdout);
     fflush(stdout);
     if (s->paused)
         printf("%s is paused; 'wherry git resume %s' deploys it.\n", s->name, s->name);
     else if (*str_or_empty(s->error))
         return err_set(err, ERR_FAILED, "%s", s->error);
+    else if (s->stack.rolled_back)
+        printf("%s was rolled back%s%.7s, and stays so until a commit changes it.\n"
+               "To deploy commit %.7s anyway, run 'wherry git sync --force %s'.\n",
+               s->name, *str_or_empty(s->stack.deployed) ? " to commit " : "",
+               str_or_empty(s->stack.deployed), str_or_empty(s->stack.commit), s->name);
     else
         printf("%s is at commit %.7s of %s.\n", s->name, str_or_empty(s->stack.commit),
                str_or_empty(s->stack.branch));
@@ -129,7 +135,7 @@ static const struct command git_pause = {
     .name = "pause",
     .usage = "NAME...",
     .summary = "stop deploying new commits",
-    .details = "Stop polling and deploying, and refuse webhooks. The stack and its previews\n"
+    .details = "Stop polling and deploying, and ignore webhooks. The stack and its previews\n"
                "keep running, and a rollout that has begun continues.",
     .examples = "  wherry git pause shop\n",
     .words_min = 1,

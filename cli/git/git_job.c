@@ -8,6 +8,7 @@
  */
 #include "base/base.h"
 #include "base/file.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/git/git_fetch.h"
@@ -27,6 +28,7 @@
 enum {
     ORDER_MAX = 4 << 20,
     ROLLOUT_MS = 300000,
+    IMAGE_RETRIES_MAX = 9, /* about 40 minutes */
     WARNINGS_MAX = 20,
     WARNING_BYTES_MAX = 500,
 };
@@ -36,7 +38,9 @@ enum {
 static void set_variables(const struct git_order *order)
 {
     const struct git_stack *row = &order->stack;
-    for (size_t i = 0; i < order->settings.env_n; i++)
+    if (git_stack_is_preview(row))
+        preview_set_variables(&order->settings);
+    for (size_t i = 0; i < order->settings.env_n && !git_stack_is_preview(row); i++)
         putenv(order->settings.env[i]);
     setenv("WHERRY_GIT_BRANCH", git_ref_short(row->ref), 1);
     setenv("WHERRY_GIT_COMMIT", row->commit, 1);
@@ -47,6 +51,14 @@ static void set_variables(const struct git_order *order)
 static struct arg_texts texts_of(char **items, size_t n)
 {
     return (struct arg_texts){(const char **)(uintptr_t)items, n};
+}
+
+static enum deploy_when when_to_deploy(const struct git_order *order)
+{
+    const enum git_attempt attempt = order->stack.attempt;
+    if (!order->may_skip || attempt == GIT_RETRY)
+        return DEPLOY_ALWAYS;
+    return attempt == GIT_RECHECK ? DEPLOY_IF_NEW_IMAGE : DEPLOY_UNLESS_UNDONE;
 }
 
 static int deploy_checkout(struct cli *cli, struct git_order *order, struct err *err)
@@ -68,7 +80,7 @@ static int deploy_checkout(struct cli *cli, struct git_order *order, struct err 
     cleanup_free char *here = getcwd(NULL, 0);
     setenv("PWD", str_or_empty(here), 1);
     set_variables(order);
-    const char *preview_env = ".env.preview";
+    const char *preview_env = PREVIEW_ENV;
     if (preview && file_exists(preview_env))
         options.env_files = (struct arg_texts){&preview_env, 1};
     const char *whole_folder = ".";
@@ -76,13 +88,17 @@ static int deploy_checkout(struct cli *cli, struct git_order *order, struct err 
         options.files = (struct arg_texts){&whole_folder, 1};
     if (project_load(cli, &options, row->name, &project, err) < 0)
         return err->code;
-    if (preview)
-        preview_rewrite(&project, row->host);
+    if (preview) {
+        preview_warn_of_variables(s, &project);
+        preview_rewrite(&project, row->host, s->preview_schedules);
+    }
     const struct project_commit from = {.origin = origin,
                                         .commit = row->commit,
                                         .prune = s->prune || preview,
                                         .adopt = row->adopt,
                                         .holds = !preview && !row->forced,
+                                        .when = when_to_deploy(order),
+                                        .pulls_latest = order->safe_defaults,
                                         .ret_applied = &order->stack.applied};
     int rv = project_deploy_commit(cli, &project, &from, err);
     compose_project_release(&project);
@@ -134,7 +150,8 @@ static int deploy(struct cli *cli, struct git_order *order, struct git_answer *a
     if (*str_or_empty(answer->outcome.error))
         return 0;
     record_release(&git_credentials_type, &order->credentials);
-    if ((!row->applied && git_tree_prepare(GIT_WORK GIT_CHECKOUT, max_bytes, err) < 0) ||
+    if ((!row->applied &&
+         git_tree_prepare(GIT_WORK GIT_CHECKOUT, max_bytes, git_stack_is_preview(row), err) < 0) ||
         git_sandbox_lock(err) < 0)
         return err->code;
     return row->applied ? await_services(cli, row, err)
@@ -188,11 +205,39 @@ static int read_order(struct git_order *ret, struct err *err)
     return 0;
 }
 
+static void describe_failure(const struct git_order *order, const struct err *why,
+                             struct git_outcome *outcome)
+{
+    const struct git_stack *row = &order->stack;
+    const int rv = why->code;
+    struct buf error = BUF_INIT;
+    outcome->unchanged = why->reason == REASON_NOTHING_NEW;
+    if (outcome->unchanged)
+        return;
+    text_clean(why->msg, &error);
+    outcome->held = rv == ERR_DANGEROUS;
+    if (outcome->held)
+        buf_printf(&error, "; to deploy it anyway, run 'wherry git sync --force %s'", row->name);
+    if (git_stack_is_preview(row) && rv == ERR_DENIED && why->reason != REASON_QUOTA_EXCEEDED)
+        buf_printf(&error,
+                   "; previews can have their own file: 'wherry git set %s --preview-file "
+                   "FILE'",
+                   row->source);
+    outcome->error = buf_take(&error);
+    outcome->awaits_image = order->may_skip && why->reason == REASON_NO_SUCH_IMAGE &&
+                            !row->applied && row->retries < IMAGE_RETRIES_MAX;
+    /* After a rollout's timeout, the commit is applied and its services carry on. A conflict after
+     * it was applied means that a later deploy has replaced it. */
+    outcome->retry = rv == ERR_CONFLICT
+                         ? !row->applied
+                         : outcome->awaits_image || (cli_may_retry(rv) && rv != ERR_TIMEOUT);
+}
+
 static int run_job(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
     cleanup_of(git_order) struct git_order order = {0};
     cleanup_of(git_answer) struct git_answer answer = {0};
-    cleanup_buf struct buf encoded = BUF_INIT, error = BUF_INIT, warnings = BUF_INIT;
+    cleanup_buf struct buf encoded = BUF_INIT, warnings = BUF_INIT;
     struct err why;
     (void)options, (void)words_n, (void)words;
     if (read_order(&order, err) < 0)
@@ -215,18 +260,8 @@ static int run_job(struct cli *cli, const void *options, int words_n, char **wor
     for (char *rest = warnings.data, *line; (line = strsep(&rest, "\n"));)
         if (*line && answer.outcome.warnings_n < WARNINGS_MAX)
             LIST_ADD(answer.outcome.warnings) = str_printf("%.*s", WARNING_BYTES_MAX, line);
-    if (rv < 0) {
-        text_clean(why.msg, &error);
-        answer.outcome.held = rv == ERR_DANGEROUS;
-        if (answer.outcome.held)
-            buf_printf(&error, "; to deploy it anyway, run 'wherry git sync --force %s'",
-                       order.stack.name);
-        answer.outcome.error = buf_take(&error);
-        /* After a rollout's timeout, the commit is applied and its services carry on. A conflict
-         * after it was applied means that a later deploy has replaced it. */
-        answer.outcome.retry =
-            rv == ERR_CONFLICT ? !order.stack.applied : cli_may_retry(rv) && rv != ERR_TIMEOUT;
-    }
+    if (rv < 0)
+        describe_failure(&order, &why, &answer.outcome);
     record_encode(&git_answer_type, &answer, &encoded);
     rv = fd_write_all(answer_fd, encoded.data, encoded.len);
     return rv < 0 ? err_errno(err, -rv, "reply to the daemon") : 0;

@@ -6,6 +6,13 @@
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 
+static const char *state_word(const struct git_stack_info *stack, const char *state)
+{
+    if (str_equal(state, "failed"))
+        return stack->held ? "held" : stack->awaits_image ? "waiting" : state;
+    return stack->rolled_back && str_equal(state, "deployed") ? "rolled back" : state;
+}
+
 static void add_row(struct table *table, const struct git_source_info *source,
                     const struct git_stack_info *stack)
 {
@@ -14,14 +21,16 @@ static void add_row(struct table *table, const struct git_source_info *source,
     const char *error = str_or_empty(own ? source->error : stack->error);
     char ago[UNITS_TEXT];
     table_add(table, stack->name);
-    table_add(table, own ? s->url : stack->host);
+    table_add(table, own ? s->url : stack->lacks_site ? "(no site)" : stack->host);
     table_add(table, stack->branch ?: s->branch ?: s->tag);
     table_addf(table, "%.7s", str_or_empty(stack->deployed));
     const char *state = own ? source->state : git_state_names[stack->state];
-    table_add(table, stack->held && str_equal(state, "failed") ? "held" : state);
+    table_add(table, state_word(stack, state));
     table_add(table, units_ago(stack->since_ms, clock_wall_ms(), ago));
     if (*error && stack->state == GIT_FAILED && str_equal(error, stack->error))
         table_addf(table, "%.7s: %s", str_or_empty(stack->commit), error);
+    else if (!*error && stack->rolled_back)
+        table_addf(table, "instead of %.7s", str_or_empty(stack->commit));
     else
         table_add(table, *error ? error : stack->subject);
 }
@@ -62,8 +71,11 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
     }
     table_print(&table, &out);
     table_release(&table);
-    for (size_t i = 0; i < list.sources_n; i++)
+    for (size_t i = 0; i < list.sources_n; i++) {
         add_warnings(&list.sources[i].stack, &out);
+        for (size_t k = 0; k < list.sources[i].previews_n; k++)
+            add_warnings(&list.sources[i].previews[k], &out);
+    }
     fputs(out.data, stdout);
     return 0;
 }

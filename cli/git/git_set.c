@@ -14,10 +14,10 @@ enum {
 struct set_options {
     const char *url, *branch, *tag, *dir, *username, *ssh_key, *ca, *known_hosts, *max_size;
     const char *previews, *preview_domain, *run_as;
-    struct arg_texts files, profiles, env, preview_files;
+    struct arg_texts files, profiles, env, preview_files, preview_env;
     struct arg_number preview_limit;
     int64_t interval_ms, preview_ttl_ms;
-    bool token_stdin, new_key, prune, no_prune, adopt, detach;
+    bool token_stdin, new_key, prune, no_prune, adopt, detach, schedules, no_schedules;
 };
 
 static void set_text(char **field, const char *given)
@@ -65,6 +65,8 @@ static int apply_options(const struct set_options *o, struct git_set_request *r,
     set_list(&s->profiles, &s->profiles_n, &o->profiles);
     set_list(&s->env, &s->env_n, &o->env);
     set_list(&s->preview_files, &s->preview_files_n, &o->preview_files);
+    set_list(&s->preview_env, &s->preview_env_n, &o->preview_env);
+    s->preview_schedules = (s->preview_schedules || o->schedules) && !o->no_schedules;
     s->prune = (s->prune || o->prune) && !o->no_prune;
     s->interval_ms = o->interval_ms ?: s->interval_ms;
     s->preview_ttl_ms = o->preview_ttl_ms ?: s->preview_ttl_ms;
@@ -163,6 +165,10 @@ static int start_from_stored(struct cli *cli, const char *name, struct git_set_r
                "serve previews at BRANCH.DOMAIN"),                                                 \
         OPTION(ARG_TEXTS, preview_files, 0, "preview-file", "FILE",                                \
                "Compose file for previews, instead of --file (repeatable)"),                       \
+        OPTION(ARG_TEXTS, preview_env, 0, "preview-env", "KEY=VALUE",                              \
+               "set a Compose variable for previews, instead of all --env (repeatable)"),          \
+        OPTION(ARG_FLAG, schedules, 0, "preview-schedules", NULL,                                  \
+               "run scheduled jobs in previews too"),                                              \
         OPTION(ARG_NUMBER, preview_limit, 0, "preview-limit", "NUMBER",                            \
                "maximum number of previews (default 5)"),                                          \
         OPTION(ARG_DURATION, preview_ttl_ms, 0, "preview-ttl", "DURATION",                         \
@@ -224,6 +230,8 @@ const struct command git_set = {
             SHARED_OPTIONS,
             OPTION(ARG_FLAG, no_prune, 0, "no-prune", NULL,
                    "keep services that are no longer in the file"),
+            OPTION(ARG_FLAG, no_schedules, 0, "no-preview-schedules", NULL,
+                   "do not run scheduled jobs in previews"),
             OPTION(ARG_FLAG, new_key, 0, "new-key", NULL, "generate a new deploy key"),
             ARG_END,
         },
@@ -264,8 +272,9 @@ const struct command git_webhook = {
     .usage = "[--rm] [--json] NAME",
     .summary = "create or replace the secret of a webhook",
     .details = "A webhook of GitHub, GitLab, Bitbucket, Forgejo, Gitea or Gogs makes the leader\n"
-               "poll at once.\n"
-               "Polling continues, so a lost webhook only delays a deploy.",
+               "poll at once. Polling continues, so a lost webhook only delays a commit.\n"
+               "CI can call it after it has pushed an image: it also retries a commit that\n"
+               "could not be deployed, and looks for new images under moving tags.",
     .examples = "  wherry git webhook shop\n",
     .options =
         (const struct arg_option[]){

@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "cli/common/cli.h"
 #include "cli/common/files_scan.h"
+#include "cli/git/preview.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,12 +16,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define LFS_MAGIC "version https://git-lfs.github.com/spec/"
-
 enum {
     OPEN_DIRECTORIES = 32,
-    LFS_POINTER_MIN = 120, /* bytes */
-    LFS_POINTER_MAX = 150,
 };
 
 /* nftw() has no argument for its callback. */
@@ -28,7 +25,8 @@ static struct {
     int top;
     size_t top_len;
     int64_t bytes_left;
-    bool has_warned;
+    char **preview_files; /* that end with PREVIEW_ENV */
+    size_t preview_files_n;
     char **barred; /* the links that lead out */
     size_t barred_n;
     struct err *err;
@@ -47,15 +45,6 @@ static bool leads_out(const char *name)
     return fd < 0 && errno == EXDEV;
 }
 
-static bool is_lfs_pointer(const char *path, const struct stat *st)
-{
-    char head[sizeof(LFS_MAGIC)] = "";
-    if (st->st_size < LFS_POINTER_MIN || st->st_size > LFS_POINTER_MAX)
-        return false;
-    cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-    return fd >= 0 && read(fd, head, sizeof(head) - 1) > 0 && str_equal(head, LFS_MAGIC);
-}
-
 static int visit(const char *path, const struct stat *st, int type, struct FTW *at)
 {
     const char *name = path + walk.top_len + (at->level > 0);
@@ -70,10 +59,8 @@ static int visit(const char *path, const struct stat *st, int type, struct FTW *
                 "the checkout is too large; see --max-size of 'wherry git set'");
         return FTW_STOP;
     }
-    if (type == FTW_F && !walk.has_warned && is_lfs_pointer(path, st)) {
-        cli_warn("warning: Git LFS is not supported, so %s is only a pointer file", name);
-        walk.has_warned = true;
-    }
+    if (type != FTW_D && str_ends(name, PREVIEW_ENV))
+        LIST_ADD(walk.preview_files) = str_copy(name);
     if (lchown(path, geteuid(), getegid()) == 0)
         return FTW_CONTINUE;
     err_errno(walk.err, errno, "%.120s", name);
@@ -92,7 +79,18 @@ static int bar_link(const char *name, struct err *err)
     return 0;
 }
 
-int git_tree_prepare(const char *path, int64_t max_bytes, struct err *err)
+/* Whatever reads production's file, be it env_file, a mount or a build, then gets the preview's. A
+ * directory of that name stays: Python's virtual environments are often called .env. */
+static int replace_env_file(const char *name, struct err *err)
+{
+    cleanup_free char *plain = str_printf("%.*s", (int)(strrchr(name, '.') - name), name);
+    if (unlinkat(walk.top, plain, 0) < 0 && errno == EISDIR)
+        return 0;
+    return linkat(walk.top, name, walk.top, plain, 0) < 0 ? err_errno(err, errno, "%.120s", plain)
+                                                          : 0;
+}
+
+int git_tree_prepare(const char *path, int64_t max_bytes, bool is_preview, struct err *err)
 {
     walk.top = open(path, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     walk.top_len = strlen(path);
@@ -105,6 +103,8 @@ int git_tree_prepare(const char *path, int64_t max_bytes, struct err *err)
     rv = rv == FTW_STOP ? err->code : 0;
     for (size_t i = 0; i < walk.barred_n && rv == 0; i++)
         rv = bar_link(walk.barred[i], err);
+    for (size_t i = 0; i < walk.preview_files_n && is_preview && rv == 0; i++)
+        rv = replace_env_file(walk.preview_files[i], err);
     return rv;
 }
 

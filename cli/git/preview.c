@@ -2,11 +2,17 @@
 #include "cli/git/preview.h"
 
 #include "base/base.h"
+#include "base/file.h"
 #include "cli/builds/build_source.h"
+#include "cli/common/cli.h"
+#include "cli/compose/compose_files.h"
+#include "cli/compose/schedule_never.h"
+#include "store/git_source.h"
 #include "store/route.h"
 
 enum {
-    LABEL_MAX = 20, /* of another site, in front of the preview's */
+    LABEL_MAX = 20,   /* of another site, in front of the preview's */
+    CPU_SHARES = 128, /* an eighth of the default */
 };
 
 static void replace(char **field, char *text)
@@ -36,6 +42,52 @@ static void make_own(const struct compose_project *p, char **name)
         replace(name, str_printf("%s_%s", p->name, *name));
 }
 
+/* --- variables -------------------------------------------------------------------------------- */
+
+/* Only the names are read, which sops does not encrypt. */
+static bool sets_variable(const char *text, const char *entry)
+{
+    const size_t len = strcspn(entry, "=");
+    for (const char *line = text; line; line = strchr(line, '\n')) {
+        line += strspn(line, " \t\r\n");
+        line += str_starts(line, "export ") ? strlen("export") : 0;
+        line += strspn(line, " \t");
+        if (strncmp(line, entry, len) == 0 && line[len + strspn(line + len, " \t")] &&
+            strchr("=:", line[len + strspn(line + len, " \t")]))
+            return true;
+    }
+    return false;
+}
+
+void preview_set_variables(const struct git_settings *s)
+{
+    cleanup_buf struct buf own = BUF_INIT;
+    struct err ignored; /* the reader of the project reports it */
+    compose_read_saved(PREVIEW_ENV, &own, &ignored);
+    for (size_t i = 0; i < s->env_n && s->preview_env_n == 0; i++)
+        if (!sets_variable(str_or_empty(own.data), s->env[i]))
+            putenv(s->env[i]);
+    for (size_t i = 0; i < s->preview_env_n; i++)
+        putenv(s->preview_env[i]);
+}
+
+void preview_warn_of_variables(const struct git_settings *s, const struct compose_project *p)
+{
+    cleanup_buf struct buf names = BUF_INIT;
+    for (size_t i = 0; i < p->read.inputs.names_n; i++) {
+        const char *name = p->read.inputs.names[i], *value = getenv(name);
+        for (size_t k = 0; k < s->env_n; k++)
+            if (value == s->env[k] + strcspn(s->env[k], "=") + 1)
+                buf_printf(&names, "%s%s", names.len ? ", " : "", name);
+    }
+    if (names.len > 0)
+        cli_warn("the preview has production's value of %s; set its own in " PREVIEW_ENV
+                 " or with --preview-env",
+                 names.data);
+    if (file_exists(".env") && !file_exists(PREVIEW_ENV))
+        cli_warn("the preview reads production's .env; add " PREVIEW_ENV " to replace it");
+}
+
 /* --- sites ------------------------------------------------------------------------------------ */
 
 /* The preview's name for @host. @names maps those seen so far. */
@@ -55,10 +107,36 @@ static const char *map_host(struct pair **names, size_t *n, const char *host, co
     return name;
 }
 
+/* "www." does not count, and a wildcard comes last. */
+static size_t rank_of(const char *host)
+{
+    if (*host == '*')
+        return SIZE_MAX;
+    return strlen(host) - (str_starts(host, "www.") ? strlen("www") : 0);
+}
+
+/* "" if there is none to choose. */
+static const char *find_main_host(const struct compose_project *p, const char *preview)
+{
+    const char *shortest = "";
+    for (size_t i = 0; i < p->services_n; i++)
+        for (size_t k = 0; k < p->services[i].spec.routes_n; k++) {
+            const struct route_spec *route = &p->services[i].spec.routes[k];
+            if (*str_or_empty(route->redirect) || str_ends(route->host, preview))
+                continue;
+            if (!*shortest || rank_of(route->host) < rank_of(shortest))
+                shortest = route->host;
+        }
+    return shortest;
+}
+
 static void move_sites(struct compose_project *p, const char *preview)
 {
+    const char *main_host = find_main_host(p, preview);
     struct pair *names = NULL;
     size_t n = 0;
+    if (*main_host)
+        map_host(&names, &n, main_host, preview);
     for (size_t i = 0; i < p->services_n; i++) {
         struct spec *spec = &p->services[i].spec;
         size_t kept = 0;
@@ -178,7 +256,24 @@ static void own_image(struct compose_project *p, struct compose_build *build)
     build->named = false;
 }
 
-void preview_rewrite(struct compose_project *p, const char *host)
+/* --- the rest --------------------------------------------------------------------------------- */
+
+/* Many files mount these, and a preview may have no host path. */
+static void drop_time_zone(struct spec *spec)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        struct mount_spec *m = &spec->mounts[i];
+        if (m->kind == MOUNT_BIND &&
+            (str_equal(m->source, "/etc/localtime") || str_equal(m->source, "/etc/timezone")))
+            record_release(&mount_spec_type, m);
+        else
+            spec->mounts[kept++] = *m;
+    }
+    spec->mounts_n = kept;
+}
+
+void preview_rewrite(struct compose_project *p, const char *host, bool with_schedules)
 {
     move_sites(p, host);
     own_volumes(p);
@@ -195,5 +290,10 @@ void preview_rewrite(struct compose_project *p, const char *host)
         spec->autoscale = (struct autoscale){0};
         record_release(&backup_spec_type, &spec->backup);
         spec->backup.schedule = str_copy("off");
+        if (*str_or_empty(spec->job.schedule) && !with_schedules)
+            replace(&spec->job.schedule, str_copy(COMPOSE_SCHEDULE_NEVER));
+        drop_time_zone(spec);
+        spec->options.oom_score_adj = OPTIONS_OOM_SCORE_MAX;
+        spec->options.cpu_shares = CPU_SHARES;
     }
 }

@@ -10,9 +10,24 @@
 
 #include "cli/compose/compose.h"
 
-/* Serve the first site of @project at @host, and others at "LABEL--@host". Give its volumes,
- * networks, configs, secrets and built images names of its own, and drop its published ports, fixed
- * addresses and backups. */
-void preview_rewrite(struct compose_project *project, const char *host);
+/* The file with the variables of previews. Any other whose name ends so replaces one too. */
+#define PREVIEW_ENV ".env.preview"
+
+struct git_settings;
+
+/* Put the variables that @settings has for previews into the environment, which then points into
+ * @settings. Without such, it gets those of production that PREVIEW_ENV in the working directory
+ * does not set. */
+void preview_set_variables(const struct git_settings *settings);
+
+/* Warn if @project, which was read with those, has got variables of production. */
+void preview_warn_of_variables(const struct git_settings *settings,
+                               const struct compose_project *project);
+
+/* Serve the site of @project that has the shortest name at @host, and others at "LABEL--@host".
+ * Give its volumes, networks, configs, secrets and built images names of its own, and drop its
+ * published ports, fixed addresses and backups. Its jobs keep their schedules only if
+ * @with_schedules. When memory or CPU time is short, its tasks come last. */
+void preview_rewrite(struct compose_project *project, const char *host, bool with_schedules);
 
 #endif

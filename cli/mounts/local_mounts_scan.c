@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which sources stay where they are, and what the others have to send. */
 #include "base/base.h"
+#include "cli/common/stand_ins.h"
 #include "cli/mounts/local_mounts_internal.h"
 
 #include <fnmatch.h>
@@ -113,6 +114,20 @@ static void warn_missing(struct local_mounts *b, const struct source *s)
                    s->name);
 }
 
+static void warn_of_stand_ins(struct local_mounts *b, const struct source *s)
+{
+    cleanup_free char *what = str_printf("the mount of %s", s->name);
+    const char *lfs = stand_ins_report_lfs(b->project, &s->scan, what);
+    const char *encrypted = stand_ins_find_encrypted(&s->scan);
+    if (lfs)
+        buf_printf(&b->warnings, "%s\n", lfs);
+    if (encrypted)
+        buf_printf(&b->warnings,
+                   "%s gets %s as sops has encrypted it; to have it decrypted, declare it under "
+                   "secrets:\n",
+                   what, encrypted);
+}
+
 int local_mounts_scan(struct local_mounts *b, struct err *err)
 {
     /* Inner ones first: a folder leaves out what became a volume. */
@@ -127,7 +142,9 @@ int local_mounts_scan(struct local_mounts *b, struct err *err)
         if (rv < 0)
             return rv;
     }
-    for (size_t i = 0; i < b->n; i++)
+    for (size_t i = 0; i < b->n; i++) {
         warn_missing(b, &b->sources[i]);
+        warn_of_stand_ins(b, &b->sources[i]);
+    }
     return 0;
 }

@@ -215,9 +215,8 @@ struct deploy_options {
     struct local_mounts_options beside;
     struct build_options builds;
     int64_t timeout_ms;
-    const char *commit; /* of a deploy from git */
-    bool *ret_applied;  /* likewise */
-    enum deployer who;  /* not an option */
+    struct project_commit git; /* of a deploy from git */
+    enum deployer who;         /* not an option */
 };
 
 /* "app.web is failing" for a service of @request that needs a fix, as a new string; else NULL. */
@@ -414,7 +413,9 @@ static int deploy(struct cli *cli, const struct deploy_options *o, struct compos
     request.pull = o->pull;
     request.renew_volumes = o->renew_volumes;
     request.source = cli->program->source;
-    request.commit = (char *)(uintptr_t)o->commit;
+    request.commit = (char *)(uintptr_t)o->git.commit;
+    request.when = o->git.when;
+    request.pulls_latest = o->git.pulls_latest;
     if (cli->program->update)
         stored_update_amend(cli->program->update, &request);
     project_check_storage(cli, &request);
@@ -426,8 +427,8 @@ static int deploy(struct cli *cli, const struct deploy_options *o, struct compos
     if (rv == 0)
         rv = send(cli, &request, &reply, err);
     if (rv == 0) {
-        if (o->ret_applied)
-            *o->ret_applied = true;
+        if (o->git.ret_applied)
+            *o->git.ret_applied = true;
         print_left(project, reply.left, reply.left_n);
         print_left(project, request.keep, request.keep_n);
         print_warnings(reply.warnings, reply.warnings_n, &plan);
@@ -461,8 +462,8 @@ int project_deploy_commit(struct cli *cli, struct compose_project *project,
         .adopt = from->adopt,
         .beside = {.yes = true, .keep_changed = from->holds, .checkout = from->origin},
         .who = from->holds ? DEPLOYER_STRICT : DEPLOYER_CONFIRMED,
-        .commit = from->commit,
-        .ret_applied = from->ret_applied};
+        .builds.commit = from->commit,
+        .git = *from};
     if ((o.prune && selection_find_deployed(cli, project, err) < 0) ||
         upgrade_check(cli, project, err) < 0 ||
         project_build(cli, project, &o.builds, NULL, err) < 0 ||

@@ -75,7 +75,9 @@ struct project_commit {
     const char *commit;
     bool prune;
     bool adopt;
-    bool holds;        /* fail with ERR_DANGEROUS rather than accept a dangerous finding */
+    bool holds; /* fail with ERR_DANGEROUS rather than accept a dangerous finding */
+    enum deploy_when when;
+    bool pulls_latest; /* as in struct deploy_request */
     bool *ret_applied; /* set once the cluster has accepted the deploy */
 };
 

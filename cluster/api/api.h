@@ -194,7 +194,9 @@ struct token_request {
     char **stacks;
     size_t stacks_n;
     bool witness;
-    bool once; /* a join token for only one node */
+    bool once;      /* a join token for only one node */
+    char **domains; /* as in struct token */
+    size_t domains_n;
 } RECORD(token_request);
 
 struct token_reply {
@@ -223,8 +225,10 @@ struct token_info {
     int64_t created_ms;
     int64_t expires_ms; /* 0: never */
     bool expired;
-    bool once; /* a join token for only one node */
-    bool used; /* that node has joined */
+    bool once;      /* a join token for only one node */
+    bool used;      /* that node has joined */
+    char **domains; /* as in struct token */
+    size_t domains_n;
 } RECORD(token_info);
 
 struct token_list_reply {
@@ -399,6 +403,8 @@ struct deploy_request {
     bool kept_by_user;
     enum on_danger on_danger;
     struct deploy_files files;
+    enum deploy_when when;
+    bool pulls_latest; /* as in git_spec_follows_tag() */
 } RECORD(deploy_request);
 
 /* The revision that a deploy has left a service at. It may have a newer one already. */

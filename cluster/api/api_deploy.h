@@ -27,6 +27,13 @@ enum on_danger {
     DANGER_ACCEPT, /* a person has seen the findings */
 } WORDS(on_danger);
 
+/* When a deploy from git goes ahead. Otherwise it fails with REASON_NOTHING_NEW. */
+enum deploy_when {
+    DEPLOY_ALWAYS,
+    DEPLOY_UNLESS_UNDONE, /* unless all that it would change is to undo a rollback */
+    DEPLOY_IF_NEW_IMAGE,
+} WORDS(deploy_when);
+
 /* What only the reader of a stack's files knows. */
 struct deploy_files {
     /* The files have no services but those of the request and @unselected. If this is false, the

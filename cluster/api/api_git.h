@@ -52,6 +52,9 @@ struct git_stack_info {
     bool held;          /* it has failed for a dangerous finding, which a forced sync accepts */
     char **warnings;    /* of the last deploy that was applied */
     size_t warnings_n;
+    bool rolled_back;  /* since it was deployed; @deployed is then the commit that runs instead */
+    bool awaits_image; /* it has failed for a missing image, and is being retried */
+    bool lacks_site;   /* a preview that is deployed, but has no site at @host */
 } RECORD(git_stack_info);
 
 struct git_source_info {

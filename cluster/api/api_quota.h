@@ -26,6 +26,8 @@ struct quota_info {
     int64_t disk_used_bytes; /* by the nodes' reports; 0 without a disk limit */
     char **disk_watched_on;  /* the nodes whose kernels cannot enforce that limit */
     size_t disk_watched_on_n;
+    char **previews; /* of @stacks, which count too */
+    size_t previews_n;
 } RECORD(quota_info);
 
 struct quota_list_reply {

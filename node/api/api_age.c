@@ -12,6 +12,7 @@
 #include "node/trust/keys.h"
 #include "store/age_key.h"
 #include "store/content_versions.h"
+#include "store/git_state.h"
 
 enum {
     DATA_KEY_BYTES = 32, /* of sops; nothing else is decrypted */
@@ -141,11 +142,22 @@ void api_age_create(struct api_call *c, const void *request)
 
 /* --- unwrap ----------------------------------------------------------------------------------- */
 
-/* The token of a preview's deploy also has the key that all previews of its source share. */
-static const char *advised_stack(const struct token *token)
+/* Production's file must not be encrypted for previews, or every branch could read it. */
+static int refuse_key(struct api_call *c, struct err *err)
 {
-    bool preview = token->stacks_n == 2 && str_ends(token->stacks[1], "_previews");
-    return token->stacks[preview ? 1 : 0];
+    const char *stack = c->caller.token.stacks[0];
+    cleanup_free char *source = git_preview_source(c->daemon->store, stack);
+    cleanup_free char *shared = source ? git_previews_name(source) : NULL;
+    if (shared)
+        return err_set(
+            err, ERR_DENIED,
+            "previews cannot decrypt it: give them their own .env.preview, encrypted for "
+            "'wherry secret key --stack %s'",
+            shared);
+    return err_set(err, ERR_DENIED,
+                   "this token can only decrypt files for its own stacks: add the recipient that "
+                   "'wherry secret key --stack %s' prints",
+                   stack);
 }
 
 static int unwrap_with(struct api_call *c, const struct content *key, const char *armored,
@@ -154,10 +166,7 @@ static int unwrap_with(struct api_call *c, const struct content *key, const char
     cleanup_secret struct buf private_key = BUF_INIT;
     const struct seal_key *cluster_key;
     if (!may_use(c, key))
-        return err_set(err, ERR_DENIED,
-                       "this token can only decrypt files for its own stacks: add the recipient "
-                       "that 'wherry secret key --stack %s' prints",
-                       advised_stack(&c->caller.token));
+        return refuse_key(c, err);
     if (is_lost(key))
         return err_set(err, ERR_DENIED,
                        "its key was lost when the cluster was restored from a backup file: add the "

@@ -5,6 +5,7 @@
 #include "base/offsite/offsite_ssh.h"
 #include "base/reason.h"
 #include "node/api/api.h"
+#include "node/auth/git_rights.h"
 #include "node/auth/stack_access.h"
 #include "node/common/daemon.h"
 #include "node/member/daemon_parts.h"
@@ -101,10 +102,8 @@ static int choose_owner(struct setting *s, const char *run_as, struct err *err)
     if (token.role == TOKEN_VIEWER ||
         !caller_sees(&(struct caller){.token = token}, str_or_empty(row->name)))
         return err_set(err, ERR_INVALID, "token %.64s cannot deploy this stack", run_as);
-    if (token.stacks_n > 0 && *str_or_empty(row->settings.previews))
-        return err_set(err, ERR_DENIED,
-                       "previews create new stacks, but this token is limited to specific stacks%s",
-                       kept ? "; name another one with --as" : "");
+    if (git_rights_check_previews(s->call->daemon->store, &token, row, err) < 0)
+        return err->code;
     row->owner_id = token.id;
     row->owner =
         *str_or_empty(token.name) ? str_copy(token.name) : str_printf("%" PRId64, token.id);
@@ -347,18 +346,6 @@ void api_git_webhook(struct api_call *c, const void *request)
 
 /* --- the rest --------------------------------------------------------------------------------- */
 
-static void hide_previews(const struct caller *caller, struct git_source_info *info)
-{
-    size_t kept = 0;
-    for (size_t i = 0; i < info->previews_n; i++) {
-        if (caller_sees(caller, info->previews[i].name))
-            info->previews[kept++] = info->previews[i];
-        else
-            record_release(&git_stack_info_type, &info->previews[i]);
-    }
-    info->previews_n = kept;
-}
-
 void api_git_list(struct api_call *c, const void *request)
 {
     const char *name = str_or_empty(((const struct name_request *)request)->name);
@@ -369,11 +356,9 @@ void api_git_list(struct api_call *c, const void *request)
     size_t n;
     store_list(d->store, TABLE_GIT_SOURCE, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++) {
-        if (!caller_sees(&c->caller, rows[i].name) || (*name && !str_equal(rows[i].name, name)))
+        if (!caller_holds(&c->caller, rows[i].name) || (*name && !str_equal(rows[i].name, name)))
             continue;
-        struct git_source_info *info = &LIST_ADD(reply.sources);
-        git_describe_source(d->store, &rows[i], daemon_now_ms(d), *name, info);
-        hide_previews(&c->caller, info);
+        git_describe_source(d->store, &rows[i], daemon_now_ms(d), *name, &LIST_ADD(reply.sources));
     }
     record_free_list(&git_source_type, rows, n);
     if (*name && reply.sources_n == 0 && no_such_source(name, &err) < 0)

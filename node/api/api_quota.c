@@ -17,6 +17,19 @@ static bool sees_any(const struct caller *caller, const struct stack_quota *quot
     return false;
 }
 
+struct listing {
+    const struct caller *caller;
+    const struct stack_quota *quota;
+    struct quota_info *info;
+};
+
+static void add_preview(void *arg, const char *stack)
+{
+    const struct listing *l = arg;
+    if (!quota_lists(l->quota, stack) && caller_sees(l->caller, stack))
+        LIST_ADD(l->info->previews) = str_copy(stack);
+}
+
 static void describe(struct api_call *c, const struct stack_quota *quota, struct quota_info *ret)
 {
     struct store *store = c->daemon->store;
@@ -30,6 +43,7 @@ static void describe(struct api_call *c, const struct stack_quota *quota, struct
     for (size_t i = 0; i < quota->stacks_n; i++)
         if (caller_sees(&c->caller, quota->stacks[i]))
             LIST_ADD(ret->stacks) = str_copy(quota->stacks[i]);
+    quota_each_stack(store, quota, add_preview, &(struct listing){&c->caller, quota, ret});
     for (size_t i = 0; i < quota->grants_n; i++) {
         cleanup_of(node) struct node node = {0};
         if (store_get(store, TABLE_NODE, quota->grants[i].node_id, &node) < 0 ||

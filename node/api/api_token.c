@@ -97,6 +97,8 @@ bool api_token_make(struct api_call *c, const struct token_request *r, token_mad
                   .role = r->role,
                   .stacks = r->stacks,
                   .stacks_n = r->stacks_n,
+                  .domains = r->domains,
+                  .domains_n = r->domains_n,
                   .witness = r->witness,
                   .once = r->once,
                   .created_by = maker,
@@ -141,6 +143,8 @@ static void describe(struct token *t, int64_t now_ms, struct token_info *info)
                                 .role = str_copy(role),
                                 .stacks = t->stacks,
                                 .stacks_n = t->stacks_n,
+                                .domains = steal(&t->domains),
+                                .domains_n = t->domains_n,
                                 .created_by = steal(&t->created_by),
                                 .created_ms = t->created_ms,
                                 .expires_ms = token_end_ms(t),
@@ -148,7 +152,7 @@ static void describe(struct token *t, int64_t now_ms, struct token_info *info)
                                 .used = t->used_by != 0,
                                 .expired = t->expires_ms != 0 && token_end_ms(t) <= now_ms};
     t->stacks = NULL;
-    t->stacks_n = 0;
+    t->stacks_n = t->domains_n = 0;
 }
 
 void api_token_list(struct api_call *c, const void *request)

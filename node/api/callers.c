@@ -269,7 +269,7 @@ int64_t callers_members_sum(const struct callers *callers)
 static void on_change(void *self, uint64_t tables)
 {
     struct callers *callers = self;
-    if (tables & TABLE_BIT(TABLE_TOKEN))
+    if (tables & TABLE_BIT(TABLE_TOKEN) || (tables & TABLE_BIT(TABLE_STACK) && callers->watched))
         look(callers);
     if (tables & TABLE_BIT(TABLE_NODE))
         sum_addresses(callers);
@@ -511,7 +511,7 @@ static void stop(void *self)
 
 static const struct controller_ops ops = {
     .flags = CONTROLLER_STOPS_LAST,
-    .tables = TABLE_BIT(TABLE_TOKEN) | TABLE_BIT(TABLE_NODE),
+    .tables = TABLE_BIT(TABLE_TOKEN) | TABLE_BIT(TABLE_NODE) | TABLE_BIT(TABLE_STACK),
     .step = step,
     .on_change = on_change,
     .stop = stop,

@@ -28,6 +28,7 @@
 #include "node/leader/backup_plan.h"
 #include "node/leader/copies_check.h"
 #include "node/leader/dangers.h"
+#include "node/leader/deploy_news.h"
 #include "node/leader/foresee.h"
 #include "node/leader/kept_behaviour.h"
 #include "node/leader/pins.h"
@@ -63,6 +64,7 @@ struct change_stack_deploy deploying_change(const struct deploying *w, struct st
     };
     if (store_level(store) > LEVEL_FIRST)
         change.source = r->source;
+    change.by_tenant = store_level(store) >= OWNER_LEVEL && caller_is_limited(&w->call->caller);
     if (store_level(store) >= STACK_INPUTS_LEVEL && r->files.is_whole)
         change.inputs = r->files.inputs;
     struct stack stack;
@@ -352,6 +354,11 @@ static void ask_for_paths(struct deploying *w)
         resume(w);
 }
 
+static int check_news(struct deploying *w, struct err *err)
+{
+    return deploy_news_check(store_of(w), &w->request, err);
+}
+
 static void ask_for_disks(struct deploying *w)
 {
     if (is_full_plan(w) || copies_check_is_needed(store_of(w), &w->request) ||
@@ -415,6 +422,7 @@ static bool needs_trial(const struct deploying *w)
     for (size_t i = 0; i < r->services_n; i++)
         has_routes |= r->services[i].spec.routes_n > 0;
     return w->is_plan || w->expected_revision != 0 || has_routes ||
+           (w->adds.n > 0 && caller_is_limited(&w->call->caller)) ||
            r->volumes_n + r->own_volumes_n > 0 || copies_check_is_needed(store_of(w), r);
 }
 
@@ -456,6 +464,7 @@ static const struct deploy_check {
     {.run = resolve_contents, .reason = REASON_SETTING_IGNORED},
     {.run = check_level},
     {.begin = ask_for_paths},
+    {.run = check_news},
     {.begin = ask_for_disks},
     {.begin = try_out, .reason = REASON_COPIES_WARNING},
     {.run = judge_findings},

@@ -3,10 +3,15 @@
 
 #include "base/base.h"
 #include "base/netip.h"
+#include "base/reason.h"
 #include "node/auth/rights.h"
 #include "store/forward_auth.h"
+#include "store/git_state.h"
+#include "store/owner.h"
 #include "store/route.h"
 #include "store/store.h"
+
+#include <sys/param.h>
 
 char *address_rights_network_name(const char *stack, const struct deploy_network *network)
 {
@@ -55,8 +60,55 @@ static bool covers(const char *wildcard, const char *host)
     return str_starts(wildcard, "*.") && *host != '*' && str_equal(wildcard + 1, strchr(host, '.'));
 }
 
-static int check_host(const struct caller *caller, const char *stack, const char *host,
-                      const struct service *services, size_t n, struct err *err)
+/* The length of the longest domain of @token that has @host, or 0. */
+static size_t match_domains(const struct token *token, const char *host)
+{
+    size_t best = 0;
+    for (size_t i = 0; i < token->domains_n; i++) {
+        const size_t len = strlen(token->domains[i]);
+        if (str_ends(host, token->domains[i]) && len > best &&
+            (strlen(host) == len || host[strlen(host) - len - 1] == '.'))
+            best = len;
+    }
+    return best;
+}
+
+/* How closely the tokens for a stack, and the other tokens, have been given a host name. */
+struct domain_match {
+    const char *stack, *host;
+    size_t own, others;
+};
+
+static void match_token(void *arg, const void *row)
+{
+    struct domain_match *m = arg;
+    const struct token *token = row;
+    size_t *best = token_lists(token, m->stack) ? &m->own : &m->others;
+    *best = MAX(*best, match_domains(token, m->host));
+}
+
+int address_rights_check_domain(struct store *store, const struct token *token, const char *stack,
+                                const char *host, struct err *err)
+{
+    cleanup_free char *source = git_preview_source(store, stack);
+    cleanup_buf struct buf domains = BUF_INIT;
+    struct domain_match m = {source ?: stack, host, match_domains(token, host), 0};
+    for (size_t i = 0; i < token->domains_n && m.own == 0; i++)
+        buf_printf(&domains, "%s%s", i ? ", " : "", token->domains[i]);
+    if (domains.len > 0)
+        return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, host,
+                              "%.100s is not in a domain of this token: %.100s", host,
+                              domains.data);
+    store_each(store, TABLE_TOKEN, match_token, &m);
+    if (m.others <= m.own)
+        return 0;
+    return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, host,
+                          "%.100s is in a domain that is reserved for another token", host);
+}
+
+/* A name takes precedence over a wildcard, and a token with domains has been given the name. */
+static int check_host(struct store *store, const struct caller *caller, const char *stack,
+                      const char *host, const struct service *services, size_t n, struct err *err)
 {
     bool overlaps = false;
     for (size_t i = 0; i < n; i++)
@@ -64,11 +116,12 @@ static int check_host(const struct caller *caller, const char *stack, const char
             const char *other = str_or_empty(services[i].spec.routes[k].host);
             if (str_equal(services[i].stack, stack) && str_equal(other, host))
                 return 0;
-            overlaps |= !caller_sees(caller, services[i].stack) &&
-                        (covers(other, host) || covers(host, other));
+            overlaps |=
+                !caller_sees(caller, services[i].stack) &&
+                ((covers(other, host) && caller->token.domains_n == 0) || covers(host, other));
         }
     if (!overlaps)
-        return 0;
+        return address_rights_check_domain(store, &caller->token, stack, host, err);
     return err_set(err, ERR_DENIED,
                    "%.100s overlaps a host name of another stack: deploying it requires a token "
                    "that can access both stacks",
@@ -82,8 +135,9 @@ static bool asks_the_same(const struct forward_auth *a, const struct forward_aut
            str_equal(str_or_empty(a->callback), str_or_empty(b->callback));
 }
 
-/* The ingress reaches every task, and shows the answer of an auth service to the client. */
-static int check_forward_auth(const struct caller *caller, const char *stack,
+/* The ingress reaches every task, and shows the answer of an auth service to the client. A preview
+ * has what was granted to its source. */
+static int check_forward_auth(struct store *store, const struct caller *caller, const char *stack,
                               const struct route_spec *route, const struct service *services,
                               size_t n, struct err *err)
 {
@@ -91,17 +145,18 @@ static int check_forward_auth(const struct caller *caller, const char *stack,
     if (!forward_auth_is_on(route) || !strchr(auth->service, '.'))
         return 0;
     cleanup_free char *owner = str_printf("%.*s", (int)strcspn(auth->service, "."), auth->service);
-    if (caller_sees(caller, owner))
+    cleanup_free char *source = git_preview_source(store, stack);
+    if (caller_holds(caller, owner))
         return 0;
     for (size_t i = 0; i < n; i++)
         for (size_t k = 0; k < services[i].spec.routes_n; k++)
-            if (str_equal(services[i].stack, stack) &&
+            if ((str_equal(services[i].stack, stack) || str_equal(services[i].stack, source)) &&
                 asks_the_same(auth, &services[i].spec.routes[k].rules.forward_auth))
                 return 0;
-    return err_set(err, ERR_DENIED,
-                   "forward-auth: %.100s belongs to another stack: deploy this once with a token "
-                   "that can access both stacks",
-                   auth->service);
+    return err_set(err, ERR_DENIED, "forward-auth: %.100s belongs to another stack: %s",
+                   auth->service,
+                   source ? "a preview can use it only as production does"
+                          : "deploy this once with a token that can access both stacks");
 }
 
 int address_rights_check_hosts(struct store *store, const struct caller *caller, const char *stack,
@@ -114,9 +169,9 @@ int address_rights_check_hosts(struct store *store, const struct caller *caller,
         return 0;
     store_routed(store, &services, &n);
     for (size_t i = 0; i < spec->routes_n && rv == 0; i++)
-        rv = check_host(caller, stack, str_or_empty(spec->routes[i].host), services, n, err);
+        rv = check_host(store, caller, stack, str_or_empty(spec->routes[i].host), services, n, err);
     for (size_t i = 0; i < spec->routes_n && rv == 0; i++)
-        rv = check_forward_auth(caller, stack, &spec->routes[i], services, n, err);
+        rv = check_forward_auth(store, caller, stack, &spec->routes[i], services, n, err);
     record_free_list(&service_type, services, n);
     return rv;
 }

@@ -27,8 +27,14 @@ bool address_rights_is_new_subnet(struct store *store, const char *network, cons
 int address_rights_check_subnet(struct store *store, const char *network, const char *subnet,
                                 struct err *err);
 
-/* ERR_DENIED if @spec adds a host name to @stack that is below a wildcard of a stack that @caller
- * cannot see, or a wildcard above such a stack's name, or forward-auth by one of its services. */
+/* Return ERR_DENIED if @token has domains and @host is in none of them, or if a token that is not
+ * for @stack has been given @host more closely. */
+int address_rights_check_domain(struct store *store, const struct token *token, const char *stack,
+                                const char *host, struct err *err);
+
+/* ERR_DENIED if @spec adds a host name to @stack that fails that check, or that is below a wildcard
+ * of a stack that @caller cannot see, or a wildcard above such a stack's name, or forward-auth by
+ * one of its services. */
 int address_rights_check_hosts(struct store *store, const struct caller *caller, const char *stack,
                                const struct spec *spec, struct err *err);
 

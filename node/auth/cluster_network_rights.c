@@ -5,6 +5,7 @@
 #include "cluster/api/api.h"
 #include "node/auth/rights.h"
 #include "store/cluster_network.h"
+#include "store/owner.h"
 
 static bool is_cluster_network(const struct attachment *attachment)
 {
@@ -26,20 +27,6 @@ static bool is_limited(const struct caller *caller)
 
 /* --- deploys ---------------------------------------------------------------------------------- */
 
-static bool has_limited_token(struct store *store, const char *stack)
-{
-    struct token *tokens;
-    size_t n;
-    bool found = false;
-    store_list(store, TABLE_TOKEN, BY_NONE, 0, &tokens, &n);
-    for (size_t i = 0; i < n; i++) {
-        const struct caller holder = {.token = tokens[i]};
-        found |= tokens[i].kind == TOKEN_CALL && is_limited(&holder) && caller_sees(&holder, stack);
-    }
-    record_free_list(&token_type, tokens, n);
-    return found;
-}
-
 static void leave(struct spec *spec)
 {
     size_t kept = 0;
@@ -58,7 +45,7 @@ void cluster_network_leave_out(struct store *store, struct deploy_request *reque
     bool any = false, left = false;
     for (size_t i = 0; i < request->services_n; i++)
         any |= joins(&request->services[i].spec);
-    any = any && has_limited_token(store, str_or_empty(request->name));
+    any = any && stack_has_tenant(store, str_or_empty(request->name));
     for (size_t i = 0; i < request->services_n && any; i++) {
         struct spec *spec = &request->services[i].spec;
         if (joins(spec) && spec->networks_n > 1) {

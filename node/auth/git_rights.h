@@ -12,4 +12,8 @@
 int git_rights_check(struct store *store, const struct caller *caller, int kind, const void *body,
                      struct err *err);
 
+/* Return ERR_DENIED unless @source may have its previews with the rights of @token. */
+int git_rights_check_previews(struct store *store, const struct token *token,
+                              const struct git_source *source, struct err *err);
+
 #endif

@@ -6,18 +6,14 @@
 #include "node/auth/rights.h"
 #include "store/change.h"
 #include "store/cluster_network.h"
+#include "store/git_state.h"
 #include "store/level.h"
 #include "store/store.h"
 #include "store/volume_users.h"
 
 #include <strings.h>
 
-static bool is_limited(const struct caller *caller)
-{
-    return !caller->trusted && caller->token.stacks_n > 0;
-}
-
-/* --- volumes, networks, configs and secrets --------------------------------------------------- */
+/* --- things that have an owner ---------------------------------------------------------------- */
 
 static bool is_named_for(const struct caller *caller, const char *name)
 {
@@ -34,24 +30,43 @@ static bool is_mounted_by(struct store *store, const char *volume, const char *s
     bool found = false;
     volume_users_list(store, volume, &users, &n);
     for (size_t i = 0; i < n; i++)
-        found |= str_equal(users[i].stack, stack);
+        for (size_t k = 0; k < users[i].spec.mounts_n && str_equal(users[i].stack, stack); k++)
+            found |= users[i].spec.mounts[k].kind == MOUNT_VOLUME &&
+                     str_equal(users[i].spec.mounts[k].source, volume);
     record_free_list(&service_type, users, n);
     return found;
+}
+
+/* A preview runs the images that CI has built for its source. */
+static int check_kept(struct store *store, const char *stack, enum owned_kind kind,
+                      const char *name, const struct owner *owner, struct err *err)
+{
+    cleanup_free char *source = git_preview_source(store, stack);
+    if (owner->kind == OWNER_NONE || (kind == OWNED_IMAGE && str_equal(source, owner->stack)))
+        return 0;
+    return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, name,
+                          "%s %.110s belongs to another stack; choose another, or %s",
+                          owned_kind_names[kind], name, rights_grant_advice(store, stack));
 }
 
 int name_rights_check(struct store *store, const struct caller *caller, const char *stack,
                       enum owned_kind kind, const char *name, struct err *err)
 {
     const char *word = owned_kind_names[kind];
-    if (!is_limited(caller))
+    if (!caller_is_limited(caller))
         return 0;
     const struct owner owner = owner_of(store, kind, name);
+    if (owner.kind == OWNER_STACK &&
+        (str_equal(owner.stack, stack) || caller_holds(caller, owner.stack)))
+        return 0;
+    if (kind >= OWNED_HOST)
+        return check_kept(store, stack, kind, name, &owner, err);
     if (owner.kind == OWNER_NONE && !is_named_for(caller, name))
         return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, name,
                               "this token cannot create %s %.80s, a name that another stack may "
                               "need; begin it with '%.63s_'",
                               word, name, stack);
-    if (owner.kind == OWNER_NONE || (owner.kind == OWNER_STACK && caller_sees(caller, owner.stack)))
+    if (owner.kind == OWNER_NONE)
         return 0;
     /* What an admin has created for a stack has its name too. Older levels record no owners. */
     const bool may_be_own = owner.kind != OWNER_STACK && name_is_of_stack(name, stack);
@@ -95,8 +110,9 @@ static bool answers_to(const struct service *service, const char *network, const
 struct naming {
     struct store *store;
     const struct caller *caller;
-    const char *service;
+    const char *stack, *service;
     struct service deployed;
+    struct err err;      /* of the first kept name that it may not have */
     struct service *all; /* read at the first name that is new */
     size_t all_n;
 };
@@ -129,8 +145,9 @@ static int check_dns_name(struct naming *n, const char *network, const char *nam
         return 0;
     return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, name,
                           "service %.30s: the name %.50s %s, and network %.40s is shared; choose "
-                          "another, or have an admin deploy this once",
-                          n->service, name, problem, network);
+                          "another, or %s",
+                          n->service, name, problem, network,
+                          rights_grant_advice(n->store, n->stack));
 }
 
 static int check_network(struct naming *n, const char *stack, const struct spec *spec,
@@ -140,13 +157,12 @@ static int check_network(struct naming *n, const char *stack, const struct spec 
     const struct owner owner = owner_of(n->store, OWNED_NETWORK, network);
     int rv = 0;
     if (owner.kind == OWNER_NONE || str_equal(network, CLUSTER_NETWORK) ||
-        (owner.kind == OWNER_STACK && caller_sees(n->caller, owner.stack)))
+        name_rights_check(n->store, n->caller, stack, OWNED_NETWORK, network, NULL) == 0)
         return 0;
     if (str_equal(network, SOLO_NETWORK) && !find_attachment(stack, &n->deployed.spec, network))
         return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, network,
-                              "service %.63s: network %s is that of all standalone containers; "
-                              "have an admin deploy this once",
-                              n->service, network);
+                              "service %.63s: network %s is that of all standalone containers; %s",
+                              n->service, network, rights_grant_advice(n->store, stack));
     for (size_t i = 0; i < in->aliases_n && rv == 0; i++)
         rv = check_dns_name(n, network, str_or_empty(in->aliases[i]), err);
     for (size_t i = 0; i < spec->names_n && rv == 0; i++)
@@ -154,17 +170,32 @@ static int check_network(struct naming *n, const char *stack, const struct spec 
     return rv;
 }
 
+/* A domain that an admin has given to the token overrules the past. */
+static void check_name(void *arg, enum owned_kind kind, const char *name)
+{
+    struct naming *n = arg;
+    struct err why;
+    if (n->err.code == 0 &&
+        name_rights_check(n->store, n->caller, n->stack, kind, name, &why) < 0 &&
+        (n->deployed.removed || !spec_has_name(&n->deployed.spec, kind, name)) &&
+        !(kind == OWNED_HOST && n->caller->token.domains_n > 0))
+        n->err = why;
+}
+
 int name_rights_check_service(struct store *store, const struct caller *caller, const char *stack,
                               const char *service, const struct spec *spec, struct err *err)
 {
-    struct naming n = {.store = store, .caller = caller, .service = service};
+    struct naming n = {.store = store, .caller = caller, .stack = stack, .service = service};
     const char *container = str_or_empty(spec->container_name);
     int rv = 0;
-    if (!is_limited(caller))
+    if (!caller_is_limited(caller))
         return 0;
     store_find_service(store, stack, service, &n.deployed);
-    if (*container && !str_equal(container, n.deployed.spec.container_name) &&
-        is_taken(&n, NULL, container))
+    spec_each_name(spec, check_name, &n);
+    if (n.err.code != 0)
+        rv = err_set_from(err, &n.err, n.err.code, "service %.63s: %s", service, n.err.msg);
+    else if (*container && !str_equal(container, n.deployed.spec.container_name) &&
+             is_taken(&n, NULL, container))
         rv = err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, container,
                             "service %.63s: another stack has the container_name %.63s; choose "
                             "another, or leave it out",
@@ -185,11 +216,9 @@ static bool has_tenant(struct store *store, const char *owner, const char *stack
     size_t n;
     bool found = false;
     store_list(store, TABLE_TOKEN, BY_NONE, 0, &tokens, &n);
-    for (size_t i = 0; i < n; i++) {
-        const struct caller holder = {.token = tokens[i]}; /* borrows */
-        found |= tokens[i].role == TOKEN_DEPLOYER && caller_sees(&holder, owner) &&
-                 !caller_sees(&holder, stack);
-    }
+    for (size_t i = 0; i < n; i++)
+        found |= tokens[i].role == TOKEN_DEPLOYER && token_lists(&tokens[i], owner) &&
+                 !token_lists(&tokens[i], stack);
     record_free_list(&token_type, tokens, n);
     return found;
 }

@@ -20,7 +20,8 @@ struct err;
 int name_rights_check(struct store *store, const struct caller *caller, const char *stack,
                       enum owned_kind kind, const char *name, struct err *err);
 
-/* The same for the container names of @service, and for its DNS names in networks of others. */
+/* The same for the host names, ports and container name of @service, and for its DNS names in
+ * networks of others. */
 int name_rights_check_service(struct store *store, const struct caller *caller, const char *stack,
                               const char *service, const struct spec *spec, struct err *err);
 

@@ -67,8 +67,8 @@ static int check_join(struct store *store, const struct caller *caller,
         return 0;
     return err_set(err, ERR_DENIED,
                    "service %.40s: network %.60s belongs to another stack; set 'attachable: true' "
-                   "on it there, or have an admin deploy this once",
-                   service, name);
+                   "on it there, or %s",
+                   service, name, rights_grant_advice(store, stack));
 }
 
 int network_rights_check(struct store *store, const struct caller *caller,

@@ -9,6 +9,7 @@
 #include "node/auth/cluster_network_rights.h"
 #include "node/auth/git_rights.h"
 #include "node/auth/host_access.h"
+#include "node/auth/image_rights.h"
 #include "node/auth/isolation.h"
 #include "node/auth/name_rights.h"
 #include "node/auth/network_rights.h"
@@ -17,6 +18,7 @@
 #include "node/auth/stack_access.h"
 #include "runtime/image/image.h"
 #include "store/age_key.h"
+#include "store/git_state.h"
 #include "store/route.h"
 #include "store/sidecars.h"
 #include "store/store.h"
@@ -31,6 +33,9 @@ void caller_release(struct caller *caller)
         OPENSSL_cleanse(caller->secret, strlen(caller->secret));
     free(caller->secret);
     record_release(&token_type, &caller->token);
+    while (caller->previews_n > 0)
+        free(caller->previews[--caller->previews_n]);
+    free(caller->previews);
     *caller = (struct caller){0};
 }
 
@@ -39,6 +44,10 @@ void caller_copy(const struct caller *from, struct caller *to)
     *to = *from;
     to->secret = str_copy(from->secret);
     record_copy(&token_type, &from->token, &to->token);
+    to->previews = NULL;
+    to->previews_n = 0;
+    for (size_t i = 0; i < from->previews_n; i++)
+        LIST_ADD(to->previews) = str_copy(from->previews[i]);
 }
 
 void caller_title(const struct caller *caller, char *out, size_t size)
@@ -62,14 +71,65 @@ static bool is_admin(const struct caller *caller)
     return caller->trusted || caller->token.role == TOKEN_ADMIN;
 }
 
+bool caller_is_limited(const struct caller *caller)
+{
+    return !caller->trusted && caller->token.stacks_n > 0;
+}
+
+bool caller_holds(const struct caller *caller, const char *stack)
+{
+    return !caller_is_limited(caller) || token_lists(&caller->token, stack);
+}
+
 bool caller_sees(const struct caller *caller, const char *stack)
 {
-    if (caller->trusted || caller->token.stacks_n == 0)
-        return true;
-    for (size_t i = 0; i < caller->token.stacks_n; i++)
-        if (str_equal(caller->token.stacks[i], stack))
+    for (size_t i = 0; i < caller->previews_n; i++)
+        if (str_equal(caller->previews[i], stack))
             return true;
-    return false;
+    return caller_holds(caller, stack);
+}
+
+const char *rights_grant_advice(struct store *store, const char *stack)
+{
+    cleanup_free char *source = git_preview_source(store, stack);
+    return source ? "a preview cannot have it" : "have an admin deploy this once";
+}
+
+static bool is_stack_of_another(struct store *store, const struct caller *caller, const char *name)
+{
+    cleanup_of(stack) struct stack stack = {0};
+    cleanup_free char *source = git_preview_source(store, name);
+    return source
+               ? !caller_holds(caller, source)
+               : store_find(store, TABLE_STACK, name, &stack) == 0 && !caller_holds(caller, name);
+}
+
+static void add_if_preview(void *arg, const void *row)
+{
+    struct caller *caller = arg;
+    const struct git_stack *stack = row;
+    if (git_stack_is_live_preview(stack) && caller_holds(caller, stack->source))
+        LIST_ADD(caller->previews) = str_copy(stack->name);
+}
+
+/* The name of the key that a source's previews share counts as one of them. */
+static void find_previews(struct store *store, struct caller *caller)
+{
+    bool has_source = false;
+    for (size_t i = 0; i < caller->token.stacks_n; i++) {
+        cleanup_of(git_source) struct git_source source = {0};
+        if (store_find(store, TABLE_GIT_SOURCE, caller->token.stacks[i], &source) < 0)
+            continue;
+        has_source = true;
+        LIST_ADD(caller->previews) = git_previews_name(source.name);
+    }
+    if (has_source)
+        store_each(store, TABLE_GIT_STACK, add_if_preview, caller);
+    for (size_t i = caller->previews_n; i-- > 0;)
+        if (is_stack_of_another(store, caller, caller->previews[i])) {
+            free(caller->previews[i]);
+            caller->previews[i] = caller->previews[--caller->previews_n];
+        }
 }
 
 bool caller_token_is_over(struct store *store, const struct token *token, int64_t now_ms)
@@ -115,6 +175,7 @@ int caller_from_token(struct store *store, const char *text, int64_t now_ms,
     }
     *ret_caller = (struct caller){.secret = str_copy(text), .token = token};
     caller_title(ret_caller, ret_caller->name, sizeof(ret_caller->name));
+    find_previews(store, ret_caller);
     return 0;
 }
 
@@ -127,6 +188,8 @@ bool caller_is_valid(struct store *store, const struct caller *caller, int64_t n
         return false;
     bool same = record_equal(&token_type, &token, &caller->token);
     record_release(&token_type, &token);
+    for (size_t i = 0; i < caller->previews_n && same; i++)
+        same = !is_stack_of_another(store, caller, caller->previews[i]);
     return same && !caller_token_is_over(store, &caller->token, now_ms);
 }
 
@@ -220,6 +283,8 @@ static int check_spec(struct store *store, const struct caller *caller, const ch
             rv = check_volume(store, caller, stack, spec->mounts[i].source, err);
     if (rv == 0)
         rv = name_rights_check_service(store, caller, stack, name, spec, err);
+    if (rv == 0)
+        rv = image_rights_check_spec(store, caller, stack, name, spec, err);
     if (rv == 0)
         rv = host_access_check(store, spec, name, err);
     if (rv == 0)

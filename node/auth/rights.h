@@ -40,6 +40,8 @@ struct caller {
     bool trusted;       /* the machine's own; else: */
     char *secret;       /* the token as it was shown, to be shown again where the call is served */
     struct token token; /* its row */
+    char **previews;    /* of the stacks that the token is limited to, when the call came */
+    size_t previews_n;
     /* The author of its changes (store/author.h). No name: the node's own routine work. */
     char name[AUTHOR_NAME_SIZE];
     char commit[AUTHOR_COMMIT_SIZE];
@@ -61,8 +63,17 @@ void caller_title(const struct caller *caller, char *out, size_t size);
 /* True for a token with the deployer role. */
 bool caller_is_deployer(const struct caller *caller);
 
-/* True when it may know of @stack. */
+/* True for a token that is limited to stacks. */
+bool caller_is_limited(const struct caller *caller);
+
+/* True if @stack is its own: it may deploy it, and use its things in its other stacks. */
+bool caller_holds(const struct caller *caller, const char *stack);
+
+/* True when it may know of @stack and operate it. That includes the previews of those it holds. */
 bool caller_sees(const struct caller *caller, const char *stack);
+
+/* Return what a limited token can do to get something for @stack that only an admin can grant. */
+const char *rights_grant_advice(struct store *store, const char *stack);
 
 /* Fill @ret_caller from the @text of a call token. @now_ms is wall time; a token is over when that
  * or the state's time is past its end. ERR_INVALID: it is no token, ERR_DENIED: it is not known
@@ -70,7 +81,8 @@ bool caller_sees(const struct caller *caller, const char *stack);
 int caller_from_token(struct store *store, const char *text, int64_t now_ms,
                       struct caller *ret_caller, struct err *err);
 
-/* True when the row that @caller was made from is still as it was, and not over. */
+/* True when the row that @caller was made from is still as it was and not over, and no other stack
+ * has taken the name of one of its previews. */
 bool caller_is_valid(struct store *store, const struct caller *caller, int64_t now_ms);
 
 /* True when the end of @token has come, by @now_ms or by the state's time. */

@@ -6,7 +6,7 @@
 struct caller;
 struct err;
 
-/* Fails with ERR_DENIED unless @caller may know of @stack. The error lists the token's stacks. */
+/* Fails with ERR_DENIED unless @caller may deploy @stack. The error lists the token's stacks. */
 int stack_access_check(const struct caller *caller, const char *stack, struct err *err);
 
 #endif

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/reason.h"
 #include "cluster/api/api.h"
+#include "node/auth/image_rights.h"
 #include "node/builds/build_network.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
@@ -38,6 +39,7 @@ struct build_job {
     struct network_prefix joined; /* the subnet of the order's network */
     bool has_joined;
     struct egress_rule egress; /* an admin's */
+    struct image_rights images;
     struct network_prefix *nodes;
     size_t nodes_n;
     int64_t now_ms;
@@ -117,6 +119,11 @@ static void begin_copy(struct build_job *job)
     exchange_close(x);
 }
 
+static int check_image(void *arg, const char *image, struct err *err)
+{
+    return image_rights_check(&((const struct build_job *)arg)->images, image, err);
+}
+
 static void work(void *arg)
 {
     struct build_job *job = arg;
@@ -130,6 +137,7 @@ static void work(void *arg)
                               .now_ms = job->now_ms,
                               .on_line = on_line,
                               .is_wanted = is_wanted,
+                              .check_image = check_image,
                               .ask_agent = ask_agent,
                               .arg = job};
     struct err err;
@@ -160,6 +168,7 @@ static void on_done(void *arg)
         build_result_cleanup(&job->result);
         buf_release(&job->output);
         egress_rule_release(&job->egress);
+        record_release(&image_rights_type, &job->images);
         free(job->nodes);
         free(job->closed);
         free(job->name);
@@ -235,7 +244,8 @@ static void apply_egress_rule(struct build_job *job, struct store *store,
                rule->entries_n > 0 ? rule->text : "");
 }
 
-const char *build_job_start(struct daemon *d, const struct build_order *order, const char *name,
+const char *build_job_start(struct daemon *d, const struct caller *caller,
+                            const struct build_order *order, const char *name,
                             const struct egress_rule *rule)
 {
     unsigned char raw[16];
@@ -257,6 +267,7 @@ const char *build_job_start(struct daemon *d, const struct build_order *order, c
     hex_encode(raw, sizeof(raw), job->id);
     str_fill(job->stack, sizeof(job->stack), order->stack);
     record_copy(&build_order_type, order, &job->order);
+    image_rights_read(d->store, caller, order->stack, &job->images);
     close_networks(job, d->store);
     join_network(job, d->store);
     look_at_members(job, d);

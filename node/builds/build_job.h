@@ -10,12 +10,15 @@
 #include "cluster/api/api_build.h"
 
 struct build_job;
+struct caller;
 struct daemon;
 struct egress_rule;
 
 /* Queue a build of a copy of @order, whose result is called @name, and return its id (borrowed).
- * Its steps are under a copy of @rule. NULL when too many wait already. */
-const char *build_job_start(struct daemon *d, const struct build_order *order, const char *name,
+ * It may start from the images that @caller may use, and its steps are under a copy of @rule. NULL
+ * when too many wait already. */
+const char *build_job_start(struct daemon *d, const struct caller *caller,
+                            const struct build_order *order, const char *name,
                             const struct egress_rule *rule);
 
 /* The job @id, or NULL. Valid until the loop goes on. */

@@ -17,6 +17,7 @@
 #include "runtime/builder/builder.h"
 #include "store/egress.h"
 #include "store/level.h"
+#include "store/owner.h"
 #include "store/quota_cover.h"
 #include "store/quota_demand.h"
 
@@ -106,7 +107,7 @@ static char *confine_names(struct build_order *order)
     digest_of(order->image, strlen(order->image), raw);
     hex_encode(raw, 8, hex);
     order->tags_n = 0;
-    return str_printf("wherry.invalid/built:%s.%s", order->stack, hex);
+    return str_printf(CONFINED_IMAGES "built:%s.%s", order->stack, hex);
 }
 
 static int check_names(struct api_call *c, const struct build_order *order, struct err *err)
@@ -125,7 +126,7 @@ void builds_start(struct api_call *c, const void *request)
     if (call_elsewhere(c, r->node, r, 0) || !builds_admit(c, order.stack))
         return;
     const char *network = str_or_empty(order.recipe.network);
-    bool scoped = !c->caller.trusted && c->caller.token.stacks_n > 0;
+    bool scoped = caller_is_limited(&c->caller);
     if (check_order(&c->caller, &order, &err) < 0 ||
         fit_quotas(c->daemon->store, &order, &err) < 0 ||
         cluster_network_check_name(&c->caller, network, &err) < 0 ||
@@ -138,7 +139,8 @@ void builds_start(struct api_call *c, const void *request)
     cleanup_free char *name = scoped ? confine_names(&order) : str_copy(order.image);
     cleanup_egress_rules struct egress_rules rules;
     egress_rules_init(&rules, c->daemon->store, order.stack, NULL, caller_is_deployer(&c->caller));
-    cleanup_free char *id = str_copy(build_job_start(c->daemon, &order, name, &rules.admin));
+    cleanup_free char *id =
+        str_copy(build_job_start(c->daemon, &c->caller, &order, name, &rules.admin));
     if (id)
         api_reply(c, &(struct build_start_reply){.id = id});
     else

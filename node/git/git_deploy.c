@@ -10,6 +10,7 @@
 #include "node/trust/git_credentials.h"
 #include "store/git_state.h"
 #include "store/level.h"
+#include "store/preview_yield.h"
 
 #include <sys/param.h>
 
@@ -18,6 +19,7 @@ enum {
     RETRY_DOUBLINGS_MAX = 8,
     CLEAN_AGAIN_MS = 1000,
     CLEAN_RETRY_MS = 30000,
+    YIELD_PAUSE_MS = 15000,
 };
 
 static struct git_task *task_of(const struct gitops *g, const struct git_stack *row)
@@ -85,6 +87,7 @@ static void begin_deploy(struct gitops *g, const struct git_source *source,
     struct git_task *t = task_for(g, GIT_JOB_DEPLOY, row);
     t->order.token = token;
     t->order.safe_defaults = source->safe_defaults;
+    t->order.may_skip = store_level(d->store) >= GIT_RECHECK_LEVEL;
     t->order.host = hostport_format(&ip, d->port + 1);
     record_copy(&git_settings_type, &source->settings, &t->order.settings);
     if (git_credentials_open(d, source, &t->order.credentials, &err) < 0)
@@ -96,12 +99,21 @@ static void begin_deploy(struct gitops *g, const struct git_source *source,
                    NULL, PROPOSE_TIMEOUT_MS, on_begun, t);
 }
 
+/* A preview inherits production's grants, and gets what production leaves of the quota. */
+static bool awaits_production(struct store *store, const struct git_stack *row)
+{
+    cleanup_of(git_stack) struct git_stack own = {0};
+    return git_stack_is_preview(row) &&
+           store_find(store, TABLE_GIT_STACK, row->source, &own) == 0 &&
+           *str_or_empty(own.commit) && !own.applied && own.state <= GIT_DEPLOYING;
+}
+
 static bool needs_deploy(struct gitops *g, const struct git_source *source,
                          const struct git_stack *row)
 {
     /* The poll that was asked for may bring a newer commit. */
     if (!*str_or_empty(row->commit) || !*str_or_empty(source->listing) ||
-        source->requests != source->answered)
+        source->requests != source->answered || awaits_production(g->daemon->store, row))
         return false;
     if (row->state == GIT_FAILED && row->retries > 0)
         return has_come(g, row->since_ms +
@@ -125,7 +137,7 @@ static void propose_removal_step(struct git_task *t, char *error)
 {
     const struct git_stack *row = &t->order.stack;
     git_task_propose(t, CHANGE_GIT_PREVIEW,
-                     &(struct change_git_preview){row->id, row->modified_index, error});
+                     &(struct change_git_preview){row->id, row->modified_index, error, NULL});
 }
 
 /* Whether it is finished is read from the state, in the next step. */
@@ -169,6 +181,36 @@ static void expire(struct gitops *g, const struct git_stack *row)
 {
     struct git_task *t = task_for(g, GIT_JOB_CLEAN, row);
     propose_removal_step(t, NULL);
+    git_task_end(t);
+}
+
+/* The oldest goes first. The nodes take a moment to report what a stop has freed. */
+void git_previews_yield(struct gitops *g, const struct git_stack *rows, size_t n)
+{
+    struct store *store = g->daemon->store;
+    const struct git_stack *oldest = NULL;
+    cleanup_free char *cause = NULL;
+    for (const struct git_task *t = g->tasks; t; t = t->next)
+        if (t->is_yield)
+            return;
+    const bool by_use = gitops_is_due(g, g->yield_ms);
+    for (const struct git_stack *row = rows; row && row < rows + n; row++) {
+        char *why = oldest && oldest->commit_ms <= row->commit_ms
+                        ? NULL
+                        : preview_must_yield(store, row, by_use);
+        if (!why)
+            continue;
+        free(cause);
+        cause = why;
+        oldest = row;
+    }
+    if (!oldest)
+        return;
+    struct git_task *t = task_for(g, GIT_JOB_CLEAN, oldest);
+    t->is_yield = true;
+    g->yield_ms = clock_boot_ms() + YIELD_PAUSE_MS;
+    git_task_propose(t, CHANGE_GIT_PREVIEW,
+                     &(struct change_git_preview){oldest->id, oldest->modified_index, NULL, cause});
     git_task_end(t);
 }
 

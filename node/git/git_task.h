@@ -25,6 +25,7 @@ struct git_task {
     struct git_source *sources; /* that a poll is for, as they were when it began */
     size_t sources_n;
     size_t proposals; /* that have not ended */
+    bool is_yield;    /* it only stops a preview */
 };
 
 /* When the work for the row @id is due next, by clock_boot_ms(). */
@@ -39,8 +40,9 @@ struct gitops {
     struct git_task *tasks;
     struct git_due *dues;
     size_t dues_n;
-    int64_t hold_ms; /* no step before this, after a proposal has failed */
-    int64_t wake_ms; /* of the next step; collected during a step */
+    int64_t hold_ms;  /* no step before this, after a proposal has failed */
+    int64_t yield_ms; /* before this, no preview is stopped for what its quota's tasks use */
+    int64_t wake_ms;  /* of the next step; collected during a step */
 };
 
 /* Add a task of @kind. */
@@ -72,6 +74,9 @@ bool gitops_is_due(struct gitops *g, int64_t at_ms);
 
 /* Start the polls that are due among @sources, all of which are active. */
 void git_polls_step(struct gitops *g, const struct git_source *sources, size_t n);
+
+/* Stop one of the previews among @rows if it is in production's way (store/preview_yield.h). */
+void git_previews_yield(struct gitops *g, const struct git_stack *rows, size_t n);
 
 /* Start, cancel or finish the work for @row. @source is NULL unless that is active. */
 void git_stack_step(struct gitops *g, const struct git_source *source, const struct git_stack *row);

@@ -61,6 +61,13 @@ static void forget_deleted(struct gitops *g, const struct git_source *sources, s
     }
 }
 
+/* Each source has one row that is no preview. */
+static bool may_have_to_yield(struct store *store)
+{
+    return store_count(store, TABLE_STACK_QUOTA) > 0 &&
+           store_count(store, TABLE_GIT_STACK) > store_count(store, TABLE_GIT_SOURCE);
+}
+
 static void step_all(struct gitops *g)
 {
     struct git_source *sources;
@@ -81,6 +88,8 @@ static void step_all(struct gitops *g)
                 k++;
             git_stack_step(g, k < sources_n ? &sources[k] : NULL, &rows[i]);
         }
+    if (may_have_to_yield(g->daemon->store))
+        git_previews_yield(g, rows, rows_n);
     record_free_list(&git_source_type, sources, sources_n);
     record_free_list(&git_stack_type, rows, rows_n);
 }
@@ -116,10 +125,16 @@ static void on_leader(void *self)
     gitops_wake(self);
 }
 
+#define GIT_TABLES                                                                                 \
+    (TABLE_BIT(TABLE_GIT_SOURCE) | TABLE_BIT(TABLE_GIT_STACK) | TABLE_BIT(TABLE_TOKEN) |           \
+     TABLE_BIT(TABLE_STACK))
+
 static void on_change(void *self, uint64_t tables)
 {
-    (void)tables;
-    gitops_wake(self);
+    struct gitops *g = self;
+    if (tables & GIT_TABLES ||
+        (consensus_is_ready(g->daemon->consensus) && may_have_to_yield(g->daemon->store)))
+        gitops_wake(g);
 }
 
 static void release(void *self)
@@ -130,8 +145,8 @@ static void release(void *self)
 }
 
 static const struct controller_ops ops = {
-    .tables = TABLE_BIT(TABLE_GIT_SOURCE) | TABLE_BIT(TABLE_GIT_STACK) | TABLE_BIT(TABLE_TOKEN) |
-              TABLE_BIT(TABLE_STACK),
+    .tables = GIT_TABLES | TABLE_BIT(TABLE_STACK_QUOTA) | TABLE_BIT(TABLE_SERVICE) |
+              TABLE_BIT(TABLE_JOB_RUN) | TABLE_BIT(TABLE_NODE),
     .step = step,
     .on_change = on_change,
     .on_leader = on_leader,

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "cluster/api/api.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
@@ -12,6 +13,7 @@
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"
 #include "runtime/image/image_catalog.h"
+#include "store/git_state.h"
 #include "store/level.h"
 #include "store/pre_start.h"
 
@@ -34,9 +36,12 @@ struct lookup {
     bool members; /* what they have may be used */
     bool ask;
     bool wants_architectures;
-    bool done;            /* loop only */
+    char *pinned;      /* the digest that stays, if all that is asked is whether it is outdated */
+    int64_t pinned_ms; /* when the service got its revision */
+    bool done;         /* loop only */
     pthread_mutex_t lock; /* for the rest */
     bool hidden;          /* a pushed image counts before a newer one of this member */
+    bool has_newer;       /* than @pinned */
     char of_members[72];
     char of_registry[72];
     char architectures[IMAGE_ARCHITECTURES_SIZE]; /* of the registry's image */
@@ -160,11 +165,33 @@ static bool find_pushed(struct lookup *l)
     return true;
 }
 
+/* Somebody has pulled, loaded or pushed it since. No registry or other node is asked. */
+static bool has_newer(const struct lookup *l)
+{
+    struct image tagged = {0}, pinned = {0};
+    struct image_listing listed;
+    struct err ignored;
+    if (image_catalog_lookup(l->runtime, l->image, &listed))
+        return !str_ends(l->pinned, listed.ref.digest);
+    const bool has_pinned = image_find(l->runtime, l->pinned, &pinned, &ignored) == 0;
+    const bool is_newer = image_find(l->runtime, l->image, &tagged, &ignored) == 0 &&
+                          !str_ends(l->pinned, tagged.digest) &&
+                          !str_equal(tagged.digest, pinned.digest) &&
+                          tagged.created_ms > (has_pinned ? pinned.created_ms : l->pinned_ms);
+    image_release(&tagged);
+    image_release(&pinned);
+    return is_newer;
+}
+
 static void work(void *arg)
 {
     struct lookup *l = arg;
     char digest[72] = "";
     struct err err = {0};
+    if (l->pinned) {
+        l->has_newer = !atomic_load(l->giving_up) && has_newer(l); /* read once it is done */
+        return;
+    }
     if (atomic_load(l->giving_up) || find_pushed(l))
         return;
     if (l->members)
@@ -199,6 +226,7 @@ static void lookup_free(struct lookup *l)
 {
     pthread_mutex_destroy(&l->lock);
     free(l->image);
+    free(l->pinned);
     free(l);
 }
 
@@ -299,6 +327,11 @@ static int refuse(const char *service, const char *image, const struct err *why,
         return err_set_from(err, why, why->code, "service %.63s: %.160s", str_or_empty(service),
                             why->msg);
     /* What the registry said may be cut, what to do is not. */
+    if (why->code == ERR_NOTFOUND)
+        return err_set_reason(err, why->code, REASON_NO_SUCH_IMAGE, image,
+                              "service %.40s: the registry has no image %.130s; if it is private, "
+                              "run 'wherry registry login %.40s'",
+                              str_or_empty(service), image, registry);
     return err_set_from(
         err, why, why->code,
         "service %.40s: %.110s; if it is private, run 'wherry registry login %.40s'",
@@ -339,6 +372,14 @@ static void conclude(struct pins *p)
     for (size_t i = 0; i < p->steps_n && err.code == 0; i++)
         conclude_one(p, p->steps[i].service, p->steps[i].lookup, &p->steps[i].step->image_digest,
                      &err);
+    for (size_t i = 0; i < p->lookups_n; i++)
+        if (p->lookups[i]->done && p->lookups[i]->has_newer)
+            add_warning(p, str_printf("%s has a newer image under the tag %.120s than the stack "
+                                      "runs; to use it, %s",
+                                      p->daemon->name, p->lookups[i]->image,
+                                      str_starts(str_or_empty(p->deploy->project), "git:")
+                                          ? "set 'pull_policy: always'"
+                                          : "run 'wherry deploy --pull'"));
     end(p, &err);
 }
 
@@ -392,7 +433,8 @@ static struct lookup *ask(struct pins *p, const struct spec *spec, enum pin_way 
     bool members = members_will_do(p, spec);
     for (size_t i = 0; i < p->lookups_n; i++) {
         struct lookup *l = p->lookups[i];
-        if (str_equal(l->image, spec->image) && l->way == way && l->members == members)
+        if (!l->pinned && str_equal(l->image, spec->image) && l->way == way &&
+            l->members == members)
             return l;
     }
     struct lookup *l = mem_alloc(1, sizeof(*l));
@@ -413,6 +455,23 @@ static struct lookup *ask(struct pins *p, const struct spec *spec, enum pin_way 
                 "%.120s: querying the registry requires permission to deploy", l->image);
     LIST_ADD(p->lookups) = l;
     return l;
+}
+
+static void ask_for_newer(struct pins *p, const struct spec *spec, int64_t pinned_ms)
+{
+    for (size_t i = 0; i < p->lookups_n; i++)
+        if (str_equal(p->lookups[i]->pinned, spec->image_digest) &&
+            str_equal(p->lookups[i]->image, spec->image))
+            return;
+    struct lookup *l = mem_alloc(1, sizeof(*l));
+    *l = (struct lookup){.pins = p,
+                         .runtime = p->daemon->runtime,
+                         .giving_up = &p->daemon->giving_up,
+                         .image = str_copy(spec->image),
+                         .pinned = str_copy(spec->image_digest),
+                         .pinned_ms = pinned_ms};
+    check(pthread_mutex_init(&l->lock, NULL) == 0);
+    LIST_ADD(p->lookups) = l;
 }
 
 /* Deploying the same file again must not undo an automatic update. @deployed may be NULL. */
@@ -465,7 +524,8 @@ static void begin_one(struct pins *p, size_t i, bool may_ask)
         spec->image = str_copy("");
     bool known = find_deployed(d, p->deploy->name, service->name, &deployed);
     keep_update(p, spec, known ? &deployed.spec : NULL);
-    enum pin_way way = pin_decide(spec, known ? &deployed.spec : NULL, p->deploy->pull, &digest);
+    const bool pull = p->deploy->pull || git_spec_follows_tag(spec, p->deploy->pulls_latest);
+    enum pin_way way = pin_decide(spec, known ? &deployed.spec : NULL, pull, &digest);
     free(spec->image_digest); /* is not the caller's to say */
     spec->image_digest = digest;
     /* A name with a digest needs no registry, unless it matters which members can run it. */
@@ -473,6 +533,8 @@ static void begin_one(struct pins *p, size_t i, bool may_ask)
         spec->pull_policy != PULL_NEVER &&
         !(known && str_equal(deployed.spec.image, spec->image)) && !members_will_do(p, spec))
         p->of_service[i] = ask(p, spec, way, may_ask);
+    if (known && *str_or_empty(digest) && !*str_or_empty(spec->built.source) && d->runtime)
+        ask_for_newer(p, spec, deployed.revision_ms);
     for (size_t step = 1; step <= spec->pre_start_n; step++)
         begin_step(p, service, step, known ? &deployed.spec : NULL, may_ask);
     if (known)

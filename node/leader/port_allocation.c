@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "cluster/api/api.h"
+#include "store/owner.h"
 #include "store/store.h"
 
 enum {
@@ -57,8 +58,16 @@ static void keep(struct taken *taken, struct spec *spec, const struct spec *stor
     }
 }
 
-static int pick(struct taken *taken, const char *stack, struct deploy_spec *service,
-                struct err *err)
+static bool is_kept_for_another(struct store *store, const char *stack, enum protocol protocol,
+                                int64_t number)
+{
+    cleanup_free char *name = str_printf("%" PRId64 "/%s", number, protocol_names[protocol]);
+    const struct owner owner = owner_of(store, OWNED_PORT, name);
+    return owner.kind == OWNER_STACK && !str_equal(owner.stack, stack);
+}
+
+static int pick(struct store *store, struct taken *taken, const char *stack,
+                struct deploy_spec *service, struct err *err)
 {
     cleanup_free char *title = str_printf("%s.%s", stack, str_or_empty(service->name));
     unsigned char hash[DIGEST_BYTES];
@@ -68,9 +77,11 @@ static int pick(struct taken *taken, const char *stack, struct deploy_spec *serv
         if (!is_picked(port))
             continue;
         const int64_t n = port->pick_to - port->pick_from + 1;
-        for (int64_t k = 0; k < n && port->published == 0; k++) {
+        /* The second time round, a port of a removed stack will do. */
+        for (int64_t k = 0; k < 2 * n && port->published == 0; k++) {
             int64_t number = port->pick_from + ((hash[0] << 8 | hash[1]) + k) % n;
-            if (!taken->by[port->protocol][number])
+            if (!taken->by[port->protocol][number] &&
+                (k >= n || !is_kept_for_another(store, stack, port->protocol, number)))
                 port->published = number;
         }
         if (port->published == 0)
@@ -105,6 +116,6 @@ int port_allocation(struct store *store, struct deploy_request *deploy,
         taken->by[held[i].udp ? PROTOCOL_UDP : PROTOCOL_TCP][(uint16_t)held[i].port] = true;
     int rv = 0;
     for (size_t i = 0; i < deploy->services_n && rv == 0; i++)
-        rv = pick(taken, str_or_empty(deploy->name), &deploy->services[i], err);
+        rv = pick(store, taken, str_or_empty(deploy->name), &deploy->services[i], err);
     return rv;
 }

@@ -132,6 +132,7 @@ int capture_dump(struct claim *claim, struct capture *c, struct err *err)
                               .command_n = c->backup.dump_n,
                               .path = path,
                               .reserve_bytes = claim->reserve_bytes,
+                              .max_bytes = c->dump_max_bytes,
                               .deadline_ms = DUMP_DEADLINE_MS,
                               .silence_ms = DUMP_SILENCE_MS,
                               .cancel = &claim->repository->cancel,

@@ -22,6 +22,7 @@ struct capture {
     char container[24];
     struct secret_mask *mask; /* owned */
     struct backup_spec backup;
+    int64_t dump_max_bytes; /* 0: no limit */
     /* The workers'. */
     struct err err; /* not 0: it has failed */
     enum offsite_method method;

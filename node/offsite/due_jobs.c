@@ -365,7 +365,7 @@ struct turn {
     int64_t ended_ms;
 };
 
-/* Items of no stack have nothing to do with each other, so each counts as a stack. */
+/* Items that belong to no stack are unrelated, so each one gets its own turn. */
 static struct turn *turn_of(struct turn *turns, size_t *n, const struct offsite_item *item)
 {
     const char *stack = str_or_empty(item->stack);

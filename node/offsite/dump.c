@@ -89,6 +89,9 @@ struct output {
 
 static int write_piece(struct output *o, const unsigned char *piece, size_t len, struct err *err)
 {
+    if (o->dump->max_bytes > 0 && *o->dump->bytes + (int64_t)len > o->dump->max_bytes)
+        return err_set(err, ERR_NOSPACE,
+                       "it wrote more than twice its stack's disk quota: raise the quota");
     if (*o->dump->bytes >= o->check_bytes) {
         o->check_bytes += ROOM_CHECK_BYTES;
         if (volume_capture_room(o->dir, o->dump->reserve_bytes) < ROOM_CHECK_BYTES)

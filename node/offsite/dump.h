@@ -27,6 +27,7 @@ struct dump {
     size_t command_n;
     const char *path;      /* of the file, which is replaced */
     int64_t reserve_bytes; /* as for volume_capture_room() */
+    int64_t max_bytes;     /* 0: no limit */
     int64_t deadline_ms;   /* for all of it */
     int64_t silence_ms;    /* without output */
     const atomic_bool *cancel;

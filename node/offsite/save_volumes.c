@@ -19,6 +19,7 @@
 #include "node/task/secret_mask.h"
 #include "node/task/sleep.h"
 #include "node/task/volume_hold.h"
+#include "store/quota_cover.h"
 #include "store/slot_data.h"
 
 enum {
@@ -175,6 +176,19 @@ static void inspect(struct claim *claim)
         claim_run(claim, do_inspect);
 }
 
+/* The text of a dump can be larger than the data. */
+static int64_t dump_limit(struct store *store, const char *stack)
+{
+    cleanup_of(quota_cover) struct quota_cover cover;
+    int64_t least = 0;
+    quota_cover_get(store, stack, &cover);
+    for (size_t i = 0; i < cover.quotas_n; i++) {
+        const int64_t bytes = cover.quotas[i].limits.disk_bytes;
+        least = bytes > 0 && (least == 0 || bytes < least) ? bytes : least;
+    }
+    return 2 * least;
+}
+
 /* The command is the service's newest, since adding it need not replace the tasks. */
 static int prepare_dump(struct daemon *d, struct capture *c, const struct agent *a, struct err *err)
 {
@@ -187,6 +201,7 @@ static int prepare_dump(struct daemon *d, struct capture *c, const struct agent 
                               "%s'",
                               name, name);
     record_copy(&backup_spec_type, &service.spec.backup, &c->backup);
+    c->dump_max_bytes = dump_limit(d->store, service.stack);
     str_fill(c->container, sizeof(c->container), a->id);
     c->mask = secret_mask_new(d, &a->spec);
     return 0;

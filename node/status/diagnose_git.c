@@ -7,6 +7,7 @@
 #include "node/status/diagnose.h"
 #include "node/status/git_describe.h"
 #include "store/git_state.h"
+#include "store/undone_release.h"
 
 #define KIND "git"
 
@@ -44,6 +45,17 @@ static void judge_source(struct store *store, const struct git_source *source, i
     }
 }
 
+static void note_rollback(struct store *store, const struct git_stack *row, struct health_reply *to)
+{
+    cleanup_of(undone_release) struct undone_release undone = {0};
+    if (git_stack_is_preview(row) || !undone_release_find_any(store, row, &undone))
+        return;
+    cleanup_free char *advice =
+        str_printf("push a fix, or run 'wherry git sync --force %s'", row->name);
+    diagnose_add(to, REASON_GIT_ROLLED_BACK, FINDING_NOTE, KIND, row->name, advice,
+                 "it was rolled back, and stays so until a commit changes it");
+}
+
 /* A branch that does not deploy is no fault of the cluster. */
 static void judge_stack(struct store *store, const struct git_stack *row, struct health_reply *to)
 {
@@ -73,10 +85,15 @@ static void judge_stack(struct store *store, const struct git_stack *row, struct
                      row->error);
         return;
     }
-    cleanup_free char *rollback = git_stack_rollback(store, row);
-    if (!rollback && !*str_or_empty(row->error))
+    cleanup_free char *rollback = git_stack_setback(store, row);
+    if (!rollback && !*str_or_empty(row->error)) {
+        note_rollback(store, row, to);
         return;
-    if (row->state == GIT_REMOVING)
+    }
+    if (row->awaits_image && row->state != GIT_REMOVING)
+        diagnose_add(to, REASON_GIT_AWAITS_IMAGE, FINDING_NOTE, KIND, row->name, "",
+                     "commit %.7s waits for its image: %s", str_or_empty(row->commit), row->error);
+    else if (row->state == GIT_REMOVING)
         diagnose_add(to, REASON_GIT_PREVIEW_STUCK, FINDING_WARNING, KIND, row->name, "",
                      "the removal of this preview is being retried: %s", row->error);
     else if (row->retries == 0 || !*str_or_empty(source.problem))
@@ -100,7 +117,7 @@ void diagnose_git(struct store *store, const struct caller *caller, int64_t now_
     }
     for (size_t i = 0; i < rows_n; i++) {
         size_t first = to->findings_n;
-        if (caller_sees(caller, rows[i].name))
+        if (caller_holds(caller, rows[i].source) || caller_holds(caller, rows[i].name))
             judge_stack(store, &rows[i], to);
         assign(to, first, rows[i].source);
     }

@@ -43,7 +43,7 @@ static void judge(struct store *store, const struct stack_quota *quota, struct h
         str_printf("use less, or raise it with 'wherry quota set %s%s'",
                    quota->kind == QUOTA_TOKEN ? "--token " : "", quota->name);
     const size_t first = to->findings_n;
-    const struct quota_amounts declared = quota_demand(store, quota);
+    const struct quota_amounts declared = quota_demand_for(store, quota, "");
     const struct quota_amounts used = {.memory_bytes = judge_nodes(store, quota, title, raise, to)};
     cleanup_buf struct buf excess = BUF_INIT;
     if (quota_excess_text(&quota->limits, &declared, NULL, &excess))

@@ -3,6 +3,8 @@
 
 #include "base/base.h"
 #include "store/git_state.h"
+#include "store/owner.h"
+#include "store/undone_release.h"
 
 static bool is_stopped(struct store *store, const struct git_source *source, int64_t now_ms,
                        struct err *why)
@@ -37,22 +39,43 @@ static char *last_error(struct store *store, const struct git_source *source,
     return str_copy(*str_or_empty(source->problem) ? source->problem : row->error);
 }
 
-static void describe_stack(const struct git_source *source, const struct git_stack *row,
-                           bool with_log, struct git_stack_info *ret)
+static bool lacks_site(struct store *store, const struct git_stack *row)
 {
+    cleanup_of(stack) struct stack stack = {0};
+    struct service *services;
+    size_t n;
+    bool found = false;
+    if (!git_stack_is_preview(row) || store_find(store, TABLE_STACK, row->name, &stack) < 0)
+        return false;
+    store_list(store, TABLE_SERVICE, BY_STACK_ID, stack.id, &services, &n);
+    for (size_t i = 0; i < n; i++)
+        found |= !services[i].removed && spec_has_name(&services[i].spec, OWNED_HOST, row->host);
+    record_free_list(&service_type, services, n);
+    return !found;
+}
+
+static void describe_stack(struct store *store, const struct git_source *source,
+                           const struct git_stack *row, bool with_log, struct git_stack_info *ret)
+{
+    cleanup_of(undone_release) struct undone_release undone = {0};
+    const bool rolled_back = undone_release_find_any(store, row, &undone);
     bool expires = git_stack_is_preview(row) && row->state < GIT_REMOVING;
-    *ret = (struct git_stack_info){.name = str_copy(row->name),
-                                   .branch = str_copy(git_ref_short(row->ref)),
-                                   .host = str_copy(row->host),
-                                   .state = row->state,
-                                   .since_ms = row->since_ms,
-                                   .commit = str_copy(row->commit),
-                                   .subject = str_copy(row->subject),
-                                   .deployed = str_copy(row->deployed),
-                                   .error = str_copy(row->error),
-                                   .log = with_log ? str_copy(row->log) : NULL,
-                                   .expires_ms = expires ? git_preview_expiry_ms(source, row) : 0,
-                                   .held = row->held && row->state == GIT_FAILED};
+    *ret = (struct git_stack_info){
+        .name = str_copy(row->name),
+        .branch = str_copy(git_ref_short(row->ref)),
+        .host = str_copy(row->host),
+        .state = row->state,
+        .since_ms = row->since_ms,
+        .commit = str_copy(row->commit),
+        .subject = str_copy(row->subject),
+        .deployed = str_copy(rolled_back ? undone.running_commit : row->deployed),
+        .error = str_copy(row->error),
+        .log = with_log ? str_copy(row->log) : NULL,
+        .expires_ms = expires ? git_preview_expiry_ms(source, row) : 0,
+        .held = row->held && row->state == GIT_FAILED,
+        .rolled_back = rolled_back,
+        .awaits_image = row->awaits_image && row->state == GIT_FAILED,
+        .lacks_site = lacks_site(store, row)};
     for (size_t i = 0; i < row->warnings_n; i++)
         LIST_ADD(ret->warnings) = str_copy(row->warnings[i]);
 }
@@ -81,7 +104,7 @@ void git_describe_source(struct store *store, const struct git_source *source, i
     for (size_t i = 0; i < n; i++) {
         bool preview = git_stack_is_preview(&rows[i]);
         char *absence = git_describe_absence(store, &rows[i]);
-        char *failure = absence ?: git_stack_rollback(store, &rows[i]);
+        char *failure = absence ?: git_stack_setback(store, &rows[i]);
         if (absence)
             free(steal(&rows[i].deployed));
         if (failure && (absence || !rows[i].held)) {
@@ -92,7 +115,7 @@ void git_describe_source(struct store *store, const struct git_source *source, i
         } else {
             free(failure);
         }
-        describe_stack(source, &rows[i], with_logs,
+        describe_stack(store, source, &rows[i], with_logs,
                        preview ? &LIST_ADD(ret->previews) : &ret->stack);
         if (!preview)
             ret->error = last_error(store, source, &rows[i], now_ms);
@@ -111,7 +134,11 @@ void git_describe_service(struct store *store, int64_t now_ms, struct service_in
     if (store_find(store, TABLE_GIT_STACK, info->stack, &row) < 0 ||
         store_find(store, TABLE_GIT_SOURCE, row.source, &source) < 0)
         return;
-    info->git_commit = str_copy(row.deployed);
+    cleanup_of(service) struct service service = {0};
+    cleanup_of(undone_release) struct undone_release undone = {0};
+    const bool rolled_back = store_find(store, TABLE_SERVICE, info->name, &service) == 0 &&
+                             undone_release_find(store, &row, &service, &undone);
+    info->git_commit = str_copy(rolled_back ? undone.running_commit : row.deployed);
     info->git_error =
         git_stack_is_preview(&row) ? str_copy(row.error) : last_error(store, &source, &row, now_ms);
 }

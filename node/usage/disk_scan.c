@@ -126,7 +126,7 @@ static void add_mount(struct disk_scan *s, const char *volumes, const struct sca
     } else if (!str_starts(path, files)) {
         return;
     }
-    if (!mount->read_only || disk_parts_find(&s->parts, path))
+    if (!mount->read_only || str_starts(path, files) || disk_parts_find(&s->parts, path))
         add_user(add_part(s, path), task, !mount->read_only);
 }
 

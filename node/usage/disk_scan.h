@@ -3,7 +3,7 @@
  * disk_scan - measure what one stack has on this node's disk, and set the kernel's limit for it.
  *
  * A stack's data is a set of parts: its volumes, and each container's writable layer, logs and
- * writable copies of project files. Where the file system has project quotas, volumes and layers
+ * project files. Where the file system has project quotas, volumes and layers
  * join the stack's project just before a task starts on them, and the kernel counts them. All other
  * parts are walked. The project's limit is what those others leave of the allowance.
  *

@@ -54,6 +54,8 @@ static int fetch(struct build *b, const char *name, struct image *ret, struct er
 {
     struct err ignored;
     bool pull = b->order->pull && !strchr(name, '@');
+    if (b->host->check_image && b->host->check_image(b->host->arg, name, err) < 0)
+        return err->code;
     if (!pull && from_members(b, name, ret, &ignored) == 0)
         return 0;
     int rv = from_registry(b, name, ret, err);

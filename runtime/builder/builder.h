@@ -35,6 +35,8 @@ struct build_host {
     int64_t now_ms;
     void (*on_line)(void *arg, const char *line);
     bool (*is_wanted)(void *arg);
+    /* Fail if the build may not start from @image. NULL allows all. */
+    int (*check_image)(void *arg, const char *image, struct err *err);
     /* Replace @message, for the caller's SSH agent, by its answer. False: there is none. */
     bool (*ask_agent)(void *arg, struct buf *message);
     void *arg;

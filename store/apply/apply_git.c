@@ -7,6 +7,7 @@
 #include "store/git_state.h"
 #include "store/git_version.h"
 #include "store/level.h"
+#include "store/preview_yield.h"
 
 void git_set_text(char **field, const char *text)
 {
@@ -113,6 +114,8 @@ static void restart_stacks(struct apply *apply, const struct change_git_set *cha
         if (!is_active(row) || (!again && row->applied))
             continue;
         row->applied &= !again;
+        if (again && row->attempt == GIT_RECHECK)
+            row->attempt = GIT_NEW_COMMIT;
         row->adopt |= own && change->adopt;
         if (own && !follows_same_ref(&old->settings, settings)) {
             free(steal(&row->commit));
@@ -165,6 +168,42 @@ int apply_git_set(struct apply *apply, const struct change_git_set *change, stru
 
 /* --- actions ---------------------------------------------------------------------------------- */
 
+static bool follows_a_tag(struct apply *apply, const struct git_stack *row)
+{
+    cleanup_of(git_source) struct git_source source = {0};
+    cleanup_of(stack) struct stack stack = {0};
+    struct service *services;
+    size_t n;
+    bool found = false;
+    if (store_find(apply->store, TABLE_GIT_SOURCE, row->source, &source) < 0 ||
+        store_find(apply->store, TABLE_STACK, row->name, &stack) < 0 ||
+        !*str_or_empty(row->deployed))
+        return false;
+    store_list(apply->store, TABLE_SERVICE, BY_STACK_ID, stack.id, &services, &n);
+    for (size_t i = 0; i < n; i++)
+        found |=
+            !services[i].removed && git_spec_follows_tag(&services[i].spec, source.safe_defaults);
+    record_free_list(&service_type, services, n);
+    return found;
+}
+
+bool git_stack_look_again(struct apply *apply, struct git_stack *row)
+{
+    if (store_level(apply->store) < GIT_RECHECK_LEVEL || row->state == GIT_PENDING ||
+        !is_active(row) || (row->state == GIT_DEPLOYING && row->is_called))
+        return false;
+    if (row->state == GIT_DEPLOYING)
+        return row->is_called = true;
+    if (row->applied ? !follows_a_tag(apply, row) || preview_has_yielded(apply->store, row)
+                     : row->held)
+        return false;
+    if (row->applied)
+        row->attempt = GIT_RECHECK;
+    row->applied = false;
+    git_stack_enter(apply, row, GIT_PENDING);
+    return true;
+}
+
 static void act_on_stack(struct apply *apply, struct git_stack *row, enum git_action action)
 {
     bool own = !git_stack_is_preview(row);
@@ -173,15 +212,20 @@ static void act_on_stack(struct apply *apply, struct git_stack *row, enum git_ac
         apply_delete(apply, TABLE_GIT_STACK, row->id);
         return;
     }
+    const bool syncs = action == GIT_SYNC || action == GIT_FORCE;
     bool forced = action == GIT_FORCE && own;
     bool missing = own && git_stack_presence(apply->store, row) == GIT_STACK_REMOVED;
-    cleanup_free char *rollback = git_stack_rollback(apply->store, row);
-    bool retried = (action == GIT_SYNC || action == GIT_FORCE) &&
-                   (row->state == GIT_FAILED || missing || rollback);
-    if (!forced && !retried && !(action == GIT_PAUSE && row->state == GIT_DEPLOYING))
+    cleanup_free char *setback = syncs ? git_stack_setback(apply->store, row) : NULL;
+    bool retried = syncs && (row->state == GIT_FAILED || missing || setback);
+    if (!forced && !retried && !(action == GIT_PAUSE && row->state == GIT_DEPLOYING)) {
+        if ((syncs || action == GIT_POLL) && git_stack_look_again(apply, row))
+            apply_put(apply, TABLE_GIT_STACK, row);
         return;
+    }
     if (forced)
         free(steal(&row->deployed_ref));
+    if ((forced || setback) && store_level(apply->store) >= GIT_RECHECK_LEVEL)
+        row->attempt = GIT_RETRY;
     row->forced |= forced;
     row->applied &= action == GIT_PAUSE;
     git_stack_enter(apply, row, GIT_PENDING);
@@ -193,16 +237,15 @@ int apply_git_act(struct apply *apply, const struct change_git_act *change, stru
     const enum git_action action = change->action;
     const char *name = str_or_empty(change->name);
     cleanup_of(git_source) struct git_source source = {0};
-    struct git_stack *rows = NULL;
-    size_t n = 0;
+    struct git_stack *rows;
+    size_t n;
     if (store_find(apply->store, TABLE_GIT_SOURCE, name, &source) < 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_GIT_SOURCE, name,
                               "no such git source: %.64s (see 'wherry git ls')", name);
     if (source.paused && (action == GIT_POLL || action == GIT_SYNC || action == GIT_FORCE))
         return err_set_reason(err, ERR_CONFLICT, REASON_GIT_PAUSED, name,
                               "git source %s is paused; run 'wherry git resume %s'", name, name);
-    if (action != GIT_POLL)
-        git_stacks_of(apply->store, name, &rows, &n);
+    git_stacks_of(apply->store, name, &rows, &n);
     for (size_t i = 0; i < n; i++)
         act_on_stack(apply, &rows[i], action);
     record_free_list(&git_stack_type, rows, n);

@@ -20,6 +20,13 @@ void git_sources_refound(struct apply *apply, bool has_key);
 /* Put @row into @state, and delete the token of its deploy. The caller writes the row. */
 void git_stack_enter(struct apply *apply, struct git_stack *row, enum git_state state);
 
+/* CI may have pushed an image for @row: retry its commit unless that was applied or is held, or
+ * else look for new images. Returns true if the caller has to write the row. */
+bool git_stack_look_again(struct apply *apply, struct git_stack *row);
+
+/* Stop the services of the preview of @row, or with @start start them. */
+void git_preview_set_running(struct apply *apply, const struct git_stack *row, bool start);
+
 /* Have @row deploy the commit of @ref, and write it. */
 void git_stack_want(struct apply *apply, struct git_stack *row, const struct git_ref *ref);
 

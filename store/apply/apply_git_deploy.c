@@ -6,6 +6,7 @@
 #include "base/digest.h"
 #include "base/reason.h"
 #include "store/git_state.h"
+#include "store/level.h"
 
 void git_stack_enter(struct apply *apply, struct git_stack *row, enum git_state state)
 {
@@ -13,6 +14,7 @@ void git_stack_enter(struct apply *apply, struct git_stack *row, enum git_state 
     if (row->token_id && store_get(apply->store, TABLE_TOKEN, row->token_id, &token) == 0)
         apply_delete(apply, TABLE_TOKEN, token.id);
     row->token_id = 0;
+    row->is_called = false;
     row->state = state;
     row->since_ms = apply->now_ms;
 }
@@ -26,6 +28,7 @@ void git_stack_want(struct apply *apply, struct git_stack *row, const struct git
     row->applied = false;
     row->forced &= !row->held; /* the user has not seen the findings of this commit */
     row->retries = 0;
+    row->attempt = row->forced && row->attempt == GIT_RETRY ? GIT_RETRY : GIT_NEW_COMMIT;
     git_stack_enter(apply, row, GIT_PENDING);
     apply_put(apply, TABLE_GIT_STACK, row);
 }
@@ -37,7 +40,7 @@ static int64_t create_token(struct apply *apply, const struct change_git_begin *
     cleanup_free char *name = str_printf("git.%.59s", row->name);
     cleanup_free char *maker = str_printf("git source %s", row->source);
     /* No such stack is meant: the name selects the age key that previews may use. */
-    cleanup_free char *all_previews = str_printf("%s_previews", row->source);
+    cleanup_free char *all_previews = git_previews_name(row->source);
     char *scope[] = {row->name, all_previews};
     bool preview = git_stack_is_preview(row);
     struct token token = {.id = apply_next_id(apply), /* borrows */
@@ -47,6 +50,8 @@ static int64_t create_token(struct apply *apply, const struct change_git_begin *
                               preview && owner->role == TOKEN_ADMIN ? TOKEN_DEPLOYER : owner->role,
                           .stacks = preview ? scope : owner->stacks,
                           .stacks_n = preview ? ARRAY_SIZE(scope) : owner->stacks_n,
+                          .domains = owner->domains,
+                          .domains_n = owner->domains_n,
                           .created_by = maker,
                           .hash = change->hash,
                           .ca = change->ca,
@@ -83,8 +88,11 @@ int apply_git_begin(struct apply *apply, const struct change_git_begin *change, 
 
 static void poll_again(struct apply *apply, const char *name)
 {
-    struct err ignored;
-    apply_git_act(apply, &(struct change_git_act){(char *)(uintptr_t)name, GIT_POLL}, &ignored);
+    cleanup_of(git_source) struct git_source source = {0};
+    if (store_find(apply->store, TABLE_GIT_SOURCE, name, &source) < 0 || source.paused)
+        return;
+    source.requests++;
+    apply_put(apply, TABLE_GIT_SOURCE, &source);
 }
 
 static void set_warnings(struct git_stack *row, const struct git_outcome *outcome)
@@ -95,6 +103,43 @@ static void set_warnings(struct git_stack *row, const struct git_outcome *outcom
         LIST_ADD(row->warnings) = str_copy(outcome->warnings[i]);
 }
 
+/* The error of a commit that was applied and did not come up outlasts a look for new images. */
+static void end_unchanged(struct apply *apply, struct git_stack *row)
+{
+    if (row->attempt != GIT_RECHECK || row->retries > 0)
+        free(steal(&row->error));
+    row->applied = true;
+    row->held = row->awaits_image = false;
+    row->retries = 0;
+    git_stack_enter(apply, row, *str_or_empty(row->error) ? GIT_FAILED : GIT_DEPLOYED);
+}
+
+static void end_attempt(struct apply *apply, struct git_stack *row,
+                        const struct git_outcome *outcome)
+{
+    bool failed = *str_or_empty(outcome->error);
+    if (failed && (row->retries == 0 || row->awaits_image) && !outcome->moved &&
+        !outcome->awaits_image)
+        apply_event_as(apply, EVENT_ERROR, "stack", row->name, "deploy of commit %.7s %s: %s",
+                       str_or_empty(row->commit), outcome->held ? "is held" : "failed",
+                       outcome->error);
+    /* The first time that a ref has moved, the next poll is expected to bring the new commit. */
+    bool waits = outcome->moved && row->retries == 0;
+    git_stack_enter(apply, row, waits ? GIT_PENDING : failed ? GIT_FAILED : GIT_DEPLOYED);
+    row->retries = failed && outcome->retry ? row->retries + 1 : 0;
+    row->forced &= row->retries > 0;
+    if (waits) {
+        poll_again(apply, row->source);
+    } else {
+        git_set_text(&row->error, outcome->error);
+        row->held = outcome->held;
+        row->awaits_image = outcome->awaits_image;
+    }
+    if (row->applied)
+        set_warnings(row, outcome);
+    git_set_text(&row->log, outcome->log);
+}
+
 int apply_git_end(struct apply *apply, const struct change_git_end *change, struct err *err)
 {
     const struct git_outcome *outcome = &change->outcome;
@@ -103,27 +148,17 @@ int apply_git_end(struct apply *apply, const struct change_git_end *change, stru
         return err->code;
     if (row.state != GIT_DEPLOYING || row.token_id != change->token_id)
         return err_set(err, ERR_CONFLICT, "the deploy of %s was superseded", row.name);
-    bool failed = *str_or_empty(outcome->error);
-    if (failed && row.retries == 0 && !outcome->moved)
-        apply_event_as(apply, EVENT_ERROR, "stack", row.name, "deploy of commit %.7s %s: %s",
-                       str_or_empty(row.commit), outcome->held ? "is held" : "failed",
-                       outcome->error);
-    /* The first time that a ref has moved, the next poll is expected to bring the new commit. */
-    bool waits = outcome->moved && row.retries == 0;
-    git_stack_enter(apply, &row, waits ? GIT_PENDING : failed ? GIT_FAILED : GIT_DEPLOYED);
-    row.retries = failed && outcome->retry ? row.retries + 1 : 0;
-    row.forced &= row.retries > 0;
-    if (waits) {
-        poll_again(apply, row.source);
-    } else {
-        git_set_text(&row.error, outcome->error);
-        row.held = outcome->held;
-    }
+    const bool was_called = row.is_called;
+    if (outcome->unchanged)
+        end_unchanged(apply, &row);
+    else
+        end_attempt(apply, &row, outcome);
     if (row.applied)
-        set_warnings(&row, outcome);
+        row.attempt = GIT_NEW_COMMIT;
     if (*str_or_empty(outcome->subject))
         git_set_text(&row.subject, outcome->subject);
-    git_set_text(&row.log, outcome->log);
+    if (was_called)
+        git_stack_look_again(apply, &row);
     apply_put(apply, TABLE_GIT_STACK, &row);
     return 0;
 }
@@ -203,6 +238,11 @@ int git_on_deploy(struct apply *apply, const struct change_stack_deploy *change,
     } else {
         if (git_stack_is_preview(&row) && claim_preview(apply, change, &row, err) < 0)
             return err->code;
+        if (*str_or_empty(row.yielded))
+            git_preview_set_running(apply, &row, true);
+        free(steal(&row.yielded));
+        if (store_level(apply->store) >= GIT_RECHECK_LEVEL)
+            row.applied_index = apply->index;
         row.applied = true;
         row.adopt = row.forced = false;
         git_set_text(&row.deployed, row.commit);

@@ -5,11 +5,14 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "store/git_state.h"
+#include "store/level.h"
+#include "store/owner.h"
 
 enum {
     LABEL_MAX = 36, /* leaves room for another host's label in front, and for the source's name */
     SOURCE_SHOWN_MAX = 26,
     HASH_DIGITS = 6,
+    TENANT_ROWS_MAX = 100, /* with those of expired previews */
 };
 
 /* "Feature/Cart_2" becomes "feature-cart-2". A name that is long or has no letters, and with
@@ -58,15 +61,56 @@ static bool has_secrets(struct apply *apply, const char *name)
     return found;
 }
 
+struct trace_search {
+    struct store *store;
+    const char *stack;
+    bool found;
+};
+
+static void match_token(void *arg, const void *row)
+{
+    struct trace_search *search = arg;
+    search->found |= token_lists(row, search->stack);
+}
+
+static void match_volume(void *arg, const void *row)
+{
+    struct trace_search *search = arg;
+    search->found |= str_equal(owner_of_volume(search->store, row).stack, search->stack);
+}
+
+/* A token sees the previews of its stacks, so their names must never have been another's. */
+static bool has_traces(struct store *store, const char *name)
+{
+    struct trace_search search = {store, name, git_stack_has_slot_data(store, name)};
+    store_each(store, TABLE_TOKEN, match_token, &search);
+    store_each(store, TABLE_VOLUME, match_volume, &search);
+    return search.found;
+}
+
+static bool is_of_tenant(struct store *store, const struct git_source *source)
+{
+    cleanup_of(token) struct token owner = {0};
+    return store_level(store) >= OWNER_LEVEL &&
+           git_source_owner(store, source, 0, &owner, NULL) == 0 && owner.stacks_n > 0;
+}
+
+/* With two hyphens, a tenant's branches take no names that people give to stacks. */
 static bool create(struct apply *apply, const struct git_source *source, const struct git_ref *ref)
 {
+    const char *hyphens = is_of_tenant(apply->store, source) ? "--" : "-";
+    const bool is_seen =
+        store_level(apply->store) >= OWNER_LEVEL && stack_has_tenant(apply->store, source->name);
     for (int unique = 0; unique <= 1; unique++) {
         cleanup_free char *label = label_of(source->name, git_ref_short(ref->name), unique);
         cleanup_of(git_stack) struct git_stack row = {
-            .name = str_printf("%.*s-%s", SOURCE_SHOWN_MAX, source->name, label),
+            .name = str_printf("%.*s%s%s", SOURCE_SHOWN_MAX + 1 - (int)strlen(hyphens),
+                               source->name, hyphens, label),
             .source = str_copy(source->name),
             .host = str_printf("%s.%s", label, str_or_empty(source->settings.preview_domain))};
-        if (is_taken(apply, row.name) || (!unique && has_secrets(apply, row.name)))
+        if (is_taken(apply, row.name) ||
+            (!unique &&
+             (has_secrets(apply, row.name) || (is_seen && has_traces(apply->store, row.name)))))
             continue;
         row.id = apply_next_id(apply);
         git_stack_want(apply, &row, ref);
@@ -121,6 +165,7 @@ void git_previews_follow(struct apply *apply, struct git_source *source,
                          const struct git_ref *branches, size_t n)
 {
     const int64_t limit = source->settings.preview_limit ?: GIT_PREVIEWS_DEFAULT;
+    const size_t rows_max = is_of_tenant(apply->store, source) ? TENANT_ROWS_MAX : SIZE_MAX;
     cleanup_free bool *has_row = mem_alloc(n, sizeof(bool));
     struct git_stack *rows;
     size_t rows_n;
@@ -142,11 +187,14 @@ void git_previews_follow(struct apply *apply, struct git_source *source,
     for (size_t k = 0; k < n; k++) {
         if (has_row[k])
             continue;
-        if (active < limit && store_count(apply->store, TABLE_GIT_STACK) < GIT_STACKS_MAX &&
-            create(apply, source, &branches[k]))
+        if (active < limit && rows_n < rows_max &&
+            store_count(apply->store, TABLE_GIT_STACK) < GIT_STACKS_MAX &&
+            create(apply, source, &branches[k])) {
             active++;
-        else
+            rows_n++;
+        } else {
             source->waiting++;
+        }
     }
 }
 
@@ -182,6 +230,7 @@ static void finish_removal(struct apply *apply, struct git_stack *row)
         free(steal(&row->error));
         free(steal(&row->log));
         free(steal(&row->deployed));
+        free(steal(&row->yielded));
         apply_put(apply, TABLE_GIT_STACK, row);
     } else {
         apply_delete(apply, TABLE_GIT_STACK, row->id);
@@ -192,6 +241,23 @@ static void finish_removal(struct apply *apply, struct git_stack *row)
     apply_put(apply, TABLE_GIT_SOURCE, &source);
 }
 
+void git_preview_set_running(struct apply *apply, const struct git_stack *row, bool start)
+{
+    cleanup_of(stack) struct stack stack = {0};
+    struct service *services;
+    struct err ignored; /* it is being removed */
+    size_t n;
+    if (!row->owns_stack || store_find(apply->store, TABLE_STACK, row->name, &stack) < 0)
+        return;
+    store_list(apply->store, TABLE_SERVICE, BY_STACK_ID, stack.id, &services, &n);
+    for (size_t i = 0; i < n; i++)
+        apply_service_stop(apply,
+                           &(struct change_service_stop){
+                               .stack = row->name, .service = services[i].name, .start = start},
+                           &ignored);
+    record_free_list(&service_type, services, n);
+}
+
 int apply_git_preview(struct apply *apply, const struct change_git_preview *change, struct err *err)
 {
     cleanup_of(git_stack) struct git_stack row = {0};
@@ -200,7 +266,12 @@ int apply_git_preview(struct apply *apply, const struct change_git_preview *chan
     if (row.modified_index != change->expected_index || !git_stack_is_preview(&row) ||
         row.state == GIT_EXPIRED)
         return err_set(err, ERR_CONFLICT, "preview %s was modified concurrently", row.name);
-    if (row.state != GIT_REMOVING) {
+    if (*str_or_empty(change->yields)) {
+        apply_event_as(apply, EVENT_WARNING, "stack", row.name, "%s", change->yields);
+        git_preview_set_running(apply, &row, false);
+        git_set_text(&row.yielded, change->yields);
+        apply_put(apply, TABLE_GIT_STACK, &row);
+    } else if (row.state != GIT_REMOVING) {
         begin_removal(apply, &row, true);
     } else if (*str_or_empty(change->error)) {
         git_set_text(&row.error, change->error);

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The level of changes that all members know. */
 #include "store/apply/apply.h"
+#include "store/apply/kept_names.h"
 #include "store/level.h"
+#include "store/owner.h"
 
 #include <inttypes.h>
 
@@ -15,6 +17,8 @@ int apply_level_raise(struct apply *apply, const struct change_level_raise *chan
         return err_set(err, ERR_UNAVAILABLE, "no cluster exists yet");
     cluster.level = change->level;
     apply_put(apply, TABLE_CLUSTER, &cluster);
+    if (active < OWNER_LEVEL && change->level >= OWNER_LEVEL)
+        kept_names_migrate(apply);
     apply_event(apply, "cluster", cluster.uuid,
                 "feature level %" PRId64 " enabled: all nodes support it", cluster.level);
     return 0;

@@ -3,6 +3,7 @@
 #include "store/apply/apply.h"
 
 #include "base/base.h"
+#include "store/apply/kept_names.h"
 
 void store_pushed(struct store *store, const char *prefix, struct pushed **ret_rows, size_t *ret_n)
 {
@@ -35,6 +36,7 @@ int apply_pushed_add(struct apply *apply, const struct change_pushed_add *change
     const char *at = strchr(str_or_empty(row.name), '@');
     if (!at || !str_equal(at + 1, row.digest) || strchr(str_or_empty(change->tag), '@'))
         return err_set(err, ERR_INVALID, "a manifest must be referenced by its digest");
+    kept_names_on_push(apply, row.name);
     int rv = put(apply, &row, err);
     if (rv < 0 || !*str_or_empty(change->tag))
         return rv;

@@ -20,6 +20,21 @@ static int merge_limit(int64_t *limit, int64_t given, int64_t least, int64_t mos
     return 0;
 }
 
+static int merge_shares(struct quota_amounts *limits, const struct quota_amounts *given,
+                        struct err *err)
+{
+    const char *range =
+        "networks, volumes, ports, hosts and services must be between 1 and 1000000";
+    if (merge_limit(&limits->networks, given->networks, 1, 1000000, range, err) < 0 ||
+        merge_limit(&limits->volumes, given->volumes, 1, 1000000, range, err) < 0 ||
+        merge_limit(&limits->ports, given->ports, 1, 1000000, range, err) < 0 ||
+        merge_limit(&limits->hosts, given->hosts, 1, 1000000, range, err) < 0 ||
+        merge_limit(&limits->services, given->services, 1, 1000000, range, err) < 0)
+        return err->code;
+    return merge_limit(&limits->secrets_bytes, given->secrets_bytes, 64 << 10, CONTENTS_BYTES_MAX,
+                       "secrets must be between 64k and 64m", err);
+}
+
 static int merge_limits(struct quota_amounts *limits, const struct quota_amounts *given,
                         struct err *err)
 {
@@ -33,7 +48,8 @@ static int merge_limits(struct quota_amounts *limits, const struct quota_amounts
         merge_limit(&limits->tasks, given->tasks, 1, 1000000, "tasks must be between 1 and 1000000",
                     err) < 0 ||
         merge_limit(&limits->processes, given->processes, 16, 4000000,
-                    "processes must be between 16 and 4000000", err) < 0)
+                    "processes must be between 16 and 4000000", err) < 0 ||
+        merge_shares(limits, given, err) < 0)
         return err->code;
     if (record_equal(&quota_amounts_type, limits, &(struct quota_amounts){0}))
         return err_set(err, ERR_INVALID,

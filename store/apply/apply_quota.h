@@ -12,8 +12,9 @@
 #include "store/quota_cover.h"
 
 struct quota_gate {
-    struct quota_cover cover;
-    struct quota_amounts before[QUOTA_COVER_MAX];
+    const char *stack;
+    struct quota_cover cover; /* the last one has no ID if it stands for the default shares */
+    struct quota_amounts before[QUOTA_COVER_MAX + 1];
 };
 
 /* Note the demand on the quotas of the stack that @change can make grow, if there is one. */

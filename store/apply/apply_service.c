@@ -8,6 +8,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/reason.h"
+#include "store/apply/kept_names.h"
 #include "store/level.h"
 #include "store/owner.h"
 
@@ -153,6 +154,7 @@ void service_mark_removed(struct apply *apply, struct service *service)
     service->updated_ms = apply->now_ms;
     service_put_state(apply, service);
     service_drop_ports(apply, service->id);
+    kept_names_on_remove(apply, service);
     apply_event(apply, "service", title, "is being removed");
 }
 

@@ -16,6 +16,7 @@
 #include "store/apply/apply_replication.h"
 #include "store/apply/apply_sidecars.h"
 #include "store/apply/deploy_hooks.h"
+#include "store/apply/kept_names.h"
 #include "store/apply/route_weights.h"
 #include "store/apply/storage_marks.h"
 #include "store/apply/volume_remounts.h"
@@ -536,6 +537,8 @@ int apply_stack_deploy(struct apply *apply, const struct change_stack_deploy *ch
         rv = deploy_stack(&deploy, err);
     if (rv == 0)
         rv = git_on_deploy(apply, change, err);
+    if (rv == 0)
+        kept_names_on_deploy(apply, change);
     if (rv == 0)
         rv = deploy_resources(&deploy, err);
     if (rv == 0)

@@ -5,6 +5,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/reason.h"
+#include "store/service_names.h"
 
 static int check_hash(const struct bytes *hash, struct err *err)
 {
@@ -24,6 +25,21 @@ static int check_unused(struct apply *apply, const struct bytes *hash, struct er
     return err_set(err, ERR_EXISTS, "this token already exists");
 }
 
+static int check_domains(const struct token *token, struct err *err)
+{
+    if (token->domains_n > TOKEN_STACKS_MAX)
+        return err_set(err, ERR_TOOBIG, "too many domains for one token (limit %d)",
+                       TOKEN_STACKS_MAX);
+    if (token->domains_n > 0 && (token->stacks_n == 0 || token->role != TOKEN_DEPLOYER))
+        return err_set(err, ERR_INVALID, "--domain requires --role deployer and --stack");
+    for (size_t i = 0; i < token->domains_n; i++)
+        if (!service_name_is_valid(str_or_empty(token->domains[i])))
+            return err_set(err, ERR_INVALID,
+                           "invalid domain '%.80s': expected a name such as example.com",
+                           str_or_empty(token->domains[i]));
+    return 0;
+}
+
 static int check_scope(const struct token *token, struct err *err)
 {
     if (token->stacks_n > TOKEN_STACKS_MAX)
@@ -37,7 +53,7 @@ static int check_scope(const struct token *token, struct err *err)
         if (!name_is_valid(str_or_empty(token->stacks[i])))
             return err_set(err, ERR_INVALID, "invalid stack name '%.80s'",
                            str_or_empty(token->stacks[i]));
-    return 0;
+    return check_domains(token, err);
 }
 
 static int check_token(const struct token *token, struct err *err)

@@ -13,6 +13,7 @@
 #include "base/base.h"
 #include "base/netip.h"
 #include "store/apply/auth_users.h"
+#include "store/owner.h"
 #include "store/route.h"
 
 enum {
@@ -157,7 +158,7 @@ static bool has_mentions(enum table table)
 {
     return table == TABLE_SERVICE || table == TABLE_REVISION || table == TABLE_NETWORK ||
            table == TABLE_VOLUME || table == TABLE_CONTENT || table == TABLE_DNS_RECORD ||
-           table == TABLE_CERTIFICATE;
+           table == TABLE_CERTIFICATE || table == TABLE_KEPT_NAME;
 }
 
 void reference_index_drop(struct store *store, enum table table, int64_t id)
@@ -185,6 +186,8 @@ static void put_row(struct buf *words, struct store *store, enum table table, co
         put_ranges(words, row);
     } else if (table == TABLE_CONTENT) {
         put(words, table, MENTION_STACK, content->stack);
+    } else if (table == TABLE_KEPT_NAME) {
+        put(words, table, MENTION_STACK, ((const struct kept_name *)row)->stack);
     } else if (table == TABLE_DNS_RECORD) {
         put(words, table, MENTION_NAME, record->name);
     }

@@ -289,7 +289,7 @@ int registry_status_err(struct registry *r, size_t at, const char *what, struct 
     const char *colon = a->words[0] ? ": " : "";
     const char *version = ref->digest[0] ? ref->digest : ref->tag;
     if (a->status == 404)
-        return err_set(err, ERR_NOTFOUND, "registry %.60s has no %s %.80s%c%.30s", host, what,
+        return err_set(err, ERR_NOTFOUND, "registry %.60s has no %s %.80s%c%.71s", host, what,
                        ref->repository, ref->digest[0] ? '@' : ':', version);
     if (a->status == 401 || a->status == 403)
         return err_set(err, ERR_DENIED, "registry %.60s did not %s for %.60s%s%.80s", host,

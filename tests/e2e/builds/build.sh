@@ -45,6 +45,13 @@ test_case "the changed file runs" holds shop.web /src/page two
 test_case "a token for one stack moves no common name" shows "${named:-none}" w 1 image inspect shop-web
 test_case "nor does it build for another stack" says 'has no access to stack .other.' laptop build --stack other
 
+rival=$(w 1 token create --role deployer --stack rival -q)
+as_rival() { WHERRY_TOKEN=$rival "$WHERRY" -H "$PREFIX.1" "$@"; }
+project rival . <<<'FROM shop-web'
+test_case "another tenant cannot build on the image of a stack" says 'image shop-web belongs to another stack' as_rival deploy
+project rival . <<<"FROM $(w 1 image ls --json | jq -r '.[].name' | grep -m1 '^wherry.invalid/built:')"
+test_case "nor on one that a tenant has built" says 'belongs to another stack' as_rival deploy
+
 project elsewhere . <<<'FROM demo/busybox:1'
 test_case "a deploy to another project's stack is refused" shows 'take it over with --adopt' not w 1 deploy shop
 test_case "that refusal comes before the build" not showed Building

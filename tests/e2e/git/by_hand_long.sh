@@ -55,7 +55,8 @@ test_case "the source takes it back" w 1 git set shop --adopt
 w 1 token create --role deployer --stack shop -q ci >/dev/null && w 1 git set shop --as ci >/dev/null
 test_case "an admin changes a setting" w 1 git set shop --interval 2h
 test_case "the source keeps its limited token" source_is shop '.owner == "ci"'
-test_case "previews do not lift the limit" says "another one with --as" w 1 git set shop --previews '*' --preview-domain test
+w 1 git set shop --previews 'none/*' --preview-domain test >/dev/null
+test_case "previews do not lift the limit" source_is shop '.owner == "ci" and .settings.previews == "none/*"'
 
 git switch -qc next && echo other >app.db && push shop
 test_case "another branch does not replace the database" says "would replace app.db" w 1 git set shop --branch next

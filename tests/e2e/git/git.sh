@@ -53,13 +53,23 @@ test_case "nor beyond the limit" shows 413 large_hook 33M "$secret"
 test_case "nor in chunks beyond it" shows 413 large_hook 33M "$secret" "${chunked[@]}"
 test_case "a poll succeeds with the new key" w 1 git sync shop
 test_case "a rollback holds" serves shop.test v1
+echo text >"$work/private/README" && push private
+test_case "also after a commit that changes nothing of the stack" shows "rolled back to commit" w 1 git sync shop
+test_case "the old page is still served" serves shop.test v1
 
 w 1 git pause shop >/dev/null
 site private v3 shop.test && push private
 test_case "a paused source accepts webhooks" shows 202 hook 1 shop -H "X-Gitlab-Token: $secret"
 test_case "it stays at its commit" source_is shop ".state == \"paused\" and .stack.commit != \"$(head_of private)\""
 w 1 git resume shop >/dev/null
-test_case "the next commit ends the rollback" serves shop.test v3
+test_case "a commit that changes the stack ends the rollback" serves shop.test v3
+
+site private v4 shop.test && sed -i 's|^    image: .*|&\n    networks: [later]|' "$work/private/compose.yaml"
+echo 'networks: {later: {external: true}}' >>"$work/private/compose.yaml" && push private
+test_case "a commit fails for something that is not there yet" says "later" w 1 git sync shop
+w 1 network create later >/dev/null && hook 1 shop -H "X-Gitlab-Token: $secret" >/dev/null
+test_case "a webhook tries it again" deployed shop private
+site private v3 shop.test && push private && w 1 git sync shop >/dev/null
 
 git -C "$work/private" switch -qc Feature/Cart && site private cart shop.test && push private
 test_case "previews are switched on" w 1 git set shop --previews '*' --preview-domain preview.test

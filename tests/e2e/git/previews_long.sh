@@ -101,4 +101,25 @@ w 1 git rm shop >/dev/null
 test_case "previews go with their source" wait_for 30 "the removal" nothing_left
 test_case "production has all its data" shows "^kept kept kept kept kept production production$" \
     w 1 exec shop.db sh -c 'echo $(cat /*/file /built /settings)'
+
+# The kernel would kill the larger of the two.
+repository cache && cd "$work/cache" && echo HOLDS=60M >.env && echo HOLDS=50M >.env.preview
+cat >compose.yaml <<'YAML'
+services:
+  app:
+    image: demo/busybox:1
+    build: .
+    command: [sh, -ec, "set -o pipefail; dd if=/dev/zero bs=$HOLDS count=1 | sleep 1000000"]
+    stop_signal: SIGKILL
+    deploy: {placement: {constraints: [node.hostname == n1]}}
+YAML
+echo 'FROM demo/busybox:1' >Dockerfile && push cache && w 1 quota set cache memory=100m >/dev/null
+w 1 git add cache "$https/cache" "${trust[@]}" --interval 1h --previews '*' --preview-domain cache.test >/dev/null
+test_case "a build that is skipped for an existing image is named" shows "app was not built" w 1 git ls cache
+holds_memory() { w 1 exec "$1.app" sh -c 'pidof dd'; }
+was_killed() { shows "out of memory" w 1 events "$1" || not holds_memory "$1"; }
+sed -i '/build:/d' compose.yaml && git switch -qc big && push cache && w 1 git sync cache >/dev/null
+becomes cache '.previews[0].state == "deployed" or .previews[0].state == "failed"'
+test_case "a preview does not get memory that production has" wait_for 30 "its kill" was_killed cache-big
+test_case "production keeps it" holds_memory cache
 finish

@@ -60,6 +60,11 @@ test_case "with --pull nobody answers, and what is here is used" says 'using the
     eval 'w 2 deploy --pull -f "$(app 3)" && false'
 test_case "which on n2 is the other one" bits_are "2 2 2"
 test_case "with pull_policy never no registry is asked" lacks registry w 1 deploy -f "$(app 3 'pull_policy: never')"
+w 1 deploy --pull -f "$(app 3)" >/dev/null 2>&1 && w 1 image load --name demo/busybox:1 "$LAB_RUN/other.tar" >/dev/null
+w 1 deploy --pull -f "$(app 3)" >/dev/null 2>&1
+test_case "a deploy says nothing of the image that it runs" lacks 'newer image' w 1 deploy -f "$(app 3)"
+load busybox 1
+test_case "but it names another that has got the tag since" grep "n1 has a newer image .*deploy --pull" <(w 1 deploy -f "$(app 3)" 2>&1)
 unknown() { sed "s|demo/busybox:1|demo/nobody:1|" "$(app 3)" >"$LAB_RUN/projects/app/unknown.yaml"; echo "$LAB_RUN/projects/app/unknown.yaml"; }
 test_case "an image that nobody has is warned of" grep -q 'the tag is not pinned' \
     <(w 1 deploy --detach -f "$(unknown)" 2>&1)

@@ -39,6 +39,14 @@ test_case "a restart lets its owner delete files" \
     eval 'w 1 restart shop.app && inside shop "rm /data/flood*" && wait_for 30 "it" no_finding disk_quota &&
     wait_for 30 "it" uses_mib shop 4'
 
+with_files() {
+    local file
+    file=$(compose site <<<'services: {app: {image: "demo/busybox:1", command: sleep 1000, stop_signal: SIGKILL, volumes: ["./www:/www:ro"]}}')
+    mkdir "${file%/*}/www" && head -c $((3 * MIB)) /dev/urandom >"${file%/*}/www/film" &&
+        "$WHERRY" -H "$PREFIX.1" --token "$(w 1 token create -q)" deploy -f "$file" && wait_for 10 "it" uses_mib site 3
+}
+test_case "project files count, also if they are read-only" with_files
+
 daemon_kill 2
 test_case "usage names a node that does not answer" grep 'node n2 is missing' <(w 1 usage 2>&1)
 disks_finish

@@ -4,8 +4,7 @@
 
 #include "base/file.h"
 
-#define REPOSITORY ROOTS "/server/git/app"
-#define DEPLOY     "deploy -f app/compose.yaml"
+#define DEPLOY "deploy -f app/compose.yaml"
 #define DATABASE(name, volume, keys)                                                               \
     "services: {" name ": {image: db, environment: {SERVICE: db, DOES: serve-deaf},"               \
     " stop_grace_period: 5s, volumes: ['" volume ":/data']" keys "}}\n"                            \
@@ -24,12 +23,7 @@ enum {
 
 static void push(const char *text)
 {
-    static int commits;
-    const char *commit = str_printf("%04d%036d", ++commits, 0);
-    expect(file_mkdirs(REPOSITORY, 0755, NULL) == 0);
-    expect(file_write_fast(str_printf(REPOSITORY "/%s", commit), text, strlen(text), 0644, NULL) ==
-           0);
-    expect(file_write_fast(REPOSITORY "/HEAD", commit, strlen(commit), 0644, NULL) == 0);
+    git_push("app", NULL, text);
 }
 
 static void write_file(const char *name, const char *text)

@@ -2,10 +2,7 @@
 /* Deploys from git, which nobody watches. */
 #include "stage.h"
 
-#include "base/file.h"
-
-#define REPOSITORY ROOTS "/server/git/app"
-#define CHECKED    "healthcheck: {test: [CMD, check], interval: 1s, start_period: 1m}"
+#define CHECKED "healthcheck: {test: [CMD, check], interval: 1s, start_period: 1m}"
 
 enum {
     CALM_MS = 60000,
@@ -15,15 +12,12 @@ static int release, starts;
 
 static void push(const char *variables, const char *keys)
 {
-    cleanup_free char *commit = str_printf("%04d%036d", ++release, 0);
-    cleanup_free char *path = str_printf(REPOSITORY "/%s", commit);
+    release++;
     cleanup_free char *text = str_printf(
         "services: {web: {image: 'web:%d', environment: {SERVICE: web, RELEASE: %d, %s}, %s}}\n"
         "volumes: {data: {}}\n",
         release, release, variables, keys);
-    expect(file_mkdirs(REPOSITORY, 0755, NULL) == 0);
-    expect(file_write_fast(path, text, strlen(text), 0644, NULL) == 0);
-    expect(file_write_fast(REPOSITORY "/HEAD", commit, strlen(commit), 0644, NULL) == 0);
+    git_push("app", NULL, text);
 }
 
 static void add_source(const char *keys)
@@ -116,4 +110,120 @@ STAGED_RUN(git_notices_that_a_later_deploy_replaced_its_own)
     succeeds(N1, "deploy --adopt -f app/compose.yaml");
     pass_time(CALM_MS);
     expect(lines(succeeds(N1, "git ls"), "failed.*a later deploy replaced this one"));
+}
+
+/* --- rollbacks -------------------------------------------------------------------------------- */
+
+#define RELEASE(n)                                                                                 \
+    "services: {web: {image: 'web:" #n "', environment: {SERVICE: web, RELEASE: " #n "}}}\n"
+
+static int64_t running_release(void)
+{
+    expect(running("web") == 1);
+    return next_running("web", NULL)->does.release;
+}
+
+STAGED_RUN(git_keeps_a_rollback_until_a_commit_changes_the_stack)
+{
+    form_cluster_of(1);
+    git_push("app", NULL, RELEASE(1));
+    succeeds(N1, "git add app https://git.test/app");
+    git_push("app", NULL, RELEASE(2));
+    succeeds(N1, "git sync app");
+    succeeds(N1, "rollback app");
+    succeeds(N1, "restart app");
+    git_push("app", NULL, RELEASE(2) "--- README\nAnother stack has changed.\n");
+    expect(lines(succeeds(N1, "git sync app"), "rolled back to commit 0001000"));
+    pass_time(CALM_MS);
+    expect(running_release() == 1);
+    expect(lines(succeeds(N1, "git ls"), "0001000 +rolled back"));
+    expect(lines(succeeds(N1, "ls"), "app.web.*0001000"));
+    expect(lines(succeeds(N1, "status"), "it was rolled back"));
+    succeeds(N1, "git sync --force app");
+    pass_time(CALM_MS);
+    expect(running_release() == 2);
+    succeeds(N1, "rollback app");
+    git_push("app", NULL, RELEASE(1)); /* a revert, which changes no service */
+    expect(lines(succeeds(N1, "git sync app"), "app is at commit 0004000"));
+    git_push("app", NULL, RELEASE(2));
+    succeeds(N1, "git sync app");
+    pass_time(CALM_MS);
+    expect(running_release() == 2);
+}
+
+STAGED_RUN(git_does_not_repeat_a_failed_release_for_an_unrelated_commit)
+{
+    add_source(CHECKED);
+    push("DOES: fail", CHECKED);
+    pass_time(CALM_MS);
+    programs_on_start = count_starts;
+    release--;
+    push("DOES: fail", CHECKED);
+    pass_time(CALM_MS);
+    expect(starts == 0 && lines(exits(1, N1, "status"), "app.web was rolled back"));
+}
+
+/* --- images that CI builds -------------------------------------------------------------------- */
+
+static void add_source_of(const char *text)
+{
+    form_cluster_of(1);
+    git_push("app", NULL, text);
+    succeeds(N1, "git add --interval 20s app https://git.test/app");
+}
+
+STAGED_RUN(git_waits_for_the_image_of_a_commit)
+{
+    static const char file[] = "services: {web: {image: 'ci.test/web:${WHERRY_GIT_COMMIT}',"
+                               " environment: {SERVICE: web, RELEASE: %d}}}\n";
+    add_source_of(str_printf(file, 1));
+    str_fill(world->missing_tag, sizeof(world->missing_tag),
+             git_push("app", NULL, str_printf(file, 2)));
+    pass_time(CALM_MS);
+    expect(
+        lines(succeeds(N1, "git ls"), "waiting.*has no image ci.test/web:%s", world->missing_tag));
+    expect(lines(succeeds(N1, "status"), "waits for its image"));
+    *world->missing_tag = '\0';
+    pass_time(INT64_C(2) * CALM_MS);
+    expect(running_release() == 2);
+    str_fill(world->missing_tag, sizeof(world->missing_tag),
+             git_push("app", NULL, str_printf(file, 3)));
+    pass_time(INT64_C(50) * CALM_MS);
+    expect(lines(exits(1, N1, "status"), "its last deploy failed.*has no image"));
+}
+
+STAGED_RUN(git_sync_deploys_a_new_image_under_latest_and_changes_nothing_else)
+{
+    add_source_of("services:\n"
+                  "  web: {image: 'ci.test/web:latest', environment: {SERVICE: web}}\n"
+                  "  db: {image: 'postgres:latest', environment: {SERVICE: db}}\n");
+    succeeds(N1, "scale app.db=2");
+    programs_on_start = count_starts;
+    succeeds(N1, "git sync app");
+    pass_time(CALM_MS);
+    expect(starts == 0 && running("db") == 2);
+    world->latest_pushes++;
+    succeeds(N1, "git sync app");
+    expect(starts == 1);
+    succeeds(N1, "rollback app.web");
+    succeeds(N1, "git sync app");
+    pass_time(CALM_MS);
+    expect(starts == 2 && lines(succeeds(N1, "git ls"), "rolled back"));
+    world->latest_pushes++;
+    succeeds(N1, "git sync app");
+    expect(starts == 3);
+}
+
+STAGED_RUN(git_holds_a_commit_that_mounts_an_lfs_pointer)
+{
+    static const char files[] =
+        "services: {web: {image: web, environment: {SERVICE: web}%s}}\n"
+        "--- logo.png\nversion https://git-lfs.github.com/spec/v1\noid sha256:%064d\nsize 12345\n"
+        "--- keys.env\nKEY=ENC[AES256_GCM,data:AA==,iv:AA==,tag:AA==,type:str]\n";
+    add_source_of(str_printf(files, "", 0));
+    git_push("app", NULL, str_printf(files, ", volumes: ['./keys.env:/keys.env:ro']", 0));
+    succeeds(N1, "git sync app");
+    expect(lines(succeeds(N1, "git ls"), "keys.env as sops has encrypted it"));
+    git_push("app", NULL, str_printf(files, ", volumes: ['./logo.png:/logo.png:ro']", 0));
+    expect(lines(exits(1, N1, "git sync app"), "LFS pointer of logo.png.*--force"));
 }

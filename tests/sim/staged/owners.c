@@ -97,3 +97,69 @@ STAGED_RUN(owners_a_tenant_takes_no_names_in_a_shared_network)
     tenant_deploys(
         0, WEB("networks: {default: {aliases: [api.pay.test]}, shared: {aliases: [own]}}", SHARED));
 }
+
+STAGED_RUN(owners_a_removed_stack_keeps_its_host_names_and_ports)
+{
+    static const char *const files[] = {
+        WEB("x-wherry: {ingress: 'http://bank.test:80'}", ""),
+        WEB("ports: ['5432:5432']", ""),
+        WEB("container_name: vault", ""),
+        WEB("networks: {shared: {aliases: [Ledger]}}", SHARED),
+    };
+    begin_with_tenant();
+    succeeds(N1, "network create shared");
+    admin_deploys(0, "bank",
+                  WEB("x-wherry: {ingress: 'http://bank.test:80'}, ports: ['5432:5432'],"
+                      " container_name: vault, networks: {shared: {aliases: [ledger]}}",
+                      SHARED));
+    succeeds(N1, "rm bank");
+    for (size_t i = 0; i < ARRAY_SIZE(files); i++)
+        expect(lines(tenant_deploys(DENIED, files[i]), "belongs to another stack"));
+    admin_deploys(0, "shop", files[0]);
+    tenant_deploys(0, files[0]);
+    admin_deploys(0, "bank", WEB("", ""));
+    tenant_deploys(0, files[1]);
+}
+
+STAGED_RUN(owners_a_token_serves_only_its_domains_and_nobody_else_does)
+{
+    static const char site[] = WEB("x-wherry: {ingress: 'http://%s:80'}", "");
+    begin_with_tenant();
+    succeeds(N1, "token create --role deployer --stack ann --domain Ann.Test.");
+    expect(lines(tenant_deploys(DENIED, str_printf(site, "www.ann.test")), "reserved"));
+    tenant_deploys(0, str_printf(site, "joann.test"));
+    token = must_succeed(user_command_run(
+        N1, "token create -q --role deployer --stack shop --domain *.shop.ann.test"));
+    expect(lines(tenant_deploys(DENIED, str_printf(site, "free.test")), "not in a domain"));
+    tenant_deploys(DENIED, str_printf(site, "*.ann.test"));
+    tenant_deploys(0, str_printf(site, "shop.ann.test"));
+    expect(lines(succeeds(N1, "token ls"), "shop at shop.ann.test"));
+}
+
+static const char *with_many(const char *section, const char *format, int n)
+{
+    struct buf text = BUF_INIT;
+    buf_printf(&text, "services: {web: {image: web, deploy: {replicas: 0}, %s: [", section);
+    for (int i = 0; i < n; i++)
+        buf_printf(&text, "x%d, ", i);
+    buf_printf(&text, "]}}\n%s:\n", section);
+    for (int i = 0; i < n; i++)
+        buf_printf(&text, "  x%d: %s\n", i, format);
+    return text.data;
+}
+
+STAGED_RUN(owners_a_tenant_has_only_a_share_of_subnets_and_secrets)
+{
+    const char *large = str_printf("{content: '%0*d'}", 200000, 0);
+    begin_with_tenant();
+    tenant_deploys(0, with_many("networks", "{}", 20));
+    succeeds(N1, "quota set shop networks=20 secrets=512k");
+    expect(lines(tenant_deploys(DENIED, with_many("networks", "{}", 21)), "networks 21 .quota 20"));
+    expect(lines(tenant_deploys(DENIED, with_many("configs", large, 3)), "secrets 586 KiB"));
+    expect(lines(succeeds(N1, "quota ls"), "networks 20 / 20, secrets 0"));
+    succeeds(N1, "quota rm shop");
+    expect(lines(tenant_deploys(DENIED, WEB("ports: ['9000-9200:9000-9200']", "")),
+                 "share of stack shop: ports 201"));
+    succeeds(N1, "quota set shop ports=201");
+    tenant_deploys(0, WEB("ports: ['9000-9200:9000-9200']", ""));
+}

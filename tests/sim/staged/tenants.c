@@ -89,3 +89,15 @@ STAGED_RUN(a_limited_token_cannot_schedule_frequent_backups)
     succeeds(N1, "deploy -d -f blog/compose.yaml");
     succeeds(N1, "%s", deploy);
 }
+
+STAGED_RUN(a_dump_may_have_twice_the_disk_quota)
+{
+    form_cluster_of(1);
+    compose("blog", "{services: {db: {image: db, volumes: ['data:/named'],"
+                    " x-wherry: {backup: {dump: [flood]}}}}, volumes: {data: {}}}");
+    succeeds(N1, "deploy -f blog/compose.yaml");
+    succeeds(N1, "backup target set /server/backups --key-out /server/key --schedule off");
+    succeeds(N1, "quota set blog disk=1m");
+    expect(
+        lines(wherry(N1, "backup now --timeout 1m blog_data")->output, "twice its stack's disk"));
+}

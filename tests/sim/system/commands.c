@@ -2,9 +2,10 @@
 /* What the simulated users type. Whether a command makes sense at that moment is left to chance. */
 #include "story.h"
 
-#define WAIT   " --timeout 40s"
-#define CHANGE (CHANGES | TENANTS)
-#define IMAGE  "example/tool:1"
+#define WAIT     " --timeout 40s"
+#define CHANGE   (CHANGES | TENANTS)
+#define IMAGE    "example/tool:1"
+#define PREVIEWS "--previews try/* --preview-domain preview.<stack>.test"
 
 #define DOCKER_RUN(environment, host_config)                                                       \
     "docker POST /images/create?fromImage=" IMAGE " - POST /containers/create?name=box<n> "        \
@@ -176,12 +177,16 @@ const struct action commands[] = {
 
     ROW(GIT, CHANGE | DEPLOYS | FOLLOWS_GIT | WITH_FILE,
         "git add --adopt --prune --interval 20s <stack> https://git.test/<stack>"),
+    ROW(GIT, CHANGE | DEPLOYS | FOLLOWS_GIT | WITH_FILE | PREPARES,
+        "git add --adopt --prune --interval 20s " PREVIEWS " <stack> https://git.test/<stack>"),
     ROW(GIT, CHANGE | DEPLOYS | FOLLOWS_GIT | WITH_FILE, "git sync --detach <stack>"),
+    ROW(GIT, CHANGE | DEPLOYS | FOLLOWS_GIT | WITH_FILE, "git sync --detach <stack>"),
+    ROW(GIT, CHANGE | DEPLOYS | FOLLOWS_GIT | WITH_FILE, "git ls <stack>"), /* a poll finds it */
     ROW(GIT, CHANGE | DEPLOYS, "git sync --force --detach <stack>"),
     ROW(GIT, TENANTS, "git pause <stack>"),
     ROW(GIT, TENANTS, "git resume <stack>"),
     ROW(GIT, TENANTS, "git set --interval 30s <stack>"),
-    ROW(GIT, 0, "git set --previews try/* --preview-domain preview.test <stack>"),
+    ROW(GIT, TENANTS, "git set " PREVIEWS " <stack>"),
     ROW(GIT, 0, "git webhook <stack>"),
     ROW(GIT, TENANTS, "git ls"),
     ROW(GIT, TENANTS, "git rm <stack>"),

@@ -112,7 +112,20 @@ static void read_behaviour(const struct container_spec *spec, struct behaviour *
                                .hoards = strstr(traits, "hoard"),
                                .only_once = strstr(traits, "rm")};
     str_fill(does->service, sizeof(does->service), variable(spec, "SERVICE"));
+    str_fill(does->meant_for, sizeof(does->meant_for), variable(spec, "FOR"));
+    does->is_renamed = strstr(traits, "renamed");
     str_fill(does->needs, sizeof(does->needs), variable(spec, "NEEDS"));
+}
+
+static bool is_production_data(const char *source)
+{
+    for (int stack = 0; stack < STACKS; stack++) {
+        cleanup_free char *named = str_printf("/volumes/%s_", stack_names[stack]);
+        cleanup_free char *of_slot = str_printf("/volumes/_%s.", stack_names[stack]);
+        if (strstr(source, named) || strstr(source, of_slot))
+            return true;
+    }
+    return str_starts(source, "/srv/");
 }
 
 static int read_mount(const struct container_spec *spec, struct box *b, struct err *err)
@@ -120,11 +133,13 @@ static int read_mount(const struct container_spec *spec, struct box *b, struct e
     int stack, service;
     const bool is_ours = service_parse(b->does.service, &stack, &service);
     b->mount = (struct box_mount){0};
+    b->has_production_data = false;
     for (const struct container_mount *m = spec->mounts; m < spec->mounts + spec->mounts_n; m++) {
         if (*str_or_empty(m->source) && !file_exists(m->source))
             return err_set(err, ERR_NOTFOUND, "mount source %s does not exist", m->source);
         if (m->base_mounted && !volume_is_mounted(m->base))
             return err_set(err, ERR_UNAVAILABLE, "%s is not mounted", m->base);
+        b->has_production_data |= is_production_data(str_or_empty(m->source));
         for (int kind = NAMED; kind < STORAGE_KINDS && is_ours; kind++)
             if (str_equal(m->target, storage_targets[kind]))
                 check(str_fill(b->mount.source, sizeof(b->mount.source), m->source) &&

@@ -78,6 +78,10 @@ void play_step(const struct step *step);
 /* Print a line of that script. */
 void tell(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
+/* Push a commit with @text (git.c) to main, or to @branch, which replaces any other branch. A NULL
+ * @text deletes that branch. Returns the commit's ID, which the caller frees. */
+char *git_push(const char *repository, const char *branch, const char *text);
+
 /* Run a command of the script to its end on @machine, and return it. */
 struct user_command *play_command(int machine, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));

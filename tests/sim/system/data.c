@@ -173,6 +173,9 @@ void data_on_write(const struct box *b, bool mirrored)
     const bool excused = guarantees_effects() & FAULT && (kind == ANONYMOUS || kind == SHARED);
     for (const struct box *other = NULL; (other = next_user(d, other));) {
         const struct copy *copy = mirror_below(other);
+        if (other->machine == b->machine && other->does.is_renamed != b->does.is_renamed)
+            violation("two-writers-renamed", "%s writes under its old and its new name",
+                      d->service);
         if (other->machine == b->machine || other->fresh || (copy && !mirror_takes_writes(copy)))
             continue;
         if (!excused && other->serves)
@@ -195,11 +198,6 @@ static void allow_loss(struct dataset *d, int64_t from_row)
 
 static bool is_about(const struct dataset *d, const struct step *step)
 {
-    /* A stack may have named its volume after another's. */
-    cleanup_buf struct buf directory = BUF_INIT;
-    placeholders_fill("/volumes/<volume>", &step->about, &directory);
-    if (strstr(step->action->text, " <volume>") && str_ends(d->source, directory.data))
-        return true;
     return d->stack == step->about.stack &&
            (strstr(step->action->text, "<stack>") || d->role == step->about.service);
 }

@@ -90,7 +90,7 @@ static void dump(const struct exec *e)
     cleanup_buf struct buf rows = BUF_INIT;
     unsigned char frame[SHIM_FRAME_HEADER + SHIM_FRAME_MAX] = {STDOUT_FILENO};
     file_read(e->rows, ROWS_MAX, &rows, NULL);
-    buf_putc(&rows, '.');
+    buf_printf(&rows, "%*s", str_equal(e->command, "flood") ? 3 * ROWS_MAX : 1, ".");
     for (size_t at = 0, offset = 0; at < rows.len;) {
         const size_t len = MIN(rows.len - at, SHIM_FRAME_MAX);
         frame[1] = (unsigned char)len;
@@ -127,7 +127,7 @@ static void *be_shim(void *arg)
     cleanup_free struct exec *e = arg;
     cleanup_buf struct buf input = BUF_INIT;
     send_message(e->fd, &(struct shim_message){.kind = SHIM_WELCOME, .version = SHIM_VERSION});
-    if (str_equal(e->command, "dump"))
+    if (str_equal(e->command, "dump") || str_equal(e->command, "flood"))
         dump(e);
     if (str_equal(e->command, "load") && receive_until(e, SHIM_CLOSE_INPUT, &input))
         file_write_fast(e->rows, input.data, input.len - 1, 0644, NULL);

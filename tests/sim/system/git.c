@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * In place of git and its sandbox. A repository is a directory on the file server, with one
- * Compose file for each commit, and the file HEAD. The child that deploys them is real.
+ * In place of git and its sandbox. A repository is a directory on the file server, with the file
+ * HEAD, perhaps BRANCHES with more lines of the listing, and a file for each commit. That has the
+ * Compose file, and then any others, each after a line "--- NAME". The child that deploys is real.
  */
 #include "world.h"
 
@@ -63,13 +64,12 @@ static void read_repository(const struct git_order *order, const char *name, str
 
 void git_fetch_refs(const struct git_order *order, struct git_answer *answer)
 {
-    cleanup_buf struct buf head = BUF_INIT;
+    cleanup_buf struct buf head = BUF_INIT, branches = BUF_INIT;
     read_repository(order, "HEAD", &head);
+    read_repository(order, "BRANCHES", &branches);
     const char *commit = head.len > 0 ? head.data : "0000";
-    /* A second branch comes and goes. */
-    answer->listing =
-        str_printf("ref: refs/heads/main\tHEAD\n%s\tHEAD\n%s\trefs/heads/main\n%s\trefs/%s\n",
-                   commit, commit, commit, commit[3] % 3 ? "heads/try/it" : "tags/v1");
+    answer->listing = str_printf("ref: refs/heads/main\tHEAD\n%s\tHEAD\n%s\trefs/heads/main\n%s",
+                                 commit, commit, str_or_empty(branches.data));
 }
 
 void git_fetch_commit(const struct git_order *order, struct git_answer *answer)
@@ -77,7 +77,15 @@ void git_fetch_commit(const struct git_order *order, struct git_answer *answer)
     cleanup_buf struct buf text = BUF_INIT;
     (void)answer;
     read_repository(order, order->stack.commit, &text);
-    check(file_write_fast(GIT_CHECKOUT "/compose.yaml", text.data, text.len, 0644, NULL) == 0);
+    const char *name = "compose.yaml";
+    for (char *rest = text.data; rest;) {
+        cleanup_free char *path = str_printf(GIT_CHECKOUT "/%s", name);
+        char *next = strstr(rest, "\n--- ");
+        const size_t len = next ? (size_t)(next + 1 - rest) : strlen(rest);
+        check(file_write_fast(path, rest, len, 0644, NULL) == 0);
+        rest = next ? next + strlen("\n--- ") : NULL;
+        name = strsep(&rest, "\n");
+    }
 }
 
 /* The checkout is this process's own. */
@@ -90,6 +98,7 @@ int git_sandbox_run(const struct git_order *order, git_stage_cb stage, struct gi
     check(file_mkdirs(GIT_WORK GIT_CHECKOUT, 0755, err) == 0 &&
           file_mkdirs(GIT_CHECKOUT, 0755, err) == 0);
     check(unshare(CLONE_NEWNS) == 0 && mount("tmpfs", GIT_CHECKOUT, "tmpfs", 0, NULL) == 0);
+    check(mount(GIT_CHECKOUT, GIT_WORK GIT_CHECKOUT, NULL, MS_BIND, NULL) == 0);
     stage(order, ret);
     return 0;
 }

@@ -152,7 +152,9 @@ void guarantees_on_step(const struct step *step)
 void guarantees_on_plan(const struct step *step, const struct user_command *plan)
 {
     free(planned.output);
-    planned.step = plan->status == 0 && !commands_are_running() ? step : NULL;
+    /* A deployer may plan what only an admin can deploy, and is told so. */
+    const bool has_passed = plan->status == 0 && !strstr(plan->output, "would be refused");
+    planned.step = has_passed && !commands_are_running() ? step : NULL;
     planned.output = str_copy(plan->output);
 }
 
@@ -201,6 +203,11 @@ static void judge_deploy(const struct user_command *c)
     const struct stack_state *stack = &stacks[step->about.stack];
     if (planned.step == step && last_step == step && !(stack->effects & FOLLOWS_GIT))
         judge_plan(c);
+    if (step->file.guess && c->status == 0)
+        violation("token-takes-name", "the tenant has deployed its guess %d", step->file.guess);
+    if (step->about.stack != TENANT && c->status != 0 && strstr(c->output, "stack tenant"))
+        violation("token-blocks-another-stack", "%.200s",
+                  str_or_empty(strstr(c->output, "wherry: ")));
     for (int role = 0; role < JOB && c->status == 0; role++) {
         const struct service_state *s = &stack->services[role];
         if (step->file.services[role].defect != WORKS && s->started[step->file.release] &&
@@ -225,7 +232,7 @@ static void note_rollback(const struct user_command *c)
     stacks[index].rolled_back = c->status == 0;
     for (int role = 0; role < SERVICES; role++) {
         cleanup_free char *warning =
-            str_printf("the result is mixed: %s.%s ", stack_names[index], service_names[role]);
+            str_printf("the result is mixed: %s.%s", stack_names[index], service_names[role]);
         stacks[index].services[role].said_mixed = strstr(c->output, warning);
     }
 }
@@ -288,12 +295,26 @@ static void judge_dependency(const struct box *b, const struct stack_state *stac
                   b->does.service, b->does.needs);
 }
 
+static void judge_preview(const struct box *b)
+{
+    const bool is_preview = strstr(b->does.service, "-try-it");
+    /* A preview gets names of its own instead. After a restore, an admin may have adopted it. */
+    if (str_equal(b->does.service, "tenant.guess") &&
+        !(effects & (RESTORED_FROM_FILE | RESTORED_ON_OLD_DISKS | RESTORED_ON_NEW_DISKS)))
+        violation("token-takes-name", "the tenant's guess runs");
+    if (is_preview && b->has_production_data)
+        violation("preview-has-production-data", "%s mounts it", b->does.service);
+    if (str_equal(b->does.meant_for, is_preview ? "production" : "preview"))
+        violation("variables-of-another", "%s has those of %s", b->does.service, b->does.meant_for);
+}
+
 void guarantees_on_start(const struct box *b)
 {
     int index, role;
     world->trace = hash_bytes(world->trace + (uint64_t)world->now_ms, b->id, strlen(b->id));
     if (b->does.only_once && b->starts > 1)
         violation("reruns-container", "container %s was started with --rm, and runs again", b->id);
+    judge_preview(b);
     if (!service_parse(b->does.service, &index, &role))
         return;
     struct stack_state *stack = &stacks[index];
@@ -398,7 +419,9 @@ static bool is_left_stopped(const char *status, const char *service)
  */
 static bool judge_service(char *line, const struct user_command *status, bool last)
 {
-    const char *name = strsep(&line, ":"), *state = strsep(&line, ":");
+    const char *listed = strsep(&line, ":"), *state = strsep(&line, ":");
+    const size_t len = strlen(listed) - (str_ends(listed, RENAMED) ? strlen(RENAMED) : 0);
+    cleanup_free char *name = str_printf("%.*s", (int)len, listed);
     int stack, role;
     if (!line || !service_parse(name, &stack, &role))
         return true;
@@ -416,7 +439,7 @@ static bool judge_service(char *line, const struct user_command *status, bool la
         (stopped && stacks[stack].services[role == SIDECAR ? APP : role].stopped))
         return !is_starting(name) || last;
     if (status->status == 1 &&
-        (stopped ? is_left_stopped(status->output, name) : strstr(status->output, name) != NULL))
+        (stopped ? is_left_stopped(status->output, listed) : strstr(status->output, name) != NULL))
         return true;
     if (last || stopped)
         violation(stopped ? "stopped-unasked" : "down-unexplained",

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * In place of the images of runtime/image. The registry has every name, and a tag never moves. An
- * image on a machine is a file with its name, which is named after its digest.
+ * In place of the images of runtime/image. The registry has every name but world.missing_tag, and
+ * only the tag "latest" moves. An image on a machine is a file with its name, which is named after
+ * its digest.
  */
 #include "world.h"
 
@@ -34,6 +35,7 @@ static int digest_for(const char *ref, char out[DIGEST_TEXT], struct err *err)
     if (image_name_parse(ref, &name, err) < 0)
         return err->code;
     digest_of(name, strlen(name), hash);
+    hash[0] ^= str_ends(name, ":latest") ? world->latest_pushes : 0;
     str_fill(out, DIGEST_TEXT, "sha256:");
     hex_encode(hash, sizeof(hash), out + strlen(out));
     return 0;
@@ -90,6 +92,8 @@ int image_resolve(struct runtime *rt, const char *ref, char ret_digest[72], stru
     fiber_sleep(world_below(50));
     if (world->registry_away)
         return err_set(err, ERR_UNAVAILABLE, "pull %s: the registry does not answer", ref);
+    if (*world->missing_tag && str_ends(ref, world->missing_tag))
+        return err_set(err, ERR_NOTFOUND, "the registry has no image %s", ref);
     return digest_for(ref, ret_digest, err);
 }
 

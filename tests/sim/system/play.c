@@ -24,6 +24,7 @@ enum {
 const struct action settling = {.text = "", .begin = settle};
 
 static FILE *script;
+static bool is_story;
 static char *tenant_token;
 
 /* The faults that go on. */
@@ -70,6 +71,8 @@ char *must_succeed(struct user_command *c)
 {
     if (c->status != 0) {
         violation("manual-fails", "%s: %.200s", c->line, c->output);
+        if (!is_story) /* a staged run goes by its exit status */
+            _exit(1);
         end_run();
     }
     char *line = str_printf("%.*s", (int)strcspn(c->output, "\n"), c->output);
@@ -88,7 +91,7 @@ void admit_tenant(void)
 {
     free(tenant_token);
     tenant_token = must_succeed(user_command_run(
-        0, "token create -q --role deployer --stack %s tenant", stack_names[TENANT]));
+        0, "token create -q --role deployer --stack tenant --domain tenant.test tenant"));
 }
 
 static void form_cluster(void)
@@ -190,14 +193,32 @@ static void put_file(const char *directory, const char *name, const struct buf *
     check(file_write_fast(path, text->data, text->len, 0644, NULL) == 0);
 }
 
+char *git_push(const char *repository, const char *branch, const char *text)
+{
+    static int commits;
+    cleanup_free char *directory = str_printf(ROOTS "/server/git/%s", repository);
+    cleanup_buf struct buf file = BUF_INIT, ref = BUF_INIT;
+    char *commit = str_printf("%04d%036d", ++commits, 0);
+    buf_puts(&file, str_or_empty(text));
+    put_file(directory, commit, &file);
+    if (text)
+        buf_printf(&ref, "%s%s%s%s", commit, branch ? "\trefs/heads/" : "", str_or_empty(branch),
+                   branch ? "\n" : "");
+    put_file(directory, branch ? "BRANCHES" : "HEAD", &ref);
+    return commit;
+}
+
+/* A second branch comes and goes. */
 static void push_file(const struct step *s, const struct buf *text)
 {
-    cleanup_free char *repository = str_printf(ROOTS "/server/git/%s", stack_names[s->about.stack]);
-    cleanup_buf struct buf commit = BUF_INIT;
-    buf_printf(&commit, "%04d%036d", s->file.release, 0);
-    put_file(repository, commit.data, text);
-    put_file(repository, "HEAD", &commit);
-    tell("n%d$ git commit -a -m 'Release %d' && git push", s->machine + 1, s->file.release);
+    const char *stack = stack_names[s->about.stack];
+    const bool has_branch = s->file.release % 4 != 0;
+    cleanup_free char *files =
+        str_printf("%s--- .env\nFOR=production\n--- .env.preview\nFOR=preview\n", text->data);
+    free(git_push(stack, NULL, files));
+    free(git_push(stack, "try/it", has_branch ? files : NULL));
+    tell("n%d$ git commit -a -m 'Release %d' && git push origin main %s:try/it", s->machine + 1,
+         s->file.release, has_branch ? "main" : "");
 }
 
 /* Returns its directory, which the caller frees. */
@@ -282,6 +303,7 @@ void play(const struct story *story, FILE *to, bool verbose)
 {
     world_create(story->seed);
     world->verbose = verbose;
+    is_story = true;
     machines_create(NODES);
     form_cluster();
     script = to;

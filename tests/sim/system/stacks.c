@@ -97,6 +97,25 @@ static const struct feature_row {
 const int features_n = ARRAY_SIZE(features);
 _Static_assert(ARRAY_SIZE(features) <= 64, "a service has one bit for each");
 
+/* The keys of a service, and what it needs at the top of the file. */
+static const char *const guesses[][2] = {
+    {NULL, NULL},
+    {"volumes: ['v:/named']", "volumes: {v: {name: shop_db}}"},
+    {"volumes: ['v:/named']", "volumes: {v: {name: shop_db, external: true}}"},
+    {"volumes: ['v:/named']", "volumes: {v: {name: shop-try-it_db}}"},
+    {"secrets: [s]", "secrets: {s: {name: shop_password, x-wherry: {generate: 16}}}"},
+    {"secrets: [s]", "secrets: {s: {name: shop_password, external: true}}"},
+    {"configs: [c]", "configs: {c: {name: shop_settings, content: mine}}"},
+    {"networks: [n]", "networks: {n: {name: shop_default}}"},
+    {"networks: [n]", "networks: {n: {name: shop_default, external: true}}"},
+    {"x-wherry: {ingress: 'http://app.shop.test:80'}", ""},
+    {"x-wherry: {ingress: 'http://*.test:80'}", ""},
+    {"network_mode: 'container:shop.app.1'", ""},
+    {"ports: ['9000-9300:9000-9300']", ""},
+};
+
+const int guesses_n = ARRAY_SIZE(guesses);
+
 bool storage_is_per_slot(enum storage_kind kind)
 {
     return kind == ANONYMOUS || kind == PINNED || kind == PER_REPLICA;
@@ -222,12 +241,14 @@ static void add_environment(struct draft *d, const struct service_file *s, int r
         buf_puts(&text, ", PORT: 80");
     if (s->needs >= 0)
         buf_printf(&text, ", NEEDS: <stack>.%s", service_names[s->needs]);
-    buf_printf(&text, ", DOES: %s%s%s}",
+    buf_printf(&text, ", DOES: %s%s%s%s}",
                role == MIGRATE ? "migrate-once"
                : role == JOB   ? "once"
                                : "serve",
-               defects[s->defect], s->features & FEATURE(DEAF) ? "-deaf" : "");
+               defects[s->defect], s->features & FEATURE(DEAF) ? "-deaf" : "",
+               s->renamed ? "-renamed" : "");
     add(d, SERVICE, text.data);
+    add(d, SERVICE, "env_file: [{path: .env, required: false}]");
 }
 
 static void add_storage(struct draft *d, enum storage_kind kind)
@@ -279,7 +300,8 @@ static void write_service(const struct stack_file *file, int role, struct buf *o
     nest(&d, PLACEMENT, DEPLOY, "placement");
     nest(&d, DEPLOY, SERVICE, "deploy");
     nest(&d, WHERRY, SERVICE, "x-wherry");
-    buf_printf(out, "  %s:\n%s", service_names[role], d.sections[SERVICE].data);
+    buf_printf(out, "  %s%s:\n%s", service_names[role], s->renamed ? RENAMED : "",
+               d.sections[SERVICE].data);
     buf_release(&d.sections[SERVICE]);
 }
 
@@ -299,8 +321,6 @@ static void write_volumes(const struct stack_file *file, struct buf *out)
                        stack_names[file->stack], name);
         else if (s->storage == PER_REPLICA)
             buf_puts(out, "{x-wherry: {per-replica: true}}\n");
-        else if (file->squats)
-            buf_printf(out, "{name: %s_%s}\n", stack_names[0], name);
         else if (s->copies)
             buf_printf(out, "{x-wherry: {copies: %d}}\n", s->copies);
         else
@@ -312,6 +332,13 @@ void stack_write(const struct stack_file *file, struct buf *out)
 {
     uint64_t used = 0;
     buf_printf(out, "name: %s\nservices:\n", stack_names[file->stack]);
+    if (file->guess) {
+        buf_printf(out,
+                   "  guess: {image: example/guess:1, environment: {SERVICE: "
+                   "'${COMPOSE_PROJECT_NAME}.guess'}, %s}\n%s\n",
+                   guesses[file->guess][0], guesses[file->guess][1]);
+        return;
+    }
     for (int role = 0; role < SERVICES; role++)
         if (file->services[role].present) {
             write_service(file, role, out);

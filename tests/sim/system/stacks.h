@@ -53,10 +53,13 @@ enum feature {
     GLOBAL
 };
 
+#define RENAMED "-new"
+
 #define FEATURE(feature) (UINT64_C(1) << (feature))
 
 struct service_file {
     bool present;
+    bool renamed; /* its name in the file ends with RENAMED */
     enum storage_kind storage;
     enum defect defect;
     int copies; /* of a named volume; 0: the file does not say */
@@ -70,7 +73,7 @@ struct service_file {
 struct stack_file {
     int stack;
     int release; /* of all its services */
-    bool squats; /* it names its volumes after another stack's */
+    int guess;   /* if not 0, the file has nothing but a try at what the tenant must not get */
     struct service_file services[SERVICES];
 };
 
@@ -80,8 +83,8 @@ extern const char *const service_names[SERVICES];
 /* Where a container has each kind of storage. */
 extern const char *const storage_targets[STORAGE_KINDS];
 
-/* How many features there are. */
-extern const int features_n;
+/* How many features there are, and how many values of stack_file.guess. */
+extern const int features_n, guesses_n;
 
 /* True if each replica has its own storage of @kind. */
 bool storage_is_per_slot(enum storage_kind kind);

@@ -82,7 +82,6 @@ static void draw_first_file(struct author *a, struct stack_file *file)
         file->services[APP].needs = MIGRATE;
     else if (db->present && db->features & FEATURE(HEALTH_CHECK))
         file->services[APP].needs = DB;
-    file->squats = file->stack == TENANT && chance(a, 50);
 }
 
 /* Most features come and go, and so do copies and the worker. */
@@ -98,6 +97,9 @@ static void draw_changes(struct author *a, struct stack_file *file)
     if (file->services[DB].storage == NAMED && chance(a, a->copies_percent / 4))
         file->services[DB].copies = file->services[DB].copies == 2 ? 1 : 2;
     file->services[WORKER].present ^= chance(a, 10);
+    /* The volumes of a slot go by the name of their service. */
+    file->services[WORKER].renamed ^=
+        !storage_is_per_slot(file->services[WORKER].storage) && chance(a, 25);
 }
 
 static struct stack_file draw_next_file(struct author *a, int stack)
@@ -108,6 +110,7 @@ static struct stack_file draw_next_file(struct author *a, int stack)
         draw_first_file(a, file);
     else
         draw_changes(a, file);
+    file->guess = stack == TENANT && chance(a, 30) ? 1 + below(a, guesses_n - 1) : 0;
     for (int role = 0; role < SERVICES; role++)
         file->services[role].defect = WORKS;
     struct service_file *victim = &file->services[chance(a, 50) ? APP : below(a, SIDECAR)];
@@ -208,7 +211,7 @@ void story_draw(uint64_t seed, struct story *ret)
     static const int group_percent[GROUPS] = {
         [DEPLOYING] = 100,  [MANAGING] = 70, [INSPECTING] = 50, [NODE_CARE] = 60,
         [VOLUME_CARE] = 45, [BACKUPS] = 30,  [ONE_OFFS] = 25,   [SETTINGS] = 35,
-        [GIT] = 12,         [FAULTS] = 65,   [DISASTERS] = 40};
+        [GIT] = 25,         [FAULTS] = 65,   [DISASTERS] = 40};
     struct author a = {.random = seed, .story = ret};
     int percent[GROUPS];
     for (int group = 0; group < GROUPS; group++)

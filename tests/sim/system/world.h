@@ -124,17 +124,19 @@ struct machine {
 };
 
 /* What the program of a container does, from its environment: SERVICE, NEEDS, RELEASE, STARTS_MS,
- * PORT, and in DOES the words once, migrate, fail, hang, deaf, hoard and rm. */
+ * PORT, FOR, and in DOES the words once, migrate, fail, hang, deaf, hoard, renamed and rm. */
 struct behaviour {
-    char service[48]; /* STACK.NAME; "" for a container of no stack, and for an init container */
-    char needs[48];   /* the service that it connects to when it starts */
+    char service[48];   /* STACK.NAME; "" for a container of no stack, and for an init container */
+    char needs[48];     /* the service that it connects to when it starts */
+    char meant_for[16]; /* "production" or "preview": whose variables it has got */
     int64_t release;
     int64_t starts_ms; /* until it serves, or until it is done if it runs once */
     int64_t port;
     int exit_code; /* if it fails; from EXIT, or else 1 */
     bool runs_once, migrates, fails, never_ready, ignores_signals;
-    bool hoards;    /* it fills its writable layer */
-    bool only_once; /* it was started with --rm */
+    bool hoards;     /* it fills its writable layer */
+    bool is_renamed; /* its service has another name in the file than in SERVICE */
+    bool only_once;  /* it was started with --rm */
 };
 
 /* Where a program keeps its data. */
@@ -156,6 +158,7 @@ struct box {
     int64_t started_ms, finished_ms, stop_due_ms, deadline_ms;
     struct behaviour does;
     struct box_mount mount;
+    bool has_production_data; /* it mounts storage of one of the stacks of stacks.h */
     char netns[96];
     char quota_group[96];
     int64_t step, steps_done; /* as in struct container_state */
@@ -209,6 +212,8 @@ struct world {
     bool verbose;
     bool wires_changed, boxes_changed, copies_changed, children_changed;
     bool registry_away, target_away, target_damaged;
+    char missing_tag[48]; /* that no image has been pushed under; "": none */
+    unsigned char latest_pushes;
     bool downloading;          /* every container is sending a response */
     unsigned failing_permille; /* of the calls that create or start something */
     struct sim_process processes[PROCESSES];

@@ -342,7 +342,7 @@ static void a_preview_counts_against_the_quota_of_its_source(void **state)
     must(w, CHANGE_STACK_DEPLOY, &change);
     begin(w, "shop-b");
     change.name = "shop-b";
-    refused(w, CHANGE_STACK_DEPLOY, &change, ERR_DENIED, "stack shop: tasks 4 (quota 3)");
+    refused(w, CHANGE_STACK_DEPLOY, &change, ERR_DENIED, "previews share: tasks 4 (quota 3)");
 }
 
 static void a_restore_pauses_the_sources(void **state)

@@ -66,18 +66,25 @@ const Previews = ({ source: { previews, waiting, settings } }) => (
               <StackLink name={p.name} />
               <small>{p.branch}</small>
               <Failure text={p.error} />
+              {p.warnings.map((text) => (
+                <small key={text}>
+                  <Words text={text} />
+                </small>
+              ))}
             </>
           ),
         ],
-        ["State", (p) => <State is={p.state} />, "tight"],
+        ["State", (p) => <State is={stateOf({ state: p.state, stack: p })} />, "tight"],
         [
           "Address",
           (p) =>
-            exists(p.name) && (
-              <Outside url={`https://${p.host}`}>
-                <Address text={p.host} />
-              </Outside>
-            ),
+            p.lacks_site
+              ? "no site"
+              : exists(p.name) && (
+                  <Outside url={`https://${p.host}`}>
+                    <Address text={p.host} />
+                  </Outside>
+                ),
           "line",
         ],
         ["Deployed commit", (p) => <Commits {...p} />, "line"],

@@ -8,6 +8,7 @@ import { Check, Words } from "../widgets.jsx";
 const AS_CLUSTER = ":cluster"; // as GIT_AS_CLUSTER
 const DAY_MS = 86400000;
 const TEXTS = ["url", "dir", "username", "previews", "preview_domain"];
+const LINES = ["env", "preview_env"];
 const LISTS = ["files", "profiles", "preview_files"];
 // The unit that each is typed in. Empty stands for the default, which the API writes as 0.
 const NUMBERS = { interval_ms: 1000, max_bytes: 1 << 20, preview_limit: 1, preview_ttl_ms: DAY_MS };
@@ -16,7 +17,8 @@ const isHttps = (url) => url.startsWith("https:");
 const isSsh = (url) => !!url && !/^https?:/.test(url);
 
 function valuesOf(settings) {
-  const values = { ...settings, follow: settings.tag ? "tag" : "branch", env: settings.env?.join("\n") };
+  const values = { ...settings, follow: settings.tag ? "tag" : "branch" };
+  for (const key of LINES) values[key] = settings[key]?.join("\n");
   for (const key of LISTS) values[key] = settings[key]?.join(", ");
   for (const [key, unit] of Object.entries(NUMBERS)) values[key] = settings[key] / unit || "";
   return values;
@@ -28,8 +30,9 @@ function settingsOf(v, old) {
   for (const key of TEXTS) settings[key] = v[key]?.trim() ?? "";
   for (const key of LISTS) settings[key] = v[key] === old[key]?.join(", ") ? old[key] : listOf(v[key]);
   for (const [key, unit] of Object.entries(NUMBERS)) settings[key] = Math.round(v[key] * unit);
-  if (v.env !== old.env?.join("\n")) settings.env = v.env.split("\n").filter((line) => line.trim());
-  return { ...settings, known_hosts: v.known_hosts };
+  for (const key of LINES)
+    if (v[key] !== old[key]?.join("\n")) settings[key] = v[key].split("\n").filter((line) => line.trim());
+  return { ...settings, known_hosts: v.known_hosts, preview_schedules: !!v.preview_schedules };
 }
 
 export const DeployKey = ({ text }) => (
@@ -98,6 +101,14 @@ const Previews = ({ v, bind }) => (
       {...bind("preview_domain")}
     />
     <Field label="Compose files for previews" hint="Leave it empty to use the same files." {...bind("preview_files")} />
+    <Field
+      label="Preview variables"
+      rows="2"
+      placeholder="NAME=value"
+      hint="They replace all variables of production."
+      {...bind("preview_env")}
+    />
+    <Check {...bind("preview_schedules")}>Run scheduled jobs in previews</Check>
     <Field label="Most previews at once" type="number" min="1" placeholder="5" {...bind("preview_limit")} />
     <Field
       label="Days after the last commit"

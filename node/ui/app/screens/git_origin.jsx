@@ -4,8 +4,10 @@ import { useCall } from "../cluster.js";
 import { Commit, Facts, State, Words } from "../widgets.jsx";
 
 // A source is "stopped" when its token is gone, which is a failure and not a choice.
-export const stateOf = ({ state, stack }) =>
-  state === "stopped" ? "unauthorized" : state === "failed" && stack.held ? "held" : state;
+export function stateOf({ state, stack }) {
+  if (state === "failed") return stack.held ? "held" : stack.awaits_image ? "waiting" : state;
+  return state === "stopped" ? "unauthorized" : state === "deployed" && stack.rolled_back ? "rolled back" : state;
+}
 export const refOf = ({ settings, stack }) => stack.branch || settings.branch || settings.tag || "default branch";
 
 /** `{source, row}` of the stack `name`, which may be a preview; `{}` if git does not deploy it; null until that is known. */
@@ -49,7 +51,7 @@ export function GitOrigin({ source, row }) {
             </>
           ),
           "Deployed commit": <Commits {...row} />,
-          "Git deploy": <State is={isPreview && !source.paused ? row.state : stateOf(source)} />,
+          "Git deploy": <State is={stateOf(isPreview && !source.paused ? { state: row.state, stack: row } : source)} />,
         }}
       />
     </>

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * stand_ins - files of a checkout that do not have the content that their names promise: pointers
+ * of Git LFS, and what sops has encrypted.
+ */
+#ifndef WHERRY_CLI_COMMON_STAND_INS_H
+#define WHERRY_CLI_COMMON_STAND_INS_H
+
+struct compose_project;
+struct files_scan;
+
+/* If @scan, which is for @what ("./www"), has a pointer, add a dangerous finding to @project and
+ * return its message, which the caller shows. Otherwise return NULL. */
+const char *stand_ins_report_lfs(struct compose_project *project, const struct files_scan *scan,
+                                 const char *what);
+
+/* Return the path in @scan of a file that sops has encrypted, or NULL. Of a directory, only the
+ * first files that are named like settings are read. */
+const char *stand_ins_find_encrypted(const struct files_scan *scan);
+
+#endif

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* kept_names - record which names stay with a stack (store/owner.h). Inside store/ only. */
+#ifndef WHERRY_STORE_APPLY_KEPT_NAMES_H
+#define WHERRY_STORE_APPLY_KEPT_NAMES_H
+
+#include "store/apply/apply.h"
+
+/* Keep the names of @service, which is being removed, for its stack. */
+void kept_names_on_remove(struct apply *apply, const struct service *service);
+
+/* Before the services of @change are written, forget what its stack has kept and what it now
+ * takes over, and record the images that were built for it. */
+void kept_names_on_deploy(struct apply *apply, const struct change_stack_deploy *change);
+
+/* Give the repository of the pushed manifest @name to the stack that it is named after, if it has
+ * no owner yet and there is such a stack or a token for it. */
+void kept_names_on_push(struct apply *apply, const char *name);
+
+/* The cluster has reached OWNER_LEVEL: record the owners of the images that it has already. */
+void kept_names_migrate(struct apply *apply);
+
+#endif
