@@ -147,6 +147,7 @@ struct git_stack {
     bool is_called FIELD(.since = 11);    /* a webhook has come during the deploy under way */
     bool awaits_image FIELD(.since = 11); /* @error is an image that CI may still be building */
     char *yielded FIELD(.since = 11);     /* why a preview was last stopped (preview_yield.h) */
+    bool rewritten FIELD(.since = 11);    /* @error is a force push, so @commit was not checked */
 } RECORD(git_stack);
 
 /* Add a source, or replace the one at @expected_revision (ERR_CONFLICT). Its commit is deployed
@@ -209,6 +210,7 @@ struct git_outcome {
     size_t warnings_n;
     bool awaits_image FIELD(.since = 11); /* likewise */
     bool unchanged FIELD(.since = 11);    /* it had nothing new, so the stack was left alone */
+    bool rewritten FIELD(.since = 11);    /* as in struct git_stack */
 } RECORD(git_outcome);
 
 /* ERR_CONFLICT unless the deploy with that token is still the row's. */

@@ -176,6 +176,7 @@ enum stop_cause {
     STOP_MANUAL,       /* a person asked for it, or the release that stopped it did not say */
     STOP_NO_BACKUP,    /* a cluster restore found no backup of its anonymous volumes */
     STOP_NO_NODE_DATA, /* it is global, and a cluster restore has no volumes for one of the nodes */
+    STOP_YIELDED,      /* it belongs to a preview that has made room for production */
 } WORDS(stop_cause);
 
 /* Whether a revision has shown that it works (store/apply/apply_evidence.h). */

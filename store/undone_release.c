@@ -55,11 +55,32 @@ bool undone_release_find(struct store *store, const struct git_stack *row,
     const bool found = undone && undone != running && rollback_index > row->applied_index;
     if (found) {
         *ret = (struct undone_release){
-            .running_commit = str_copy(running ? str_or_empty(running->author.commit) : "")};
+            .running_commit = str_copy(running ? str_or_empty(running->author.commit) : ""),
+            .running_ms = running ? running->revision_ms : 0,
+            .undone_ms = undone->revision_ms};
         record_copy(&spec_type, &undone->spec, &ret->spec);
     }
     record_free_list(&revision_type, h.rows, h.n);
     return found;
+}
+
+/* A service that has not changed for long has an older commit than the stack had. */
+static void take_later_commit(struct store *store, const struct service *service,
+                              struct undone_release *release)
+{
+    struct history h = {.newest = {.revision = service->revision,
+                                   .cause = service->cause,
+                                   .revision_ms = service->revision_ms,
+                                   .author = service->author}};
+    store_list(store, TABLE_REVISION, BY_SERVICE_ID, service->id, &h.rows, &h.n);
+    const struct revision *running = running_release(&h);
+    if (running && running->revision_ms > release->running_ms &&
+        running->revision_ms < release->undone_ms) {
+        free(release->running_commit);
+        release->running_commit = str_copy(str_or_empty(running->author.commit));
+        release->running_ms = running->revision_ms;
+    }
+    record_free_list(&revision_type, h.rows, h.n);
 }
 
 bool undone_release_find_any(struct store *store, const struct git_stack *row,
@@ -74,6 +95,8 @@ bool undone_release_find_any(struct store *store, const struct git_stack *row,
     store_list(store, TABLE_SERVICE, BY_STACK_ID, stack.id, &services, &n);
     for (size_t i = 0; i < n && !found; i++)
         found = undone_release_find(store, row, &services[i], ret);
+    for (size_t i = 0; i < n && found; i++)
+        take_later_commit(store, &services[i], ret);
     record_free_list(&service_type, services, n);
     return found;
 }

@@ -31,11 +31,12 @@ static bool is_under_way(const struct git_source_info *s)
     return s->polling || str_equal(s->state, "pending") || str_equal(s->state, "deploying");
 }
 
-static int report(const struct git_source_info *s, int64_t since_ms, struct err *err)
+/* An attempt that has found nothing new leaves @old_log as it is. */
+static int report(const struct git_source_info *s, int64_t since_ms, const char *old_log,
+                  struct err *err)
 {
     bool ended = str_equal(s->state, "deployed") || str_equal(s->state, "failed");
-    if (ended && s->stack.since_ms != since_ms &&
-        (!s->stack.rolled_back || *str_or_empty(s->error)))
+    if (ended && s->stack.since_ms != since_ms && !str_equal(s->stack.log, old_log))
         fputs(str_or_empty(s->stack.log), stdout);
     fflush(stdout);
     if (s->paused)
@@ -55,7 +56,7 @@ static int report(const struct git_source_info *s, int64_t since_ms, struct err 
 
 int git_follow(struct cli *cli, const char *name, struct err *err)
 {
-    cleanup_free char *announced = NULL;
+    cleanup_free char *announced = NULL, *old_log = NULL;
     int64_t heard_ms = clock_boot_ms(), since_ms = 0;
     for (;; nanosleep(&(struct timespec){.tv_nsec = TURN_NS}, NULL)) {
         cleanup_of(git_source_info) struct git_source_info s = {0};
@@ -66,8 +67,9 @@ int git_follow(struct cli *cli, const char *name, struct err *err)
             return rv;
         heard_ms = clock_boot_ms();
         since_ms = since_ms ? since_ms : s.stack.since_ms;
+        old_log = old_log ?: str_copy(str_or_empty(s.stack.log));
         if (!is_under_way(&s))
-            return report(&s, since_ms, err);
+            return report(&s, since_ms, old_log, err);
         if (s.stack.state == GIT_DEPLOYING && !str_equal(announced, s.stack.commit)) {
             printf("Deploying commit %.7s of %s\n", str_or_empty(s.stack.commit),
                    str_or_empty(s.stack.branch));

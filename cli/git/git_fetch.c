@@ -171,7 +171,8 @@ void git_fetch_refs(const struct git_order *order, struct git_answer *answer)
 /* --- a commit --------------------------------------------------------------------------------- */
 
 /* Most pushes are short, and not every server can leave the files out. */
-static int check_ancestor(const struct git_order *order, struct err *err)
+static int check_ancestor(const struct git_order *order, struct git_outcome *outcome,
+                          struct err *err)
 {
     static const char *const depths[] = {"--depth=32", "--depth=1024", "--depth=2147483647"};
     const struct git_stack *row = &order->stack;
@@ -189,6 +190,7 @@ static int check_ancestor(const struct git_order *order, struct err *err)
         if (!file_exists(".git/shallow"))
             break;
     }
+    outcome->rewritten = order->may_skip;
     return err_set(err, ERR_DENIED,
                    "%.60s was force-pushed, and no longer contains the deployed commit %.7s; to "
                    "deploy it, run 'wherry git sync --force %s'",
@@ -217,7 +219,7 @@ static int read_commit(const struct git_order *order, struct git_outcome *outcom
         !str_equal(row->ref, row->deployed_ref) || str_equal(row->commit, row->deployed) ||
         strstr(str_or_empty(object.data), parent))
         return 0;
-    return check_ancestor(order, err);
+    return check_ancestor(order, outcome, err);
 }
 
 struct submodule {

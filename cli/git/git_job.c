@@ -216,6 +216,8 @@ static void describe_failure(const struct git_order *order, const struct err *wh
         return;
     text_clean(why->msg, &error);
     outcome->held = rv == ERR_DANGEROUS;
+    if (outcome->held && str_ends(error.data, "."))
+        error.data[--error.len] = '\0';
     if (outcome->held)
         buf_printf(&error, "; to deploy it anyway, run 'wherry git sync --force %s'", row->name);
     if (git_stack_is_preview(row) && rv == ERR_DENIED && why->reason != REASON_QUOTA_EXCEEDED)

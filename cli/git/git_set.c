@@ -111,9 +111,10 @@ static int send_and_follow(struct cli *cli, const char *method, const struct set
         git_follow(cli, request->name, err) == 0)
         return 0;
     if (err->code == ERR_FAILED)
-        cli_warn("git source %s was saved, but is not deployed; push a fix, or change it with "
-                 "'wherry git set %s'",
-                 request->name, request->name);
+        cli_warn(
+            "git source %s was saved, but is not deployed yet; it follows the next commit, and "
+            "'wherry git set %s' changes it",
+            request->name, request->name);
     return err->code;
 }
 

@@ -35,7 +35,7 @@ struct git_order {
     char **volumes; /* to remove */
     size_t volumes_n;
     bool safe_defaults; /* of the source */
-    bool may_skip;      /* all nodes know the outcomes "unchanged" and "awaits_image" */
+    bool may_skip;      /* all nodes know "unchanged", "awaits_image" and "rewritten" */
     /* What the sources of a poll need to know: branches, tags, and which branch is the default. */
     bool lists_branches;
     bool lists_tags;

@@ -264,7 +264,7 @@ void docker_run_act(struct api_call *c, const struct change_solo_act *change)
                 &w->deploy);
     struct spec *spec = &w->deploy.services->spec;
     if (starts(w))
-        portcheck(d, &w->deploy, on_checked, w);
+        portcheck(d, &c->caller, &w->deploy, on_checked, w);
     else if (change->action == SOLO_CREATE &&
              isolation_apply_one(d->store, &c->caller, SOLO_STACK, spec, &err) == 0 &&
              docker_run_prepare(d, spec, &err) == 0 && speccheck(&w->deploy, &err) == 0 &&

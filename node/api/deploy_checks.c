@@ -310,7 +310,7 @@ static void on_ports(void *arg, const struct err *err, const char *warning)
 static void ask_for_ports(struct deploying *w)
 {
     if (has_role(w, TOKEN_DEPLOYER)) {
-        portcheck(w->call->daemon, &w->request, on_ports, w);
+        portcheck(w->call->daemon, &w->call->caller, &w->request, on_ports, w);
         return;
     }
     port_allocation(store_of(w), &w->request, NULL, 0, &w->err);

@@ -7,6 +7,7 @@
 #include "base/netip.h"
 #include "base/reason.h"
 #include "node/api/api.h"
+#include "node/auth/rights.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/leader/port_allocation.h"
@@ -301,6 +302,14 @@ static void reserve_own_ports(struct check *check)
         reserve(check, REPLICATION_PORT_BASE + minor, false, "volumes with two copies");
 }
 
+/* Whoever publishes them gets the requests for everybody's sites. */
+static void reserve_web_ports(struct check *check)
+{
+    static const int64_t ports[] = {80, 443};
+    for (size_t i = 0; i < 2 * ARRAY_SIZE(ports); i++)
+        reserve(check, ports[i / 2], i % 2, "the sites of all stacks (see x-wherry.ingress)");
+}
+
 static int check_reserved(const struct check *check, struct err *err)
 {
     for (size_t i = 0; i < check->request.ports_n; i++)
@@ -345,12 +354,14 @@ static void ask_all(struct check *check)
     answered(check);
 }
 
-void portcheck(struct daemon *d, struct deploy_request *request,
+void portcheck(struct daemon *d, const struct caller *caller, struct deploy_request *request,
                void (*cb)(void *arg, const struct err *err, const char *warning), void *arg)
 {
     struct check *check = mem_alloc(1, sizeof(*check));
     *check = (struct check){.daemon = d, .deploy = request, .cb = cb, .arg = arg};
     store_list(d->store, TABLE_SERVICE, BY_NONE, 0, &check->services, &check->services_n);
     reserve_own_ports(check);
+    if (caller_is_limited(caller))
+        reserve_web_ports(check);
     ask_all(check);
 }

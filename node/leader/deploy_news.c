@@ -45,11 +45,11 @@ static enum news judge(struct store *store, const struct git_stack *row, enum de
         return has_same_bits(given, &now.spec) || (is_undone && has_same_bits(given, &undone.spec))
                    ? SAME
                    : NEW;
-    if (is_alike(given, &now.spec, false))
-        return SAME;
     /* A tag that is not looked up again has kept the digest that the rollback brought back. */
     const bool kept_bits = !*str_or_empty(given->built.source) && has_same_bits(given, &now.spec);
-    return is_undone && is_alike(given, &undone.spec, kept_bits) ? REPEATS_UNDONE : NEW;
+    if (is_undone && !is_alike(given, &undone.spec, kept_bits))
+        return NEW; /* the commit changes it, if only back to what runs */
+    return is_alike(given, &now.spec, false) ? SAME : is_undone ? REPEATS_UNDONE : NEW;
 }
 
 static bool prunes_any(struct store *store, const struct deploy_request *r)

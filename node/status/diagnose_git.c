@@ -7,6 +7,7 @@
 #include "node/status/diagnose.h"
 #include "node/status/git_describe.h"
 #include "store/git_state.h"
+#include "store/preview_yield.h"
 #include "store/undone_release.h"
 
 #define KIND "git"
@@ -96,6 +97,9 @@ static void judge_stack(struct store *store, const struct git_stack *row, struct
     else if (row->state == GIT_REMOVING)
         diagnose_add(to, REASON_GIT_PREVIEW_STUCK, FINDING_WARNING, KIND, row->name, "",
                      "the removal of this preview is being retried: %s", row->error);
+    else if (rollback && preview_has_yielded(store, row))
+        diagnose_add(to, REASON_GIT_DEPLOY_FAILED, FINDING_NOTE, KIND, row->name, "", "%s",
+                     rollback);
     else if (row->retries == 0 || !*str_or_empty(source.problem))
         diagnose_add(to, REASON_GIT_DEPLOY_FAILED, is_note ? FINDING_NOTE : FINDING_WARNING, KIND,
                      row->name, advice, "its last deploy failed: %s", rollback ?: row->error);

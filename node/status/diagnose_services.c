@@ -432,6 +432,10 @@ static void say_stopped(const struct looked *l, struct health_reply *to)
         diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", l->name, start,
                      "stopped manually");
         break;
+    case STOP_YIELDED:
+        diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", l->name, "",
+                     "stopped to make room for production");
+        break;
     case STOP_NO_BACKUP:
         say_left_stopped(l, "in a cluster restore, because its anonymous volumes have no backup",
                          "to start it without that data", to);

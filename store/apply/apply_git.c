@@ -204,7 +204,17 @@ bool git_stack_look_again(struct apply *apply, struct git_stack *row)
     return true;
 }
 
-static void act_on_stack(struct apply *apply, struct git_stack *row, enum git_action action)
+/* True if the source has stopped before its commit was checked, as after a force push or when a tag
+ * was deleted. Whoever then follows the advice to force it has not seen its findings. */
+static bool is_unchecked(struct store *store, const struct git_source *source,
+                         const struct git_stack *row)
+{
+    return store_level(store) >= GIT_RECHECK_LEVEL && !row->held &&
+           (row->rewritten || *str_or_empty(source->problem));
+}
+
+static void act_on_stack(struct apply *apply, const struct git_source *source,
+                         struct git_stack *row, enum git_action action)
 {
     bool own = !git_stack_is_preview(row);
     if (action == GIT_REMOVE && own) {
@@ -226,7 +236,7 @@ static void act_on_stack(struct apply *apply, struct git_stack *row, enum git_ac
         free(steal(&row->deployed_ref));
     if ((forced || setback) && store_level(apply->store) >= GIT_RECHECK_LEVEL)
         row->attempt = GIT_RETRY;
-    row->forced |= forced;
+    row->forced |= forced && !is_unchecked(apply->store, source, row);
     row->applied &= action == GIT_PAUSE;
     git_stack_enter(apply, row, GIT_PENDING);
     apply_put(apply, TABLE_GIT_STACK, row);
@@ -247,7 +257,7 @@ int apply_git_act(struct apply *apply, const struct change_git_act *change, stru
                               "git source %s is paused; run 'wherry git resume %s'", name, name);
     git_stacks_of(apply->store, name, &rows, &n);
     for (size_t i = 0; i < n; i++)
-        act_on_stack(apply, &rows[i], action);
+        act_on_stack(apply, &source, &rows[i], action);
     record_free_list(&git_stack_type, rows, n);
     if (action == GIT_REMOVE) {
         git_previews_follow(apply, &source, NULL, 0);

@@ -109,7 +109,7 @@ static void end_unchanged(struct apply *apply, struct git_stack *row)
     if (row->attempt != GIT_RECHECK || row->retries > 0)
         free(steal(&row->error));
     row->applied = true;
-    row->held = row->awaits_image = false;
+    row->held = row->awaits_image = row->rewritten = false;
     row->retries = 0;
     git_stack_enter(apply, row, *str_or_empty(row->error) ? GIT_FAILED : GIT_DEPLOYED);
 }
@@ -133,6 +133,7 @@ static void end_attempt(struct apply *apply, struct git_stack *row,
     } else {
         git_set_text(&row->error, outcome->error);
         row->held = outcome->held;
+        row->rewritten = outcome->rewritten;
         row->awaits_image = outcome->awaits_image;
     }
     if (row->applied)

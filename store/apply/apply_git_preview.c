@@ -251,10 +251,13 @@ void git_preview_set_running(struct apply *apply, const struct git_stack *row, b
         return;
     store_list(apply->store, TABLE_SERVICE, BY_STACK_ID, stack.id, &services, &n);
     for (size_t i = 0; i < n; i++)
-        apply_service_stop(apply,
-                           &(struct change_service_stop){
-                               .stack = row->name, .service = services[i].name, .start = start},
-                           &ignored);
+        apply_service_stop(
+            apply,
+            &(struct change_service_stop){.stack = row->name,
+                                          .service = services[i].name,
+                                          .start = start,
+                                          .cause = start ? STOP_MANUAL : STOP_YIELDED},
+            &ignored);
     record_free_list(&service_type, services, n);
 }
 

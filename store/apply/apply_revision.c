@@ -226,6 +226,13 @@ bool service_revise_among(struct apply *apply, struct service *service, const st
         service->lacks_migration = false;
         apply_put(apply, TABLE_SERVICE, service);
     }
+    /* The file now says what the rollback has brought back, so its problem is fixed. */
+    if (store_level(apply->store) >= UNFINISHED_LEVEL && str_equal(cause, CAUSE_DEPLOYED) &&
+        change <= SPEC_SCALED && service->rollout_message &&
+        (service->rollout == ROLLOUT_ROLLED_BACK || service->rollout == ROLLOUT_ROLLING_BACK)) {
+        free(steal(&service->rollout_message));
+        apply_put(apply, TABLE_SERVICE, service);
+    }
     if (!service->removed && change == SPEC_SAME)
         return false;
     if (!service->removed && change == SPEC_SCALED) {

@@ -67,11 +67,12 @@ static int refuse(const struct quota_gate *gate, const struct stack_quota *quota
                               "this would exceed the share of stack %s%s: %s; an admin can raise "
                               "it with 'wherry quota set'",
                               quota->name, is_preview ? " and its previews" : "", excess);
-    return err_set_reason(err, ERR_DENIED, REASON_QUOTA_EXCEEDED, quota->name,
-                          "this would exceed the quota of %s %s%s: %s; lower replicas or limits, "
-                          "or ask an admin to raise the quota",
-                          quota_kind_names[quota->kind], quota->name,
-                          is_preview ? ", which its previews share" : "", excess);
+    return err_set_reason(
+        err, ERR_DENIED, REASON_QUOTA_EXCEEDED, quota->name,
+        "this would exceed the quota of %s %s%s: %s; use less, or ask an admin to "
+        "raise the quota or remove what is no longer used",
+        quota_kind_names[quota->kind], quota->name, is_preview ? ", which its previews share" : "",
+        excess);
 }
 
 int quota_gate_close(struct apply *apply, struct quota_gate *gate, int rv, struct err *err)

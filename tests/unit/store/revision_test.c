@@ -167,6 +167,12 @@ static void a_rollback_brings_the_stable_spec(void **state)
     assert_rollout(w, 4, ROLLOUT_ROLLING_BACK);
     set_rollout(w, 4, ROLLOUT_ROLLED_BACK);
     assert_rollout(w, 4, ROLLOUT_ROLLED_BACK);
+    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){.level = GIT_RECHECK_LEVEL});
+    deploy(w, (struct spec){.image = "good"}); /* the file was reverted: nothing is left to fix */
+    web = get_service(w, "app.web");
+    assert_int_equal(web.revision, 4);
+    assert_string_equal(str_or_empty(web.rollout_message), "");
+    record_release(&service_type, &web);
 }
 
 static void by_hand_it_goes_to_any_that_is_kept(void **state)
