@@ -42,7 +42,13 @@ test_case "and says which it is" [ "$(by_link version)" = "wherry $version" ]
 scripts() { for f in preinst postinst prerm postrm; do dpkg-deb --ctrl-tarfile "$deb" | tar -xO ./$f | sh -n || return 1; done; }
 test_case "its scripts are shell" scripts
 unit() { sed "s,/usr/lib/wherry/wherry,$WHERRY," "$root/x/usr/lib/systemd/system/wherry.service" >"$root/wherry.service" && systemd-analyze verify --man=no "$root/wherry.service"; }
-if command -v systemd-analyze >/dev/null; then test_case "its unit is one" unit; fi
+without_disk() { # a mount that cannot start, because it has no device
+    printf '[Mount]\nWhere=/var/lib/wherry\n' >"$root/var-lib-wherry.mount" && unit
+}
+if command -v systemd-analyze >/dev/null; then
+    test_case "its unit is one" unit
+    test_case "the daemon does not start without its data disk" says 'wherry.service.*var-lib-wherry.mount' without_disk
+fi
 zsh_finds() { zsh -fc 'for folder in $fpath; do [ ! -e "$0$folder/_wherry" ] || exit 0; done; exit 1' "$1"; }
 test_case "zsh looks where its completion is" zsh_finds "$root/x"
 client_package() {
