@@ -136,18 +136,26 @@ int64_t replica_fs_measure_source(struct runtime *rt, const struct replica *repl
 
 /* Only features that Linux 5.10 has, so that a node with an older kernel can mount it. -K: no
  * discard. Few, large allocation groups, since growing only adds more of them. */
-#define MKFS                                                                                       \
-    "mkfs.xfs", "-q", "-f", "-K", "-d", "agcount=2", "-m", "bigtime=1,rmapbt=0", "-i", "nrext64=0"
+#define MKFS           "mkfs.xfs", "-q", "-f", "-K", "-d", "agcount=2", "-m", "bigtime=1,rmapbt=0"
+#define OFF_SINCE_5_19 "-i", "nrext64=0"
+#define OFF_SINCE_6_10 "-i", "exchange=0", "-n", "parent=0"
+
+int replica_fs_format(const char *path, struct err *err)
+{
+    struct err ignored;
+    /* An older xfsprogs has neither these features nor the options that turn them off. */
+    if (tool_run(TOOL(MKFS, OFF_SINCE_5_19, OFF_SINCE_6_10, path), -1, &ignored) == 0 ||
+        tool_run(TOOL(MKFS, OFF_SINCE_5_19, path), -1, &ignored) == 0)
+        return 0;
+    return tool_run(TOOL(MKFS, path), -1, err);
+}
 
 int replica_fs_create(struct runtime *rt, const struct replica *replica, struct err *err)
 {
     cleanup_free char *device = device_of(replica);
     if (replica_fs_unstage(rt, replica, err) < 0)
         return err->code;
-    /* xfsprogs before 6.10 has neither these features nor their options. */
-    if (tool_run(TOOL(MKFS, "-i", "exchange=0", "-n", "parent=0", device), -1, err) == 0)
-        return 0;
-    return tool_run(TOOL(MKFS, device), -1, err);
+    return replica_fs_format(device, err);
 }
 
 /* --- in use ----------------------------------------------------------------------------------- */

@@ -26,6 +26,9 @@ bool replica_fs_has_source(const struct runtime *rt, const struct replica *repli
 /* The bytes in the ordinary volume of its name; 0 if there is none. */
 int64_t replica_fs_measure_source(struct runtime *rt, const struct replica *replica);
 
+/* Write an empty file system to the device or file at @path, with xfsprogs 5.10 or newer. */
+int replica_fs_format(const char *path, struct err *err);
+
 /* Create the file system, which erases the copy. */
 int replica_fs_create(struct runtime *rt, const struct replica *replica, struct err *err);
 
