@@ -198,6 +198,9 @@ int drbd_prepare(const struct runtime *rt, struct err *err)
     /* The kernel would load it in the middle of a failover. If this fails, the mount says why. */
     if (!file_exists("/sys/fs/xfs"))
         tool_run(TOOL("modprobe", "xfs"), -1, &(struct err){0});
+    /* Without udev, no device file exists whose use would load it. */
+    if (!file_exists("/dev/loop-control"))
+        tool_run(TOOL("modprobe", "loop"), -1, &(struct err){0});
     replica_guard_start(rt);
     unlink(new);
     if (symlink(shim, new) < 0 || rename(new, helper) < 0)
