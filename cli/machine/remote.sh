@@ -333,6 +333,20 @@ step_provide() {
 
 has_drbd_module() { [ -e /proc/drbd ] || [ -d "/lib/modules/$(uname -r)/kernel/drivers/block/drbd" ]; }
 
+# Ubuntu has drbd in a separate package for each kernel. Prints the package that brings it with each kernel update, if
+# that is missing.
+kernel_extras() {
+    dpkg -s "linux-modules-extra-$(uname -r)" >/dev/null 2>&1 || return 0
+    dpkg-query -Wf '${db:Status-Abbrev} ${Package} ${Depends}\n' 'linux-image-[a-z]*' 'linux-modules-extra-[a-z]*' 2>/dev/null | awk '
+        $1 != "ii" { next }
+        / linux-modules-extra-[0-9]/ { followed = 1 }
+        / linux-image-[0-9]/ { name = $2 }
+        END {
+            if (!sub(/image-virtual/, "image-extra-virtual", name)) sub(/image/, "modules-extra", name)
+            if (name && !followed) print name
+        }'
+}
+
 provide_replication() {
     if ! has_drbd_module; then
         case $(release_name) in Ubuntu*) provide "linux-modules-extra-$(uname -r)" || return ;; *) return 0 ;; esac
@@ -345,12 +359,16 @@ provide_replication() {
 }
 
 step_replication() { # what volumes with two copies need, as far as it can be had
-    ! { has_drbd_module && has drbdsetup && has mkfs.xfs && has nft; } || return 0
-    if ! why=$(provide_replication 2>&1); then
+    if has_drbd_module && has drbdsetup && has mkfs.xfs && has nft; then
+        [ "$(kernel_extras)" ] || return 0
+    elif ! why=$(provide_replication 2>&1); then
         note "volumes cannot have two copies on this node: $(printf '%s\n' "$why" | tail -n 1)"
     elif has_drbd_module && daemon_pid >/dev/null; then
         note "installed what volumes with two copies need: restart the daemon to use it (containers keep running)"
     fi
+    extras=$(kernel_extras)
+    [ ! "$extras" ] || why=$(provide "$extras" 2>&1) ||
+        note "install $extras, or the next kernel will have no drbd module: $(printf '%s\n' "$why" | tail -n 1)"
     [ -e $stage/programs ] || step_clean
 }
 

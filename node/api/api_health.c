@@ -38,6 +38,7 @@
 #include "node/status/diagnose_disk_quota.h"
 #include "node/status/diagnose_encryption.h"
 #include "node/status/diagnose_git.h"
+#include "node/status/diagnose_kernel.h"
 #include "node/status/diagnose_lost.h"
 #include "node/status/diagnose_offsite.h"
 #include "node/status/diagnose_owners.h"
@@ -226,6 +227,7 @@ static void judge_self(struct daemon *d, const struct caller *caller, struct hea
     }
     if (!is_scoped(caller)) {
         swap_diagnose(d, reply);
+        diagnose_kernel("", d->name, reply);
         judge_mounts(d, reply);
         judge_standalone(d, reply);
     }

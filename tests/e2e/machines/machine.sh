@@ -65,6 +65,27 @@ test_case "add names a buildah that is too old" prints 'builds require buildah 1
 on 3 rm /usr/local/bin/buildah
 test_case "and leaves members alone" [ "$(daemons 1 2)" = "$before" ]
 
+# --- other systems, imitated ----------------------------------------------------------------------
+kernel_package() { # kernel_package NAME DEPENDS [DIRECTORY]
+    mkdir -pm 755 "$LAB_DATA/ubuntu/$1/"{DEBIAN,"${3-}"}
+    printf 'Package: %s\nVersion: 1\nArchitecture: all\nDepends: %s\nMaintainer: -\nDescription: -\n' "$1" "$2" >"$LAB_DATA/ubuntu/$1/DEBIAN/control"
+    dpkg-deb -b "$LAB_DATA/ubuntu/$1"{,.deb} >/dev/null
+}
+like_ubuntu() { # a cloud image, with the drbd module of the running kernel only
+    local kernel
+    kernel=$(uname -r)
+    kernel_package "linux-image-$kernel" dpkg
+    kernel_package "linux-modules-extra-$kernel" dpkg "usr/lib/modules/$kernel/kernel/drivers/block/drbd"
+    kernel_package linux-image-virtual "linux-image-$kernel"
+    kernel_package linux-image-extra-virtual "linux-modules-extra-$kernel"
+    (cd "$LAB_DATA/ubuntu" && dpkg-scanpackages . >Packages 2>/dev/null)
+    on 3 sh -c "echo 'deb [trusted=yes] copy:$LAB_DATA/ubuntu ./' >/etc/apt/sources.list"
+    on 3 dpkg -i "$LAB_DATA"/ubuntu/linux-{image-virtual,{image,modules-extra}-"$kernel"}.deb >/dev/null
+}
+follows_kernel() { like_ubuntu && laptop machine add "$c" && on 3 dpkg -s linux-image-extra-virtual; }
+test_case "on Ubuntu, add installs the package that brings drbd with each kernel" follows_kernel
+on 3 find /var/lib/apt/lists -name '*ubuntu*' -delete
+
 # --- the web UI from the laptop -------------------------------------------------------------------
 node_a() { on 9 wherry -H "$PREFIX.1" --token "$@"; } # node_a TOKEN ARGUMENT...
 viewer=$(laptop token create -q --role viewer)

@@ -4,10 +4,12 @@
 
 #include "base/buf.h"
 #include "base/cleanup.h"
+#include "base/file.h"
 #include "base/mem.h"
 #include "base/reason.h"
 #include "cluster/api/api.h"
 #include "node/status/diagnose_encryption.h"
+#include "node/status/diagnose_kernel.h"
 #include "scheduler/lookup.h"
 #include "store/dataset.h"
 
@@ -15,7 +17,9 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -705,6 +709,33 @@ static void a_broken_wireguard_device_explains_its_missing_handshakes(void **sta
     assert_found(&reply, "broken", "broken network n1: failed\nbroken network n10, n2: silent\n");
 }
 
+static void make_directory(const char *root, const char *path)
+{
+    cleanup_free char *whole = str_printf("%s/%s", root, path);
+    assert_int_equal(file_mkdirs(whole, 0700, NULL), 0);
+}
+
+static void a_next_kernel_without_drbd_is_reported_where_drbd_is_used(void **state)
+{
+    char root[] = "/tmp/wherry-kernel-XXXXXX";
+    struct health_reply reply = {0};
+    (void)state;
+    assert_non_null(mkdtemp(root));
+    cleanup_free char *link = str_printf("%s/boot/vmlinuz", root);
+    make_directory(root, "boot");
+    assert_int_equal(symlink("vmlinuz-6.8.0-52-generic", link), 0);
+    diagnose_kernel(root, "unused", &reply);
+    make_directory(root, "sys/module/drbd/initstate");
+    diagnose_kernel(root, "n1", &reply);
+    make_directory(root, "lib/modules/6.8.0-52-generic/kernel/drivers/block/drbd");
+    diagnose_kernel(root, "fixed", &reply);
+    file_remove_tree(root, NULL);
+    assert_found(&reply, "warning",
+                 "warning member n1: its next kernel has no drbd module, which volumes with two "
+                 "copies need -> before it reboots, install linux-modules-extra-6.8.0-52-generic "
+                 "on that node\n");
+}
+
 static void a_global_service_does_not_wait_for_the_home_of_its_volume(void **state)
 {
     cleanup_of(health_reply) struct health_reply reply = {0};
@@ -727,6 +758,7 @@ int main(void)
         cmocka_unit_test(test_member),
         cmocka_unit_test(test_pushed_images_that_fill_a_disk),
         cmocka_unit_test(test_ways),
+        cmocka_unit_test(a_next_kernel_without_drbd_is_reported_where_drbd_is_used),
         cmocka_unit_test(test_cluster),
         cmocka_unit_test(a_node_whose_family_no_running_node_has_is_not_to_be_removed),
         cmocka_unit_test(a_broken_wireguard_device_explains_its_missing_handshakes),
