@@ -28,6 +28,19 @@ networkd=$DESTDIR${UNITDIR%/system}/network/10-wherry.network
 # This machine runs systemd, and it is this machine's files that change.
 live() { [ ! "$DESTDIR" ] && [ -d /run/systemd/system ]; }
 
+selinux() { [ ! "$DESTDIR" ] && selinuxenabled 2>/dev/null; }
+
+# The policy takes /usr/local/lib for /usr/lib, and refuses rules for the former.
+selinux_rule="$(echo "$lib" | sed 's,^/usr/local/lib/,/usr/lib/,')(/.*)?"
+
+# Below lib, the binaries would count as libraries, and the daemon would stay in systemd's confined domain.
+# New files inherit the directory's label. The rule keeps it when the file system is relabeled.
+label() {
+    chcon -R system_u:object_r:bin_t:s0 "$lib" &&
+        { semanage fcontext -a -t bin_t "$selinux_rule" || semanage fcontext -m -t bin_t "$selinux_rule"; } 2>/dev/null ||
+        echo "install.sh: to keep the SELinux label, run: semanage fcontext -a -t bin_t '$selinux_rule' && restorecon -R $lib" >&2
+}
+
 put() { # put MODE FOLDER FILE…: as other files, not over them: a program may be running
     mode=$1 folder=$2
     shift 2
@@ -77,6 +90,7 @@ client() {
 
 install() {
     client
+    ! selinux || label
     sed "s,/usr/lib/wherry,$PREFIX/lib/wherry,; s,/usr/share/doc,$PREFIX/share/doc," deploy/systemd/wherry.service |
         write "$unit"
     write "$sysusers" <deploy/systemd/sysusers.conf
@@ -100,6 +114,7 @@ uninstall() {
     rm -rf "$lib" "$unit" "$sysusers" "$networkd" "$settings" "$DESTDIR$PREFIX/bin/wherry" "$share/doc/wherry" "$share/wherry" \
         "$share/bash-completion/completions/wherry" "$zsh/_wherry" "$share/zsh/vendor-completions/_wherry" \
         "$share/fish/vendor_completions.d/wherry.fish" "$share/man/man1/wherry.1.gz" "$DESTDIR$PREFIX/bin/wherry-vm"
+    ! selinux || semanage fcontext -d "$selinux_rule" 2>/dev/null || true
     ! live || systemctl daemon-reload
 }
 

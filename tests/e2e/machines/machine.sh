@@ -58,6 +58,7 @@ test_case "the others are a cluster, one through sudo, and the laptop is logged 
 on 3 umount /usr/local
 before=$(daemons 1 2)
 script 3 /usr/local/bin/buildah 'echo "buildah version 1.23.1 (image-spec 1.0.1, runtime-spec 1.0.2-dev)"'
+script 3 /usr/local/bin/selinuxenabled true
 laptop machine add "$a" "$b" "$c" >"$home/added" 2>&1
 test_case "the same command goes on" [ $? = 0 ]
 test_case "the cluster then has all three nodes" prints 'has 3 nodes' cat "$home/added"
@@ -66,6 +67,7 @@ on 3 rm /usr/local/bin/buildah
 test_case "and leaves members alone" [ "$(daemons 1 2)" = "$before" ]
 
 # --- other systems, imitated ----------------------------------------------------------------------
+test_case "under SELinux, the daemon is labeled as a binary" prints :bin_t: on 3 stat -c %C /usr/local/lib/wherry/wherry
 kernel_package() { # kernel_package NAME DEPENDS [DIRECTORY]
     mkdir -pm 755 "$LAB_DATA/ubuntu/$1/"{DEBIAN,"${3-}"}
     printf 'Package: %s\nVersion: 1\nArchitecture: all\nDepends: %s\nMaintainer: -\nDescription: -\n' "$1" "$2" >"$LAB_DATA/ubuntu/$1/DEBIAN/control"
