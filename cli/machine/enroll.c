@@ -8,6 +8,7 @@
 #include "cli/machine/impostor.h"
 #include "cli/machine/node_flags.h"
 #include "cli/machine/restart_safety.h"
+#include "cli/machine/script.h"
 #include "cli/machine/ssh.h"
 
 enum {
@@ -27,6 +28,9 @@ static bool is_member(const struct machine *m)
 {
     return *str_or_empty(m->facts.cluster);
 }
+
+/* What sites and builds need. */
+#define TOOLS "haproxy", "buildah", "slirp4netns", "git"
 
 static bool is_witness(const struct machine *m)
 {
@@ -209,6 +213,24 @@ static void note_old_tools(struct machine *m)
     }
 }
 
+void enroll_note_missing(struct machine *m)
+{
+    cleanup_buf struct buf out = BUF_INIT;
+    struct err ignored; /* it is only advice */
+    ssh_exchange(m, is_witness(m) ? LIST("missing") : LIST("missing", TOOLS), NULL, &out, &ignored);
+    cleanup_free char *packages = script_value(&out, "packages");
+    if (*packages)
+        buf_printf(&m->notes,
+                   "some features need packages that are not installed (%s): to install them, run "
+                   "'wherry machine add %s'\n",
+                   packages, m->host);
+}
+
+static int provide_tools(struct machine *m, const struct enroll_options *o, struct err *err)
+{
+    return o->minimal || is_witness(m) ? 0 : ssh_step(m, LIST("tools", TOOLS), err);
+}
+
 /* A bundle does not have these packages. */
 static int provide_backups(struct machine *m, const struct enroll_options *o, struct err *err)
 {
@@ -255,7 +277,8 @@ static int prepare(struct machine *m, void *arg, struct err *err)
     }
     if (o->open_firewall && ssh_step(m, LIST("firewall"), err) < 0)
         return err_wrap(err, "open firewall ports");
-    if (is_member(m) && !o->bundle_root && provide_backups(m, o, err) < 0)
+    if (is_member(m) && !o->bundle_root &&
+        (provide_tools(m, o, err) < 0 || provide_backups(m, o, err) < 0))
         return err->code;
     if (is_member(m) && (provide_replication(m, o, err) < 0 || provide_wireguard(m, o, err) < 0))
         return err->code;
@@ -263,9 +286,8 @@ static int prepare(struct machine *m, void *arg, struct err *err)
         return *m->facts.version ? 0 : start(m, m->facts.options, err);
     machine_say(m, "installing");
     const char *const *install = o->minimal || is_witness(m) ? LIST("install")
-                                 : o->bundle_root
-                                     ? LIST("install", "haproxy")
-                                     : LIST("install", "haproxy", "buildah", "slirp4netns", "git");
+                                 : o->bundle_root            ? LIST("install", "haproxy")
+                                                             : LIST("install", TOOLS);
     if (enroll_runtime(m, err) < 0 || ssh_step(m, install, err) < 0 ||
         provide_backups(m, o, err) < 0 || provide_replication(m, o, err) < 0 ||
         provide_wireguard(m, o, err) < 0)

@@ -41,6 +41,9 @@ void enroll_admit(struct fleet *fleet, struct cluster_access *a);
 int enroll(struct fleet *fleet, struct cluster_access *a, const struct enroll_options *o,
            struct err *err);
 
+/* Add a note to the node @m that names the packages which enroll() would install on it, if any. */
+void enroll_note_missing(struct machine *m);
+
 /* Install the OCI runtime that m->spec names, if distributions have it. */
 int enroll_runtime(struct machine *m, struct err *err);
 

@@ -8,6 +8,8 @@ stage=$state/stage            # programs that are not installed yet
 settings=/etc/default/wherry
 pid_file=/run/wherry.pid log=/var/log/wherry.log # without systemd
 no_autoload=/etc/modules-load.d/drbd.conf no_autoload_text="# Wherry loads drbd when a volume needs it."
+backup_tools="restic curl" # curl repairs a damaged pack on S3, which restic 0.14 cannot
+replication_tools="drbdsetup=drbd-utils mkfs.xfs=xfsprogs nft=nftables"
 
 # On the OS image, /etc forgets its changes, and this file is a link to the data partition.
 os_image() { [ -e /usr/lib/wherry-os/release ]; }
@@ -161,9 +163,12 @@ satisfy() {
     apt-mark showmanual | grep -vxFf $stage/manual >>$state/packages || true
 }
 
-provide() { # provide PROGRAM[=PACKAGE]...: those that are missing, by default from the package of the same name
-    missing=
-    for program; do has "${program%=*}" || missing="${missing:+$missing }${program#*=}"; done
+lacking() { # lacking PROGRAM[=PACKAGE]...: the packages of those that are missing; by default they have the same name
+    for program; do has "${program%=*}" || echo "${program#*=}"; done | paste -sd' '
+}
+
+provide() { # provide PROGRAM[=PACKAGE]...: those that are missing
+    missing=$(lacking "$@")
     [ "$missing" ] || return 0
     ! os_image || fail "the OS image does not include $missing: add it with 'wherry os build --from'"
     # shellcheck disable=SC2086
@@ -314,15 +319,23 @@ put_programs() {
     ! systemd || systemctl daemon-reload
 }
 
+provide_tools() { why=$(provide "$@" 2>&1) || note "sites and builds need $*, but $why"; }
+
 step_install() { # PROGRAM...: those that sites and builds need
     [ ! -e $stage/programs ] || put_programs
     has runc || provide crun
-    why=$(provide "$@" 2>&1) || note "sites and builds need $*, but $why"
+    provide_tools "$@"
 }
 
-step_backups() { # curl repairs a damaged pack on S3, which restic 0.14 cannot
-    ! { has restic && has curl; } || return 0
-    why=$(provide restic curl 2>&1) || has restic || note "off-site backups need restic, but $why"
+step_tools() { # the same for a node that is installed already
+    provide_tools "$@"
+    [ -e $stage/programs ] || step_clean
+}
+
+# shellcheck disable=SC2086
+step_backups() {
+    [ "$(lacking $backup_tools)" ] || return 0
+    why=$(provide $backup_tools 2>&1) || has restic || note "off-site backups need restic, but $why"
     [ -e $stage/programs ] || step_clean
 }
 
@@ -353,13 +366,15 @@ provide_replication() {
         has_drbd_module || fail "this kernel has no drbd module"
     fi
     had_tools=$(command -v drbdsetup) || true
-    provide drbdsetup=drbd-utils mkfs.xfs=xfsprogs nft=nftables || return
+    # shellcheck disable=SC2086
+    provide $replication_tools || return
     # The package leaves its service disabled, but loads the module at boot. That takes 36 MiB, also where no volume needs it.
     [ "$had_tools" ] || [ -e $no_autoload ] || [ ! -d ${no_autoload%/*} ] || echo "$no_autoload_text" >$no_autoload
 }
 
 step_replication() { # what volumes with two copies need, as far as it can be had
-    if has_drbd_module && has drbdsetup && has mkfs.xfs && has nft; then
+    # shellcheck disable=SC2086
+    if has_drbd_module && [ ! "$(lacking $replication_tools)" ]; then
         [ "$(kernel_extras)" ] || return 0
     elif ! why=$(provide_replication 2>&1); then
         note "volumes cannot have two copies on this node: $(printf '%s\n' "$why" | tail -n 1)"
@@ -379,6 +394,21 @@ step_wireguard() { # only where the kernel cannot encrypt
     why=$(provide wireguard-go 2>&1) ||
         note "this node cannot encrypt its traffic: its kernel has no WireGuard, and $(printf '%s\n' "$why" | tail -n 1)"
     [ -e $stage/programs ] || step_clean
+}
+
+# [PROGRAM...]: prints the packages that the steps above would install. Without a program, those for a witness.
+# shellcheck disable=SC2046,SC2086
+step_missing() {
+    if [ $# != 0 ]; then
+        set -- "$@" $backup_tools
+        if has_drbd_module; then
+            set -- "$@" $replication_tools $(kernel_extras)
+        else
+            case $(release_name) in Ubuntu*) set -- "$@" $replication_tools "linux-modules-extra-$(uname -r)" ;; esac
+        fi
+    fi
+    has_wireguard_module || set -- "$@" wireguard-go
+    echo "packages=$(lacking "$@")"
 }
 
 step_firewall() {

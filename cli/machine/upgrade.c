@@ -4,6 +4,7 @@
 #include "base/reason.h"
 #include "cli/common/commands.h"
 #include "cli/machine/binaries.h"
+#include "cli/machine/enroll.h"
 #include "cli/machine/offline_bundle.h"
 #include "cli/machine/os_reboot.h"
 #include "cli/machine/os_update.h"
@@ -81,6 +82,8 @@ static int stage(struct machine *m, void *arg, struct err *err)
             err, ERR_INVALID,
             "the node runs %.30s, and %s is older: use --allow-downgrade to install it anyway",
             m->facts.version, m->staged->version);
+    /* They are not installed here, since the node may have been added with --minimal. */
+    enroll_note_missing(m);
     if (m->current)
         machine_say(m, "up to date, Wherry %s", m->facts.version);
     else

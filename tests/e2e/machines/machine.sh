@@ -167,6 +167,9 @@ wait_for 15 "three voters" prints '^3 3$' laptop status --format '{voters_up} {n
 test_case "a release that does not start stops the upgrade" says 'rolled back to the previous binaries.*out of luck' laptop upgrade --from broken --monitor 1ms
 all_current() { [ "$(laptop upgrade --dry-run --format '{state}' | grep -c '^up to date')" = 3 ]; }
 test_case "and all run the old programs again" wait_for 15 "the old programs" all_current
+on 2 dpkg --force-depends -r slirp4netns restic >/dev/null 2>&1
+test_case "upgrade names the packages that a node lacks" prints "not installed \(slirp4netns restic.*'wherry machine add .*$PREFIX.2'" laptop upgrade b
+test_case "the advised command tries to install them" prints 'sites and builds need .*slirp4netns' laptop machine add "$b"
 on 1 touch /usr/local/lib/wherry/wherry-vm
 test_case "an old wherry-vm counts" wait_for 15 "a dry run" prints 'another build' laptop upgrade --dry-run a
 
