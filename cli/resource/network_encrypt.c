@@ -21,7 +21,7 @@ struct encrypt_options {
 static const char *const meanings[] = {
     [ENCRYPTION_UNSET] = "this cluster is older than the setting, which works like off",
     [ENCRYPTION_AUTO] = "nodes encrypt if both kernels have WireGuard",
-    [ENCRYPTION_ON] = "all nodes encrypt",
+    [ENCRYPTION_ON] = "all nodes must encrypt",
     [ENCRYPTION_WAN] = "nodes encrypt unless they share a link",
     [ENCRYPTION_OFF] = "nodes encrypt only if they have no direct IPv4 path",
 };

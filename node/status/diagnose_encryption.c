@@ -13,10 +13,18 @@ enum {
 void diagnose_encryption_node(const char *name, const struct network_status_reply *net,
                               struct health_reply *to)
 {
-    bool plain = false, encrypted = false;
+    bool plain = false, encrypted = false, overdue = false;
     for (size_t i = 0; i < net->ways_n; i++) {
         plain |= !net->ways[i].encrypted;
         encrypted |= net->ways[i].encrypted;
+        overdue |= net->ways[i].required && !net->ways[i].encrypted;
+    }
+    if (overdue && !*str_or_empty(net->wireguard)) {
+        cleanup_free char *how =
+            str_printf("install wireguard-go on that node, then run 'wherry network encrypt %s'",
+                       encryption_names[net->encryption]);
+        diagnose_add(to, REASON_WIREGUARD_MISSING, FINDING_WARNING, "network", name, how,
+                     "container traffic must be encrypted, but this node has no WireGuard");
     }
     /* Under auto, a node that cannot run WireGuard may have been set up for an older release. */
     if (*str_or_empty(net->wireguard_error))
@@ -107,16 +115,21 @@ static bool pair_has(const char *pair, const char *name)
                      ((size_t)(comma - pair) == strlen(name) && str_starts(pair, name)));
 }
 
-/* No port would help a pair of which one node has no working device. */
+/* No port would help a pair of which one node has no WireGuard, or no working device. */
+static bool explains(const struct health_finding *cause, const struct health_finding *f)
+{
+    const int reason = reason_parse(f->reason), why = reason_parse(cause->reason);
+    if (reason == REASON_ENCRYPTION_PENDING)
+        return why == REASON_WIREGUARD_MISSING;
+    return reason == REASON_NO_HANDSHAKE && why == REASON_WIREGUARD_FAILED &&
+           str_equal(cause->level, FINDING_BROKEN);
+}
+
 static bool is_explained(const struct health_reply *to, const struct health_finding *f)
 {
-    if (reason_parse(f->reason) != REASON_NO_HANDSHAKE)
-        return false;
     for (size_t i = 0; i < to->findings_n; i++) {
         const struct health_finding *cause = &to->findings[i];
-        if (reason_parse(cause->reason) == REASON_WIREGUARD_FAILED &&
-            str_equal(cause->level, FINDING_BROKEN) &&
-            pair_has(str_or_empty(f->about), str_or_empty(cause->about)))
+        if (pair_has(str_or_empty(f->about), str_or_empty(cause->about)) && explains(cause, f))
             return true;
     }
     return false;

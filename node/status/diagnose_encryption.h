@@ -20,7 +20,7 @@ void diagnose_encryption_way(const struct network_way *way, const char *pair,
                              struct health_reply *to);
 
 /* Turn the notes that several nodes added about themselves into one that names them all.
- * Drop the missing handshakes of a node whose WireGuard is reported as broken. */
+ * Drop the missing handshakes of a node whose WireGuard is reported as missing or broken. */
 void diagnose_encryption_merge(struct health_reply *to);
 
 #endif

@@ -57,7 +57,7 @@ test_case "7400/udp is reserved also while encryption is off" says "7400/udp is 
 test_case "encryption starts again" w 2 network encrypt on
 limited=$(w 2 token create -q --role deployer --stack port)
 test_case "a limited token sees the mode, and no false count" \
-    [ "$(in_host 9 "$WHERRY" -H "$PREFIX.2" --token "$limited" network encrypt)" = "Encryption is on: all nodes encrypt." ]
+    [ "$(in_host 9 "$WHERRY" -H "$PREFIX.2" --token "$limited" network encrypt)" = "Encryption is on: all nodes must encrypt." ]
 test_case "cluster set points to the command" says "wherry network encrypt wan" w 2 cluster set encryption=wan
 
 family_up 5 4

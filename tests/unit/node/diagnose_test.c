@@ -709,6 +709,26 @@ static void a_broken_wireguard_device_explains_its_missing_handshakes(void **sta
     assert_found(&reply, "broken", "broken network n1: failed\nbroken network n10, n2: silent\n");
 }
 
+static void a_node_without_wireguard_is_named_instead_of_a_port(void **state)
+{
+    struct network_way way = {.required = true};
+    struct network_status_reply net = {.encryption = ENCRYPTION_ON, .ways = &way, .ways_n = 1};
+    struct health_reply reply = {0};
+    (void)state;
+    diagnose_encryption_node("n3", &net, &reply);
+    net.wireguard = "kernel";
+    diagnose_encryption_node("n1", &net, &reply);
+    diagnose_encryption_way(&way, "n1, n2", &reply);
+    diagnose_encryption_way(&way, "n1, n3", &reply);
+    diagnose_encryption_merge(&reply);
+    assert_found(&reply, "warning",
+                 "warning network n1, n2: container traffic must be encrypted, but is not: no "
+                 "WireGuard handshake -> open 7400/udp between them\n"
+                 "warning network n3: container traffic must be encrypted, but this node has no "
+                 "WireGuard -> install wireguard-go on that node, then run 'wherry network encrypt "
+                 "on'\n");
+}
+
 static void make_directory(const char *root, const char *path)
 {
     cleanup_free char *whole = str_printf("%s/%s", root, path);
@@ -758,6 +778,7 @@ int main(void)
         cmocka_unit_test(test_member),
         cmocka_unit_test(test_pushed_images_that_fill_a_disk),
         cmocka_unit_test(test_ways),
+        cmocka_unit_test(a_node_without_wireguard_is_named_instead_of_a_port),
         cmocka_unit_test(a_next_kernel_without_drbd_is_reported_where_drbd_is_used),
         cmocka_unit_test(test_cluster),
         cmocka_unit_test(a_node_whose_family_no_running_node_has_is_not_to_be_removed),
