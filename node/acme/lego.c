@@ -8,6 +8,7 @@
 #include "node/acme/acme.h"
 #include "node/acme/dns_credentials.h"
 #include "node/acme/dns_provider.h"
+#include "node/acme/lego_dialect.h"
 #include "runtime/restic/restic_sandbox.h"
 #include "runtime/runtime.h"
 
@@ -16,15 +17,12 @@
 #include <openssl/pem.h>
 #include <unistd.h>
 
-/* lego requires an address, but with an existing account it only names a directory. */
-#define ACCOUNT "wherry"
-
 enum {
     RUN_MS = 30 * 60000, /* some providers take a quarter of an hour to publish a record */
     TURN_POLL_MS = 200,
     OUTPUT_MAX = 1 << 20, /* bytes of the pipe, which is read when lego has exited */
     LOGGED_MAX = 600,
-    ARGS_MAX = 24,
+    VERSION_MS = 60000,
 };
 
 static atomic_flag running = ATOMIC_FLAG_INIT;
@@ -47,6 +45,17 @@ int lego_check_installed(struct err *err)
                    "lego' on every node");
 }
 
+static int ask_dialect(enum lego_dialect *ret, struct err *err)
+{
+    const char *const argv[] = {str_or_empty(find_program()), "--version", NULL};
+    cleanup_buf struct buf out = BUF_INIT;
+    int status;
+    if (process_run(argv, NULL, VERSION_MS, LOGGED_MAX, &out, &status, err) < 0)
+        return err->code;
+    *ret = lego_dialect_of(str_or_empty(out.data));
+    return 0;
+}
+
 /* --- what it gets ----------------------------------------------------------------------------- */
 
 /* Write what @bio holds to @path, and free it. */
@@ -58,22 +67,21 @@ static void put_pem(struct restic_sandbox *box, const char *path, BIO *bio)
     BIO_free(bio);
 }
 
-static void put_account(struct restic_sandbox *box, const struct order *o, const char *account)
+static void put_account(struct restic_sandbox *box, const struct order *o,
+                        enum lego_dialect dialect, const char *account)
 {
     const char *ca = acme_url(&o->keys.issuer.acme) + strlen("https://");
     cleanup_free char *folder =
-        str_printf("/lego/accounts/%.*s/" ACCOUNT, (int)strcspn(ca, "/"), ca);
+        str_printf("/lego/accounts/%.*s/" LEGO_ACCOUNT, (int)strcspn(ca, "/"), ca);
     for (char *colon; (colon = strchr(folder, ':'));)
         *colon = '_';
     cleanup_free char *json_path = str_printf("%s/account.json", folder);
-    cleanup_free char *key_path = str_printf("%s/keys/" ACCOUNT ".key", folder);
-    json_auto_t *json = json_pack("{ss s{s{ss} ss}}", "email", ACCOUNT, "registration", "body",
-                                  "status", "valid", "uri", account);
-    cleanup_free char *text = json_dumps(json, 0);
+    cleanup_free char *key_path = str_printf("%s/%s", folder, lego_dialect_key_file(dialect));
+    cleanup_free char *text = lego_dialect_account(dialect, &o->keys.issuer.acme, account);
     restic_sandbox_write(box, json_path, str_or_empty(text));
     BIO *in = BIO_new_mem_buf(o->keys.secrets.account_key, -1), *out = BIO_new(BIO_s_secmem());
     EVP_PKEY *key = PEM_read_bio_PrivateKey(in, NULL, NULL, NULL);
-    /* lego does not read PKCS #8. */
+    /* lego 4 does not read PKCS #8. */
     check(key && PEM_write_bio_PrivateKey_traditional(out, key, NULL, NULL, 0, NULL, NULL) == 1);
     put_pem(box, key_path, out);
     EVP_PKEY_free(key);
@@ -113,29 +121,12 @@ static void put_environment(struct restic_sandbox *box, const struct order *o, b
 /* --- running it ------------------------------------------------------------------------------- */
 
 /* Returns its exit status, and appends what it printed to @said. */
-static int run(struct restic_sandbox *box, const struct order *o, struct buf *said, struct err *err)
+static int run(struct restic_sandbox *box, const struct order *o, enum lego_dialect dialect,
+               struct buf *said, struct err *err)
 {
-    const struct acme_settings *s = &o->keys.issuer.acme;
-    const char *argv[ARGS_MAX] = {"/bin/lego",
-                                  "--accept-tos",
-                                  "--path=/lego",
-                                  "--email",
-                                  ACCOUNT,
-                                  "--filename=site",
-                                  "--server",
-                                  acme_url(s),
-                                  "--csr=/tmp/request.pem",
-                                  "--dns",
-                                  dns_provider_of_lego(s)};
-    size_t n = 0;
+    const char *argv[LEGO_ARGS_MAX];
     int ends[2];
-    while (argv[n])
-        n++;
-    if (s->no_check)
-        argv[n++] = "--dns.disable-cp";
-    argv[n++] = "run";
-    argv[n++] = s->profile ? "--profile" : NULL;
-    argv[n] = s->profile;
+    lego_dialect_command(dialect, &o->keys.issuer.acme, argv);
     if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) < 0)
         return err_errno(err, errno, "start lego");
     cleanup_close int reader = ends[0], writer = ends[1];
@@ -174,6 +165,11 @@ static int explain(const struct order *o, int status, struct buf *said, struct e
                        "the leader's lego has no DNS provider '%.40s': check the name, or install "
                        "a newer lego",
                        provider);
+    /* Debian's build does not tell its version, so this cannot be checked before. */
+    if (strstr(said->data, "flag provided but not defined: -profile"))
+        return err_set(err, ERR_FAILED,
+                       "an ACME profile requires lego 4.22 or newer: install it in /usr/local/bin "
+                       "on every node");
     return err_set(err, ERR_FAILED, "lego exited with status %d; its output is in the leader's log",
                    status);
 }
@@ -202,11 +198,14 @@ static int order_in(const char *folder, const struct order *o, const struct lego
     /* With its own --dns.resolvers, it would still ask the machine's for the zone's servers. */
     if (o->keys.issuer.acme.resolver)
         restic_sandbox_use_resolver(&box, o->keys.issuer.acme.resolver);
-    put_account(&box, o, request->account);
+    enum lego_dialect dialect = LEGO_4;
+    if (ask_dialect(&dialect, err) < 0)
+        return err_wrap(err, "lego");
+    put_account(&box, o, dialect, request->account);
     put_environment(&box, o, request->follow_cname);
     if (put_request(&box, o, request->key, err) < 0)
         return err->code;
-    int status = run(&box, o, &said, err);
+    int status = run(&box, o, dialect, &said, err);
     if (status < 0)
         return err_wrap(err, "lego");
     return status == 0 ? read_chain(folder, out, err) : explain(o, status, &said, err);

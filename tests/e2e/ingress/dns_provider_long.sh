@@ -149,6 +149,11 @@ by_lego() {
         served lego.test 2 && [ ! -e "$LAB_RUN/1/lego" ]
 }
 test_case "lego: an unknown provider, a wrong key, then a name and its wildcard" by_lego
+no_profiles() {
+    w 1 ingress set --acme-profile short && site 1 short '"*.short.lego.test:80"' &&
+        complains "profile requires lego 4.22" && drop short
+}
+if [[ $(lego --version) = *' dev '* ]]; then test_case "Debian's lego is named as too old for a profile" no_profiles; fi
 
 hidden() {
     w 1 backup "$world/backup" && { w 1 ingress set && w 1 ingress ca --json && w 1 events; } >"$world/shown" &&

@@ -7,6 +7,7 @@
 #include "base/file.h"
 #include "node/acme/dns_credentials.h"
 #include "node/acme/dns_zone.h"
+#include "node/acme/lego_dialect.h"
 #include "node/acme/renewal.h"
 #include "node/acme/settings.h"
 #include "node/acme/site_cert.h"
@@ -236,6 +237,40 @@ static void a_dns_provider_is_checked_with_its_credentials(void **state)
     }
 }
 
+#define LEGO_COMMON                                                                                \
+    " --accept-tos --path=/lego --email wherry --server https://ca.lan/ --csr=/tmp/request.pem "   \
+    "--dns desec"
+
+static void each_version_of_lego_gets_its_own_flags(void **state)
+{
+    static const char four[] =
+        "/bin/lego" LEGO_COMMON " --filename=site --dns.disable-cp run --profile short";
+    static const char five[] =
+        "/bin/lego run" LEGO_COMMON " --cert.name=site --dns.propagation.disable-rns "
+        "--dns.propagation.disable-ans --profile short";
+    static const char *const cases[][2] = {
+        {"lego version dev linux/amd64\n", four},
+        {"lego version 4.35.2 linux/amd64\n", four},
+        {"lego version 5.0.0 linux/arm64\n", five},
+        {"lego version v5.3.1+dev-detach linux/amd64\n", five},
+    };
+    cleanup_site_keys struct site_keys keys = {0};
+    struct err err;
+    (void)state;
+    assert_int_equal(acme_setting_put(&keys, "acme", "https://ca.lan/", &err), 0);
+    assert_int_equal(acme_setting_put(&keys, "dns-provider", "desec", &err), 0);
+    keys.issuer.acme.profile = str_copy("short");
+    keys.issuer.acme.no_check = true;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        cleanup_buf struct buf line = BUF_INIT;
+        const char *argv[LEGO_ARGS_MAX];
+        lego_dialect_command(lego_dialect_of(cases[i][0]), &keys.issuer.acme, argv);
+        for (size_t k = 0; argv[k]; k++)
+            buf_printf(&line, "%s%s", k ? " " : "", argv[k]);
+        assert_string_equal(line.data, cases[i][1]);
+    }
+}
+
 static void credentials_stay_with_their_provider(void **state)
 {
     cleanup_site_keys struct site_keys keys = {0};
@@ -347,6 +382,7 @@ int main(void)
         cmocka_unit_test(private_names_never_go_to_the_public_ca),
         cmocka_unit_test(settings_are_checked),
         cmocka_unit_test(a_dns_provider_is_checked_with_its_credentials),
+        cmocka_unit_test(each_version_of_lego_gets_its_own_flags),
         cmocka_unit_test(credentials_stay_with_their_provider),
         cmocka_unit_test_setup_teardown(a_new_cluster_key_must_bring_the_site_key, world_setup,
                                         world_teardown),
