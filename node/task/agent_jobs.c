@@ -319,6 +319,7 @@ static void fetch_image(struct agent_job *job, const struct spec *spec)
     bool built = *str_or_empty(spec->built.source);
     struct image_pull_options options = {.platform = spec->platform,
                                          .peers_only = never || built,
+                                         .is_repeated = true,
                                          .progress = on_progress,
                                          .arg = job};
     job->err = (struct err){0};

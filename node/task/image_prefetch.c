@@ -29,6 +29,7 @@ int image_prefetch(struct runtime *rt, const struct spec *spec, image_progress_c
     const struct image_pull_options options = {.platform = spec->platform,
                                                .peers_only = spec->pull_policy == PULL_NEVER ||
                                                              *str_or_empty(spec->built.source),
+                                               .is_repeated = true,
                                                .progress = progress,
                                                .arg = arg};
     if (has_image(rt, container_image(spec)) ||

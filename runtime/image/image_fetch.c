@@ -77,6 +77,10 @@ static int on_line(void *arg, char **words, size_t n, enum image_answer *ret_ans
         *ret_answer = have ? IMAGE_ANSWER_YES : IMAGE_ANSWER_NO;
         return 0;
     }
+    if (n == 2 && strcmp(words[0], "busy") == 0 && parse_size(words[1], &size)) {
+        f->busy_s = size;
+        return 0;
+    }
     if (digest && n == 4 && strcmp(words[0], "blob") == 0 && parse_size(words[2], &size) &&
         file_name_valid(words[3])) {
         *ret_answer = IMAGE_ANSWER_YES;
@@ -107,6 +111,7 @@ int image_fetch_run(struct image_fetch *f, const char *mode, const char *last, i
 {
     char max[24];
     int64_t room = image_store_room(f->rt);
+    f->busy_s = -1;
     if (room == 0)
         return image_store_full(f->rt, err);
     snprintf(max, sizeof(max), "%lld", (long long)room);

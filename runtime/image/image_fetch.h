@@ -26,6 +26,7 @@ struct image_fetch {
     struct image_fetched *images; /* what it named */
     size_t n;
     int similar_fd; /* on its way to the helper */
+    int64_t busy_s; /* what its last run said in a line "busy"; -1: it had none */
 };
 
 /* Free what @f got, and begin anew. */

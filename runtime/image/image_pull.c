@@ -10,6 +10,8 @@
 #include "runtime/image/image.h"
 
 #include "base/base.h"
+#include "base/clock.h"
+#include "base/digest.h"
 #include "base/fileset.h"
 #include "base/log.h"
 #include "runtime/common/internal.h"
@@ -20,8 +22,11 @@
 #include "runtime/image/index/index.h"
 #include "runtime/image/registry_settings.h"
 
+#include <sys/param.h>
+
 enum {
-    ROUNDS_MAX = 16, /* peers that promised a blob may fail */
+    ROUNDS_MAX = 16,              /* peers that promised a blob may fail */
+    KNOWN_MANIFEST_MAX = 1 << 20, /* bytes; a larger one might not fit into the helper's settings */
 };
 
 struct pull {
@@ -36,6 +41,23 @@ struct pull {
     bool pushed;                      /* to the cluster, which is its registry */
 };
 
+/* Run the helper, unless the registry has a pause. A new login or mirror is tried at once, since
+ * that is the usual fix for a rate limit. */
+static int run_helper(struct pull *p, const char *name, int settings_fd,
+                      const unsigned char fingerprint[DIGEST_BYTES], struct err *err)
+{
+    struct image_pauses *pauses = &index_content(p->fetch.rt->index)->pauses;
+    char access[2 * DIGEST_BYTES + 1];
+    hex_encode(fingerprint, DIGEST_BYTES, access);
+    cleanup_free char *key = str_printf("%s %s", p->name, access);
+    if (p->options->is_repeated && image_pauses_check(pauses, key, clock_boot_ms(), err) < 0)
+        return err->code;
+    const int rv = image_fetch_run(&p->fetch, "pull", name, settings_fd, &p->listener, err);
+    if (rv != ERR_CANCELED)
+        image_pauses_note(pauses, key, clock_boot_ms(), rv < 0 ? p->fetch.busy_s : -1, err);
+    return rv;
+}
+
 /* Have the registry give what it is asked for (image_supply_have). Asked again, it is for the same
  * bits, whatever the tag stands for meanwhile. */
 static int ask_registry(struct pull *p, struct err *err)
@@ -43,10 +65,16 @@ static int ask_registry(struct pull *p, struct err *err)
     struct image_fetch *f = &p->fetch;
     struct image_ref ref = p->ref;
     cleanup_close int settings_fd = -1;
+    cleanup_buf struct buf manifest = BUF_INIT;
+    unsigned char fingerprint[DIGEST_BYTES];
     struct registry_wish wish = {.registry = ref.registry,
                                  .platform = p->options->platform,
                                  .plain_http = p->options->plain_http,
-                                 .mirrors = true};
+                                 .mirrors = true,
+                                 .ret_fingerprint = fingerprint};
+    if (p->manifest[0] && image_store_read(f->rt, p->manifest, &manifest, NULL) == 0 &&
+        manifest.len <= KNOWN_MANIFEST_MAX)
+        wish.known_manifest = manifest.data;
     if (f->n == 1) {
         ref.tag[0] = '\0';
         str_fill(ref.digest, sizeof(ref.digest), p->manifest);
@@ -54,7 +82,7 @@ static int ask_registry(struct pull *p, struct err *err)
     image_fetch_release(f);
     cleanup_free char *name = image_ref_format(&ref);
     int rv = registry_settings(f->rt, &wish, &settings_fd, err);
-    if (rv < 0 || (rv = image_fetch_run(f, "pull", name, settings_fd, &p->listener, err)) < 0)
+    if (rv < 0 || (rv = run_helper(p, name, settings_fd, fingerprint, err)) < 0)
         return rv;
     if (f->n != 1)
         return err_set(err, ERR_INTERNAL, "unexpected response from wherry-image");
@@ -206,7 +234,8 @@ int image_pull_with(struct runtime *rt, const char *ref, const struct image_pull
     rv = pull_once(&p, err);
     if (image_made_room(rt, rv))
         rv = pull_once(&p, err);
-    return rv < 0 ? err_wrap(err, "pull %.100s", ref) : 0;
+    /* A digest would push the reason out of sight. */
+    return rv < 0 ? err_wrap(err, "pull %.*s", (int)MIN(strcspn(ref, "@"), 100), ref) : 0;
 }
 
 int image_pull(struct runtime *rt, const char *ref, const char *const *plain_http,

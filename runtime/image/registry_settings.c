@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/container/login.h"
+#include "base/digest.h"
 #include "base/file.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/registry.h"
@@ -269,6 +270,14 @@ static void use_own_login(const char *registry, struct registry_access *access)
     }
 }
 
+static void fingerprint(const json_t *endpoints, unsigned char ret[DIGEST_BYTES])
+{
+    cleanup_free char *text = json_dumps(endpoints, JSON_COMPACT);
+    check(text);
+    digest_of(text, strlen(text), ret);
+    explicit_bzero(text, strlen(text));
+}
+
 int registry_settings(const struct runtime *rt, const struct registry_wish *wish, int *ret_fd,
                       struct err *err)
 {
@@ -286,6 +295,10 @@ int registry_settings(const struct runtime *rt, const struct registry_wish *wish
         rv = add_push(root, wish, err);
     if (rv == 0)
         rv = add_endpoints(rt, wish, wish->access ? wish->access : &asked, endpoints, err);
+    if (rv == 0)
+        rv = set_text(root, "known_manifest", wish->known_manifest, err);
+    if (rv == 0 && wish->ret_fingerprint)
+        fingerprint(endpoints, wish->ret_fingerprint);
     registry_access_release(&asked);
     char *text = rv == 0 ? json_dumps(root, JSON_COMPACT) : NULL;
     json_decref(root);

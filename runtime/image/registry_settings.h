@@ -30,6 +30,9 @@ struct registry_wish {
     const char *manifest;                 /* to push; NULL: none */
     const struct registry_mount *mounts;  /* blobs of it that need not be sent */
     size_t mounts_n;
+    const char *known_manifest; /* the text of the manifest to pull; NULL: it has to be fetched */
+    /* If not NULL, it gets DIGEST_BYTES that change with the registry's login and its mirrors. */
+    unsigned char *ret_fingerprint;
 };
 
 /* Make the settings for @wish, asking how the registry and its mirrors are reached. The caller

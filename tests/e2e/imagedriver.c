@@ -3,6 +3,7 @@
  * imagedriver - images of a runtime without the rest, for tests.
  *
  *     imagedriver DATA-DIR PROGRAM-DIR pull REF...    all at once, each in a thread of its own
+ *     imagedriver DATA-DIR PROGRAM-DIR retry REF      pull it three times, as a task does
  *     imagedriver DATA-DIR PROGRAM-DIR load ARCHIVE [NAME]
  *     imagedriver DATA-DIR PROGRAM-DIR ls             NAME DIGEST, a line each
  *     imagedriver DATA-DIR PROGRAM-DIR layers REF     the folders of its layers, lowest first
@@ -157,6 +158,14 @@ static int pull(struct runtime *rt, char **refs, int n, struct err *err)
     }
     free(pulls);
     free(threads);
+    return rv;
+}
+
+static int retry(struct runtime *rt, const char *ref, struct err *err)
+{
+    int rv = -1;
+    for (int i = 0; i < 3 && rv < 0; i++)
+        rv = image_pull_with(rt, ref, &(struct image_pull_options){.is_repeated = true}, err);
     return rv;
 }
 
@@ -316,6 +325,8 @@ static int run(struct runtime *rt, char **args, int n, struct err *err)
 {
     if (strcmp(args[0], "pull") == 0)
         return pull(rt, args + 1, n - 1, err);
+    if (strcmp(args[0], "retry") == 0 && n > 1)
+        return retry(rt, args[1], err);
     if (strcmp(args[0], "load") == 0)
         return load(rt, args + 1, n - 1, err);
     if (strcmp(args[0], "ls") == 0)

@@ -24,6 +24,7 @@ int index_open(const char *path, struct index **ret_index, struct err *err)
     check(pthread_mutex_init(&index->content.lock, NULL) == 0);
     check(pthread_mutex_init(&index->content.catalog_lock, NULL) == 0);
     image_flight_init(&index->content.flight);
+    image_pauses_init(&index->content.pauses);
     atomic_init(&index->content.garbage, true);
     int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_FULLMUTEX;
     int rv = make_folder(path, err);
@@ -53,6 +54,7 @@ void index_close(struct index *index)
     pthread_mutex_destroy(&index->content.catalog_lock);
     image_catalog_free(index->content.catalog, index->content.catalog_n);
     image_flight_release(&index->content.flight);
+    image_pauses_release(&index->content.pauses);
     free(index->path);
     free(index);
 }

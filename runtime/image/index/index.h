@@ -21,6 +21,7 @@
 #define WHERRY_RUNTIME_IMAGE_INDEX_INDEX_H
 
 #include "runtime/image/image_flight.h"
+#include "runtime/image/image_pause.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -89,6 +90,7 @@ struct index_content {
     bool swept;           /* leftovers of earlier runs are gone; under the lock */
     atomic_bool garbage;  /* index_collect may find something */
     struct image_flight flight;
+    struct image_pauses pauses;
     pthread_mutex_t catalog_lock;
     struct image_catalog_entry *catalog; /* image_catalog.h */
     size_t catalog_n;

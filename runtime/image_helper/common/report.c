@@ -76,6 +76,13 @@ void report_digest(const char *digest)
     send_line(&line);
 }
 
+void report_busy(int64_t seconds)
+{
+    cleanup_buf struct buf line = BUF_INIT;
+    buf_printf(&line, "busy %lld", (long long)seconds);
+    send_line(&line);
+}
+
 /* As read(2) of the answers. A descriptor that comes with them takes the place of *@fd. */
 static ssize_t read_answer(void *to, size_t len, int *fd)
 {

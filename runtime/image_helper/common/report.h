@@ -16,6 +16,7 @@
  *     implied PATH               this folder was not in the archive but something in it was
  *     login ORIGIN               how is that reached, to which a registry redirects? y: it is in
  *                                the settings (settings.h)
+ *     busy SECONDS               the pull fails on a status 429 or 5xx; Retry-After, or 0
  *     error NUMBER TEXT          the end: a wire number of err.h and a message
  *     done                       the end: all is well
  *
@@ -39,6 +40,9 @@ void report_transfer(int64_t done, int64_t total, unsigned layers_done, unsigned
 
 /* Say what a name stands for. */
 void report_digest(const char *digest);
+
+/* Say that the registry is overloaded, and for how long it has asked to be left alone. */
+void report_busy(int64_t seconds);
 
 /* Ask whether the runtime has a blob. */
 bool report_have(const char *digest, int64_t size);

@@ -8,6 +8,7 @@
 #include "runtime/image/format/platform.h"
 #include "runtime/image_helper/common/ingest.h"
 #include "runtime/image_helper/common/report.h"
+#include "runtime/image_helper/common/stream.h"
 #include "runtime/image_helper/registry/document.h"
 #include "runtime/image_helper/registry/download.h"
 #include "runtime/image_helper/registry/meter.h"
@@ -138,6 +139,13 @@ static int get_manifest(struct pull *p, const struct settings *settings,
 {
     struct image_platform platform;
     struct registry *registry = NULL;
+    if (settings->known_manifest) {
+        struct digest *hash = digest_new();
+        buf_puts(content, settings->known_manifest);
+        digest_update(hash, content->data, content->len);
+        digest_text(hash, ret_digest);
+        return 0;
+    }
     int rv = image_platform_parse(settings->platform, &platform, err);
     if (rv == 0)
         rv = registry_new(p->set, &registry, err);
@@ -162,12 +170,15 @@ int pull_image(const struct settings *settings, const char *name, int ingest_fd,
     rv = get_manifest(&p, settings, &ref, &content, digest, err);
     if (rv == 0)
         rv = measure(&p, &content, max_bytes, err);
-    if (rv == 0)
-        rv = fetch_blobs(&p, err);
+    /* It is kept first, for the next try: Docker Hub counts each download of it as a pull. */
     if (rv == 0)
         rv = keep_document(&p, &content, digest, err);
     if (rv == 0)
+        rv = fetch_blobs(&p, err);
+    if (rv == 0)
         report_image(digest, NULL);
+    else if (rv == ERR_UNAVAILABLE && registry_set_busy_s(p.set) >= 0)
+        report_busy(registry_set_busy_s(p.set));
     registry_set_free(p.set);
     return rv;
 }

@@ -18,6 +18,7 @@ struct registries {
     struct session *sessions[SETTINGS_ENDPOINTS_MAX];
     atomic_bool dead[SETTINGS_ENDPOINTS_MAX];
     struct redirect *guide;
+    _Atomic int64_t busy_s; /* registry_set_busy_s() */
 };
 
 struct registry {
@@ -56,6 +57,7 @@ struct registries *registry_set_new(const struct settings *settings, const struc
     cleanup_free char *mounts = make_mount_scope(settings);
     set->settings = settings;
     set->ref = ref;
+    set->busy_s = -1;
     set->guide = redirect_new(settings);
     for (size_t i = 0; i < settings->endpoints_n; i++) {
         cleanup_free char *scope = make_scope(&settings->endpoints[i], ref, actions);
@@ -71,6 +73,11 @@ void registry_set_free(struct registries *set)
     if (set)
         redirect_free(set->guide);
     free(set);
+}
+
+int64_t registry_set_busy_s(const struct registries *set)
+{
+    return set->busy_s;
 }
 
 int registry_new(struct registries *set, struct registry **ret, struct err *err)
@@ -296,10 +303,13 @@ int registry_status_err(struct registry *r, size_t at, const char *what, struct 
                        entry_words(endpoint_at(r, at), a), ref->repository, colon, a->words);
     if (a->status == 416)
         return err_set(err, ERR_CONFLICT, "registry %.60s cannot resume the transfer", host);
-    if (a->status == 429 || a->status >= 500)
+    if (a->status == 429 || a->status >= 500) {
+        if (!endpoint_at(r, at)->mirror && a->retry_after_s > r->set->busy_s)
+            r->set->busy_s = a->retry_after_s;
         return err_set(err, ERR_UNAVAILABLE,
                        "registry %.60s returned HTTP status %ld%s%.90s; try again later", host,
                        a->status, colon, a->words);
+    }
     return err_set(err, ERR_FAILED, "registry %.60s returned HTTP status %ld for %.60s%s%.90s",
                    host, a->status, ref->repository, colon, a->words);
 }

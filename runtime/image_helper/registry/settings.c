@@ -80,6 +80,7 @@ static int take(json_t *root, struct settings *s, struct err *err)
     settings_system_ca(&system);
     s->system_ca = buf_take(&system);
     s->platform = copy_text(root, "platform");
+    s->known_manifest = copy_text(root, "known_manifest");
     s->proxy_http = copy_text(proxy, "http");
     s->proxy_https = copy_text(proxy, "https");
     s->proxy_except = copy_text(proxy, "except");
@@ -188,6 +189,7 @@ void registry_settings_release(struct settings *s)
         free(s->mounts[i].repository);
     free(s->mounts);
     free(s->platform);
+    free(s->known_manifest);
     auth_wipe(s->proxy_http);
     auth_wipe(s->proxy_https);
     free(s->proxy_except);

@@ -4,7 +4,7 @@
  *
  * A JSON document at descriptor 3, so that credentials are in no argument, environment or file:
  *
- *     {"platform": "linux/arm64", "stall_s": 30,
+ *     {"platform": "linux/arm64", "stall_s": 30, "known_manifest": TEXT,
  *      "proxy": {"http": URL, "https": URL, "except": "a,b"},
  *      "endpoints": [{"url": "https://mirror:5000", "prefix": "proxy/", "registry": "mirror:5000",
  *                     "username": ..., "password": ..., "ca": PEM, "mirror": true}, ...],
@@ -55,7 +55,8 @@ struct settings {
     char *proxy_http;  /* NULL: none */
     char *proxy_https; /* likewise */
     char *proxy_except;
-    long stall_s;                          /* so long without bytes is a stall */
+    char *known_manifest; /* the text of the manifest to pull; NULL: ask the registry for it */
+    long stall_s;         /* so long without bytes is a stall */
     char push_manifest[IMAGE_DIGEST_SIZE]; /* "" when nothing is to be pushed */
     struct settings_mount *mounts;
     size_t mounts_n;

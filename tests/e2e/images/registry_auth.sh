@@ -111,6 +111,16 @@ credentials $plain
 : >"$dir/5450.log"
 refuses "a registry may name a date to be asked again" "status 429" pull $plain/laterdate/app:1
 is "it is not asked before" "$(grep -c laterdate "$dir/5450.log")" 1
+refuses "a task's retries repeat the registry's refusal" "status 429" retry $plain/later/app:1
+is "they wait as long as it has asked" "$(grep -c /later/ "$dir/5450.log")" 1
+refuses "a missing image is retried" "has no image" retry $plain/missing/app:1
+is "each time" "$(grep -c /missing/ "$dir/5450.log")" 3
+forget
+drive prune all >/dev/null
+refuses "the reason is not behind a digest" "pull $plain/laterblobs/app: registry" pull "$plain/laterblobs/app@$digest"
+refuses "a pull by hand asks again" "status 503" pull "$plain/laterblobs/app@$digest"
+is "but not for the manifest" "$(grep -c laterblobs/app/manifests "$dir/5450.log")" 1
+succeeds "the kept manifest completes a pull" pull "$plain/good/app@$digest"
 
 # --- mirrors ---
 forget

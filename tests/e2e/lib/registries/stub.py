@@ -136,6 +136,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         """True when the sin was all of the answer."""
         if sin == "teapot":
             self.answer(418, b"I am a teapot")
+        elif sin == "missing":
+            self.answer(404)
         elif sin == "denied":
             self.answer(403, b'{"errors":[{"code":"DENIED","message":"not \\u001b[31mfor you"}]}')
         elif sin == "loop401":
@@ -158,6 +160,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.answer(503, headers=[("Retry-After", "1")])
         elif sin == "later":
             self.answer(429, headers=[("Retry-After", "3000")])
+        elif sin == "laterblobs" and kind == "blobs":
+            self.answer(503, headers=[("Retry-After", "3000")])
         elif sin == "laterdate":  # the same as a date, by a clock that is a day behind
             yesterday = time.time() - 86400
             self.send_response_only(429)
