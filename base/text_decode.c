@@ -31,15 +31,25 @@ static void put_utf16(struct buf *out, const unsigned char *p, size_t len, bool 
     }
 }
 
+/* Without a mark UTF-16 shows by the zero half of its first character (YAML 1.2, 5.2). */
+static bool starts_utf16(const unsigned char *p, bool big)
+{
+    return unit_at(p, big) == 0xfeff || (p[big] && !p[!big]);
+}
+
+bool text_is_utf16(const char *text, size_t len)
+{
+    const unsigned char *p = (const unsigned char *)text;
+    return len >= 2 && (starts_utf16(p, false) || starts_utf16(p, true));
+}
+
 void text_decode(const char *text, size_t len, struct buf *out)
 {
     static const char mark[] = "\ufeff";
     const unsigned char *p = (const unsigned char *)text;
     cleanup_buf struct buf wide = BUF_INIT;
-    /* Without a mark UTF-16 shows by the zero half of its first character (YAML 1.2, 5.2). */
-    for (int big = 0; big < 2 && len >= 2 && len % 2 == 0 && wide.len == 0; big++)
-        if (unit_at(p, big) == 0xfeff || (p[big] && !p[!big]))
-            put_utf16(&wide, p, len, big);
+    if (len % 2 == 0 && text_is_utf16(text, len))
+        put_utf16(&wide, p, len, !starts_utf16(p, false));
     if (wide.len > 0) {
         text = wide.data;
         len = wide.len;

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "base/text_decode.h"
+#include "base/text_file.h"
 #include "cli/common/cli.h"
 #include "cli/common/context.h"
 
@@ -111,14 +111,9 @@ static void cut_blanks(char *text)
         text[--len] = '\0';
 }
 
-/* A comment starts at a '#' after a blank. */
 static void cut_comment(char *text)
 {
-    for (char *at = text; *at; at++)
-        if (strchr(blanks, *at) && at[1] == '#') {
-            *at = '\0';
-            break;
-        }
+    text_cut_comment(text);
     cut_blanks(text);
 }
 
@@ -194,16 +189,13 @@ static int take_line(struct reader *r, char *line, struct err *err)
 
 static int read_file(struct reader *r, const char *file, struct err *err)
 {
-    cleanup_buf struct buf saved = BUF_INIT, text = BUF_INIT;
-    int rv = file_read(file, FILE_MAX, &saved, err);
+    cleanup_buf struct buf text = BUF_INIT;
+    int rv = text_file_read(file, FILE_MAX, &text, err);
     r->file = file;
     r->line = 0;
     r->section = NULL;
     if (rv < 0)
         return rv;
-    text_decode(str_or_empty(saved.data), saved.len, &text);
-    if (text.len > 0 && memchr(text.data, '\0', text.len))
-        return err_set(err, ERR_INVALID, "%s: not a text file", file);
     char *rest = text.data;
     for (char *line = strsep(&rest, "\n"); line && rv == 0; line = strsep(&rest, "\n")) {
         r->line++;

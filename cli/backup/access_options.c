@@ -2,72 +2,40 @@
 #include "cli/backup/access_options.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/text_decode.h"
-
-#define BLANKS " \t\n"
+#include "base/text_file.h"
+#include "cli/text/secret_input.h"
 
 enum {
     KNOWN_HOSTS_MAX = OFFSITE_ACCESS_MAX / 2,
 };
 
-static void wipe_buf(struct buf *b)
+/* Read the file that @option names, which must contain @marker unless that is NULL. */
+static int read_lines(const char *option, const char *path, size_t max, const char *marker,
+                      const char *expected, char **ret, struct err *err)
 {
-    if (b->data)
-        explicit_bzero(b->data, b->len);
-    buf_release(b);
-}
-#define cleanup_wiped __attribute__((cleanup(wipe_buf)))
-
-/* The text of the file that @option names, as any editor saved it, without blanks around it. */
-static int read_text(const char *option, const char *path, size_t max, struct buf *ret,
-                     struct err *err)
-{
-    cleanup_wiped struct buf raw = BUF_INIT;
-    cleanup_wiped struct buf text = BUF_INIT;
-    if (file_read(str_equal(path, "-") ? "/dev/stdin" : path, max, &raw, err) < 0)
+    char *text = NULL;
+    int rv = 0;
+    if (!path)
+        return 0;
+    if (text_file_read_trimmed(path, max, &text, err) < 0)
         return err_wrap(err, "%s", option);
-    text_decode(str_or_empty(raw.data), raw.len, &text);
-    const char *start = str_or_empty(text.data);
-    if (strlen(start) != text.len)
-        return err_set(err, ERR_INVALID, "%s: %s is not a text file", option, path);
-    start += strspn(start, BLANKS);
-    size_t len = strlen(start);
-    while (len > 0 && strchr(BLANKS, start[len - 1]))
-        len--;
-    if (len == 0)
-        return err_set(err, ERR_INVALID, "%s: %s is empty", option, path);
-    buf_append(ret, start, len);
-    return 0;
+    if (!*text)
+        rv = err_set(err, ERR_INVALID, "%s: %s is empty", option, path);
+    else if (marker && !strstr(text, marker))
+        rv = err_set(err, ERR_INVALID, "%s: %s does not contain %s", option, path, expected);
+    else
+        *ret = steal(&text);
+    secret_free(text);
+    return rv;
 }
 
 static int read_line(const char *option, const char *path, char **ret, struct err *err)
 {
-    cleanup_wiped struct buf text = BUF_INIT;
-    if (!path)
-        return 0;
-    if (read_text(option, path, OFFSITE_ACCESS_MAX, &text, err) < 0)
+    if (read_lines(option, path, OFFSITE_ACCESS_MAX, NULL, NULL, ret, err) < 0)
         return err->code;
-    if (strchr(str_or_empty(text.data), '\n'))
+    if (path && strchr(text_trim(*ret), '\n'))
         return err_set(err, ERR_INVALID, "%s: %s must contain only the key, on one line", option,
                        path);
-    *ret = buf_take(&text);
-    return 0;
-}
-
-/* A file of several lines, which must contain @marker unless that is NULL. */
-static int read_lines(const char *option, const char *path, size_t max, const char *marker,
-                      const char *expected, char **ret, struct err *err)
-{
-    cleanup_wiped struct buf text = BUF_INIT;
-    if (!path)
-        return 0;
-    if (read_text(option, path, max, &text, err) < 0)
-        return err->code;
-    if (marker && !strstr(str_or_empty(text.data), marker))
-        return err_set(err, ERR_INVALID, "%s: %s does not contain %s", option, path, expected);
-    buf_putc(&text, '\n'); /* ssh requires it */
-    *ret = buf_take(&text);
     return 0;
 }
 

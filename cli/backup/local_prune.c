@@ -5,6 +5,8 @@
 #include "base/clock.h"
 #include "base/process.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <jansson.h>
 #include <sys/param.h>
 #include <time.h>
@@ -118,13 +120,27 @@ static char **restic_environment(const struct offsite_access *access, size_t *re
     return list;
 }
 
+/* Open a file without a name that has @text, or return -1 and set errno. */
+static int open_copy(const char *text)
+{
+    FILE *file = tmpfile();
+    if (!file)
+        return -1;
+    const bool written = fputs(text, file) >= 0 && fflush(file) == 0;
+    const int fd = written ? fcntl(fileno(file), F_DUPFD_CLOEXEC, 0) : -1;
+    fclose(file);
+    return fd >= 0 && lseek(fd, 0, SEEK_SET) == 0 ? fd : -1;
+}
+
 /* Its errors go to the user. With @ret_json, its output must be JSON. */
 static int run_restic(const struct local_prune *prune, const char *command,
                       const char *const *words, size_t words_n, json_t **ret_json, struct err *err)
 {
     cleanup_free const char **argv = mem_alloc(words_n + 5, sizeof(*argv));
     cleanup_buf struct buf out = BUF_INIT;
-    cleanup_free char *ca = prune->ca_file ? str_printf("--cacert=%s", prune->ca_file) : NULL;
+    cleanup_close int ca = prune->ca ? open_copy(prune->ca) : PROCESS_NULL;
+    if (prune->ca && ca < 0)
+        return err_errno(err, errno, "write a temporary copy of --ca");
     size_t n = 0, variables_n;
     char **variables = restic_environment(prune->access, &variables_n);
     argv[n++] = "restic";
@@ -132,10 +148,10 @@ static int run_restic(const struct local_prune *prune, const char *command,
     argv[n++] = "--quiet";
     for (size_t i = 0; i < words_n; i++)
         argv[n++] = words[i];
-    argv[n] = ca;
+    argv[n] = prune->ca ? "--cacert=/dev/stdin" : NULL;
     const struct process restic = {.argv = argv,
                                    .environment = (const char *const *)variables,
-                                   .stdio = (int[]){PROCESS_NULL, PROCESS_NULL, PROCESS_INHERIT},
+                                   .stdio = (int[]){ca, PROCESS_NULL, PROCESS_INHERIT},
                                    .foreground = true};
     const int status = process_communicate(
         &restic, &(struct process_io){.out = &out, .max_bytes = OUTPUT_MAX_BYTES},

@@ -15,7 +15,7 @@ struct json_t;
 /* Everything is borrowed. */
 struct local_prune {
     const struct offsite_access *access;
-    const char *ca_file; /* may be NULL */
+    const char *ca; /* certificates to trust, in PEM; may be NULL */
     int64_t keep_within_ms;
 };
 

@@ -2,7 +2,7 @@
 /* restore: a new cluster from a backup. */
 #include "base/base.h"
 #include "base/clock.h"
-#include "base/file.h"
+#include "base/text_file.h"
 #include "cli/backup/cluster_restore.h"
 #include "cli/cluster/backup_file.h"
 #include "cli/cluster/join_text.h"
@@ -86,18 +86,19 @@ static void print_result(const struct restore_reply *r, bool dry_run, bool has_s
 }
 
 /* A NULL @path is an option that was not given. */
-static int read_key(const char *path, struct buf *out, struct err *err)
+static int read_key(const char *path, char **ret, struct err *err)
 {
-    if (path && file_read(path, 4096, out, err) < 0)
+    if (path && text_file_read_trimmed(path, 4096, ret, err) < 0)
         return err->code;
-    return path && !*str_or_empty(out->data) ? err_set(err, ERR_INVALID, "%s is empty", path) : 0;
+    return path && !**ret ? err_set(err, ERR_INVALID, "%s is empty", path) : 0;
 }
 
 static int restore_file(struct cli *cli, const struct restore_options *o, char **words,
                         struct err *err)
 {
     cleanup_free char *upload = NULL;
-    cleanup_buf struct buf site_key = BUF_INIT, old_key = BUF_INIT;
+    cleanup_free char *site_key = NULL;
+    cleanup_free char *old_key = NULL;
     struct backup_header header;
     struct restore_reply reply;
     /* What is no backup is said before anything of it is sent. */
@@ -116,8 +117,8 @@ static int restore_file(struct cli *cli, const struct restore_options *o, char *
     struct restore_request request = {.upload = upload,
                                       .forget_homes = o->forget_homes,
                                       .dry_run = o->dry_run,
-                                      .site_key = site_key.data,
-                                      .old_key = old_key.data};
+                                      .site_key = site_key,
+                                      .old_key = old_key};
     if (cli_call_within(cli, "cluster.restore", &request, &reply, RESTORE_MS, err) < 0)
         return err->code;
     if (cli->json)

@@ -5,6 +5,7 @@
 #include "base/list.h"
 #include "base/plural.h"
 #include "base/reason.h"
+#include "base/text_file.h"
 #include "cli/backup/access_options.h"
 #include "cli/backup/backup_commands.h"
 #include "cli/backup/local_prune.h"
@@ -17,6 +18,7 @@
 #include <unistd.h>
 
 enum {
+    CA_FILE_MAX = 1 << 20, /* a system's whole bundle fits */
     KEEP_DAYS = 30,
     KEEP_DAYS_MAX = 36500,
     POLL_MS = 1000,
@@ -454,8 +456,11 @@ static int prune_from_here(struct cli *cli, struct run_options o,
         (!str_starts(o.repo, "sftp:") && offsite_access_check(&access, err) < 0) ||
         target_list_require(cli, o.target, &list, err) < 0)
         return err->code;
+    cleanup_free char *ca = NULL;
+    if (o.ca_file && text_file_read_trimmed(o.ca_file, CA_FILE_MAX, &ca, err) < 0)
+        return err_wrap(err, "--ca");
     const struct local_prune prune = {
-        .access = &access, .ca_file = o.ca_file, .keep_within_ms = days * 24 * 3600 * 1000};
+        .access = &access, .ca = ca, .keep_within_ms = days * 24 * 3600 * 1000};
     const struct offsite_target_info *target = local_prune_find_target(&prune, &list, err);
     if (!target)
         return err->code;

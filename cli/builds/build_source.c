@@ -5,7 +5,7 @@
 #include "base/dockerfile/dockerignore.h"
 #include "base/file.h"
 #include "base/process.h"
-#include "base/text_decode.h"
+#include "base/text_file.h"
 #include "cli/builds/context_filter.h"
 #include "cli/builds/digest_cache.h"
 #include "cli/common/files_send.h"
@@ -91,14 +91,10 @@ bool build_source_exists(const struct compose_build *build)
 
 static int read_text(const char *path, char **ret, struct err *err)
 {
-    cleanup_buf struct buf bytes = BUF_INIT;
     cleanup_buf struct buf text = BUF_INIT;
-    int rv = file_read(path, DOCKERFILE_BYTES_MAX, &bytes, err);
+    int rv = text_file_read(path, DOCKERFILE_BYTES_MAX, &text, err);
     if (rv < 0)
         return rv;
-    text_decode(bytes.data, bytes.len, &text);
-    if (strlen(str_or_empty(text.data)) != text.len)
-        return err_set(err, ERR_INVALID, "%.150s is not a text file; save it as UTF-8", path);
     free(*ret);
     *ret = buf_take(&text);
     return 0;

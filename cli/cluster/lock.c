@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* lock, unlock and key: the cluster key. */
 #include "base/base.h"
+#include "base/text_file.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
-
-#include <errno.h>
-#include <fcntl.h>
-#include <termios.h>
-#include <unistd.h>
+#include "cli/text/secret_input.h"
 
 enum {
     KEY_TEXT_MAX = 256, /* of what is typed or in a file */
@@ -152,66 +149,22 @@ struct unlock_options {
     const char *key_file;
 };
 
-/* One line of @fd. */
-static int read_line(int fd, const char *name, char *out, struct err *err)
-{
-    size_t len = 0;
-    while (len < KEY_TEXT_MAX - 1) {
-        ssize_t n = read(fd, out + len, 1);
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n < 0)
-            return err_errno(err, errno, "read %s", name);
-        if (n == 0 || out[len] == '\n')
-            break;
-        len++;
-    }
-    out[len] = '\0';
-    return *out ? 0 : err_set(err, ERR_INVALID, "no unlock key was read from %s", name);
-}
-
-/* As read_line() without showing what is typed. */
-static int ask_terminal(char *out, struct err *err)
-{
-    struct termios shown;
-    struct termios hidden;
-    if (tcgetattr(STDIN_FILENO, &shown) < 0)
-        return err_errno(err, errno, "read terminal settings");
-    fprintf(stderr, "Unlock key: ");
-    hidden = shown;
-    hidden.c_lflag &= ~(tcflag_t)ECHO;
-    tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden);
-    int rv = read_line(STDIN_FILENO, "the terminal", out, err);
-    tcsetattr(STDIN_FILENO, TCSAFLUSH, &shown);
-    fputc('\n', stderr);
-    return rv;
-}
-
-static int read_key(const struct unlock_options *o, char *out, struct err *err)
-{
-    if (o->key_file && strcmp(o->key_file, "-") != 0) {
-        cleanup_close int fd = open(o->key_file, O_RDONLY | O_CLOEXEC);
-        if (fd < 0)
-            return err_errno(err, errno, "open %s", o->key_file);
-        return read_line(fd, o->key_file, out, err);
-    }
-    if (!o->key_file && isatty(STDIN_FILENO))
-        return ask_terminal(out, err);
-    return read_line(STDIN_FILENO, "standard input", out, err);
-}
-
 static int run_unlock(struct cli *cli, const void *options, int words_n, char **words,
                       struct err *err)
 {
-    char text[KEY_TEXT_MAX];
+    const struct unlock_options *o = options;
+    char *key = NULL;
     struct empty reply;
     (void)words_n;
     (void)words;
-    int rv = read_key(options, text, err);
+    int rv = o->key_file ? text_file_read_line(o->key_file, KEY_TEXT_MAX, &key, err)
+                         : secret_read("Unlock key", KEY_TEXT_MAX, &key, err);
+    if (rv == 0 && !*key)
+        rv = err_set(err, ERR_INVALID, "the unlock key is empty");
     if (rv == 0)
-        rv = cli_call(cli, "lock.open", &(struct lock_open_request){.unlock_key = text}, &reply,
-                      err);
-    explicit_bzero(text, sizeof(text));
+        rv =
+            cli_call(cli, "lock.open", &(struct lock_open_request){.unlock_key = key}, &reply, err);
+    secret_free(key);
     if (rv == 0)
         printf("This node is unlocked.\n");
     return rv;

@@ -4,7 +4,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "base/file.h"
+#include "base/text_file.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/secret_input.h"
@@ -81,21 +81,25 @@ static char **copy_texts(const struct arg_texts *texts)
 static int read_address(const struct add_options *o, const char *url, struct notify_address *a,
                         struct err *err)
 {
-    cleanup_buf struct buf ca = BUF_INIT;
-    if (o->ca && file_read(o->ca, NOTIFIER_ADDRESS_MAX, &ca, err) < 0)
+    char *ca = NULL;
+    if (o->ca && text_file_read_trimmed(o->ca, NOTIFIER_ADDRESS_MAX, &ca, err) < 0)
         return err->code;
     *a = (struct notify_address){.username = str_copy(o->user),
                                  .to = copy_texts(&o->to),
                                  .to_n = o->to.n,
                                  .from = str_copy(o->from),
-                                 .ca = buf_take(&ca)};
+                                 .ca = ca};
     if (!str_equal(url, "-"))
         a->url = str_copy(url);
     else if (secret_read("URL", SECRET_MAX, &a->url, err) < 0)
         return err->code;
     if (!o->user && !o->secret_stdin)
         return 0;
-    return secret_read(o->user ? "Password" : "Token", SECRET_MAX, &a->secret, err);
+    if (secret_read(o->user ? "Password" : "Token", SECRET_MAX, &a->secret, err) < 0)
+        return err->code;
+    if (!*a->secret)
+        cli_warn("warning: the %s is empty", o->user ? "password" : "token");
+    return 0;
 }
 
 static int run_add(struct cli *cli, const void *options, int words_n, char **words, struct err *err)

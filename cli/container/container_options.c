@@ -3,8 +3,7 @@
 
 #include "base/base.h"
 #include "base/container/signals.h"
-#include "base/file.h"
-#include "base/text_decode.h"
+#include "base/text_file.h"
 #include "cli/common/cli.h"
 #include "cli/compose/keys/compose_container.h"
 #include "cli/compose/sops/sops.h"
@@ -238,16 +237,15 @@ static void add_variable(struct compose_env *env, const char *text)
 /* Lines KEY=VALUE as they are; KEY alone is this program's; "#" begins a comment. */
 static int add_file(struct compose_env *env, const char *path, struct err *err)
 {
-    cleanup_buf struct buf saved = BUF_INIT, text = BUF_INIT;
-    int rv = file_read(path, ENV_FILE_MAX, &saved, err);
+    cleanup_buf struct buf text = BUF_INIT;
+    int rv = text_file_read(path, ENV_FILE_MAX, &text, err);
     if (rv < 0)
         return err_wrap(err, "--env-file");
-    if (sops_is_encrypted(saved.data, saved.len))
+    if (sops_is_encrypted(text.data, text.len))
         return err_set(err, ERR_INVALID,
                        "--env-file: %.100s is encrypted with sops; use it as the env_file of a "
                        "service, and start the container with 'wherry run SERVICE'",
                        path);
-    text_decode(str_or_empty(saved.data), saved.len, &text);
     char *rest = text.data;
     for (char *line; rest && (line = strsep(&rest, "\n"));) {
         line += strspn(line, " \t");

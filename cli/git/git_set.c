@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* git add, set and webhook. */
 #include "base/base.h"
-#include "base/file.h"
+#include "base/text_file.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/git/git.h"
 #include "cli/text/secret_input.h"
@@ -40,13 +40,12 @@ static void set_list(char ***list, size_t *n, const struct arg_texts *given)
 
 static int set_from_file(char **field, const char *path, struct err *err)
 {
-    cleanup_buf struct buf text = BUF_INIT;
     if (!path)
         return 0;
-    if (*path && file_read(path, FILE_MAX, &text, err) < 0)
-        return err->code;
-    free(*field);
-    *field = buf_take(&text);
+    free(steal(field));
+    if (*path)
+        return text_file_read_trimmed(path, FILE_MAX, field, err);
+    *field = str_copy("");
     return 0;
 }
 

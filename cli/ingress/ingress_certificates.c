@@ -3,7 +3,7 @@
 #include "cli/ingress/ingress_certificates.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/text_file.h"
 #include "cli/ingress/ingress.h"
 #include "cli/text/secret_input.h"
 
@@ -20,11 +20,9 @@ static int read_value(const struct arg_option *option, const char *given, struct
 {
     char *key;
     if (*given && str_equal(option->value, "FILE")) {
-        if (file_read(str_equal(given, "-") ? "/dev/stdin" : given, ISSUER_FILE_MAX, out, err) < 0)
+        if (text_file_read(given, ISSUER_FILE_MAX, out, err) < 0)
             return err->code;
-        if (out->len == 0 || strlen(out->data) != out->len)
-            return err_set(err, ERR_INVALID, "%s is empty or is not a text file", given);
-        return 0;
+        return out->len > 0 ? 0 : err_set(err, ERR_INVALID, "%s is empty", given);
     }
     buf_puts(out, given);
     if (!*given || !str_equal(option->name, "eab") || strchr(given, ':'))

@@ -2,8 +2,8 @@
 /* registry: how the members reach the registries that images come from. */
 #include "base/base.h"
 #include "base/clock.h"
-#include "base/file.h"
 #include "base/reason.h"
+#include "base/text_file.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/registry_name.h"
@@ -148,13 +148,12 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
 {
     const struct registry_options *o = options;
     cleanup_free char *name = NULL;
-    cleanup_buf struct buf ca = BUF_INIT;
+    cleanup_free char *ca = NULL;
     (void)words_n;
     if (check_set(o, err) < 0 || registry_name_read(words[0], &name, err) < 0 ||
-        (o->ca && file_read(o->ca, REGISTRY_CA_MAX, &ca, err) < 0))
+        (o->ca && text_file_read_trimmed(o->ca, REGISTRY_CA_MAX, &ca, err) < 0))
         return err->code;
-    if (o->ca &&
-        (!ca.data || !strstr(ca.data, "-----BEGIN CERTIFICATE-----") || strlen(ca.data) != ca.len))
+    if (ca && !strstr(ca, "-----BEGIN CERTIFICATE-----"))
         return err_set(err, ERR_INVALID, "%.150s contains no PEM certificate", o->ca);
     struct registry_set_request request = {
         .name = name,
@@ -164,7 +163,7 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
         .set_plain_http = o->plain_http || o->tls,
         .plain_http = o->plain_http,
         .set_ca = o->ca || o->no_ca,
-        .ca = ca.data,
+        .ca = ca,
     };
     return send(cli, &request, err);
 }

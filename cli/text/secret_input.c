@@ -2,6 +2,7 @@
 #include "cli/text/secret_input.h"
 
 #include "base/base.h"
+#include "base/text_file.h"
 
 #include <termios.h>
 #include <unistd.h>
@@ -17,7 +18,7 @@ void secret_free(char *text)
     free(text);
 }
 
-/* A line of at most @max bytes without its end. */
+/* A line of the terminal, as it was typed, of at most @max bytes without its end. */
 static int read_line(const char *prompt, size_t max, char **ret, struct err *err)
 {
     size_t size = max + 3;
@@ -40,18 +41,15 @@ static int read_line(const char *prompt, size_t max, char **ret, struct err *err
 int secret_read(const char *prompt, size_t max, char **ret, struct err *err)
 {
     struct termios before;
-    bool terminal = isatty(STDIN_FILENO) && tcgetattr(STDIN_FILENO, &before) == 0;
-    if (terminal) {
-        struct termios quiet = before;
-        quiet.c_lflag &= ~(tcflag_t)ECHO;
-        fprintf(stderr, "%s: ", prompt);
-        tcsetattr(STDIN_FILENO, TCSAFLUSH, &quiet);
-    }
+    if (tcgetattr(STDIN_FILENO, &before) < 0)
+        return text_file_read_line("-", max, ret, err) < 0 ? err_wrap(err, "%s", prompt) : 0;
+    struct termios quiet = before;
+    quiet.c_lflag &= ~(tcflag_t)ECHO;
+    fprintf(stderr, "%s: ", prompt);
+    tcsetattr(STDIN_FILENO, TCSAFLUSH, &quiet);
     int rv = read_line(prompt, max, ret, err);
-    if (terminal) {
-        tcsetattr(STDIN_FILENO, TCSAFLUSH, &before);
-        fputc('\n', stderr);
-    }
+    tcsetattr(STDIN_FILENO, TCSAFLUSH, &before);
+    fputc('\n', stderr);
     return rv;
 }
 
@@ -66,8 +64,12 @@ int line_ask(const char *prompt, size_t max, char **ret, struct err *err)
 
 int token_read(char **ret, struct err *err)
 {
-    if (secret_read("Token", TOKEN_TEXT_MAX, ret, err) == 0)
+    char *typed = NULL;
+    if (secret_read("Token", TOKEN_TEXT_MAX, &typed, err) == 0) {
+        *ret = str_copy(text_trim(typed));
+        secret_free(typed);
         return 0;
+    }
     return err_set(err, ERR_INVALID,
                    "no token given: on a node, run 'wherry token' for a join token or 'wherry "
                    "token create' for an API token; for a registry, use 'wherry registry login'");

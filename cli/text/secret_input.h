@@ -9,9 +9,9 @@
 
 struct err;
 
-/* A line of standard input of at most @max bytes; when that is a terminal, after "@prompt: " and
- * without an echo. ERR_INVALID when there is none, or it is longer. The caller wipes and frees
- * *@ret. */
+/* Read a line of at most @max bytes from standard input. A terminal shows "@prompt: " and no echo,
+ * and its line is taken as it was typed. Any other input is read by text_file_read_line(). It fails
+ * if there is no line, or a longer one. The caller wipes and frees *@ret. */
 int secret_read(const char *prompt, size_t max, char **ret, struct err *err);
 
 /* A line of standard input, shown as it is typed, after "@prompt: "; ERR_INVALID when standard

@@ -2,6 +2,7 @@
 #include "node/acme/sites.h"
 
 #include "base/base.h"
+#include "base/text_decode.h"
 #include "node/acme/dns_zone.h"
 #include "node/acme/issuing.h"
 #include "node/acme/wanted_certs.h"
@@ -94,11 +95,13 @@ int sites_pem(struct daemon *d, const struct certificate *row, struct buf *out, 
 int sites_read_secret(struct daemon *d, const struct content *secret, const char *host,
                       struct site_cert *ret, struct err *err)
 {
+    cleanup_secret struct buf saved = BUF_INIT;
     cleanup_secret struct buf pem = BUF_INIT;
     const struct seal_key *cluster_key;
     int rv = keys_current(d->trust->keys, &cluster_key, err);
     if (rv == 0)
-        rv = content_open(cluster_key, secret, &pem, err);
+        rv = content_open(cluster_key, secret, &saved, err);
+    text_decode(saved.data, saved.len, &pem);
     if (rv == 0 && site_cert_read(str_or_empty(pem.data), host, daemon_now_ms(d), ret, err) < 0)
         rv = err_wrap(err, "secret %.60s", secret->base);
     return rv;

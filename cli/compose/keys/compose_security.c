@@ -4,7 +4,7 @@
 #include "cli/compose/keys/compose_container.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/text_file.h"
 #include "cli/compose/compose_inputs.h"
 
 #include <jansson.h>
@@ -78,7 +78,7 @@ static void read_profile(struct reader *r, const struct yaml *at, const char *na
         compose_error(r, at, "'%.100s' is not a regular file", name);
         return;
     }
-    if (file_read(path, OPTIONS_SECCOMP_BYTES_MAX, &text, &err) < 0) {
+    if (text_file_read(path, OPTIONS_SECCOMP_BYTES_MAX, &text, &err) < 0) {
         compose_error(r, at, "seccomp profile: %s", err.msg);
         return;
     }

@@ -65,6 +65,8 @@ hides_password() { not use "rest:https://$PREFIX.204:8001/repo" 2>"$LAB_RUN/said
 test_case "an error does not show the password" hides_password
 dir=$LAB_DATA/rest/repo
 try_target REST "$dir" "${rest[@]}"
+test_case "the laptop's restic gets a CA that was saved as UTF-16" \
+    prints 'deleted 0 of 0' prune --repo "${rest[2]}" --ca <(iconv -t UTF-16 "$LAB_RUN/rest.crt")
 
 refuses_without_locks() { says 'locks/' use "s3:http://$PREFIX.205:9000/backups/strict" && [ ! -e "$(offsite_dir s3 strict)" ]; }
 test_case "S3: a key that cannot remove locks is refused before anything is written" refuses_without_locks

@@ -104,6 +104,12 @@ YAML
 )
 folder=$(dirname "$shop") client=$PREFIX.254
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=x -keyout - >"$folder/pem" 2>/dev/null
+iconv -t UTF-16 "$folder/pem" >"$folder/wide.pem"
+test_case "a certificate in UTF-16 is read, and checked for the name" says "wide.test is not among" w 1 plan -f "$(compose wide <<YAML
+services: {web: {image: "demo/busybox:1", x-wherry: {ingress: {host: wide.test, port: 80, certificate: own}}}}
+secrets: {own: {file: $folder/wide.pem}}
+YAML
+)"
 echo "ann:secret" >"$folder/users"
 test_case "a password that is not hashed is refused" says "shop_users: line 1: user ann has an invalid password hash" deploy "$shop"
 printf '\xef\xbb\xbf# staff\r\nann:%s\r\nbob:%s\r\n' "$(openssl passwd -6 one)" "$(openssl passwd -apr1 'a password of some length')" >"$folder/users"

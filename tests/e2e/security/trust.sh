@@ -61,7 +61,7 @@ test_case "the token is not on the screen" lacks "$admin" eval 'c context ls && 
 test_case "the file is the user's own" [ "$(stat -c %a "$home/.config/wherry/contexts" "$home/.config/wherry" | xargs)" = "600 700" ]
 test_case "all members are in it" [ "$(c context ls --json | jq '.[0].addresses | length')" = 3 ]
 test_case "commands call it from then on" [ "$(c ps app.web --json | jq length)" = 3 ]
-test_case "a token from standard input" c login "$PREFIX.1" --name eyes <<<"$viewer"
+test_case "a token from standard input, as PowerShell saves it" c login "$PREFIX.1" --name eyes < <(printf '%s \r\n' "$viewer" | iconv -t UTF-16)
 test_case "and one for a stack" login ci 3 "$deployer"
 test_case "the last one is the current one" [ "$(c context ls --json | jq -r '.[] | select(.current) | .name')" = ci ]
 test_case "another is chosen" c context use root
