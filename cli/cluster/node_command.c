@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* node: the daemon, and commands about members. */
+#include "cli/cluster/node_command.h"
+
 #include "base/base.h"
 #include "base/clock.h"
 #include "cli/cluster/node_discover.h"
@@ -145,16 +147,8 @@ static const struct command node_inspect = {
 /* --- the daemon --------------------------------------------------------------------------------
  */
 
-static int run_node(struct cli *cli, const void *options, int words_n, char **words,
-                    struct err *err)
+static int check_daemon_options(const struct daemon_options *o, struct err *err)
 {
-    const struct daemon_options *o = options;
-    (void)words_n;
-    (void)words;
-    if (cli->host || cli->token || cli->context)
-        return err_set(err, ERR_INVALID,
-                       "'wherry node' runs the daemon and does not connect to a node; use 'wherry "
-                       "node ls' to list nodes, or --address to set the listen address");
     for (size_t i = 0; i < o->labels.n; i++)
         if (!strchr(o->labels.items[i], '=') || o->labels.items[i][0] == '=')
             return err_set(err, ERR_INVALID, "invalid label '%.60s': expected KEY=VALUE",
@@ -166,7 +160,39 @@ static int run_node(struct cli *cli, const void *options, int words_n, char **wo
     if (o->log_format && !str_equal(o->log_format, "text") && !str_equal(o->log_format, "json"))
         return err_set(err, ERR_INVALID, "invalid --log-format '%.40s': expected text or json",
                        o->log_format);
-    return cli->program->run_daemon(o, err);
+    return 0;
+}
+
+int node_command_check_options(const char *text, struct err *err)
+{
+    struct daemon_options options = {0};
+    const struct arg_set set = {command_node.options, &options};
+    cleanup_free char *copy = str_copy(text);
+    cleanup_free char **words = mem_alloc(strlen(text) + 1, sizeof(*words));
+    int n = 0;
+    for (char *rest = copy, *word; (word = strsep(&rest, " \t"));)
+        if (*word)
+            words[n++] = word;
+    int rv = args_parse(&set, 1, n, words, err);
+    if (rv > 0)
+        rv = err_set(err, ERR_INVALID, "'%.60s' is not an option", words[0]);
+    if (rv == 0)
+        rv = check_daemon_options(&options, err);
+    args_release(&set);
+    return rv;
+}
+
+static int run_node(struct cli *cli, const void *options, int words_n, char **words,
+                    struct err *err)
+{
+    const struct daemon_options *o = options;
+    (void)words_n;
+    (void)words;
+    if (cli->host || cli->token || cli->context)
+        return err_set(err, ERR_INVALID,
+                       "'wherry node' runs the daemon and does not connect to a node; use 'wherry "
+                       "node ls' to list nodes, or --address to set the listen address");
+    return check_daemon_options(o, err) < 0 ? err->code : cli->program->run_daemon(o, err);
 }
 
 const struct command command_node = {

@@ -2,6 +2,7 @@
 /* os seed: one machine's settings and join token, in a copy of the disk image or in a volume. */
 #include "base/base.h"
 #include "base/file.h"
+#include "base/text_file.h"
 #include "cli/machine/node_flags.h"
 #include "cli/machine/script.h"
 #include "cli/os/kit.h"
@@ -39,11 +40,11 @@ static int set_all(struct seed_file *seed, enum seed_key key, const struct arg_t
 
 static int add_key_file(struct seed_file *seed, const char *path, struct err *err)
 {
-    cleanup_buf struct buf text = BUF_INIT;
-    if (file_read(path, SEED_FILE_MAX / 2, &text, err) < 0)
+    cleanup_free char *text = NULL;
+    if (text_file_read_trimmed(path, SEED_FILE_MAX / 2, &text, err) < 0)
         return err->code;
-    for (char *rest = text.data; rest;) {
-        const char *line = strsep(&rest, "\r\n");
+    for (char *rest = text; rest;) {
+        const char *line = strsep(&rest, "\n");
         if (*line != '#' && seed_file_set(seed, SEED_SSH_KEY, line, err) < 0)
             return err_wrap(err, "%.100s", path);
     }

@@ -2,8 +2,11 @@
 #include "cli/os/seed_file.h"
 
 #include "base/base.h"
+#include "base/base64.h"
 #include "base/hostport.h"
 #include "base/text_decode.h"
+#include "base/text_file.h"
+#include "cli/cluster/node_command.h"
 #include "cli/common/args.h"
 #include "store/model.h"
 
@@ -59,11 +62,21 @@ static bool is_host_and_port(const char *text)
            is_host(hostport_host(text, host));
 }
 
-/* A line of authorized_keys, which may have options before the type. */
+/* A line of authorized_keys, which may have options before the type. sshd skips a line whose type
+ * is not the one that the key itself begins with, after its length (RFC 4253, section 6.6). */
 static bool is_ssh_key(const char *text)
 {
+    cleanup_buf struct buf start = BUF_INIT;
     const char *key = strstr(text, " AAAA");
-    return key && strspn(key + 1, ALPHANUMERIC "+/=") >= SSH_KEY_MIN;
+    if (!key || strspn(key + 1, ALPHANUMERIC "+/=") < SSH_KEY_MIN)
+        return false;
+    cleanup_free char *encoded = str_printf("%.*s", SSH_KEY_MIN, key + 1);
+    cleanup_free char *before = str_printf("%.*s", (int)(key - text), text);
+    const char *type = text_trim(before);
+    while (strpbrk(type, " \t"))
+        type = strpbrk(type, " \t") + 1;
+    return base64_decode(encoded, &start) && start.len > 4 &&
+           (unsigned char)start.data[3] == strlen(type) && str_starts(start.data + 4, type);
 }
 
 /* They end up between quotes in /etc/default/wherry. */
@@ -138,6 +151,8 @@ static int add_item(struct seed_file *seed, enum seed_key key, const char *item,
     if (!rule->is_valid(item))
         return err_set(err, ERR_INVALID, "invalid %s '%.40s': expected %s", rule->name, item,
                        rule->expected);
+    if (key == SEED_OPTIONS && node_command_check_options(item, err) < 0)
+        return err_wrap(err, "invalid %s", rule->name);
     if (before && !rule->separators)
         return err_set(err, ERR_INVALID, "%s is set twice", rule->name);
     seed->values[key] = before ? str_printf("%s\n%s", before, item)
@@ -146,20 +161,13 @@ static int add_item(struct seed_file *seed, enum seed_key key, const char *item,
     return 0;
 }
 
-static char *trim(char *text)
-{
-    size_t len = strlen(text);
-    while (len > 0 && isblank((unsigned char)text[len - 1]))
-        text[--len] = '\0';
-    return text + strspn(text, " \t");
-}
-
 int seed_file_set(struct seed_file *seed, enum seed_key key, const char *value, struct err *err)
 {
     cleanup_free char *items = str_copy(value);
     int rv = 0;
     for (char *rest = items; rest && rv == 0;)
-        rv = add_item(seed, key, trim(strsep(&rest, str_or_empty(rules[key].separators))), err);
+        rv =
+            add_item(seed, key, text_trim(strsep(&rest, str_or_empty(rules[key].separators))), err);
     return rv;
 }
 
@@ -193,15 +201,16 @@ static int parse_line(struct seed_file *seed, char *line, struct err *err)
                        "this system has no cloud-init: expected lines of KEY=VALUE");
     if (!*line || *line == '#' || *line == ';')
         return 0;
-    char *name = trim(strsep(&line, "="));
+    char *name = text_trim(strsep(&line, "="));
     if (!line)
         return err_set(err, ERR_INVALID, "expected KEY=VALUE; a value must be on one line");
+    text_cut_comment(line);
     for (char *c = name; *c; c++)
         *c = (char)(*c == '-' ? '_' : toupper((unsigned char)*c));
     for (enum seed_key key = 0; key < SEED_KEYS; key++) {
         names[key] = rules[key].name;
         if (str_equal(name, names[key]))
-            return seed_file_set(seed, key, unquote(trim(line)), err);
+            return seed_file_set(seed, key, unquote(text_trim(line)), err);
     }
     const char *nearest = args_nearest(name, names);
     if (nearest)
@@ -220,7 +229,7 @@ int seed_file_parse(const char *name, const char *text, size_t len, struct seed_
         return err_set(err, ERR_INVALID, "%s is not a text file: save it as plain text", name);
     int number = 1;
     for (char *rest = plain.data; rest; number++)
-        if (parse_line(seed, trim(strsep(&rest, "\n")), err) < 0)
+        if (parse_line(seed, text_trim(strsep(&rest, "\n")), err) < 0)
             return err_wrap(err, "%s:%d", name, number);
     return seed_file_check(seed, err) < 0 ? err_wrap(err, "%s", name) : 0;
 }

@@ -3,8 +3,9 @@
  * seed_file - wherry.conf, the settings of a machine that boots the OS image.
  *
  * The file has lines of KEY=VALUE, and people edit it with any editor: UTF-16, a byte order mark,
- * CR LF, blanks, quotes around a value and the case of a key make no difference. An empty value is
- * the same as no line. A value that was accepted is safe to put into a configuration file. Pure.
+ * CR LF, blanks, quotes around a value and the case of a key make no difference. A '#' after a
+ * blank starts a comment, and an empty value is the same as no line. A value that was accepted is
+ * safe to put into a configuration file. Pure.
  */
 #ifndef WHERRY_CLI_OS_SEED_FILE_H
 #define WHERRY_CLI_OS_SEED_FILE_H

@@ -67,7 +67,9 @@ test_case "both addresses of a /31 are usable" seed --nocloud --name p2p --addre
 test_case "an upgrade from the disk names the directory" says 'use --from os/$' w 1 upgrade --from os/disk.img
 test_case "without a cluster, it points to --init" says 'use --init' w 3 os seed os/disk.img --name other
 
-test_case "a NoCloud volume for a first node needs no cluster" w 3 os seed --nocloud --init --name first
+iconv -t UTF-16 .ssh/id_ed25519.pub >windows.pub
+test_case "a NoCloud volume for a first node needs no cluster" w 3 os seed --nocloud --init --name first --ssh-key windows.pub
+test_case "a key in UTF-16 arrives as plain text" diff <(mtype -i first-cidata.img ::/user-data | sed -n 's/^SSH_KEY=//p') .ssh/id_ed25519.pub
 test_case "it has the label and the settings" eval 'blkid -p first-cidata.img | grep CIDATA && mtype -i first-cidata.img ::/user-data | grep -x INIT=yes'
 
 # What a node does with its token after it has joined.

@@ -46,6 +46,31 @@ static void the_editor_makes_no_difference(void **state)
     assert_is_clean(wide.data, wide.len);
 }
 
+static void comments_and_marks_are_not_part_of_a_value(void **state)
+{
+    static const struct {
+        const char *line;
+        enum seed_key key;
+        const char *value;
+    } cases[] = {
+        {"NAME=attic  # it's Bob's", SEED_NAME, "attic"},
+        {"NAME='attic'\t# note", SEED_NAME, "attic"},
+        {"NAME= # none", SEED_NAME, ""},
+        {"OPTIONS=--label zone=a#1 --witness  # top shelf", SEED_OPTIONS,
+         "--label zone=a#1 --witness"},
+        {"SSH_KEY=command=\"a # b\" " KEY " # mine", SEED_SSH_KEY, "command=\"a # b\" " KEY},
+        {"SSH_KEY=\xef\xbb\xbf" KEY, SEED_SSH_KEY, KEY},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        cleanup_seed_file struct seed_file seed = {0};
+        struct err err;
+        if (seed_file_parse("f", cases[i].line, strlen(cases[i].line), &seed, &err) < 0)
+            fail_msg("%s", err.msg);
+        assert_string_equal(str_or_empty(seed.values[cases[i].key]), cases[i].value);
+    }
+}
+
 static void mistakes_are_named_without_the_token(void **state)
 {
     static const char *const cases[][2] = {
@@ -62,6 +87,11 @@ static void mistakes_are_named_without_the_token(void **state)
         {"OPTIONS=--label a=\"$b\"", "f:1: invalid OPTIONS"},
         {"OPTIONS=--label a=\033[2J", "f:1: OPTIONS has a control character"},
         {"SSH_KEY=ssh-ed25519 AAAAC3Nz", "f:1: invalid SSH_KEY"},
+        {"SSH_KEY=x" KEY, "f:1: invalid SSH_KEY"},
+        {"SSH_KEY=\"" KEY, "f:1: invalid SSH_KEY"},
+        {"OPTIONS=--lable a=b", "f:1: invalid OPTIONS: unknown option --lable (did you mean"},
+        {"OPTIONS=--label zone", "f:1: invalid OPTIONS: invalid label 'zone'"},
+        {"OPTIONS=--label zone=top shelf", "f:1: invalid OPTIONS: 'shelf' is not an option"},
         {"INIT=maybe", "f:1: invalid INIT 'maybe'"},
         {"INIT=yes\nTOKEN=" TOKEN, "f: INIT creates a new cluster"},
         {"TOKEN=" TOKEN "!", "f:1: invalid TOKEN: expected"},
@@ -114,6 +144,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_editor_makes_no_difference),
+        cmocka_unit_test(comments_and_marks_are_not_part_of_a_value),
         cmocka_unit_test(mistakes_are_named_without_the_token),
         cmocka_unit_test(a_value_cannot_add_a_line),
         cmocka_unit_test(the_network_follows_the_settings),
