@@ -217,6 +217,8 @@ struct compose_content {
     struct content content; /* kind, labels and generate */
     bool keep;              /* x-wherry.keep */
     bool keep_encrypted;    /* x-wherry.decrypt is false */
+    bool decrypt_json;      /* x-wherry.decrypt is json */
+    bool decrypt_binary;    /* x-wherry.decrypt is binary */
     bool used;
 };
 

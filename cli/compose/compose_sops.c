@@ -98,8 +98,8 @@ static int read_env(struct compose_place *place, const char *path, const struct 
     struct source source = {place, compose_scope_at(place), path};
     cleanup_sops_file struct sops_file file = {0};
     size_t bytes = 0;
-    if (sops_decrypt(path, text->data, text->len, unwrap, place->reader->options->unwrap_data,
-                     &file, err) < 0)
+    if (sops_decrypt(sops_format_by_name(path), text->data, text->len, unwrap,
+                     place->reader->options->unwrap_data, &file, err) < 0)
         return err_wrap(err, "cannot decrypt");
     if (file.format == SOPS_BINARY)
         return add_whole(&source, &file.plain, raw, env, err);
@@ -160,8 +160,16 @@ bool compose_sops_secret(struct reader *r, const struct compose_content *def, st
     struct err err;
     if (def->keep_encrypted || !sops_is_encrypted(data->data, data->len))
         return true;
-    if (sops_decrypt(def->file, data->data, data->len, o->unwrap, o->unwrap_data, &file, &err) ==
-        0) {
+    const enum sops_format assumed = def->decrypt_json     ? SOPS_JSON
+                                     : def->decrypt_binary ? SOPS_BINARY
+                                                           : sops_format_by_name(def->file);
+    if (sops_decrypt(assumed, data->data, data->len, o->unwrap, o->unwrap_data, &file, &err) == 0) {
+        /* Every binary file is ambiguous, but JSON with only that key is rare. */
+        if (file.ambiguous && assumed == SOPS_JSON && !def->decrypt_json)
+            compose_warn(r, def->source_at,
+                         "'%.100s' is read as JSON whose only key is 'data'; if sops encrypted it "
+                         "as binary, set x-wherry: {decrypt: binary}, or else {decrypt: json}",
+                         def->file);
         buf_reset(data);
         buf_append(data, file.plain.data, file.plain.len);
         return true;

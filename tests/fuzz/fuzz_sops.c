@@ -15,8 +15,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     buf_append(&text, data, size);
     buf_putc(&text, '\0');
     if (sops_is_encrypted(text.data, size)) {
-        sops_decrypt("file", text.data, size, test_unwrap, NULL, &read, &err);
-        sops_decrypt("file.json", text.data, size, NULL, NULL, &unread, &err);
+        sops_decrypt(SOPS_BINARY, text.data, size, test_unwrap, NULL, &read, &err);
+        sops_decrypt(SOPS_JSON, text.data, size, NULL, NULL, &unread, &err);
     }
     cleanup_free char *encoded = base64_encode(text.data, size);
     cleanup_free char *armored = str_printf(

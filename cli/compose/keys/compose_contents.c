@@ -205,9 +205,14 @@ static void read_labels(struct reader *r, const struct yaml *value, void *object
 
 static void read_decrypt(struct reader *r, const struct yaml *value, void *object)
 {
+    struct compose_content *def = object;
+    cleanup_free char *text = compose_text(r, value);
     bool decrypt = true;
-    compose_read_bool(r, value, &decrypt);
-    ((struct compose_content *)object)->keep_encrypted = !decrypt;
+    def->decrypt_json = str_equal(text, "json");
+    def->decrypt_binary = str_equal(text, "binary");
+    if (text && !def->decrypt_json && !def->decrypt_binary)
+        compose_read_bool(r, value, &decrypt);
+    def->keep_encrypted = !decrypt;
 }
 
 static const struct compose_key secret_wherry_keys[] = {

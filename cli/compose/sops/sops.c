@@ -151,7 +151,12 @@ bool sops_is_encrypted(const char *data, size_t len)
     return text.len > 0 && !memchr(text.data, 0, text.len) && strstr(text.data, SOPS_MARK);
 }
 
-static int read_text(struct sops_reader *r, const char *path, char *text, struct err *err)
+enum sops_format sops_format_by_name(const char *path)
+{
+    return str_ends(path, ".json") ? SOPS_JSON : SOPS_BINARY;
+}
+
+static int read_text(struct sops_reader *r, enum sops_format assumed, char *text, struct err *err)
 {
     if (strstr(text, "\n[sops]\n"))
         return err_set(err, ERR_UNSUPPORTED,
@@ -159,20 +164,18 @@ static int read_text(struct sops_reader *r, const char *path, char *text, struct
                        "--output-type binary'");
     if (strstr(text, "=" SOPS_MARK))
         return sops_read_dotenv(r, text, err);
-    r->file.format = text[strspn(text, " \t\n")] != '{' ? SOPS_YAML
-                     : str_ends(path, ".json")          ? SOPS_JSON
-                                                        : SOPS_BINARY;
+    r->file.format = text[strspn(text, " \t\n")] != '{' ? SOPS_YAML : assumed;
     return sops_read_tree(r, text, err);
 }
 
-int sops_decrypt(const char *path, const char *data, size_t len, sops_unwrap_cb unwrap,
+int sops_decrypt(enum sops_format assumed, const char *data, size_t len, sops_unwrap_cb unwrap,
                  void *unwrap_data, struct sops_file *ret, struct err *err)
 {
     struct sops_reader r = {.unwrap = unwrap, .unwrap_data = unwrap_data};
     cleanup_buf struct buf text = BUF_INIT;
     text_decode(data, len, &text);
     buf_putc(&text, '\0');
-    int rv = read_text(&r, path, text.data, err);
+    int rv = read_text(&r, assumed, text.data, err);
     explicit_bzero(r.key, sizeof(r.key));
     sops_wipe(&r.hashed);
     free(r.keys);

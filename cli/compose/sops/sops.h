@@ -45,16 +45,20 @@ struct sops_file {
     struct buf plain; /* what was encrypted; of all formats but binary, without the comments */
     struct sops_entry *entries; /* none of a binary file */
     size_t entries_n;
+    bool ambiguous; /* its only key is "data", so it is either JSON or binary */
 };
+
+/* Return what sops takes an ambiguous file at @path for: SOPS_JSON or SOPS_BINARY. */
+enum sops_format sops_format_by_name(const char *path);
 
 /* True if the @len bytes at @data are text with a value that sops has encrypted. */
 bool sops_is_encrypted(const char *data, size_t len);
 
-/* Decrypt the @len bytes at @data into the zeroed @ret, and verify the MAC. Only the extension of
- * @path is used, to tell JSON from binary as sops does. With a NULL @unwrap, encrypted values read
+/* Decrypt the @len bytes at @data into the zeroed @ret, and verify the MAC. An ambiguous file is
+ * read as @assumed, which is SOPS_JSON or SOPS_BINARY. With a NULL @unwrap, encrypted values read
  * as SOPS_UNREAD and nothing is verified. ERR_CORRUPT: the file is damaged or was edited.
  * ERR_UNSUPPORTED, or the callback's error. No message quotes a decrypted value. */
-int sops_decrypt(const char *path, const char *data, size_t len, sops_unwrap_cb unwrap,
+int sops_decrypt(enum sops_format assumed, const char *data, size_t len, sops_unwrap_cb unwrap,
                  void *unwrap_data, struct sops_file *ret, struct err *err);
 
 /* Wipe and free what @file owns. */

@@ -13,8 +13,7 @@
 enum {
     PLAIN_MAX = 4 << 20, /* bytes, with aliases expanded */
     PATH_MAX_BYTES = 4096,
-    FLOAT_DIGITS_MAX = 17, /* significant ones of a double */
-    FLOAT_EXPONENT_MIN = -324,
+    FLOAT_EXPONENT_MAX = 324, /* of a double, in either direction */
 };
 
 /* --- the metadata ----------------------------------------------------------------------------- */
@@ -45,24 +44,55 @@ static void read_metadata(struct sops_reader *r, const struct yaml *root)
 
 /* --- values ----------------------------------------------------------------------------------- */
 
-/* What sops hashes for an unquoted value that it left unencrypted: booleans with a capital letter,
- * and numbers without an exponent. The caller frees. */
-static char *hashed_form(const char *text)
+/* Unquoted values, as a file spells them and as sops hashes and encrypts them. */
+static const char *const spellings[][2] = {
+    {"true", "True"}, {"false", "False"}, {".inf", "+Inf"}, {"-.inf", "-Inf"}, {".nan", "NaN"}};
+
+/* Append the number @text without its exponent. The digits are moved and not computed, because Go
+ * pads the shortest ones with zeros, where printf() gives the double's exact value. Returns false
+ * if @text is something else. */
+static bool put_without_exponent(const char *text, struct buf *out)
 {
+    cleanup_buf struct buf digits = BUF_INIT;
+    const char *whole = text + (*text == '-'), *point = whole + strspn(whole, "0123456789");
+    const char *fraction = point + (*point == '.'), *e = fraction + strspn(fraction, "0123456789");
     char *end;
-    if (str_equal(text, "true") || str_equal(text, "false"))
-        return str_copy(*text == 't' ? "True" : "False");
-    const double number = strtod(text, &end);
-    const char *e = strstr(text, "e+") ? strstr(text, "e+") : strstr(text, "e-");
-    const long exponent = e ? strtol(e + 1, NULL, 10) : 0;
-    if (*end || !e || !isfinite(number) || exponent < FLOAT_EXPONENT_MIN)
-        return str_copy(text);
-    for (int digits = 0;; digits++) {
-        char *form = str_printf("%.*f", digits + (exponent < 0 ? (int)-exponent : 0), number);
-        if (strtod(form, NULL) == number || digits == FLOAT_DIGITS_MAX)
-            return form;
-        free(form);
+    if (point == whole || (*e != 'e' && *e != 'E') || !isfinite(strtod(text, &end)) || *end)
+        return false;
+    const long exponent = strtol(e + 1, NULL, 10);
+    if (exponent < -FLOAT_EXPONENT_MAX || exponent > FLOAT_EXPONENT_MAX)
+        return false;
+    buf_append(&digits, whole, (size_t)(point - whole));
+    buf_append(&digits, fraction, (size_t)(e - fraction));
+    while (digits.len > 1 && digits.data[digits.len - 1] == '0')
+        digits.len--;
+    const long before = point - whole + exponent, n = (long)digits.len;
+    buf_append(out, text, (size_t)(whole - text));
+    for (long i = before > 0 ? 0 : before - 1; i < n || i < before; i++) {
+        buf_puts(out, i == before ? "." : "");
+        buf_append(out, i >= 0 && i < n ? digits.data + i : "0", 1);
     }
+    return true;
+}
+
+/* Append what sops hashes for an unquoted value that it left unencrypted. */
+static void put_hashed_form(const char *text, struct buf *out)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(spellings); i++)
+        if (str_equal(text, spellings[i][0]))
+            text = spellings[i][1];
+    if (!put_without_exponent(text, out))
+        buf_puts(out, text);
+}
+
+/* Spell the decrypted boolean or number in @value as a file does. */
+static void respell(struct buf *value)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(spellings); i++)
+        if (str_equal(value->data, spellings[i][1])) {
+            buf_reset(value);
+            buf_puts(value, spellings[i][0]);
+        }
 }
 
 /* Append the plain text of the scalar @node to @out; *@ret_quoted says whether it is a string. */
@@ -71,20 +101,19 @@ static int read_scalar(struct sops_reader *r, const struct yaml *node, const cha
 {
     const char *text = node->text;
     if (!sops_value_is_encrypted(text) && node->plain) {
-        cleanup_free char *hashed = hashed_form(text);
-        cleanup_buf struct buf unused = BUF_INIT;
+        cleanup_buf struct buf hashed = BUF_INIT, unused = BUF_INIT;
+        put_hashed_form(text, &hashed);
         *ret_quoted = false;
         buf_puts(out, text);
-        return sops_value(r, path, hashed, &unused, err);
+        return sops_value(r, path, hashed.data, &unused, err);
     }
     if (sops_value(r, path, text, out, err) < 0)
         return err->code;
-    const bool is_bool = sops_value_has_type(text, "bool");
-    if (is_bool && out->len > 0)
-        out->data[0] |= 0x20; /* "True" becomes "true" */
-    *ret_quoted = !is_bool && !sops_value_has_type(text, "int") &&
+    *ret_quoted = !sops_value_has_type(text, "bool") && !sops_value_has_type(text, "int") &&
                   !sops_value_has_type(text, "float") &&
                   !(sops_value_has_type(text, "time") && r->file.format == SOPS_YAML);
+    if (!*ret_quoted)
+        respell(out);
     return 0;
 }
 
@@ -182,7 +211,8 @@ static int read_documents(struct sops_reader *r, const struct yaml_document *doc
     read_metadata(r, document->root);
     if (sops_begin(r, err) < 0)
         return err->code;
-    if (r->file.format == SOPS_BINARY && data && document->root->n == 2)
+    r->file.ambiguous = r->file.format != SOPS_YAML && data && document->root->n == 2;
+    if (r->file.format == SOPS_BINARY && r->file.ambiguous)
         return sops_value(r, "data:", data, &r->file.plain, err);
     if (r->file.format == SOPS_BINARY)
         r->file.format = SOPS_JSON;
@@ -199,7 +229,9 @@ int sops_read_tree(struct sops_reader *r, const char *text, struct err *err)
 {
     struct yaml_document document;
     struct yaml_error error;
-    if (yaml_parse(text, strlen(text), &document, &error) < 0)
+    /* A merge key is part of the path that sops authenticates, so it must stay in the tree. */
+    const struct yaml_rules rules = {.nodes_max = YAML_NODES_MAX, .no_merging = true};
+    if (yaml_parse_by(&rules, text, strlen(text), &document, &error) < 0)
         return err_set(err, ERR_CORRUPT, "line %d: %.200s", error.line, error.msg);
     int rv = read_documents(r, &document, err);
     if (rv == 0)

@@ -447,7 +447,7 @@ static int parse_map(struct parser *p, struct yaml *node, int depth)
         drop_duplicates(node);
     else if (refuse_duplicates(p, node) < 0)
         return ERR_INVALID;
-    return merge(p, node);
+    return p->rules->no_merging ? 0 : merge(p, node);
 }
 
 static int parse_collection(struct parser *p, struct fy_event *event, int depth, struct yaml *node)

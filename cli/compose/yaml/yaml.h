@@ -80,6 +80,7 @@ int yaml_parse(const char *text, size_t len, struct yaml_document *ret, struct y
 struct yaml_rules {
     size_t nodes_max;   /* in place of YAML_NODES_MAX */
     bool last_key_wins; /* of duplicate keys, as in kubectl */
+    bool no_merging;    /* "<<" is a key like any other */
     bool has_secrets;   /* errors quote no alias or tag, which may be a password without quotes */
     int lines_before;   /* of the text in its file; errors count them, but nodes do not */
 };

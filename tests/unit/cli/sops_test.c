@@ -30,7 +30,8 @@ static int decrypt_edited(const char *name, const char *from, const char *to, st
         buf_printf(&edited, "%.*s%s", (int)(at - rest), rest, to);
     buf_puts(&edited, rest);
     assert_true(sops_is_encrypted(edited.data, edited.len));
-    return sops_decrypt(name, edited.data, edited.len, test_unwrap, NULL, ret, err);
+    return sops_decrypt(sops_format_by_name(name), edited.data, edited.len, test_unwrap, NULL, ret,
+                        err);
 }
 
 static void the_recipient_is_the_one_of_age_keygen(void **state)
@@ -60,6 +61,13 @@ static void each_format_is_decrypted(void **state)
         {"nested.json", "{\n  \"user\": \"<é😀>\",\n  \"n\": 3,\n  \"ok\": false,\n"
                         "  \"list\": [\n    1.5,\n    null,\n    {}\n  ],\n"
                         "  \"open_unencrypted\": [\n    true,\n    1e+21,\n    \"x\"\n  ]\n}\n"},
+        {"merge.yaml", "default:\n  user: \"app\"\nproduction:\n  <<:\n    user: \"app\"\n"
+                       "  password: \"x\"\ntest:\n  <<:\n    -\n      user: \"app\"\n"},
+        {"numbers.yaml", "a:\n  - .inf\n  - -.inf\n  - .nan\n  - \"+Inf\"\nb_unencrypted:\n"
+                         "  - .inf\n  - -.inf\n  - .nan\n  - 1e+30\n  - -1.5e-09\n"
+                         "  - 1.234567895e+08\n  - 5e-324\n  - 1e+3x\n"},
+        {"numbers.json", "{\n  \"a\": \"x\",\n  \"x_unencrypted\": [\n    1e+30,\n    1e-7,\n"
+                         "    1.2345678901234569e+23\n  ]\n}\n"},
     };
     struct err err;
     for (size_t i = 0; i < 2 * ARRAY_SIZE(rows); i++) {
@@ -91,6 +99,7 @@ static void a_changed_file_is_refused(void **state)
         {"nested.yaml", "\"on\": false", "\"on\": true", "MAC mismatch"},
         {"nested.yaml", "hosts:", "guests:", "the value of 'guests' is damaged"},
         {"nested.json", "\"x\"", "\"y\"", "MAC mismatch"},
+        {"numbers.json", "1e+30", "1e+31", "MAC mismatch"},
         {"flat.yaml", "\nPORT:", "\n#PORT:", "MAC mismatch"},
         {"flat.yaml", "mac_only_encrypted: true", "", "MAC mismatch"},
         {"bytes.enc", "\"sops\": {", "\"sops\": [", "line "},
@@ -258,6 +267,34 @@ static void decryption_is_optional_and_works_for_builds(void **state)
     assert_int_equal(p.builds[0].order.secrets[0].data.len, 9);
 }
 
+/* sops writes the same for a binary file and for JSON whose only key is "data". */
+static void the_format_can_be_stated(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *keys, *want;
+        bool warns;
+    } rows[] = {
+        {"binary.json", "{\n  \"data\": \"// mine\\n{\\\"a\\\": 1}\\n\"\n}\n", true},
+        {"binary.json, x-wherry: {decrypt: binary}", "// mine\n{\"a\": 1}\n", false},
+        {"binary.json, x-wherry: {decrypt: json}", "{\n  \"data\": ", false},
+        {"data.conf", "hello", false},
+        {"data.conf, x-wherry: {decrypt: json}", "{\n  \"data\": \"hello\"\n}\n", false},
+        {"numbers.json", "{\n  \"a\": ", false},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        cleanup_of(compose_project) struct compose_project p = {0};
+        struct compose_errors errors = {0};
+        cleanup_free char *body =
+            str_printf("secrets: [s]\nsecrets: {s: {file: %s}}", rows[i].keys);
+        assert_int_equal(load(body, test_unwrap, &p, &errors), 0);
+        assert_true(p.contents[0].data.len >= strlen(rows[i].want));
+        assert_memory_equal(p.contents[0].data.data, rows[i].want, strlen(rows[i].want));
+        assert_int_equal(errors.warnings_n, rows[i].warns);
+        compose_errors_release(&errors);
+    }
+}
+
 static void the_keys_of_x_wherry_are_checked(void **state)
 {
     (void)state;
@@ -311,6 +348,7 @@ int main(void)
         cmocka_unit_test(decrypted_variables_go_nowhere_else),
         cmocka_unit_test(what_worked_without_a_key_still_works),
         cmocka_unit_test(decryption_is_optional_and_works_for_builds),
+        cmocka_unit_test(the_format_can_be_stated),
         cmocka_unit_test(the_keys_of_x_wherry_are_checked),
         cmocka_unit_test(a_changed_variable_replaces_tasks_despite_on_change),
     };
