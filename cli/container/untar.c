@@ -73,7 +73,6 @@ static int read_full(int fd, void *data, size_t len, struct err *err)
 
 static int skip(struct untar *u, int64_t len, struct err *err)
 {
-    len = (len + TAR_BLOCK - 1) / TAR_BLOCK * TAR_BLOCK;
     while (len > 0) {
         size_t n = len < COPY_BYTES ? (size_t)len : COPY_BYTES;
         int rv = read_full(u->fd, u->copy, n, err);
@@ -178,7 +177,7 @@ static int read_entry(struct untar *u, struct entry *e, struct err *err)
             return err_set(err, ERR_CORRUPT, "corrupt archive: invalid header checksum");
         int64_t size = octal((char *)block + 124, 12);
         if (block[156] != 'x') {
-            e->type = (char)block[156];
+            e->type = block[156] ? (char)block[156] : '0';
             e->path = str_printf("%.100s", (char *)block);
             e->link = str_printf("%.100s", (char *)block + 157);
             e->mode = (mode_t)octal((char *)block + 100, 8) & 07777;
@@ -379,8 +378,8 @@ static int make_file(struct untar *u, const struct entry *e, int parent, const c
     if (fd < 0)
         return err_errno(err, errno, "create %.150s", e->path);
     int rv = e->sparse ? copy_sparse(u, e, fd, err) : copy_data(u, fd, 0, e->size, err);
-    if (rv == 0 && !e->sparse && e->size % TAR_BLOCK)
-        rv = read_full(u->fd, u->copy, (size_t)(TAR_BLOCK - e->size % TAR_BLOCK), err);
+    if (rv == 0 && e->size % TAR_BLOCK)
+        rv = skip(u, TAR_BLOCK - e->size % TAR_BLOCK, err);
     if (rv < 0)
         return err_wrap(err, "%.150s", e->path);
     struct timespec times[2] = {e->time, e->time};
@@ -464,7 +463,7 @@ static int unpack_entry(struct untar *u, const struct entry *e, struct err *err)
         if (unlinkat(parent, base, 0) < 0)
             return err_errno(err, errno, "replace %.150s", path);
     }
-    if (e->type == '0' || e->type == '\0')
+    if (e->type == '0')
         return make_file(u, e, parent, base, err);
     if (e->type == '1' || e->type == '2')
         return make_link(u, e, parent, base, err);

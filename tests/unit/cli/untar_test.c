@@ -134,6 +134,26 @@ static void test_a_tree_there_and_back(void **state)
     assert_int_equal(c, 'x');
 }
 
+static void test_entries_follow_a_sparse_file_that_ends_within_a_block(void **state)
+{
+    static const char *const names[] = {"from/a", "from/b", "to/a", "to/b"};
+    struct stat st;
+    (void)state;
+    cleanup_free char *from = at("from");
+    assert_int_equal(mkdir(from, 0755), 0);
+    for (size_t i = 0; i < 2; i++) {
+        cleanup_free char *path = at(names[i]);
+        cleanup_close int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+        assert_int_equal(pwrite(fd, "x", 1, 5000000), 1);
+    }
+    assert_int_equal(there_and_back("from", "."), 0);
+    for (size_t i = 2; i < 4; i++) {
+        cleanup_free char *path = at(names[i]);
+        assert_int_equal(stat(path, &st), 0);
+        assert_int_equal(st.st_size, 5000001);
+    }
+}
+
 static void test_the_content_alone(void **state)
 {
     (void)state;
@@ -236,6 +256,16 @@ static void test_no_hard_link_to_what_is_not_in_it(void **state)
     assert_false(exists("to/stolen"));
 }
 
+static void test_a_file_may_have_the_old_type(void **state)
+{
+    cleanup_buf struct buf tar = BUF_INIT;
+    (void)state;
+    add_block(&tar, "x/", '5', NULL, NULL);
+    add_block(&tar, "x/y", '\0', NULL, "old");
+    assert_int_equal(unpack(&tar), 0);
+    assert_text("to/y", "old");
+}
+
 static void test_damage_is_said(void **state)
 {
     cleanup_buf struct buf sum = BUF_INIT, pax = BUF_INIT, map = BUF_INIT;
@@ -262,6 +292,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_a_tree_there_and_back, begin, end),
+        cmocka_unit_test_setup_teardown(test_entries_follow_a_sparse_file_that_ends_within_a_block,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(test_the_content_alone, begin, end),
         cmocka_unit_test_setup_teardown(test_files_do_not_replace_folders, begin, end),
         cmocka_unit_test_setup_teardown(test_files_do_not_replace_devices, begin, end),
@@ -269,6 +301,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_nothing_goes_through_a_link_of_the_archive, begin,
                                         end),
         cmocka_unit_test_setup_teardown(test_no_hard_link_to_what_is_not_in_it, begin, end),
+        cmocka_unit_test_setup_teardown(test_a_file_may_have_the_old_type, begin, end),
         cmocka_unit_test_setup_teardown(test_damage_is_said, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
