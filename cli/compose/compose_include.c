@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * include (Compose specification, "include"): what another file defines is there as if it stood in
- * this one, but for its paths and the defaults of its variables, which are its own.
+ * this one, but for its paths and the defaults of its variables, which are its own. What this one
+ * defines too is merged over it.
  */
 #include "cli/compose/compose_files.h"
 
@@ -111,19 +112,35 @@ static struct yaml_pair *find(const struct yaml *map, const char *key)
     return NULL;
 }
 
-/* Add the definitions of @from to @section, which is called @name. */
+static struct yaml *merge_definition(struct reader *r, const char *section,
+                                     const struct yaml_pair *base, struct yaml *over)
+{
+    size_t before = compose_enter(r, base->key->text);
+    struct yaml *merged = str_equal(section, "services")
+                              ? compose_merge_service(r, base->value, over)
+                              : compose_merge_roots(r, base->value, over);
+    compose_leave(r, before);
+    return merged;
+}
+
+/* Add the definitions of @from to @section, which is called @name. Those that it has already are
+ * merged over them if it @overrides, and else must be the same. */
 static void add_definitions(struct reader *r, const char *name, const struct yaml *from,
-                            struct yaml *section)
+                            struct yaml *section, bool overrides)
 {
     size_t own = section->n;
     for (size_t i = 0; i < from->n && compose_may_merge(r, from, own + 1); i++) {
         const struct yaml_pair *pair = &from->pairs[i];
         if (pair->value->over == YAML_OVER_RESET)
             continue;
-        const struct yaml_pair *other = own ? find(section, pair->key->text) : NULL;
+        struct yaml_pair *other = own ? find(section, pair->key->text) : NULL;
         if (!other)
             yaml_add_pair(section, pair->key, pair->value);
-        else if (!is_same(r, name, other, pair))
+        else if (is_same(r, name, other, pair))
+            continue;
+        else if (overrides)
+            other->value = merge_definition(r, name, pair, other->value);
+        else
             compose_error(
                 r, other->key,
                 "'%.64s' is also defined in the included file %s:%d:%d; rename one of them",
@@ -200,7 +217,7 @@ static void warn_of_ignored_keys(struct reader *r, const struct yaml *top, const
     }
 }
 
-static void add_root(struct reader *r, const struct yaml *from, struct yaml *root)
+static void add_root(struct reader *r, const struct yaml *from, struct yaml *root, bool overrides)
 {
     static const char *const sections[] = {"services", "networks", "volumes", "configs", "secrets"};
     for (size_t i = 0; i < ARRAY_SIZE(sections); i++) {
@@ -214,7 +231,7 @@ static void add_root(struct reader *r, const struct yaml *from, struct yaml *roo
             if (here && here->value->kind == YAML_MAP)
                 for (size_t k = 0; k < here->value->n; k++)
                     yaml_add_pair(section, here->value->pairs[k].key, here->value->pairs[k].value);
-            add_definitions(r, sections[i], there->value, section);
+            add_definitions(r, sections[i], there->value, section, overrides);
             if (here)
                 here->value = section;
             else
@@ -285,7 +302,9 @@ static struct yaml *read_files(struct reader *r, const struct entry *e, int dept
     return all;
 }
 
-static void include(struct reader *r, const struct yaml *item, struct yaml *root, int depth)
+/* Add to @included what @item, an entry in @root, names. */
+static void include(struct reader *r, const struct yaml *item, const struct yaml *root,
+                    struct yaml *included, int depth)
 {
     struct entry e = {.at = item};
     size_t errors = r->errs->n;
@@ -303,7 +322,7 @@ static void include(struct reader *r, const struct yaml *item, struct yaml *root
         struct compose_trail before = compose_suspend(r);
         pass_egress_down(r, all);
         warn_of_ignored_keys(r, get_set(all, "x-wherry"), root);
-        add_root(r, all, root);
+        add_root(r, all, included, false);
         compose_resume(r, before);
     }
     texts_release(&e.paths);
@@ -315,14 +334,19 @@ static void include(struct reader *r, const struct yaml *item, struct yaml *root
 static void gather(struct reader *r, struct yaml *root, int depth)
 {
     compose_extend(r, root);
-    const struct yaml *list = yaml_get(root, "include");
-    if (!list || list->kind == YAML_NULL)
+    struct yaml_pair *entry = root->kind == YAML_MAP ? find(root, "include") : NULL;
+    if (!entry || entry->value->kind == YAML_NULL)
         return;
+    const struct yaml *list = entry->value;
+    /* A file that is included again is the same tree, and must not be merged twice. */
+    entry->value = yaml_new(&r->merged, YAML_NULL, list);
+    struct yaml *included = yaml_new(&r->merged, YAML_MAP, list);
     size_t before = compose_enter(r, "include");
     if (compose_is_list(r, list, "a list of files"))
         for (size_t i = 0; i < list->n; i++)
-            include(r, list->items[i], root, depth);
+            include(r, list->items[i], root, included, depth);
     compose_leave(r, before);
+    add_root(r, included, root, true);
 }
 
 void compose_gather(struct reader *r, struct yaml *root)

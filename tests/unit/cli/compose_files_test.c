@@ -386,6 +386,22 @@ static void files_are_included(void **state)
                          "networks: {n: {external: true}}\n"},
           {"both.yaml", "services: {both: {image: both}}\n"}},
          {"\"image\": \"a\"", "\"image\": \"b\"", "\"image\": \"both\""}},
+        /* The including file is merged over it, and each path starts at its own file. */
+        {{{"c.yaml", "include: [x/d.yaml]\nvolumes: {v: }\nnetworks: {n: {internal: true}}\n"
+                     "services: {db: {user: me, volumes: ['./b:/b']}, tool: !reset {}}\n"},
+          {"x/d.yaml", "volumes: {v: {name: kept}}\nnetworks: {n: {name: back}}\nservices:\n"
+                       "  db: {image: i, user: x, networks: [n], volumes: ['./a:/a', 'v:/v']}\n"
+                       "  tool: {image: unwanted}\n"}},
+         {"\"user\": \"me\"", "\"source\": \"./x/a\"", "\"source\": \"./b\"", "!unwanted"}},
+        {{{"c.yaml", "include: [d.yaml]\nvolumes: {v: }\nnetworks: {n: {internal: true}}\n"},
+          {"d.yaml", "volumes: {v: {name: kept}}\nnetworks: {n: {name: back}}\n"
+                     "services: {db: {image: i, networks: [n], volumes: ['v:/v']}}\n"}},
+         {"\"source\": \"kept\"", "\"name\": \"back\"", "\"internal\": true"}},
+        /* That happens once, however often the file is included itself. */
+        {{{"c.yaml", "include: [d.yaml, d.yaml]\n"},
+          {"d.yaml", "include: [e.yaml]\nservices: {db: {post_start: [{command: two}]}}\n"},
+          {"e.yaml", "services: {db: {image: i, post_start: [{command: one}]}}\n"}},
+         {"\"one\"", "\"two\""}},
         /* What is included may be extended where it stands, too. */
         {{{"c.yaml", "include: [sub/d.yaml]\nservices: {web: {image: i}}\n"},
           {"sub/d.yaml", "services: {x: {image: x}, y: {extends: x, user: '5'}}\n"}},
@@ -398,9 +414,6 @@ static void wrong_includes_are_refused(void **state)
 {
     (void)state;
     static const struct scene scenes[] = {
-        {{{"c.yaml", "include: [x/d.yaml]\nservices:\n  web: {image: a}\n"},
-          {"x/d.yaml", "services:\n\n  web: {image: b}\n"}},
-         {"c.yaml:3:3: services: 'web' is also defined in the included file x/d.yaml:3:3"}},
         {{{"c.yaml", "include: [d.yaml, e.yaml]\n"},
           {"d.yaml", "services: {a: {image: a}}\nvolumes: {v: {name: v1}}\n"},
           {"e.yaml", "services: {b: {image: a}}\nvolumes: {v: {name: v2}}\n"}},
