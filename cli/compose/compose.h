@@ -81,6 +81,8 @@ struct compose_project {
     /* Absolute mounts in the short syntax, which Docker Compose creates if they are missing. */
     char **host_folders;
     size_t host_folders_n;
+    char **long_host_folders; /* those in the long syntax that it creates too */
+    size_t long_host_folders_n;
     /* Configs and secrets that the services have and that are not external: kind, base, data and
      * labels. In specs they go by "base". */
     struct content *contents;

@@ -6,6 +6,9 @@
  *     one that Docker Compose would create       becomes a volume on the called member, or else
  *                                                is created on the node that its task goes to
  *
+ * The long syntax gets only the volume. That keeps all tasks with the data, whereas a mount that
+ * creates its source gives a task on another node an empty directory.
+ *
  * A path that any member has, or that is deployed as a bind mount, stays a bind mount.
  */
 #include "base/base.h"
@@ -57,12 +60,23 @@ static bool is_nowhere(const struct local_mounts *b, const char *path)
     return nowhere;
 }
 
-static bool has_short_syntax(const struct local_mounts *b, const struct mount_spec *m)
+static bool is_listed(char *const *folders, size_t n, const struct mount_spec *m)
 {
-    for (size_t i = 0; i < b->project->host_folders_n; i++)
-        if (str_equal(b->project->host_folders[i], m->source))
+    for (size_t i = 0; i < n; i++)
+        if (str_equal(folders[i], m->source))
             return true;
     return false;
+}
+
+static bool has_short_syntax(const struct local_mounts *b, const struct mount_spec *m)
+{
+    return is_listed(b->project->host_folders, b->project->host_folders_n, m);
+}
+
+static bool compose_creates(const struct local_mounts *b, const struct mount_spec *m)
+{
+    return has_short_syntax(b, m) ||
+           is_listed(b->project->long_host_folders, b->project->long_host_folders_n, m);
 }
 
 /* True when data was written there that no node shows now: its disk is away. */
@@ -105,7 +119,7 @@ static bool needs_other_paths(const struct local_mounts *b)
 static bool may_create(const struct local_mounts *b, const struct spec *spec,
                        const struct mount_spec *m)
 {
-    bool listed = !m->read_only && has_short_syntax(b, m), runs_tasks = false;
+    bool listed = !m->read_only && compose_creates(b, m), runs_tasks = false;
     for (size_t i = 0; i < b->look.members_n; i++)
         runs_tasks |= str_equal(b->look.members[i], b->look.node);
     return listed && runs_tasks && spec->constraints_n == 0 && !mode_is_global(spec->mode) &&
@@ -191,7 +205,7 @@ void local_mounts_claim(struct local_mounts *b)
     cleanup_of(path_list_reply) struct path_list_reply known = {0};
     struct err why;
     /* Older nodes place a task without looking at its paths. */
-    bool places = b->project->host_folders_n > 0 &&
+    bool places = b->project->host_folders_n + b->project->long_host_folders_n > 0 &&
                   cli_call(b->cli, "path.list", &(struct empty){0}, &known, &why) == 0;
     bool here = !places || !needs_other_paths(b);
     for (size_t i = 0; i < b->project->services_n; i++) {

@@ -94,6 +94,13 @@ static void add_volume(struct reader *r, struct compose_draft *draft, struct mou
         compose_use(&r->volume_uses, draft, name, e->at);
 }
 
+/* True if Docker Compose creates a missing source without being told to. */
+static bool is_created_by_default(const struct mount_entry *e)
+{
+    return !yaml_get(e->bind, "create_host_path") && !yaml_get(e->bind, "propagation") &&
+           !yaml_get(e->bind, "recursive");
+}
+
 static void add_bind(struct reader *r, struct compose_draft *draft, struct mount_entry *e)
 {
     if (!*str_or_empty(e->source)) {
@@ -103,13 +110,15 @@ static void add_bind(struct reader *r, struct compose_draft *draft, struct mount
         if (r->project.file && e->at->kind != YAML_MAP)
             compose_strings_add(&r->project.host_folders, &r->project.host_folders_n,
                                 str_copy(e->source));
+        else if (r->project.file && is_created_by_default(e))
+            LIST_ADD(r->project.long_host_folders) = str_copy(e->source);
         add_mount(r, draft, e, MOUNT_BIND);
     } else if (!r->project.file) { /* an option of 'wherry run' */
         compose_error(r, e->at, "host path '%.100s' must be absolute", e->source);
     } else {
         cleanup_free char *written = e->source;
         e->source = compose_source_name(r, e->at, written);
-        e->create_source |= e->at->kind != YAML_MAP; /* the short syntax always does */
+        e->create_source |= is_created_by_default(e);
         e->no_copy = true;
         add_mount(r, draft, e, MOUNT_FILES);
     }

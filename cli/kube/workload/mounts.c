@@ -83,8 +83,8 @@ void mount_host_path(const struct kube_mount *m, const struct yaml *source, bool
                   path);
     struct yaml *entry = add_entry(
         m, "bind", kube_printf(k, "/%s%s%s", path, *path && *m->subpath ? "/" : "", m->subpath));
-    if ((create && !*type) || str_equal(type, "DirectoryOrCreate") || *m->subpath)
-        kube_put_bool(k, entry, "bind.create_host_path", NULL, true);
+    kube_put_bool(k, entry, "bind.create_host_path", NULL,
+                  (create && !*type) || str_equal(type, "DirectoryOrCreate") || *m->subpath);
     kube_put_text(k, entry, "bind.propagation", NULL, m->propagation);
     m->container->workload->exclusive |= !m->read_only;
 }

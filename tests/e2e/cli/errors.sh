@@ -74,7 +74,7 @@ duration.yaml    |services:\n  web: {image: a, stop_grace_period: 5 min}
 secret.yaml      |services:\n  web: {image: a, secrets: [db]}
 external.yaml    |services:\n  web: {image: a, secrets: [db]}\nsecrets:\n  db: {external: true}
 volume.yaml      |services:\n  web: {image: a, volumes: ["data:/data"]}
-folder.yaml      |services:\n  web: {image: a, volumes: [{type: bind, source: ./nowhere, target: /data}]}
+folder.yaml      |services:\n  web: {image: a, volumes: [{type: bind, source: ./nowhere, target: /data, bind: {create_host_path: false}}]}
 variable.yaml    |services:\n  web: {image: "a:${TAG}"}
 manifest.yaml    |apiVersion: v1\nkind: Pod
 constraint.yaml  |services:\n  web: {image: a, deploy: {placement: {constraints: ["node.labels.zone = a"]}}}

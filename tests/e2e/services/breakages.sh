@@ -95,7 +95,7 @@ was unhealthy-update 'init: false'
 broken unhealthy-update 'rolled back' 'rolled back: .*health check' \
     "deploy: {update_config: {failure_action: rollback, order: start-first}}, healthcheck: {test: 'false', $quick}"
 
-broken no-path waiting "$LAB_DATA/nowhere" "volumes: [{type: bind, source: $LAB_DATA/nowhere, target: /v}]"
+broken no-path waiting "$LAB_DATA/nowhere" "volumes: [{type: bind, source: $LAB_DATA/nowhere, target: /v, bind: {create_host_path: false}}]"
 broken no-device waiting '/dev/nosuch' 'devices: [/dev/nosuch]'
 
 emptied() { # emptied NAME DIRECTORY: the row's data is deleted while it is stopped

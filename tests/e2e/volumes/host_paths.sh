@@ -41,7 +41,7 @@ test_case "its tasks run on the node with the data" prints '^n2 n2$' nodes app
 test_case "missing paths are created on that node, whatever their names" test -d "$LAB_DATA/disk2/config" -a -d "$LAB_DATA/disk2/example.com" -a -d "$LAB_DATA/disk2/music"
 test_case "deploying again changes nothing" prints 'Nothing to do' w 1 deploy -d -f "$file"
 
-late=$(compose late <<<"services: {a: {$box, volumes: [{type: bind, source: $srv/late, target: /late}]}}")
+late=$(compose late <<<"services: {a: {$box, volumes: [{type: bind, source: $srv/late, target: /late, bind: {create_host_path: false}}]}}")
 test_case "the plan warns of a path that is missing and will not be created" prints "late.a needs $srv/late" w 1 plan -f "$late"
 w 1 deploy -d -f "$late" >/dev/null
 test_case "why names the missing path" soon "does not have $srv/late" w 1 why late

@@ -58,11 +58,28 @@ static void options_are_read(void **state)
     check_faults(faults, ARRAY_SIZE(faults));
 }
 
+#define LONG(source, bind) "volumes: [{type: bind, source: " source ", target: /b" bind "}]"
+
+static void the_long_form_creates_its_source_as_in_compose(void **state)
+{
+    (void)state;
+    static const struct form forms[] = {
+        {LONG("./a", ""), "\"create_source\": true"},
+        {LONG("./a", ", bind: {selinux: z}"), "\"create_source\": true"},
+        {LONG("./a", ", bind: {create_host_path: false}"), "\"create_source\": false"},
+        {LONG("./a", ", bind: {propagation: rprivate}"), "\"create_source\": false"},
+        {LONG("./a", ", bind: {recursive: enabled}"), "\"create_source\": false"},
+        {LONG("/a", ""), "\"create_source\": false"}, /* it depends on what the nodes have */
+    };
+    check_forms(forms, ARRAY_SIZE(forms));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_path_has_one_spelling),
         cmocka_unit_test(options_are_read),
+        cmocka_unit_test(the_long_form_creates_its_source_as_in_compose),
     };
     return cmocka_run_group_tests_name("compose_mounts", tests, NULL, NULL);
 }
