@@ -189,8 +189,8 @@ static int store_value(const struct cursor *c, struct err *err)
                        c->option->value);
     switch (c->option->kind) {
     case ARG_FLAG:
-        *(bool *)at = !c->value || strcmp(c->value, "true") == 0;
-        if (*(bool *)at || strcmp(c->value, "false") == 0)
+        *(bool *)at = !c->value || strcasecmp(c->value, "true") == 0;
+        if (*(bool *)at || strcasecmp(c->value, "false") == 0)
             return 0;
         return err_set(err, ERR_INVALID, "option %s accepts only true or false, not '%.60s'",
                        shown(c, name), c->value);

@@ -197,7 +197,7 @@ static int check_version(const char *line, struct err *err)
 {
     static const char begin[] = "wherry contexts ";
     size_t len = strlen(begin);
-    if (strncmp(line, begin, len) != 0)
+    if (strncmp(line, begin, len) != 0 || !line[len])
         return err_set(err, ERR_CORRUPT, "not a contexts file");
     if (strcmp(line + len, "1") != 0)
         return err_set(err, ERR_UNSUPPORTED,
@@ -235,8 +235,10 @@ int contexts_parse(const char *text, size_t len, struct contexts *ret, struct er
         size_t line = end ? (size_t)(end - text) : len;
         char *copy = mem_alloc(line + 1, 1);
         memcpy(copy, text, line);
+        if (line > 0 && copy[line - 1] == '\r')
+            copy[line - 1] = '\0';
         p.line++;
-        rv = end ? parse_line(&p, copy, err) : corrupt(&p, "line is truncated", err);
+        rv = parse_line(&p, copy, err);
         explicit_bzero(copy, line);
         free(copy);
         text += line + (end != NULL);

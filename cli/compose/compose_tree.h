@@ -13,6 +13,10 @@
 
 struct yaml;
 
+enum {
+    COMPOSE_MEMORY_MIN = 6 << 20, /* bytes; a lower memory limit is refused */
+};
+
 /* The file of a config or secret, which is not on disk. */
 struct compose_tree_file {
     char *path; /* as the document has it */

@@ -216,7 +216,7 @@ static int load(const struct kube_options *options, struct kube_input *input,
     const struct kube_source *first = deciding(input);
     if (!is_folder(o->file) &&
         (first ? !first->found && !kube_is_manifest(first->text.data, first->text.len)
-               : kube_input_is_stored(o->file) || o->over_n > 0))
+               : !options->converted && (kube_input_is_stored(o->file) || o->over_n > 0)))
         return parse_compose(options, &input->sources[0].text, ret, errs);
     while (rc == 0 && read < o->over_n)
         rc = kube_input_read(input, o->over[read++], errs);

@@ -196,7 +196,7 @@ static void create_if_nowhere(struct local_mounts *b, const char *service, struc
     m->create_source = !is_never_created(path) && !stays_bound(b, service, m, path) &&
                        !is_away(known, path) && is_nowhere(b, path);
     if (m->create_source && (m->read_only || local_mounts_is_like_file(path)))
-        buf_printf(&b->warnings, "%s does not exist on any node: creating an empty directory\n",
+        buf_printf(&b->warnings, "%s does not exist on any node: it will be an empty directory\n",
                    path);
 }
 

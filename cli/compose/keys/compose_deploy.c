@@ -2,13 +2,13 @@
 #include "cli/compose/compose_reader.h"
 
 #include "base/base.h"
+#include "cli/compose/compose_tree.h"
 #include "cli/compose/keys/compose_container.h"
 
 enum {
     CONSTRAINTS_MAX = 64,
     ATTEMPTS_MAX = 1000000,
     PIDS_MAX = 1 << 22, /* what Linux can count at most */
-    MEMORY_MIN = 6 << 20,
 };
 
 static struct compose_draft *draft_of(void *object)
@@ -94,7 +94,7 @@ static void read_memory_limit(struct reader *r, const struct yaml *value, void *
     int64_t bytes;
     if (!compose_read_size(r, value, &bytes))
         return;
-    if (bytes > 0 && bytes < MEMORY_MIN)
+    if (bytes > 0 && bytes < COMPOSE_MEMORY_MIN)
         compose_error(r, value,
                       "'%.40s' is below the 6 MiB minimum for a container; add a unit, as in 512m",
                       value->text);

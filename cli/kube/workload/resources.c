@@ -3,6 +3,7 @@
 #include "cli/kube/workload/workload.h"
 
 #include "base/base.h"
+#include "cli/compose/compose_tree.h"
 #include "cli/kube/workload/quantity.h"
 
 static const struct yaml *amount_of(struct kube *k, const struct yaml *container, const char *path,
@@ -47,6 +48,16 @@ static void put_memory(struct kube_container *c, const char *path, int64_t milli
     if (milli > 0)
         kube_put_text(c->k, c->options, path, kube_get(c->k, c->spec, "resources"),
                       workload_size(c->k, quantity_divide(milli, 1000)));
+}
+
+/* The Compose reader would report this in the words of a file that the user has not written. */
+static void check_memory_limit(struct kube_container *c)
+{
+    const struct yaml *limit = amount_of(c->k, c->spec, "resources.limits", "memory");
+    const int64_t bytes = quantity_divide(milli_of(limit), 1000);
+    if (bytes > 0 && bytes < COMPOSE_MEMORY_MIN)
+        kube_error(c->k, limit, "'%.40s' is below the minimum of %dMi for a container", limit->text,
+                   COMPOSE_MEMORY_MIN >> 20);
 }
 
 /* The device behind the name that a common device plugin gives it, or NULL. */
@@ -117,6 +128,7 @@ void resources_translate(struct kube_container *c)
     translate_others(c, limits, NULL);
     translate_others(c, kube_map(k, c->spec, "resources.requests"), limits);
     kube_accept(k, c->spec, "resources.claims"); /* refused as the pod's resourceClaims */
+    check_memory_limit(c);
     put_cpus(c, init ? "cpus" : "deploy.resources.limits.cpus", resources_limit(k, c->spec, "cpu"));
     put_memory(c, init ? "mem_limit" : "deploy.resources.limits.memory",
                resources_limit(k, c->spec, "memory"));

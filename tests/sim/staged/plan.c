@@ -248,3 +248,10 @@ STAGED_RUN(a_service_without_tasks_takes_no_signal_and_is_removed_alone)
     const char *names = succeeds(N1, "ls --format {name} app");
     expect(lines(names, ".") == 2 && lines(names, "^app.(db|web)$") == 2);
 }
+
+STAGED_RUN(a_plan_does_not_claim_to_create_a_directory)
+{
+    form_cluster_of(1);
+    compose("app", "services: {web: {image: web, volumes: ['/srv/none:/in:ro']}}");
+    expect(lines(succeeds(N1, "plan -f app/compose.yaml"), "/srv/none .*it will be an empty dir"));
+}

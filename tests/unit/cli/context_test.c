@@ -83,17 +83,35 @@ static void what_is_written_is_read(void **state)
     contexts_release(&contexts);
 }
 
-/* Whatever is cut off: never half of it, and a message says what. */
+static void a_copy_may_have_other_line_endings(void **state)
+{
+    (void)state;
+    cleanup_buf struct buf copy = BUF_INIT, out = BUF_INIT;
+    struct contexts contexts;
+    struct err err;
+    for (const char *c = good; c[1]; c++)
+        buf_printf(&copy, "%s%c", *c == '\n' ? "\r" : "", *c);
+    assert_int_equal(contexts_parse(copy.data, copy.len, &contexts, &err), 0);
+    contexts_format(&contexts, &out);
+    assert_string_equal(out.data, good);
+    contexts_release(&contexts);
+}
+
+/* A context that lacks a line is refused, and the message has no token. */
 static void cut_at_any_byte(void **state)
 {
     (void)state;
     for (size_t len = 0; len < strlen(good); len++) {
         struct err err = {0};
         int rv = parse(good, len, &err);
-        /* Between two contexts, and after the first, it is a whole file again, but its current
-         * context must be there. */
-        bool whole = len == strlen("wherry contexts 1\n") ||
-                     len == (size_t)(strstr(good, "context work") - good);
+        /* It is a whole file before its current context is named, and once a context has a token.
+         * Only the cluster can tell that a token is cut off. */
+        const char *line = good + len - (len > 0);
+        while (line > good && line[-1] != '\n')
+            line--;
+        bool whole = line == good
+                         ? len >= strlen("wherry contexts 1")
+                         : str_starts(line, "token ") && good + len > line + strlen("token ");
         if ((rv == 0) != whole)
             fail_msg("cut at %zu: %d %s", len, rv, err.msg);
         if (rv < 0) {
@@ -246,8 +264,10 @@ static void a_damaged_file_stays(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(what_is_written_is_read), TEST(cut_at_any_byte),           TEST(damage_is_named),
-        TEST(sizes_are_capped),        TEST(the_file_is_for_its_owner), TEST(a_damaged_file_stays),
+        TEST(what_is_written_is_read), TEST(cut_at_any_byte),
+        TEST(damage_is_named),         TEST(a_copy_may_have_other_line_endings),
+        TEST(sizes_are_capped),        TEST(the_file_is_for_its_owner),
+        TEST(a_damaged_file_stays),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

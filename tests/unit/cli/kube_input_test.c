@@ -229,6 +229,19 @@ static void check_load(const char *const *files, size_t n, const char *want)
 #define LOAD(want, ...)                                                                            \
     check_load((const char *[]){__VA_ARGS__}, ARRAY_SIZE(((const char *[]){__VA_ARGS__})), want)
 
+static void an_empty_file_to_convert_lacks_manifests(void **state)
+{
+    struct kube_converted converted = {0};
+    const struct kube_options options = {.compose = {.file = "/dev/null", .stack = "app"},
+                                         .converted = &converted};
+    struct compose_project project;
+    struct compose_errors errors = {0};
+    (void)state;
+    assert_int_equal(kube_load(&options, &project, &errors), ERR_INVALID);
+    assert_non_null(strstr(errors.items[0].text, "there are no manifests in it"));
+    compose_errors_release(&errors);
+}
+
 static void folders_and_several_files_are_read_together(void **state)
 {
     char top[] = "/tmp/kube-input.XXXXXX";
@@ -274,6 +287,7 @@ int main(void)
         cmocka_unit_test(all_refusals_come_in_one_run_and_can_be_skipped),
         cmocka_unit_test(a_role_is_refused_only_if_a_pod_can_use_it),
         cmocka_unit_test(too_much_is_refused_and_an_operator_is_called_one),
+        cmocka_unit_test(an_empty_file_to_convert_lacks_manifests),
         cmocka_unit_test(folders_and_several_files_are_read_together),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

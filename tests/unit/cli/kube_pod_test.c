@@ -125,7 +125,11 @@ static void resources_are_limited_and_reserved(void **state)
         {POD("runtimeClassName: nvidia,", "resources: {limits: {nvidia.com/gpu: 1}}"),
          "web/runtime", ""},
     };
+    static const struct kube_case faults[] = {
+        {LIMITS("memory: 4Mi"), "resources.limits.memory: '4Mi' is below the minimum of 6Mi"},
+    };
     check_values(cases, ARRAY_SIZE(cases));
+    check_cases(IN_ERRORS, faults, ARRAY_SIZE(faults));
 }
 
 static void quantities_are_exact(void **state)

@@ -84,7 +84,7 @@ static void a_section_is_of_its_command(void **state)
     struct settings settings = {0};
     struct err err;
     (void)state;
-    assert_int_equal(read_text("# up\n  host = a\ncontext = home \n\n[ lift ]\n slowly=true\n"
+    assert_int_equal(read_text("# up\n  host = a\ncontext = home \n\n[ lift ]\n slowly=TRUE\n"
                                "timeout = 5m\nfloor = 1 and 2\nfloor = 3\nformat = {name} {x}\n"
                                "[house ls]\n",
                                &options, &defaults, &settings, &err),
