@@ -2,6 +2,7 @@
 #include "runtime/image/format/image_json.h"
 
 #include "base/base.h"
+#include "base/path_dots.h"
 #include "runtime/image/format/platform.h"
 #include "runtime/image/image.h"
 
@@ -151,6 +152,10 @@ int image_config_parse(const char *data, size_t len, struct image *ret_image,
         (rv = parse_string(config, "WorkingDir", &ret_image->working_dir, err)) < 0 ||
         (rv = parse_string(config, "StopSignal", &ret_image->stop_signal, err)) < 0)
         return rv;
+    if (*ret_image->working_dir && *ret_image->working_dir != '/') {
+        cleanup_free char *relative = ret_image->working_dir;
+        ret_image->working_dir = path_resolve_dots(str_printf("/%s", relative));
+    }
     parse_health(json_object_get(config, "Healthcheck"), &ret_image->health);
     return 0;
 }

@@ -60,6 +60,17 @@ static void config_is_read(void **state)
     image_release(&image);
 }
 
+static void a_relative_working_directory_starts_at_the_root(void **state)
+{
+    struct image image;
+    struct err err;
+    (void)state;
+    assert_int_equal(
+        parse_config("{\"config\":{\"WorkingDir\":\"./app\"}," ROOTFS "}", &image, &err), 0);
+    assert_string_equal(image.working_dir, "/app");
+    image_release(&image);
+}
+
 static void config_may_say_nothing(void **state)
 {
     struct image image;
@@ -265,6 +276,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(config_is_read),
+        cmocka_unit_test(a_relative_working_directory_starts_at_the_root),
         cmocka_unit_test(config_may_say_nothing),
         cmocka_unit_test(bad_configs_are_refused),
         cmocka_unit_test(configs_of_other_machines_are_refused),
