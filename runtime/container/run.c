@@ -21,6 +21,7 @@
 #include "runtime/bundle/machine.h"
 #include "runtime/bundle/mount_target.h"
 #include "runtime/bundle/rootfs.h"
+#include "runtime/bundle/script_check.h"
 #include "runtime/bundle/seccomp.h"
 #include "runtime/bundle/seccomp_bpf.h"
 #include "runtime/cdi/cdi_edits.h"
@@ -310,6 +311,8 @@ static int write_config(struct start *s, const struct rootfs_user *user, struct 
     rv = make_seccomp(s, &machine, &bundle, err);
     if (rv == 0)
         rv = bundle_write(&bundle, &json, err);
+    if (rv == 0)
+        rv = script_check(&bundle, s->root_fd, err);
     if (rv == 0 && cdi_edits_have_hook(devices.cdi, "poststop"))
         rv = oci_note_poststop(s->rt, s->id, err);
     device_set_release(&devices);

@@ -501,6 +501,58 @@ static void test_bad_specs(void **unused)
     assert_ok(container_remove(rt, "user", &err));
 }
 
+/* Start a container with @more whose command is @program, and return the result of that. */
+static int start_program(const char *program, const struct container_spec *more)
+{
+    cleanup_free char *command = str_copy(program);
+    struct container_spec spec = *more;
+    spec.id = "script";
+    spec.image = "busybox";
+    spec.command = &command;
+    spec.command_n = 1;
+    spec.command_set = true;
+    assert_ok(container_remove(rt, "script", &err));
+    assert_ok(container_create(rt, &spec, &err));
+    const int rv = container_start(rt, "script", 1, &err);
+    if (rv == 0)
+        assert_int_equal(wait_end("script").exit_code, 0);
+    return rv;
+}
+
+static void test_script_with_windows_line_endings(void **unused)
+{
+    (void)unused;
+    run_command("mkdir %s/scripts && cd %s/scripts && printf '#!/bin/sh\\r\\n' >sh && "
+                "printf '#!/bin/env sh\\r\\n' >env && printf '#!/bin/echo a\\r\\n' >works && "
+                "chmod +x *",
+                root, root);
+    cleanup_free char *scripts = str_printf("%s/scripts", root);
+    cleanup_free char *file = str_printf("%s/sh", scripts);
+    struct container_mount mounts[] = {{.source = scripts, .target = "/app"},
+                                       {.source = file, .target = "/one"}};
+    struct container_spec more = {TEXTS(env, "PATH=/none:/bin:/app"), .mounts = mounts,
+                                  .mounts_n = 2, .working_dir = "/app"};
+    static const char *const programs[] = {"/app/sh", "./env", "/one"};
+    for (size_t i = 0; i < ARRAY_SIZE(programs); i++) {
+        more.options.init = i == 0 ? INIT_YES : 0;
+        assert_int_equal(start_program(programs[i], &more), ERR_FAILED);
+        assert_non_null(strstr(err.msg, "Windows line endings"));
+    }
+    assert_ok(start_program("works", &more));
+    assert_ok(container_remove(rt, "script", &err));
+
+    /* A script in the root file system. The first run puts it earlier into the PATH. */
+    run_command(
+        "printf '#!/bin/sh\\nmkdir /first; cp /app/sh /first/prog' >%s/prog; chmod +x %s/prog",
+        scripts, scripts);
+    more = (struct container_spec){TEXTS(env, "PATH=/first:/bin:/app"), .mounts = mounts,
+                                   .mounts_n = 1};
+    assert_ok(start_program("prog", &more));
+    assert_int_equal(container_start(rt, "script", 2, &err), ERR_FAILED);
+    assert_non_null(strstr(err.msg, "/first/prog has Windows line endings"));
+    assert_ok(container_remove(rt, "script", &err));
+}
+
 static void test_out_of_memory(void **unused)
 {
     (void)unused;
@@ -699,6 +751,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_bad_specs),
         cmocka_unit_test(test_out_of_memory),
         cmocka_unit_test(test_log_rotation),
+        cmocka_unit_test(test_script_with_windows_line_endings),
         cmocka_unit_test(test_log_on_full_disk),
         cmocka_unit_test(test_cycles_leave_nothing),
         cmocka_unit_test(test_with_runc),
