@@ -7,6 +7,7 @@
 #include "node/api/address_limit.h"
 #include "node/api/bind_homes.h"
 #include "node/api/compose_conflict.h"
+#include "node/api/declared_network.h"
 #include "node/api/default_network.h"
 #include "node/api/ipv6_note.h"
 #include "node/api/joined_namespaces.h"
@@ -187,6 +188,14 @@ static int check_owners(struct deploying *w, struct err *err)
     int rv = name_rights_check_volumes(store_of(w), &change, err);
     free(change.services);
     return rv;
+}
+
+static int join_networks(struct deploying *w, struct err *err)
+{
+    (void)err;
+    if (!caller_is_limited(&w->call->caller))
+        declared_network_join(store_of(w), &w->request, &w->reply);
+    return 0;
 }
 
 /* --- the file by itself, and beside what is deployed ------------------------------------------ */
@@ -453,6 +462,7 @@ static const struct deploy_check {
     {.run = isolate, .reason = REASON_SETTING_IGNORED},
     {.run = check_rights, .reason = REASON_PERMISSION_DENIED},
     {.run = check_owners},
+    {.run = join_networks, .reason = REASON_ACCESS_WARNING},
     {.run = check_specs},
     {.run = check_directory},
     {.run = keep_old_behaviour, .reason = REASON_SETTING_IGNORED},

@@ -98,6 +98,30 @@ STAGED_RUN(owners_a_tenant_takes_no_names_in_a_shared_network)
         0, WEB("networks: {default: {aliases: [api.pay.test]}, shared: {aliases: [own]}}", SHARED));
 }
 
+#define DECLARES(keys) WEB("networks: [n]", "networks: {n: {" keys "}}")
+
+STAGED_RUN(owners_a_stack_joins_a_network_that_another_has_declared_first)
+{
+    form_cluster_of(1);
+    admin_deploys(0, "proxy", DECLARES("name: web"));
+    admin_deploys(EXISTS, "blog", DECLARES("name: web, internal: true"));
+    expect(lines(admin_deploys(0, "blog", DECLARES("name: web")), "web belongs to stack proxy"));
+    succeeds(N1, "rm proxy");
+    pass_time(30000);
+    expect(!lines(admin_deploys(0, "blog", DECLARES("name: web")), "belongs to"));
+    expect(lines(admin_deploys(0, "proxy", DECLARES("name: web")), "web belongs to stack blog"));
+}
+
+STAGED_RUN(owners_a_tenant_shares_no_network_by_declaring_it)
+{
+    begin_with_tenant();
+    admin_deploys(0, "proxy", DECLARES("name: web"));
+    expect(!lines(tenant_deploys(DENIED, DECLARES("name: web")), "proxy"));
+    admin_deploys(EXISTS, "shop", DECLARES("name: web"));
+    tenant_deploys(0, DECLARES("name: shop_front"));
+    admin_deploys(EXISTS, "blog", DECLARES("name: shop_front"));
+}
+
 STAGED_RUN(owners_a_removed_stack_keeps_its_host_names_and_ports)
 {
     static const char *const files[] = {
