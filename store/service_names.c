@@ -5,7 +5,21 @@
 
 enum {
     LABEL_MAX = 63,
+    SLOT_DIGITS_MAX = 9,
 };
+
+int64_t compose_container_slot(const char *stack, const char *service, const char *name)
+{
+    const char *const parts[] = {stack, service};
+    for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
+        size_t len = strlen(parts[i]);
+        if (!str_starts(name, parts[i]) || (name[len] != '-' && name[len] != '_'))
+            return 0;
+        name += len + 1;
+    }
+    const size_t digits = strspn(name, "0123456789");
+    return !name[digits] && digits <= SLOT_DIGITS_MAX ? strtoll(name, NULL, 10) : 0;
+}
 
 bool service_name_is_valid(const char *name)
 {

@@ -20,6 +20,10 @@ enum {
 /* True for labels of lower-case letters, digits, '-' and '_', with dots between them. */
 bool service_name_is_valid(const char *name);
 
+/* Return N if @name is "STACK-SERVICE-N", as Docker Compose calls a container, or once did with
+ * '_'. Otherwise return 0. */
+int64_t compose_container_slot(const char *stack, const char *service, const char *name);
+
 /* True if the address of a service with @spec translates any port. */
 bool service_ports_translate(const struct spec *spec);
 

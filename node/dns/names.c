@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "node/dns/names_index.h"
+#include "store/service_names.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
@@ -461,19 +462,6 @@ static const char *find_link(const struct names *names, const struct named_task 
     return NULL;
 }
 
-/* The N of "STACK-SERVICE-N", as Docker Compose calls a container, or once did with '_'; else 0. */
-static int64_t container_slot(const struct named_service *s, const char *name)
-{
-    const char *const parts[] = {s->stack, s->name};
-    for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
-        size_t len = strlen(parts[i]);
-        if (!str_starts(name, parts[i]) || (name[len] != '-' && name[len] != '_'))
-            return 0;
-        name += len + 1;
-    }
-    return is_number(name) ? atoll(name) : 0;
-}
-
 /* The N of "SERVICE-N", the default host name, if the asker's stack has such a task; else 0. */
 static int64_t hostname_slot(const struct names *names, const struct named_task *asker,
                              const struct named_service *s, const char *name)
@@ -508,7 +496,7 @@ static void find_container(const struct names *names, const struct named_task *a
             q->replica = true;
             return;
         }
-        slot = container_slot(s, q->whole);
+        slot = compose_container_slot(s->stack, s->name, q->whole);
         slot = slot ? slot : hostname_slot(names, asker, s, q->whole);
         if ((slot || strcasecmp(str_or_empty(s->hostname), q->whole) == 0) &&
             is_neighbor(names, asker, s)) {

@@ -9,6 +9,7 @@
 #include "node/task/docker_socket.h"
 #include "node/task/standalone.h"
 #include "node/task/task_container.h"
+#include "store/service_names.h"
 
 #define WATCHTOWER_LABEL "com.centurylinklabs.watchtower.enable"
 
@@ -325,8 +326,8 @@ static bool accepts_hostname(const struct docker_request *q, const struct docker
     return true;
 }
 
-/* How well the container_name or host name of a task matches; 0: not at all. A task calls its own
- * node, and during an update its slot has two tasks. */
+/* How well the container_name, Compose's name or the host name of a task matches; 0: not at all. A
+ * task calls its own node, and during an update its slot has two tasks. */
 static int alias_rank(const struct docker_request *q, const struct docker_container *c,
                       const char *text)
 {
@@ -334,11 +335,13 @@ static int alias_rank(const struct docker_request *q, const struct docker_contai
     if (t->id == 0 || spec_is_solo(&c->spec) || t->desired == DESIRED_END)
         return 0;
     cleanup_free char *hostname = container_hostname(&c->spec, t);
-    bool named = str_equal(docker_container_alias(c), text);
+    const bool given = str_equal(docker_container_alias(c), text);
+    const bool named = given || (t->slot > 0 && !*str_or_empty(c->spec.container_name) &&
+                                 compose_container_slot(t->stack, t->service, text) == t->slot);
     if (!named && !(str_equal(hostname, text) && accepts_hostname(q, c)))
         return 0;
     bool here = t->node_id == q->daemon->id && (!named || mode_is_global(c->spec.mode));
-    return 1 + 16 * named + 8 * (t->desired == DESIRED_RUN) + 4 * here +
+    return 1 + 32 * given + 16 * named + 8 * (t->desired == DESIRED_RUN) + 4 * here +
            2 * (here && docker_socket_is_wanted(&c->spec));
 }
 

@@ -7,7 +7,8 @@
  *     made by `docker run`                  as given       in the state: a service with one task
  *     a machine's own (standalone.h)        as given       by its member, which is asked
  *
- * A task also answers to "shop.web.2", to its service's container_name and to its host name.
+ * A task also answers to "shop.web.2", to its service's container_name or else to "shop-web-2", and
+ * to its host name.
  *
  * Loop thread.
  */

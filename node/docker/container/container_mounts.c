@@ -92,39 +92,6 @@ static void read_tmpfs_mount(const json_t *given, struct spec *spec, struct err 
     LIST_ADD(spec->options.tmpfs) = tmpfs;
 }
 
-static int read_mount(const json_t *given, struct spec *spec, json_t *volumes, json_t *warnings,
-                      struct err *err)
-{
-    const char *type = swarm_text(given, "Type", err), *target = swarm_text(given, "Target", err);
-    bool bind = str_equal(type, "bind");
-    if (str_equal(type, "tmpfs")) {
-        read_tmpfs_mount(given, spec, err);
-        return 0;
-    }
-    if (!bind && !str_equal(type, "volume"))
-        return err_set(err, ERR_INVALID,
-                       "unsupported mount type '%.40s': expected bind, volume or tmpfs", type);
-    struct mount_spec *m =
-        add(spec, bind ? MOUNT_BIND : MOUNT_VOLUME, swarm_text(given, "Source", err), target);
-    m->read_only = swarm_flag(given, "ReadOnly", err);
-    m->propagation = str_copy(swarm_text(given, "BindOptions.Propagation", err));
-    m->create_source = swarm_flag(given, "BindOptions.CreateMountpoint", err);
-    m->no_copy = swarm_flag(given, "VolumeOptions.NoCopy", err);
-    m->subpath = str_copy(swarm_text(given, "VolumeOptions.Subpath", err));
-    if (swarm_flag(given, "BindOptions.NonRecursive", err) ||
-        swarm_flag(given, "BindOptions.ReadOnlyNonRecursive", err))
-        json_array_append_new(warnings, json_string("Wherry ignores bind-recursive"));
-    json_t *options = swarm_map(given, "VolumeOptions", err);
-    bool has_driver = !swarm_is_empty(docker_get(options, "DriverConfig.Options")) ||
-                      (*docker_string(options, "DriverConfig.Name") &&
-                       !str_equal(docker_string(options, "DriverConfig.Name"), "local"));
-    if (!bind && has_driver && !*m->source)
-        return err_set(err, ERR_INVALID, "with --rm, a volume that has options needs a name");
-    if (!bind && *m->source && (has_driver || json_object_size(docker_get(options, "Labels")) > 0))
-        json_object_set(volumes, m->source, options);
-    return 0;
-}
-
 /* "64m", or "10%" of this node's memory. -1: it is not a size. */
 static int64_t tmpfs_size(struct daemon *d, const char *text)
 {
@@ -155,6 +122,60 @@ static void read_tmpfs(struct daemon *d, const char *target, const char *options
             swarm_refuse(err, "invalid tmpfs option '%.60s' for %.100s", option, target);
     }
     LIST_ADD(spec->options.tmpfs) = tmpfs;
+}
+
+/* With --rm, an anonymous volume has no row that could hold its options. One of type tmpfs needs
+ * none. Returns false if @given is another mount. */
+static bool read_tmpfs_volume(struct daemon *d, const json_t *given, struct spec *spec,
+                              struct err *err)
+{
+    const char *driver = docker_string(given, "VolumeOptions.DriverConfig.Name");
+    const json_t *options = docker_get(given, "VolumeOptions.DriverConfig.Options");
+    if (!spec->solo.remove_ms || *swarm_text(given, "Source", err) ||
+        (*driver && !str_equal(driver, "local")) ||
+        !str_equal(docker_string(options, "type"), "tmpfs"))
+        return false;
+    /* Unlike --tmpfs, a volume may hold programs. */
+    cleanup_free char *all =
+        str_printf("exec,%s%s", swarm_flag(given, "ReadOnly", err) ? "ro," : "",
+                   swarm_text(options, "o", err));
+    read_tmpfs(d, swarm_text(given, "Target", err), all, spec, err);
+    return true;
+}
+
+static int read_mount(struct daemon *d, const json_t *given, struct spec *spec, json_t *volumes,
+                      json_t *warnings, struct err *err)
+{
+    const char *type = swarm_text(given, "Type", err), *target = swarm_text(given, "Target", err);
+    bool bind = str_equal(type, "bind");
+    if (str_equal(type, "tmpfs")) {
+        read_tmpfs_mount(given, spec, err);
+        return 0;
+    }
+    if (str_equal(type, "volume") && read_tmpfs_volume(d, given, spec, err))
+        return 0;
+    if (!bind && !str_equal(type, "volume"))
+        return err_set(err, ERR_INVALID,
+                       "unsupported mount type '%.40s': expected bind, volume or tmpfs", type);
+    struct mount_spec *m =
+        add(spec, bind ? MOUNT_BIND : MOUNT_VOLUME, swarm_text(given, "Source", err), target);
+    m->read_only = swarm_flag(given, "ReadOnly", err);
+    m->propagation = str_copy(swarm_text(given, "BindOptions.Propagation", err));
+    m->create_source = swarm_flag(given, "BindOptions.CreateMountpoint", err);
+    m->no_copy = swarm_flag(given, "VolumeOptions.NoCopy", err);
+    m->subpath = str_copy(swarm_text(given, "VolumeOptions.Subpath", err));
+    if (swarm_flag(given, "BindOptions.NonRecursive", err) ||
+        swarm_flag(given, "BindOptions.ReadOnlyNonRecursive", err))
+        json_array_append_new(warnings, json_string("Wherry ignores bind-recursive"));
+    json_t *options = swarm_map(given, "VolumeOptions", err);
+    bool has_driver = !swarm_is_empty(docker_get(options, "DriverConfig.Options")) ||
+                      (*docker_string(options, "DriverConfig.Name") &&
+                       !str_equal(docker_string(options, "DriverConfig.Name"), "local"));
+    if (!bind && has_driver && !*m->source)
+        return err_set(err, ERR_INVALID, "with --rm, a volume that has options needs a name");
+    if (!bind && *m->source && (has_driver || json_object_size(docker_get(options, "Labels")) > 0))
+        json_object_set(volumes, m->source, options);
+    return 0;
 }
 
 /* A path or device of the called node that @spec asks for, or NULL. With a label, the user has
@@ -230,7 +251,7 @@ int docker_mounts_read(struct docker_request *q, const struct image_record *imag
         if (read_bind(swarm_text(item, "", err), spec, err) < 0)
             return err->code;
     JSON_EACH (item, swarm_list(host, "Mounts", err))
-        if (read_mount(item, spec, volumes, warnings, err) < 0)
+        if (read_mount(q->daemon, item, spec, volumes, warnings, err) < 0)
             return err->code;
     for (void *at = json_object_iter(tmpfs); at; at = json_object_iter_next(tmpfs, at))
         read_tmpfs(q->daemon, json_object_iter_key(at),

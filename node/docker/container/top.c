@@ -18,6 +18,7 @@ enum column_kind {
     COLUMN_RSS,
     COLUMN_THREADS,
     COLUMN_AGE,
+    COLUMN_ELAPSED,
 };
 
 enum {
@@ -53,6 +54,7 @@ static const struct top_column {
     {"rss", "RSS", COLUMN_RSS},
     {"nlwp", "NLWP", COLUMN_THREADS},
     {"etimes", "ELAPSED", COLUMN_AGE},
+    {"etime", "ELAPSED", COLUMN_ELAPSED},
 };
 
 struct layout {
@@ -65,6 +67,19 @@ static json_t *program_of(const char *command)
     cleanup_free char *path = str_printf("%.*s", (int)strcspn(command, " "), command);
     cleanup_free char *name = str_printf("%.*s", PROGRAM_MAX, basename(path));
     return docker_text(name);
+}
+
+/* "[[DD-]hh:]mm:ss" */
+static json_t *elapsed(int64_t age_ms)
+{
+    const int seconds = (int)(MAX(age_ms, 0) % DAY_MS / 1000), hours = seconds / 3600;
+    cleanup_buf struct buf text = BUF_INIT;
+    if (age_ms >= DAY_MS)
+        buf_printf(&text, "%" PRId64 "-", age_ms / DAY_MS);
+    if (age_ms >= DAY_MS || hours > 0)
+        buf_printf(&text, "%02d:", hours);
+    buf_printf(&text, "%02d:%02d", seconds / 60 % 60, seconds % 60);
+    return json_string(text.data);
 }
 
 static json_t *cell(enum column_kind kind, const struct container_process_info *p)
@@ -103,6 +118,8 @@ static json_t *cell(enum column_kind kind, const struct container_process_info *
         return json_sprintf("%" PRId64, p->threads);
     case COLUMN_AGE:
         return json_sprintf("%" PRId64, age_ms / 1000);
+    case COLUMN_ELAPSED:
+        return elapsed(age_ms);
     }
     return NULL;
 }
@@ -141,7 +158,7 @@ static int add_columns(struct layout *layout, char *names, struct err *err)
         if (i == ARRAY_SIZE(columns) || layout->n == COLUMNS_MAX)
             return err_set(err, ERR_UNSUPPORTED,
                            "unsupported column '%.30s': use pid, ppid, user, uid, pcpu, rss, stat, "
-                           "nlwp, stime, etimes, time, comm or args",
+                           "nlwp, stime, etime, etimes, time, comm or args",
                            name);
         layout->columns[layout->n++] = &columns[i];
     }

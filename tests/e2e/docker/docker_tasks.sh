@@ -40,6 +40,12 @@ test_case "a port filter takes a range" is "$id" d ps -q -f publish=8000-8100/tc
 test_case "prune refuses a value that it does not understand" says "invalid filter 'dangling'" d image prune -f --filter dangling=maybe
 test_case "a task shows its binds and ports" is '["shop_data:/data:rw"] {"80/tcp":[{"HostIp":"","HostPort":"8080"}]}' \
     d inspect -f '{{json .HostConfig.Binds}} {{json .HostConfig.PortBindings}}' "$id"
+test_case "a task answers to Compose's name for it" d exec shop-db-1 true
+test_case "that name includes its slot" says "No such container" d exec shop-db-2 true
+test_case "top shows the elapsed time" grep -E ' [0-9]{2}:[0-9]{2}$' <(d top "$id" -eo pid,etime)
+test_case "--rm takes a tmpfs volume without a name" \
+    d run --rm --network none --mount type=volume,dst=/t,volume-opt=type=tmpfs,volume-opt=device=tmpfs,volume-opt=o=size=1m \
+    demo/busybox:1 grep ' /t tmpfs rw,nosuid,nodev,relatime,size=1024k' /proc/mounts
 test_case "a copy of a task is refused" says "x-wherry" d create -l com.docker.swarm.task.id=1 demo/busybox:1 true
 test_case "Watchtower is told to skip tasks" is "$id" d ps -q -f label=com.centurylinklabs.watchtower.enable=false
 test_case "a plan warns of Watchtower" grep "Watchtower cannot" <(w 1 plan -f "$(compose up <<<'services: {up: {image: nickfedor/watchtower, pull_policy: never}}')" 2>&1)
