@@ -151,6 +151,9 @@ static void deploy(struct docker_request *q, const char *stack_name, const char 
         compared.configs = stored->configs, compared.configs_n = stored->configs_n;
         compared.secrets = stored->secrets, compared.secrets_n = stored->secrets_n;
         w->restart = spec_change(stored, &compared) != SPEC_REPLACE;
+        if (!w->restart && !pair_get(spec->swarm, spec->swarm_n, SWARM_FORCE_UPDATE))
+            LIST_ADD(spec->swarm) =
+                (struct pair){str_copy(SWARM_FORCE_UPDATE), str_printf("%" PRId64, spec->restarts)};
     }
     spec->restarts = 0;
     if (stored && spec->autoscale.max > 0 && spec->replicas != stored->replicas)

@@ -18,6 +18,9 @@
 #include "node/docker/common/swarm_json.h"
 #include "store/store.h"
 
+/* The key in spec.swarm of the number that a client last sent, if spec.restarts is another. */
+#define SWARM_FORCE_UPDATE "TaskTemplate.ForceUpdate"
+
 struct daemon;
 struct deploy_request;
 

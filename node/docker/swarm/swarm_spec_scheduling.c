@@ -226,6 +226,13 @@ static void take_generic(struct swarm_reading *r, json_t *value)
                        r->spec->resources[i].name);
 }
 
+/* Any new number asks for one restart. It is noted unless the count of restarts will show it. */
+static void take_force(struct swarm_reading *r, json_t *value)
+{
+    (void)value;
+    r->spec->restarts = r->spec->restarts != 0 && r->stored->image ? r->stored->restarts + 1 : 0;
+}
+
 /* clang-format off */
 /* NOLINTBEGIN(bugprone-macro-parentheses): @policy names a member */
 #define ROLLOUT(name, policy, first)                                                               \
@@ -244,7 +251,6 @@ const struct swarm_part swarm_cluster_parts[] = {
     {"Name", .show = show_name, .noted = true},
     {"Labels", .show = show_labels, .take = check_labels, .noted = true},
     {"Mode", .show = show_mode, .take = take_mode, .always = true},
-    {IN_TASK "ForceUpdate", PART(NUMBER, restarts), .with_zero = true},
     {IN_TASK "Resources.Limits.NanoCPUs", PART(NANO, limits.cpu_milli)},
     {IN_TASK "Resources.Limits.MemoryBytes", PART(NUMBER, limits.memory_bytes)},
     {IN_TASK "Resources.Limits.Pids", PART(NUMBER, limits.pids), .since = 41},
@@ -264,5 +270,8 @@ const struct swarm_part swarm_cluster_parts[] = {
     {IN_TASK "Placement.MaxReplicas", PART(NUMBER, max_per_node), .since = 40},
     ROLLOUT("UpdateConfig", update, 25),
     ROLLOUT("RollbackConfig", rollback, 28),
+    /* The last one that is noted, since service_change.c may append its note. */
+    {SWARM_FORCE_UPDATE, PART(NUMBER, restarts), .take = take_force, .with_zero = true,
+     .noted = true},
     {0},
 };

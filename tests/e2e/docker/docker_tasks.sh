@@ -79,4 +79,17 @@ remove_task() {
 }
 test_case "docker rm -f removes a task" remove_task
 test_case "its service replaces it, with its data" started xxxxxx
+
+apply() { # apply FILTER: post the service's spec as jq changes it, and print the warnings
+    local service
+    service=$(d service inspect idle) || return
+    jq ".[0].Spec | $1" <<<"$service" | curl -fsS --unix-socket "$LAB_RUN/1/docker.sock" -d @- \
+        "http://docker/services/idle/update?version=$(jq '.[0].Version.Index' <<<"$service")" | jq -r '.Warnings[]'
+}
+shown() { d service inspect idle | jq -c ".[0].Spec.TaskTemplate.$1"; }
+restarts() { w 1 inspect swarm.idle --json | jq '.[0].spec.restarts'; }
+forces() { apply "$1" && apply "$1" && is "$2" shown ForceUpdate && is "$3" restarts; } # forces FILTER SHOWN RESTARTS
+d service create -d --no-resolve-image --name idle --replicas 0 demo/busybox:1 >/dev/null
+test_case "a ForceUpdate that comes with another change is kept" forces '.TaskTemplate |= (.ForceUpdate = 1 | .ContainerSpec.User = "5")' 1 0
+test_case "the same ForceUpdate restarts a service once" forces '.TaskTemplate.ForceUpdate = 10' 10 1
 finish
