@@ -237,15 +237,16 @@ static void read_constraints(struct reader *r, const struct yaml *value, void *o
 static void read_spread(struct reader *r, const struct yaml *value, void *object)
 {
     struct spec *spec = spec_of(object);
-    char *text = compose_text(r, value);
+    cleanup_free char *text = compose_text(r, value);
     if (!text)
         return;
-    if (!str_starts(text, "node.labels.") || !label_key_is_valid(text + strlen("node.labels."))) {
+    if (!str_starts(text, "node.labels."))
+        compose_warn(r, value, "'%.64s' is ignored: tasks spread over nodes and node.labels.KEY",
+                     text);
+    else if (!label_key_is_valid(text + strlen("node.labels.")))
         compose_error(r, value, "invalid node label '%.64s': expected node.labels.KEY", text);
-        free(text);
-        return;
-    }
-    LIST_ADD(spec->spread) = text;
+    else
+        LIST_ADD(spec->spread) = steal(&text);
 }
 
 static const struct compose_key preference_keys[] = {

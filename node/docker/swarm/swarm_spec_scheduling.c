@@ -179,9 +179,13 @@ static json_t *show_spread(const struct swarm_scope *scope, const struct spec *s
 static void take_spread(struct swarm_reading *r, json_t *value)
 {
     json_auto_t *labels = json_array();
-    for (size_t i = 0; i < json_array_size(swarm_list(value, "", r->err)); i++)
-        json_array_append(labels,
-                          swarm_at(json_array_get(value, i), "Spread.SpreadDescriptor", r->err));
+    for (size_t i = 0; i < json_array_size(swarm_list(value, "", r->err)); i++) {
+        const char *key = swarm_text(json_array_get(value, i), "Spread.SpreadDescriptor", r->err);
+        if (str_starts(key, "node.labels."))
+            json_array_append_new(labels, json_string(key));
+        else
+            swarm_warn(r, "spread=%s is ignored: tasks spread over nodes and node.labels.KEY", key);
+    }
     swarm_strings(labels, "", &r->spec->spread, &r->spec->spread_n, r->err);
 }
 
@@ -265,7 +269,8 @@ const struct swarm_part swarm_cluster_parts[] = {
     {IN_TASK "RestartPolicy.Window", PART(NANO, restart.window_ms), .with_zero = true},
     {IN_TASK "Placement.Constraints", .show = show_constraints, .take = take_constraints,
      .unordered = true, .noted = true},
-    {IN_TASK "Placement.Preferences", .show = show_spread, .take = take_spread, .since = 27},
+    {IN_TASK "Placement.Preferences", .show = show_spread, .take = take_spread, .noted = true,
+     .since = 27},
     {IN_TASK "Placement.Platforms", .take = check_platforms},
     {IN_TASK "Placement.MaxReplicas", PART(NUMBER, max_per_node), .since = 40},
     ROLLOUT("UpdateConfig", update, 25),

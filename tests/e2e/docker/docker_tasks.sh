@@ -92,4 +92,7 @@ forces() { apply "$1" && apply "$1" && is "$2" shown ForceUpdate && is "$3" rest
 d service create -d --no-resolve-image --name idle --replicas 0 demo/busybox:1 >/dev/null
 test_case "a ForceUpdate that comes with another change is kept" forces '.TaskTemplate |= (.ForceUpdate = 1 | .ContainerSpec.User = "5")' 1 0
 test_case "the same ForceUpdate restarts a service once" forces '.TaskTemplate.ForceUpdate = 10' 10 1
+test_case "a preference for another key than a node label gets a warning" grep 'node.id is ignored' \
+    <(apply '.TaskTemplate.Placement.Preferences = [{Spread: {SpreadDescriptor: "node.id"}}]')
+test_case "it reads back as it was written" is '"node.id"' shown 'Placement.Preferences[0].Spread.SpreadDescriptor'
 finish

@@ -112,6 +112,7 @@ static void what_has_no_meaning_here_is_a_warning(void **state)
         {"pull_policy: daily", "'daily' is ignored"},
         {"labels: [a=b, a=c]", "using the last value"},
         {"environment: ['A = b']", "contains a space"},
+        {"deploy: {placement: {preferences: [{spread: node.id}]}}", "'node.id' is ignored"},
         {"deploy: {placement: {constraints: [node.role==worker]}}",
          "nodes have no manager or worker role"},
         {"networks: [x]\nnetworks: {x: {driver_opts: {a: b}}}", "'driver_opts' is ignored"},

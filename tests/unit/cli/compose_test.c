@@ -491,9 +491,9 @@ static void deploy_and_references_are_checked(void **state)
          "gpu}}]}}}",
          "c.yaml:4:61: services.web.deploy.resources.reservations.generic_resources: requires a "
          "disc"},
-        {"deploy: {placement: {preferences: [{spread: node.hostname}]}}",
+        {"deploy: {placement: {preferences: [{spread: node.labels.}]}}",
          "c.yaml:4:49: services.web.deploy.placement.preferences.spread: invalid node label "
-         "'node.hostname'"},
+         "'node.labels.'"},
         {"deploy: {mode: cron}", "c.yaml:4:20: services.web.deploy.mode: 'cron' must be"},
         {"x-wherry: {schedule: 0 3 * * *}", "c.yaml:4:26: services.web: only applies to jobs"},
         {"x-wherry: {schedule: 0 25 * * *}\n    deploy: {mode: replicated-job}",
