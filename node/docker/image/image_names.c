@@ -166,6 +166,41 @@ static bool is_pushed(const struct docker_request *q, const struct image_copy *c
            store_find(q->daemon->store, TABLE_PUSHED, copy->info.name, &row) == 0;
 }
 
+/* The title of a service that runs image @digest or can roll back to it, as a new string; NULL if
+ * none is known to. */
+static char *find_keeper(struct docker_request *q, const char *digest)
+{
+    struct service *services;
+    size_t n;
+    char *title = NULL;
+    store_list(q->daemon->store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
+    for (const struct service *s = services; s < services + n && !title; s++) {
+        struct revision *revisions;
+        size_t revisions_n;
+        bool keeps = str_ends(str_or_empty(s->spec.image_digest), digest);
+        store_list(q->daemon->store, TABLE_REVISION, BY_SERVICE_ID, s->id, &revisions,
+                   &revisions_n);
+        for (size_t i = 0; i < revisions_n; i++)
+            keeps |= str_ends(str_or_empty(revisions[i].spec.image_digest), digest);
+        record_free_list(&revision_type, revisions, revisions_n);
+        if (keeps && caller_sees(&q->caller, s->stack))
+            title = str_printf("%s.%s", s->stack, s->name);
+    }
+    record_free_list(&service_type, services, n);
+    return title;
+}
+
+/* True when the chosen copies have no name to remove, and stay because a service needs them. */
+static bool is_only_kept(const struct docker_catalog *c)
+{
+    bool kept = false, named = false;
+    for (size_t i = 0; i < c->copies_n; i++) {
+        kept |= c->copies[i].chosen && c->copies[i].info.kept;
+        named |= c->copies[i].chosen && *c->copies[i].info.name;
+    }
+    return kept && !named;
+}
+
 static void remove_found(struct docker_request *q)
 {
     struct docker_catalog *c = q->state;
@@ -205,7 +240,14 @@ static void remove_found(struct docker_request *q)
                                  "used by a container on %s",
                                  q->name, may_force ? "must" : "cannot", copy->node->name);
     }
-    remove_chosen(q);
+    if (!is_only_kept(c))
+        return remove_chosen(q);
+    cleanup_free char *keeper = find_keeper(q, found->info.digest);
+    docker_refuse(
+        q, 409,
+        "conflict: unable to delete %s (cannot be forced) - image is kept for %s%s, which "
+        "runs it or can roll back to it",
+        q->name, keeper ? "service " : "a service", str_or_empty(keeper));
 }
 
 static void remove_image(struct docker_request *q)

@@ -95,4 +95,11 @@ test_case "the same ForceUpdate restarts a service once" forces '.TaskTemplate.F
 test_case "a preference for another key than a node label gets a warning" grep 'node.id is ignored' \
     <(apply '.TaskTemplate.Placement.Preferences = [{Spread: {SpreadDescriptor: "node.id"}}]')
 test_case "it reads back as it was written" is '"node.id"' shown 'Placement.Preferences[0].Spread.SpreadDescriptor'
+
+new_image() { d commit -c "LABEL n=$1" shop.db.1 kept:1; }
+deploy_kept() { w 1 deploy -d --pull -f "$(compose kept <<<'services: {a: {image: "kept:1", pull_policy: never, deploy: {replicas: 0}}}')"; }
+is_kept() { w 1 image ls --json | jq -e --arg id "$1" 'any(.digest == $id and .kept)'; }
+old=$(new_image 1) && deploy_kept >/dev/null && wait_for 20 "the node to keep it" is_kept "$old"
+new_image 2 >/dev/null && deploy_kept >/dev/null
+test_case "rmi names the service that keeps an untagged image" says "kept for service kept.a" d rmi "$old"
 finish
