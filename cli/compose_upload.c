@@ -9,17 +9,13 @@
  */
 #include "base/base.h"
 #include "base/file.h"
+#include "base/sandbox/sandbox.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/kube/kube.h"
 #include "cli/service/stored_update.h"
 
 #include <errno.h>
-#include <grp.h>
-#include <sched.h>
-#include <sys/mount.h>
-#include <sys/prctl.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 /* Host and folder are a project's identity, which has to be the same through every member. */
@@ -28,7 +24,6 @@
 #define MAIN   "compose.yaml"
 
 enum {
-    NOBODY = 65534,
     ORDER_MAX = 8 << 20,
     FILE_MAX = 64 << 20,
     CPU_S = 30,
@@ -51,22 +46,21 @@ static int read_order(struct pasted_order *ret, struct err *err)
 
 static int lock_in(struct err *err)
 {
-    struct err ignored;
+    const struct sandbox_limits limits = {.cpu_s = CPU_S, .file_bytes = FILE_MAX};
+    const struct sandbox_rights rights = {.user = SANDBOX_NOBODY, .calls = SANDBOX_CALLS_INTERNET};
+    cleanup_sandbox struct sandbox box;
     clearenv();
-    /* The daemon is spared when memory runs out; we should be the first to go. */
-    file_write_kernel("/proc/self/oom_score_adj", "1000", &ignored);
-    /* /proc only serves as a mount point that every machine has. */
-    if (unshare(CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC) < 0 ||
-        mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
-        mount("pasted", "/proc", "tmpfs", MS_NODEV | MS_NOSUID | MS_NOEXEC,
-              "size=32m,nr_inodes=4096") < 0 ||
-        chroot("/proc") < 0 || chdir("/") < 0 || sethostname(HOST, strlen(HOST)) < 0)
-        return err_errno(err, errno, "create an empty root directory for the Compose file");
-    if (setrlimit(RLIMIT_CPU, &(struct rlimit){CPU_S, CPU_S}) < 0 ||
-        setrlimit(RLIMIT_FSIZE, &(struct rlimit){FILE_MAX, FILE_MAX}) < 0 ||
-        setgroups(0, NULL) < 0 || setgid(NOBODY) < 0 || setuid(NOBODY) < 0 ||
-        prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 || prctl(PR_SET_DUMPABLE, 0) < 0)
-        return err_errno(err, errno, "drop root privileges for the Compose file");
+    sandbox_init(&box, "the Compose file");
+    sandbox_mount_new(&box, "tmpfs", "/work", SANDBOX_WRITE, "size=32m,nr_inodes=4096");
+    box.host_name = HOST;
+    box.directory = "/work";
+    box.expendable = true;
+    if (sandbox_enter(&box, err) < 0)
+        return err->code;
+    if (chroot(".") < 0)
+        return err_errno(err, errno, "enter an empty root directory");
+    if (sandbox_set_limits(&limits, err) < 0 || sandbox_drop_rights(&rights, err) < 0)
+        return err->code;
     if (file_mkdirs("/tmp", 0700, err) < 0 || file_mkdirs("/" FOLDER, 0755, err) < 0)
         return err->code;
     return chdir("/" FOLDER) < 0 ? err_errno(err, errno, "enter /" FOLDER) : 0;

@@ -8,6 +8,7 @@
  */
 #include "base/base.h"
 #include "base/file.h"
+#include "base/proxy.h"
 #include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
@@ -245,7 +246,7 @@ static int run_job(struct cli *cli, const void *options, int words_n, char **wor
     if (read_order(&order, err) < 0)
         return err->code;
     git_sandbox_follow_parent();
-    clearenv();
+    proxy_clear_other_variables();
     cleanup_close int answer_fd = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
     if (answer_fd < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
         return err_errno(err, errno, "reply to the daemon");

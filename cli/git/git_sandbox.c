@@ -3,46 +3,27 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/sandbox/sandbox.h"
+#include "base/user_namespace.h"
 
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <grp.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/mman.h>
-#include <sys/mount.h>
 #include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define ROOT "/proc" /* only serves as a mount point that every machine has */
-
 enum {
-    NOBODY = 65534,
     GIT_USER = 2000000000, /* in a range that distributions and user namespaces leave unused */
     CPU_S = 600,
     MEMORY_BYTES = 1 << 30,
     PROCESSES_MAX = 1024, /* of all sandboxes together */
     BYTES_PER_INODE = 2048,
 };
-
-static const char *const shown[] = {"/usr",
-                                    "/bin",
-                                    "/lib",
-                                    "/lib64",
-                                    "/dev/null",
-                                    "/dev/zero",
-                                    "/dev/urandom",
-                                    "/etc/ld.so.cache",
-                                    "/etc/resolv.conf",
-                                    "/etc/hosts",
-                                    "/etc/gai.conf",
-                                    "/etc/ssl/certs",
-                                    "/etc/pki/tls/certs",
-                                    "/etc/pki/ca-trust/extracted"};
 
 /* Nothing that a repository contains is executed: it has no say in hooks, filters or protocols. */
 static const char git_config[] =
@@ -65,47 +46,26 @@ static const char ssh_config[] = "BatchMode yes\nIdentitiesOnly yes\nIdentityFil
                                  "GlobalKnownHostsFile /dev/null\nUpdateHostKeys no\n"
                                  "ConnectTimeout 20\nServerAliveInterval 10\nLogLevel ERROR\n";
 
-static int show(const char *path, struct err *err)
+static int enter_root(const struct git_order *order, uid_t user, struct err *err)
 {
-    cleanup_free char *target = str_printf(ROOT "%s", path);
-    cleanup_free char *parent = str_printf("%.*s", (int)(strrchr(target, '/') - target), target);
-    struct stat st;
-    if (stat(path, &st) < 0)
-        return 0;
-    if (file_mkdirs(S_ISDIR(st.st_mode) ? target : parent, 0755, err) < 0 ||
-        (!S_ISDIR(st.st_mode) && file_write_fast(target, "", 0, 0644, err) < 0))
-        return err->code;
-    return mount(path, target, NULL, MS_BIND | MS_REC, NULL) < 0
-               ? err_errno(err, errno, "mount %s for git", path)
-               : 0;
-}
-
-static int make_root(const char *stack, int64_t max_bytes, struct err *err)
-{
-    const unsigned long flags = MS_NODEV | MS_NOSUID | MS_NOEXEC;
-    cleanup_free char *home = str_printf("size=1m,mode=700,uid=%d", GIT_USER);
-    cleanup_free char *work = str_printf("size=%" PRId64 ",nr_inodes=%" PRId64 ",mode=755,uid=%d",
-                                         max_bytes, max_bytes / BYTES_PER_INODE, GIT_USER);
+    const int64_t max_bytes = order->settings.max_bytes ?: GIT_SIZE_DEFAULT;
+    cleanup_free char *home = str_printf("size=1m,mode=700,uid=%u", user);
+    cleanup_free char *work = str_printf("size=%" PRId64 ",nr_inodes=%" PRId64 ",mode=755,uid=%u",
+                                         max_bytes, max_bytes / BYTES_PER_INODE, user);
+    cleanup_free char *passwd = str_printf("git:x:%u:%u::/home:/bin/sh\n", user, user);
     /* Volumes remember the host and path of their directory, which no other stack must share. */
-    cleanup_free char *host = str_printf("@%s", stack);
-    if (unshare(CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC) < 0 ||
-        mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
-        mount("git", ROOT, "tmpfs", flags, "size=1m,mode=755") < 0 || mkdir(ROOT "/home", 0) < 0 ||
-        mount("git", ROOT "/home", "tmpfs", flags, home) < 0 || mkdir(ROOT GIT_WORK, 0) < 0 ||
-        mount("git", ROOT GIT_WORK, "tmpfs", flags, work) < 0 ||
-        sethostname(host, strlen(host)) < 0)
-        return err_errno(err, errno, "create a root directory for git");
-    for (size_t i = 0; i < ARRAY_SIZE(shown); i++)
-        if (show(shown[i], err) < 0)
-            return err->code;
-    cleanup_free char *passwd = str_printf("git:x:%d:%d::/home:/bin/sh\n", GIT_USER, GIT_USER);
-    static const char nsswitch[] = "passwd: files\ngroup: files\nhosts: files dns\n";
-    if (chroot(ROOT) < 0 || chdir("/") < 0)
-        return err_errno(err, errno, "enter the root directory for git");
-    if (file_mkdirs("/etc", 0755, err) < 0 ||
-        file_write_fast("/etc/passwd", passwd, strlen(passwd), 0644, err) < 0)
-        return err->code;
-    return file_write_fast("/etc/nsswitch.conf", nsswitch, strlen(nsswitch), 0644, err);
+    cleanup_free char *host = str_printf("@%s", str_or_empty(order->stack.name));
+    cleanup_sandbox struct sandbox box;
+    sandbox_init(&box, "git");
+    sandbox_add_programs(&box);
+    sandbox_add_devices(&box, SANDBOX_DEVICE);
+    sandbox_add_internet(&box, NULL);
+    sandbox_write_public(&box, "/etc/passwd", passwd);
+    sandbox_mount_new(&box, "tmpfs", "/home", SANDBOX_WRITE, home);
+    sandbox_mount_new(&box, "tmpfs", GIT_WORK, SANDBOX_WRITE, work);
+    box.host_name = host;
+    box.expendable = true;
+    return sandbox_enter(&box, err);
 }
 
 void git_sandbox_follow_parent(void)
@@ -113,13 +73,11 @@ void git_sandbox_follow_parent(void)
     prctl(PR_SET_PDEATHSIG, SIGKILL);
 }
 
-static int become(uid_t user, struct err *err)
+static int become(uid_t user, unsigned calls, const struct sandbox_limits *limits, struct err *err)
 {
-    if (setrlimit(RLIMIT_CPU, &(struct rlimit){CPU_S, CPU_S}) < 0 ||
-        setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0}) < 0 || setgroups(0, NULL) < 0 ||
-        setgid(user) < 0 || setuid(user) < 0 || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 ||
-        prctl(PR_SET_DUMPABLE, 0) < 0)
-        return err_errno(err, errno, "drop root privileges");
+    const struct sandbox_rights rights = {.user = user, .calls = calls | SANDBOX_CALLS_INTERNET};
+    if (sandbox_set_limits(limits, err) < 0 || sandbox_drop_rights(&rights, err) < 0)
+        return err_wrap(err, "drop root privileges");
     git_sandbox_follow_parent(); /* a change of user has cleared it */
     return 0;
 }
@@ -174,14 +132,16 @@ static int make_home(const struct git_order *order, struct err *err)
 
 /* --- the stage -------------------------------------------------------------------------------- */
 
-_Noreturn static void run_stage(const struct git_order *order, git_stage_cb stage, int answer_fd)
+_Noreturn static void run_stage(const struct git_order *order, uid_t user, git_stage_cb stage,
+                                int answer_fd)
 {
+    const struct sandbox_limits limits = {
+        .cpu_s = CPU_S, .data_bytes = MEMORY_BYTES, .processes = PROCESSES_MAX};
     struct git_answer answer = {0};
     struct buf encoded = BUF_INIT;
     struct err err;
-    setrlimit(RLIMIT_DATA, &(struct rlimit){MEMORY_BYTES, MEMORY_BYTES});
-    setrlimit(RLIMIT_NPROC, &(struct rlimit){PROCESSES_MAX, PROCESSES_MAX});
-    if (become(GIT_USER, &err) < 0 || make_home(order, &err) < 0)
+    if (become(user, SANDBOX_CALLS_EXEC | SANDBOX_CALLS_SIGNALS, &limits, &err) < 0 ||
+        make_home(order, &err) < 0)
         answer.outcome.error = err.msg;
     else
         stage(order, &answer);
@@ -205,18 +165,15 @@ int git_sandbox_run(const struct git_order *order, git_stage_cb stage, struct gi
 {
     cleanup_close int own_pids = open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC);
     cleanup_close int answer_fd = memfd_create("answer", MFD_CLOEXEC);
-    struct err ignored;
-    /* The daemon is spared when memory runs out; this process should be the first to go. */
-    file_write_kernel("/proc/self/oom_score_adj", "1000", &ignored);
+    const uid_t user = user_namespace_is_nested() ? USER_NAMESPACE_SPARE_ID : GIT_USER;
     umask(022);
     if (own_pids < 0 || answer_fd < 0 || unshare(CLONE_NEWPID) < 0)
         return err_errno(err, errno, "create a PID namespace for git");
-    if (make_root(str_or_empty(order->stack.name), order->settings.max_bytes ?: GIT_SIZE_DEFAULT,
-                  err) < 0)
+    if (enter_root(order, user, err) < 0)
         return err->code;
     pid_t pid = fork();
     if (pid == 0)
-        run_stage(order, stage, answer_fd);
+        run_stage(order, user, stage, answer_fd);
     /* Back in its own namespace, this process can start threads again. */
     if (pid < 0 || waitpid(pid, NULL, 0) < 0 || setns(own_pids, CLONE_NEWPID) < 0)
         return err_errno(err, errno, "run git");
@@ -227,5 +184,6 @@ int git_sandbox_lock(struct err *err)
 {
     if (chroot(GIT_WORK) < 0 || chdir("/") < 0)
         return err_errno(err, errno, "enter the checkout");
-    return become(NOBODY, err);
+    clearenv();
+    return become(SANDBOX_NOBODY, 0, &(struct sandbox_limits){.cpu_s = CPU_S}, err);
 }

@@ -26,7 +26,7 @@ typedef void (*git_stage_cb)(const struct git_order *order, struct git_answer *a
 int git_sandbox_run(const struct git_order *order, git_stage_cb stage, struct git_answer *ret,
                     struct err *err);
 
-/* Make GIT_WORK the root directory, and give up root. */
+/* Make GIT_WORK the root directory, empty the environment, and give up root. */
 int git_sandbox_lock(struct err *err);
 
 /* Be killed when the parent dies. */

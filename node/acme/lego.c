@@ -59,16 +59,16 @@ static int ask_dialect(enum lego_dialect *ret, struct err *err)
 /* --- what it gets ----------------------------------------------------------------------------- */
 
 /* Write what @bio holds to @path, and free it. */
-static void put_pem(struct restic_sandbox *box, const char *path, BIO *bio)
+static void put_pem(struct sandbox *box, const char *path, BIO *bio)
 {
     char *text;
     check(BIO_write(bio, "", 1) == 1 && BIO_get_mem_data(bio, &text) > 0);
-    restic_sandbox_write(box, path, text);
+    sandbox_write(box, path, text);
     BIO_free(bio);
 }
 
-static void put_account(struct restic_sandbox *box, const struct order *o,
-                        enum lego_dialect dialect, const char *account)
+static void put_account(struct sandbox *box, const struct order *o, enum lego_dialect dialect,
+                        const char *account)
 {
     const char *ca = acme_url(&o->keys.issuer.acme) + strlen("https://");
     cleanup_free char *folder =
@@ -78,7 +78,7 @@ static void put_account(struct restic_sandbox *box, const struct order *o,
     cleanup_free char *json_path = str_printf("%s/account.json", folder);
     cleanup_free char *key_path = str_printf("%s/%s", folder, lego_dialect_key_file(dialect));
     cleanup_free char *text = lego_dialect_account(dialect, &o->keys.issuer.acme, account);
-    restic_sandbox_write(box, json_path, str_or_empty(text));
+    sandbox_write(box, json_path, str_or_empty(text));
     BIO *in = BIO_new_mem_buf(o->keys.secrets.account_key, -1), *out = BIO_new(BIO_s_secmem());
     EVP_PKEY *key = PEM_read_bio_PrivateKey(in, NULL, NULL, NULL);
     /* lego 4 does not read PKCS #8. */
@@ -88,8 +88,7 @@ static void put_account(struct restic_sandbox *box, const struct order *o,
     BIO_free(in);
 }
 
-static int put_request(struct restic_sandbox *box, const struct order *o, const char *key,
-                       struct err *err)
+static int put_request(struct sandbox *box, const struct order *o, const char *key, struct err *err)
 {
     cleanup_buf struct buf der = BUF_INIT;
     if (site_cert_request(key, o->row.host, &der, err) < 0)
@@ -101,27 +100,24 @@ static int put_request(struct restic_sandbox *box, const struct order *o, const 
     return 0;
 }
 
-static void put_environment(struct restic_sandbox *box, const struct order *o, bool follow_cname)
+static void put_environment(struct sandbox *box, const struct order *o, bool follow_cname)
 {
-    static const char *const proxies[] = {"HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy"};
     const struct site_secrets *secrets = &o->keys.secrets;
     for (size_t i = 0; i < secrets->dns_credentials_n; i++) {
         const char *name = secrets->dns_credentials[i].key;
-        restic_sandbox_setenv(box, name, dns_credentials_get(secrets, name));
+        sandbox_setenv(box, name, dns_credentials_get(secrets, name));
     }
-    for (size_t i = 0; i < ARRAY_SIZE(proxies); i++)
-        restic_sandbox_setenv(box, proxies[i], getenv(proxies[i]));
-    restic_sandbox_setenv(box, "LEGO_DISABLE_CNAME_SUPPORT", follow_cname ? NULL : "true");
+    sandbox_setenv(box, "LEGO_DISABLE_CNAME_SUPPORT", follow_cname ? NULL : "true");
     if (!o->keys.issuer.acme.ca)
         return;
-    restic_sandbox_write(box, "/tmp/ca.pem", o->keys.issuer.acme.ca);
-    restic_sandbox_setenv(box, "LEGO_CA_CERTIFICATES", "/tmp/ca.pem");
+    sandbox_write(box, "/tmp/ca.pem", o->keys.issuer.acme.ca);
+    sandbox_setenv(box, "LEGO_CA_CERTIFICATES", "/tmp/ca.pem");
 }
 
 /* --- running it ------------------------------------------------------------------------------- */
 
 /* Returns its exit status, and appends what it printed to @said. */
-static int run(struct restic_sandbox *box, const struct order *o, enum lego_dialect dialect,
+static int run(struct sandbox *box, const struct order *o, enum lego_dialect dialect,
                struct buf *said, struct err *err)
 {
     const char *argv[LEGO_ARGS_MAX];
@@ -132,8 +128,9 @@ static int run(struct restic_sandbox *box, const struct order *o, enum lego_dial
     cleanup_close int reader = ends[0], writer = ends[1];
     cleanup_close int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
     fcntl(reader, F_SETPIPE_SZ, OUTPUT_MAX);
-    pid_t pid = restic_sandbox_start(box, o->runtime, "lego", (char *const *)(uintptr_t)argv,
-                                     (int[]){null, writer, writer}, err);
+    pid_t pid = restic_sandbox_start(box, o->runtime, (char *const *)(uintptr_t)argv,
+                                     (int[]){null, writer, writer},
+                                     (struct sandbox_rights){.calls = SANDBOX_CALLS_INTERNET}, err);
     if (pid < 0)
         return pid;
     int rv =
@@ -190,14 +187,14 @@ static int read_chain(const char *folder, struct buf *out, struct err *err)
 static int order_in(const char *folder, const struct order *o, const struct lego_request *request,
                     struct buf *out, struct err *err)
 {
-    __attribute__((cleanup(restic_sandbox_release))) struct restic_sandbox box;
+    cleanup_sandbox struct sandbox box;
     cleanup_secret struct buf said = BUF_INIT;
-    restic_sandbox_init(&box);
-    restic_sandbox_mount(&box, str_or_empty(find_program()), "/bin/lego", RESTIC_MOUNT_EXECUTE);
-    restic_sandbox_mount(&box, folder, "/lego/certificates", RESTIC_MOUNT_WRITE);
+    restic_sandbox_init(&box, "lego");
+    box.host_name = "lego";
+    sandbox_mount(&box, str_or_empty(find_program()), "/bin/lego", SANDBOX_EXECUTE);
+    sandbox_mount(&box, folder, "/lego/certificates", SANDBOX_WRITE);
     /* With its own --dns.resolvers, it would still ask the machine's for the zone's servers. */
-    if (o->keys.issuer.acme.resolver)
-        restic_sandbox_use_resolver(&box, o->keys.issuer.acme.resolver);
+    sandbox_add_internet(&box, o->keys.issuer.acme.resolver);
     enum lego_dialect dialect = LEGO_4;
     if (ask_dialect(&dialect, err) < 0)
         return err_wrap(err, "lego");

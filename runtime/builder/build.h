@@ -58,7 +58,7 @@ struct build {
     char *root, *cache, *layers, *run, *secrets, *netns, *group; /* see build_init() */
     char *unpacked; /* the order's archive, until the sandbox is there */
     char archive_digest[DIGEST_TEXT];
-    struct sandbox box;
+    struct build_sandbox box;
     bool new_cache;
     struct build_base *bases;   /* one for each of file.inputs */
     struct build_words imports; /* ids of the images in /work/images, for buildah to take */

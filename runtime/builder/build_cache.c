@@ -62,13 +62,13 @@ static void set_paths(struct build *b, struct runtime *rt, const char *stack)
     b->secrets = str_printf("%s/secrets", b->run);
     b->netns = str_printf("%s/netns", b->run);
     b->group = str_printf("%s/build", rt->cgroup_parent);
-    b->box = (struct sandbox){.root = b->root,
-                              .cache = b->layers,
-                              .secrets = b->secrets,
-                              .netns = b->netns,
-                              .group = b->group,
-                              .userns_fd = -1,
-                              .net_fd = -1};
+    b->box = (struct build_sandbox){.root = b->root,
+                                    .cache = b->layers,
+                                    .secrets = b->secrets,
+                                    .netns = b->netns,
+                                    .group = b->group,
+                                    .userns_fd = -1,
+                                    .net_fd = -1};
 }
 
 /* What cannot be removed must not stand in the next build's way. */
@@ -121,7 +121,7 @@ void build_release(struct build *b)
 {
     char *owned[] = {b->root,  b->cache, b->layers,   b->run,     b->secrets,
                      b->netns, b->group, b->platform, b->unpacked};
-    sandbox_close_namespaces(&b->box);
+    build_sandbox_close_namespaces(&b->box);
     remove_leftovers(b);
     for (size_t i = 0; i < ARRAY_SIZE(owned); i++)
         free(owned[i]);
@@ -176,7 +176,7 @@ int build_cache_open(struct build *b, struct err *err)
     b->new_cache = !file_exists(b->layers);
     if (!b->new_cache)
         return 0;
-    return file_mkdirs(tmp, 0755, err) < 0 ? err->code : sandbox_give(b->layers, err);
+    return file_mkdirs(tmp, 0755, err) < 0 ? err->code : build_sandbox_give(b->layers, err);
 }
 
 void build_cache_close(struct build *b, bool sound)

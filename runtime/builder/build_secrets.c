@@ -50,7 +50,7 @@ int build_secrets(struct build *b, struct build_words *options, struct err *err)
         rv = add(b, &b->order->secrets[i], false, options, err);
     for (size_t i = 0; i < b->order->ssh_n && rv == 0; i++)
         rv = add(b, &b->order->ssh[i], true, options, err);
-    return rv < 0 ? rv : sandbox_give(b->secrets, err);
+    return rv < 0 ? rv : build_sandbox_give(b->secrets, err);
 }
 
 /* A message is its length in four bytes, then its content; the next comes after the answer. False:

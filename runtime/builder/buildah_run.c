@@ -164,7 +164,7 @@ static int watch(struct build *b, pid_t pid, int fd, bool cleanup, int *ret_stat
 
 static pid_t start(struct build *b, char *const *arguments, int out_fd, struct err *err)
 {
-    cleanup_free char *program = sandbox_program("buildah");
+    cleanup_free char *program = build_sandbox_program("buildah");
     struct build_words argv = {0};
     build_word(&argv, "%s", program ? program : "/usr/bin/buildah");
     build_word(&argv, "--root=/cache/storage");
@@ -177,7 +177,7 @@ static pid_t start(struct build *b, char *const *arguments, int out_fd, struct e
     /* One fallocate(2) could fill the disk between two looks at it. */
     int64_t room = builder_room(b->rt);
     b->box.file_bytes = room > MEASURE_STEP ? room : MEASURE_STEP;
-    pid_t pid = sandbox_start(b->rt, &b->box, argv.items, out_fd, err);
+    pid_t pid = build_sandbox_start(b->rt, &b->box, argv.items, out_fd, err);
     image_strings_free(argv.items);
     return pid;
 }

@@ -24,7 +24,7 @@ enum {
 
 static bool is_installed(const char *name)
 {
-    char *path = sandbox_program(name);
+    char *path = build_sandbox_program(name);
     bool found = path != NULL;
     free(path);
     return found;
@@ -127,14 +127,15 @@ static void add_options(const struct build *b, struct build_words *words)
 /* Everything that we write for the sandbox, before anything runs in it and could plant a link. */
 static int prepare(struct build *b, struct build_words *command, struct err *err)
 {
-    if (build_limit(b, err) < 0 || sandbox_prepare(b->root, err) < 0 || build_gather(b, err) < 0 ||
-        build_script(b, err) < 0 || (b->adjusts_steps && install_runtime(b, err) < 0))
+    if (build_limit(b, err) < 0 || build_sandbox_prepare(b->root, err) < 0 ||
+        build_gather(b, err) < 0 || build_script(b, err) < 0 ||
+        (b->adjusts_steps && install_runtime(b, err) < 0))
         return err->code;
     add_options(b, command);
-    if (build_secrets(b, command, err) < 0 || sandbox_open(b->root, err) < 0)
+    if (build_secrets(b, command, err) < 0 || build_sandbox_open(b->root, err) < 0)
         return err->code;
     build_word(command, "/work/context");
-    if (sandbox_create_namespaces(&b->box, err) < 0)
+    if (build_sandbox_create_namespaces(&b->box, err) < 0)
         return err->code;
     return sandbox_net_prepare(&b->box, err);
 }

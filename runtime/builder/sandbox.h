@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sandbox - run a program of this machine where it can reach nothing else of it.
+ * The sandbox of a build: its files, its namespaces, and how buildah is started in it.
  *
  * buildah confines RUN steps, but it follows a stranger's paths and URLs itself, as root. So all of
  * it runs in here: as root of a user namespace, who is nobody outside, in namespaces of its own,
@@ -16,43 +16,39 @@
 struct err;
 struct runtime;
 
-/* User and group 0 of the sandbox on this machine. The upper half of all ids is wide enough for the
- * owners that archives bring along, and distributions leave it unused. */
-#define SANDBOX_ROOT 0x80000000U
-
-struct sandbox {
-    const char *root;    /* a folder that sandbox_prepare() filled */
+struct build_sandbox {
+    const char *root;    /* a folder that build_sandbox_prepare() filled */
     const char *cache;   /* a folder that becomes /cache */
     const char *secrets; /* … and one that becomes /secrets */
     const char *netns;   /* the path of its router's network namespace: see sandbox_net.h */
     const char *group;   /* its control group, which exists */
     int64_t file_bytes;  /* the most that one file may have */
-    int userns_fd;       /* from sandbox_create_namespaces(); -1 before */
+    int userns_fd;       /* from build_sandbox_create_namespaces(); -1 before */
     int net_fd;          /* … and its own network namespace */
 };
 
 /* The path of the program @name among those that a sandbox has, or NULL. The caller frees it. */
-char *sandbox_program(const char *name);
+char *build_sandbox_program(const char *name);
 
 /* Make the folder @root with an /etc, and an empty /work. */
-int sandbox_prepare(const char *root, struct err *err);
+int build_sandbox_prepare(const char *root, struct err *err);
 
 /* Give /work and the temporary folders of @root to the sandbox; from now on their content is a
  * stranger's. The rest stays ours, so that no mount point can become a link. */
-int sandbox_open(const char *root, struct err *err);
+int build_sandbox_open(const char *root, struct err *err);
 
 /* Give @path, and all below it, to the sandbox's root. No sandbox may run on it meanwhile. */
-int sandbox_give(const char *path, struct err *err);
+int build_sandbox_give(const char *path, struct err *err);
 
 /* Create the user namespace of @box, and a network namespace that belongs to it. */
-int sandbox_create_namespaces(struct sandbox *box, struct err *err);
+int build_sandbox_create_namespaces(struct build_sandbox *box, struct err *err);
 
 /* Close them, if they were created. */
-void sandbox_close_namespaces(struct sandbox *box);
+void build_sandbox_close_namespaces(struct build_sandbox *box);
 
 /* Start @argv with its output going to @out_fd, and return its pid; the caller waits for it. If the
  * sandbox cannot be set up, it prints "Error: …" and fails. */
-pid_t sandbox_start(const struct runtime *rt, const struct sandbox *box, char *const *argv,
-                    int out_fd, struct err *err);
+pid_t build_sandbox_start(const struct runtime *rt, const struct build_sandbox *box,
+                          char *const *argv, int out_fd, struct err *err);
 
 #endif

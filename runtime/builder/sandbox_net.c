@@ -152,7 +152,7 @@ static int set_up_link(const char *name, const char *address, const char *gatewa
 }
 
 /* In the router's namespace. The filter comes before the link. */
-static int set_up_router(const struct sandbox *box, struct nft_batch *filter, struct err *err)
+static int set_up_router(const struct build_sandbox *box, struct nft_batch *filter, struct err *err)
 {
     cleanup_netlink struct netlink *tables = NULL, *links = NULL;
     struct net_port port = {.name = ROUTER_LINK};
@@ -168,13 +168,13 @@ static int set_up_router(const struct sandbox *box, struct nft_batch *filter, st
     return set_up_link(ROUTER_LINK, ROUTER_ADDRESS, NULL, err);
 }
 
-static int enter_sandbox(const struct sandbox *box, int *ret_home, struct err *err)
+static int enter_sandbox(const struct build_sandbox *box, int *ret_home, struct err *err)
 {
     cleanup_free char *path = str_printf("/proc/self/fd/%d", box->net_fd);
     return netns_enter(path, ret_home, err);
 }
 
-static int create_router(const struct sandbox *box, const struct sandbox_filter *filter,
+static int create_router(const struct build_sandbox *box, const struct sandbox_filter *filter,
                          struct err *err)
 {
     cleanup_nft_batch struct nft_batch b;
@@ -203,7 +203,7 @@ static int set_up_loopback(struct err *err)
     return netlink_flush(nl, err);
 }
 
-int sandbox_net_prepare(const struct sandbox *box, struct err *err)
+int sandbox_net_prepare(const struct build_sandbox *box, struct err *err)
 {
     int home;
     if (enter_sandbox(box, &home, err) < 0)
@@ -224,10 +224,10 @@ static void allow_root_to_ping(void)
 }
 
 /* It writes a byte to @link_fd when it is ready, and ends when the other side is closed. */
-static int start_slirp(const struct runtime *rt, const struct sandbox *box, int link_fd, int log_fd,
-                       struct err *err)
+static int start_slirp(const struct runtime *rt, const struct build_sandbox *box, int link_fd,
+                       int log_fd, struct err *err)
 {
-    cleanup_free char *program = sandbox_program("slirp4netns");
+    cleanup_free char *program = build_sandbox_program("slirp4netns");
     int groups[CGROUP_MOUNTS_MAX];
     const char *argv[] = {str_or_empty(program),
                           "--configure",
@@ -256,7 +256,7 @@ static int start_slirp(const struct runtime *rt, const struct sandbox *box, int 
     return rv;
 }
 
-int sandbox_net_connect(const struct runtime *rt, const struct sandbox *box,
+int sandbox_net_connect(const struct runtime *rt, const struct build_sandbox *box,
                         const struct sandbox_filter *filter, int *ret_fd, struct err *err)
 {
     cleanup_close int log_fd = memfd_create("slirp4netns", MFD_CLOEXEC);

@@ -17,7 +17,7 @@
 
 struct err;
 struct runtime;
-struct sandbox;
+struct build_sandbox;
 
 /* Link-local, so that it hides no network that a build may reach. */
 #define SANDBOX_RANGE "169.254.77.0/24"
@@ -33,10 +33,10 @@ struct sandbox_filter {
 };
 
 /* Give the network namespace of @box its loopback device, and a container's settings. */
-int sandbox_net_prepare(const struct sandbox *box, struct err *err);
+int sandbox_net_prepare(const struct build_sandbox *box, struct err *err);
 
 /* Create the router of @box, and connect both. Closing *@ret_fd disconnects them. */
-int sandbox_net_connect(const struct runtime *rt, const struct sandbox *box,
+int sandbox_net_connect(const struct runtime *rt, const struct build_sandbox *box,
                         const struct sandbox_filter *filter, int *ret_fd, struct err *err);
 
 #endif

@@ -84,10 +84,9 @@ int idmap_base(const struct runtime *rt, const char *id, uint32_t *ret_base, str
     return 0;
 }
 
-static int write_map(pid_t pid, const char *name, uint32_t base, uint32_t size, struct err *err)
+static int write_map(pid_t pid, const char *name, const char *text, struct err *err)
 {
     cleanup_free char *path = str_printf("/proc/%d/%s", (int)pid, name);
-    cleanup_free char *text = str_printf("0 %u %u", base, size);
     return file_write_kernel(path, text, err);
 }
 
@@ -97,6 +96,12 @@ int idmap_userns(uint32_t base, int *ret_fd, struct err *err)
 }
 
 int idmap_userns_of(uint32_t base, uint32_t size, int *ret_fd, struct err *err)
+{
+    cleanup_free char *map = str_printf("0 %u %u", base, size);
+    return idmap_userns_with(map, map, ret_fd, err);
+}
+
+int idmap_userns_with(const char *users, const char *groups, int *ret_fd, struct err *err)
 {
     /* A child that only waits for its end holds the namespace until it is open. As a bare system
      * call: nothing of the C library runs in it. */
@@ -108,9 +113,9 @@ int idmap_userns_of(uint32_t base, uint32_t size, int *ret_fd, struct err *err)
     if (pid < 0)
         return err_errno(err, errno, "create user namespace");
     cleanup_free char *path = str_printf("/proc/%d/ns/user", (int)pid);
-    int rv = write_map(pid, "uid_map", base, size, err);
+    int rv = write_map(pid, "uid_map", users, err);
     if (rv == 0)
-        rv = write_map(pid, "gid_map", base, size, err);
+        rv = write_map(pid, "gid_map", groups, err);
     int fd = rv == 0 ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     if (rv == 0 && fd < 0)
         rv = err_errno(err, errno, "open %s", path);

@@ -35,6 +35,9 @@ int idmap_userns(uint32_t base, int *ret_fd, struct err *err);
 /* The same with @size ids. */
 int idmap_userns_of(uint32_t base, uint32_t size, int *ret_fd, struct err *err);
 
+/* The same with the texts for its uid_map and gid_map. */
+int idmap_userns_with(const char *users, const char *groups, int *ret_fd, struct err *err);
+
 /* @path, with the mounts below it if @deep, as a detached mount whose ids are mapped by the user
  * namespace @userns_fd (-1: not mapped). ERR_UNSUPPORTED when its file system cannot do that. */
 int idmap_mount(const char *path, int userns_fd, bool deep, int *ret_fd, struct err *err);

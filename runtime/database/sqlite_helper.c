@@ -91,7 +91,7 @@ void sqlite_helper_main(const char *argument)
 /* Returns the bytes that the files take, or an error. */
 static int64_t hand_over(const char *dir, struct err *err)
 {
-    const uid_t id = RESTIC_SANDBOX_NOBODY;
+    const uid_t id = SANDBOX_NOBODY;
     cleanup_close int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int64_t bytes = 0;
     for (size_t i = 0; i < SQLITE_FILES; i++) {
@@ -115,14 +115,15 @@ static pid_t start_helper(const struct runtime *rt, enum sqlite_task task, const
     cleanup_close int null_fd = open("/dev/null", O_RDWR | O_CLOEXEC);
     char name[] = SQLITE_HELPER, checks[] = "check", recovers[] = "recover";
     char *const argv[] = {name, task == SQLITE_TASK_CHECK ? checks : recovers, NULL};
-    struct restic_sandbox box;
-    restic_sandbox_init(&box);
-    box.unprivileged = true;
-    restic_sandbox_mount(&box, program, SQLITE_HELPER, RESTIC_MOUNT_EXECUTE);
-    restic_sandbox_mount(&box, dir, "/tmp", RESTIC_MOUNT_WRITE);
-    const pid_t pid =
-        restic_sandbox_start(&box, rt, "wherry", argv, (int[]){null_fd, null_fd, out_fd}, err);
-    restic_sandbox_release(&box);
+    struct sandbox box;
+    restic_sandbox_init(&box, "the SQLite check");
+    box.host_name = "wherry";
+    box.offline = true;
+    sandbox_mount(&box, program, SQLITE_HELPER, SANDBOX_EXECUTE);
+    sandbox_mount(&box, dir, "/tmp", SANDBOX_WRITE);
+    const pid_t pid = restic_sandbox_start(&box, rt, argv, (int[]){null_fd, null_fd, out_fd},
+                                           (struct sandbox_rights){.user = SANDBOX_NOBODY}, err);
+    sandbox_release(&box);
     return pid;
 }
 

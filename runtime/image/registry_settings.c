@@ -5,6 +5,7 @@
 #include "base/container/login.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/proxy.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/registry.h"
 #include "runtime/image/format/image_name.h"
@@ -190,27 +191,18 @@ static int add_endpoints(const struct runtime *rt, const struct registry_wish *w
     return rv < 0 ? rv : add_endpoint(endpoints, url, "", wish->registry, access, false, err);
 }
 
-static const char *environment(const char *lower, const char *upper)
-{
-    const char *value = getenv(lower);
-    return value && *value ? value : str_or_empty(getenv(upper));
-}
-
 /* The proxies of this process' environment. What is on this machine is reached without. */
 static json_t *make_proxy(const struct registry_wish *wish)
 {
-    const char *all = environment("all_proxy", "ALL_PROXY");
-    const char *http = environment("http_proxy", "HTTP_PROXY");
-    const char *https = environment("https_proxy", "HTTPS_PROXY");
-    const char *except = environment("no_proxy", "NO_PROXY");
+    struct proxy given;
     json_t *proxy = json_object();
     if (image_registry_is_local(wish->registry))
         return proxy;
-    cleanup_free char *exceptions =
-        str_printf("%s%slocalhost,127.0.0.1,::1", except, *except ? "," : "");
-    set_text(proxy, "http", *http ? http : all, NULL);
-    set_text(proxy, "https", *https ? https : all, NULL);
-    set_text(proxy, "except", strcmp(except, "*") == 0 ? "*" : exceptions, NULL);
+    proxy_read(&given);
+    set_text(proxy, "http", given.http, NULL);
+    set_text(proxy, "https", given.https, NULL);
+    set_text(proxy, "except", given.except, NULL);
+    proxy_release(&given);
     return proxy;
 }
 

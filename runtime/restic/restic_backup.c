@@ -186,7 +186,7 @@ static void add_overrides(struct restic_run *run, const struct restic_backup *ba
         if (override->fd < 0)
             restic_run_add(run, "--exclude=%s", pattern);
         else
-            restic_sandbox_cover(&run->box, override->fd, path);
+            sandbox_cover(&run->box, override->fd, path);
     }
 }
 
@@ -198,15 +198,15 @@ static int save(const struct restic *r, struct saving *s, const char *marker_pat
     struct err cause;
     restic_run_init(&run, r, RESTIC_WRITES, "backup", "--json", NULL);
     add_arguments(&run, backup);
-    restic_sandbox_write(&run.box, marker_path, marker);
+    sandbox_write(&run.box, marker_path, marker);
     for (size_t i = 0; i < backup->sources_n; i++) {
         cleanup_free char *path = str_printf("%s/%s", backup->path, backup->sources[i].name);
-        restic_sandbox_mount(&run.box, backup->sources[i].path, path, RESTIC_MOUNT_READ);
+        sandbox_mount(&run.box, backup->sources[i].path, path, SANDBOX_READ);
     }
     add_selection(&run, backup);
     add_overrides(&run, backup);
     /* Not CAP_DAC_READ_SEARCH: that opens any file of a source's file system by its handle. */
-    run.box.capabilities = 1U << CAP_DAC_OVERRIDE;
+    run.capabilities = 1U << CAP_DAC_OVERRIDE;
     run.on_output = on_summary;
     run.on_error = on_item_error;
     run.arg = s;

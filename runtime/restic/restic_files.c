@@ -67,7 +67,7 @@ static int change_sftp(const struct restic *r, const struct offsite_url *url, co
     restic_run_init(&run, r, RESTIC_WRITES, "-S", "/bin/ssh", "-b", "/batch", RESTIC_SSH_HOST,
                     NULL);
     run.program = "sftp";
-    restic_sandbox_write(&run.box, "/batch", batch.data);
+    sandbox_write(&run.box, "/batch", batch.data);
     return restic_run(&run, err);
 }
 
@@ -119,7 +119,7 @@ static int request_file(const struct restic *r, const struct offsite_url *url, c
     buf_puts(&config,
              *str_or_empty(r->access->ca) ? "cacert = " RESTIC_CA_FILE "\nuser = " : "user = ");
     put_quoted(&config, user);
-    restic_sandbox_write(&run.box, "/secrets/curl", config.data);
+    sandbox_write(&run.box, "/secrets/curl", config.data);
     explicit_bzero(user, strlen(user));
     explicit_bzero(config.data, config.len);
     return restic_run(&run, err) < 0 ? err->code

@@ -4,11 +4,11 @@
 #include "base/base.h"
 #include "base/process.h"
 #include "base/reason.h"
+#include "base/sandbox/sandbox.h"
 #include "runtime/restic/restic.h"
 
 #include <errno.h>
 #include <pthread.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
 
 #define OLDEST "0.14"
@@ -82,7 +82,7 @@ int restic_check_installed(const char *url, struct err *err)
                               "off-site backups require restic " OLDEST
                               " or newer, but %s is installed",
                               found.version);
-    if (mount_setattr(-1, "", 0, NULL, 0) < 0 && errno == ENOSYS) /* for the sandbox */
+    if (!sandbox_shows_submounts()) /* a backup would miss them */
         return err_set(err, ERR_UNSUPPORTED, "off-site backups require Linux 5.12 or newer");
     if (!str_starts(str_or_empty(url), "sftp:"))
         return 0;

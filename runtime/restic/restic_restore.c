@@ -42,9 +42,9 @@ static int fetch(const struct restic *r, const char *id, const char *path, const
         return rv;
     if (mkdir(part, 0700) < 0)
         return err_errno(err, errno, "create %s", part);
-    restic_sandbox_mount(&run.box, part, "/restore", RESTIC_MOUNT_WRITE);
-    run.box.capabilities = 1U << CAP_CHOWN | 1U << CAP_DAC_OVERRIDE | 1U << CAP_FOWNER |
-                           1U << CAP_FSETID | 1U << CAP_MKNOD | 1U << CAP_SETFCAP;
+    sandbox_mount(&run.box, part, "/restore", SANDBOX_WRITE);
+    run.capabilities = 1U << CAP_CHOWN | 1U << CAP_DAC_OVERRIDE | 1U << CAP_FOWNER |
+                       1U << CAP_FSETID | 1U << CAP_MKNOD | 1U << CAP_SETFCAP;
     run.on_output = on_output;
     return restic_run(&run, err);
 }

@@ -39,7 +39,8 @@ void restic_run_init(struct restic_run *run, const struct restic *r, unsigned fl
                                .out_fd = -1,
                                .line_ends = "\n",
                                .status = -1};
-    restic_sandbox_init(&run->box);
+    restic_sandbox_init(&run->box, run->program);
+    sandbox_add_internet(&run->box, NULL);
     va_start(args, flags);
     for (const char *argument; (argument = va_arg(args, const char *));)
         LIST_ADD(run->arguments) = str_copy(argument);
@@ -54,7 +55,7 @@ void restic_run_release(struct restic_run *run)
     if (run->out.data)
         explicit_bzero(run->out.data, run->out.len);
     buf_release(&run->out);
-    restic_sandbox_release(&run->box);
+    sandbox_release(&run->box);
 }
 
 static void add_common_options(struct restic_run *run)
@@ -70,12 +71,12 @@ static void add_common_options(struct restic_run *run)
     }
     /* The S3 library's own ten tries would hide each failure for a long time. */
     restic_run_add(run, "--option=s3.retries=3");
-    restic_sandbox_setenv(&run->box, "RESTIC_CACHE_DIR", "/cache");
-    restic_sandbox_setenv(&run->box, "RESTIC_PROGRESS_FPS", "1");
+    sandbox_setenv(&run->box, "RESTIC_CACHE_DIR", "/cache");
+    sandbox_setenv(&run->box, "RESTIC_PROGRESS_FPS", "1");
     /* Collecting garbage more often saves memory, and costs CPU time. */
     if (sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE) < SMALL_NODE_BYTES)
-        restic_sandbox_setenv(&run->box, "GOGC", "25");
-    restic_sandbox_setenv(&run->box, "TZ", "UTC");
+        sandbox_setenv(&run->box, "GOGC", "25");
+    sandbox_setenv(&run->box, "TZ", "UTC");
 }
 
 static int furnish(struct restic_run *run, const char *inside, struct err *err)
@@ -87,15 +88,16 @@ static int furnish(struct restic_run *run, const char *inside, struct err *err)
     cleanup_free char *program = restic_program_find(run->program, err);
     if (!program)
         return ERR_UNAVAILABLE;
-    restic_sandbox_mount(&run->box, program, inside, RESTIC_MOUNT_EXECUTE);
-    restic_sandbox_mount(&run->box, cache, "/cache", RESTIC_MOUNT_WRITE);
-    restic_sandbox_mount(&run->box, tmp, "/tmp", RESTIC_MOUNT_WRITE);
+    sandbox_mount(&run->box, program, inside, SANDBOX_EXECUTE);
+    sandbox_mount(&run->box, cache, "/cache", SANDBOX_WRITE);
+    sandbox_mount(&run->box, tmp, "/tmp", SANDBOX_WRITE);
     if (str_equal(run->program, "restic"))
         add_common_options(run);
     int rv = offsite_url_parse(r->access->url, &url, err);
     return rv < 0 ? rv
                   : restic_target_attach(r, &url, !(run->flags & RESTIC_READS),
-                                         run->flags & RESTIC_CREATES, &run->box, err);
+                                         run->flags & RESTIC_CREATES, &run->box, &run->capabilities,
+                                         err);
 }
 
 /* Returns the end to read, or -1. */
@@ -124,8 +126,13 @@ static int start_and_watch(struct restic_run *run, char *inside, struct err *err
         argv[i + 1] = run->arguments[i];
     const int stdio[] = {run->in_fd < 0 ? null_fd : run->in_fd,
                          run->out_fd < 0 ? their_out : run->out_fd, their_errors};
-    pid_t pid = restic_sandbox_start(&run->box, run->r->rt, run->holder, argv, stdio, err);
-    restic_sandbox_release(&run->box);
+    /* restic signals the PID in a lock to see whether its owner lives, and every restic here is
+       process 1. Without signals it finds none, so the host name decides: see restic_locks.c. */
+    const struct sandbox_rights rights = {.capabilities = run->capabilities,
+                                          .calls = SANDBOX_CALLS_INTERNET};
+    run->box.host_name = run->holder;
+    pid_t pid = restic_sandbox_start(&run->box, run->r->rt, argv, stdio, rights, err);
+    sandbox_release(&run->box);
     return pid < 0 ? pid : restic_run_watch(run, pid, out_fd, error_fd, err);
 }
 
@@ -156,8 +163,10 @@ static int judge(const struct restic_run *run, struct err *err)
 {
     if (run->status == 0 && !((run->flags & RESTIC_STRICT) && run->errors.fault))
         return 0;
-    if (run->status == RESTIC_SANDBOX_FAILED)
-        return err_set(err, ERR_FAILED, "cannot set up restic's sandbox: %s", run->errors.detail);
+    if (run->status == SANDBOX_FAILED)
+        return err_set(err, ERR_FAILED, "%s",
+                       run->errors.detail +
+                           (str_starts(run->errors.detail, "Error: ") ? strlen("Error: ") : 0));
     if (run->status == 128 + SIGKILL)
         return err_set(err, ERR_FAILED, "restic was killed; this node may be short of memory");
     return restic_errors_explain(&run->errors, run->r->access->url, err);

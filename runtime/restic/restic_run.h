@@ -32,7 +32,8 @@ struct restic_run {
     unsigned flags;
     const char *program; /* "restic", or another one that reaches the target */
     const char *holder;
-    struct restic_sandbox box; /* the caller may add to it */
+    struct sandbox box;
+    uint64_t capabilities; /* the bits that the program keeps */ /* the caller may add to it */
     char **arguments;
     size_t arguments_n;
     int in_fd;                /* its stdin; -1: none */

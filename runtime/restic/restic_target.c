@@ -21,26 +21,22 @@ enum {
     SSH_PORT = 22,
 };
 
-static void attach_http(const struct offsite_access *access, struct restic_sandbox *box)
+static void attach_http(const struct offsite_access *access, struct sandbox *box)
 {
-    static const char *const proxies[] = {"HTTPS_PROXY", "https_proxy", "HTTP_PROXY",
-                                          "http_proxy",  "NO_PROXY",    "no_proxy"};
     cleanup_free char *location = offsite_access_location(access);
-    restic_sandbox_setenv(box, "RESTIC_REPOSITORY", location);
+    sandbox_setenv(box, "RESTIC_REPOSITORY", location);
     explicit_bzero(location, strlen(location));
-    restic_sandbox_setenv(box, "AWS_ACCESS_KEY_ID", access->access_key_id);
-    restic_sandbox_setenv(box, "AWS_SECRET_ACCESS_KEY", access->secret_access_key);
-    restic_sandbox_setenv(box, "AWS_DEFAULT_REGION", access->region);
-    for (size_t i = 0; i < ARRAY_SIZE(proxies); i++)
-        restic_sandbox_setenv(box, proxies[i], getenv(proxies[i]));
+    sandbox_setenv(box, "AWS_ACCESS_KEY_ID", access->access_key_id);
+    sandbox_setenv(box, "AWS_SECRET_ACCESS_KEY", access->secret_access_key);
+    sandbox_setenv(box, "AWS_DEFAULT_REGION", access->region);
     if (!*str_or_empty(access->ca))
         return;
-    restic_sandbox_write(box, RESTIC_CA_FILE, access->ca);
-    restic_sandbox_setenv(box, "SSL_CERT_FILE", RESTIC_CA_FILE);
+    sandbox_write(box, RESTIC_CA_FILE, access->ca);
+    sandbox_setenv(box, "SSL_CERT_FILE", RESTIC_CA_FILE);
 }
 
 static int attach_sftp(const struct offsite_access *access, const struct offsite_url *url,
-                       struct restic_sandbox *box, struct err *err)
+                       struct sandbox *box, struct err *err)
 {
     cleanup_free char *ssh = restic_program_find("ssh", err);
     if (!ssh)
@@ -55,11 +51,11 @@ static int attach_sftp(const struct offsite_access *access, const struct offsite
     /* ssh refuses a key without its last line break. */
     cleanup_free char *key =
         str_printf("%s%s", access->ssh_key, str_ends(access->ssh_key, "\n") ? "" : "\n");
-    restic_sandbox_mount(box, ssh, "/bin/ssh", RESTIC_MOUNT_EXECUTE);
-    restic_sandbox_write(box, "/etc/ssh/ssh_config", config);
-    restic_sandbox_write(box, "/secrets/ssh_key", key);
-    restic_sandbox_write(box, "/secrets/known_hosts", access->ssh_known_hosts);
-    restic_sandbox_setenv(box, "RESTIC_REPOSITORY", location);
+    sandbox_mount(box, ssh, "/bin/ssh", SANDBOX_EXECUTE);
+    sandbox_write(box, "/etc/ssh/ssh_config", config);
+    sandbox_write(box, "/secrets/ssh_key", key);
+    sandbox_write(box, "/secrets/known_hosts", access->ssh_known_hosts);
+    sandbox_setenv(box, "RESTIC_REPOSITORY", location);
     explicit_bzero(key, strlen(key));
     return 0;
 }
@@ -154,10 +150,10 @@ static int check_directory(const struct runtime *rt, const char *path, bool crea
 }
 
 int restic_target_attach(const struct restic *r, const struct offsite_url *url, bool writes,
-                         bool creates, struct restic_sandbox *box, struct err *err)
+                         bool creates, struct sandbox *box, uint64_t *capabilities, struct err *err)
 {
-    restic_sandbox_write(box, "/secrets/recovery_key", r->access->recovery_key);
-    restic_sandbox_setenv(box, "RESTIC_PASSWORD_FILE", "/secrets/recovery_key");
+    sandbox_write(box, "/secrets/recovery_key", r->access->recovery_key);
+    sandbox_setenv(box, "RESTIC_PASSWORD_FILE", "/secrets/recovery_key");
     if (url->protocol == OFFSITE_SFTP)
         return attach_sftp(r->access, url, box, err);
     if (url->protocol == OFFSITE_S3 || url->protocol == OFFSITE_REST) {
@@ -168,9 +164,8 @@ int restic_target_attach(const struct restic *r, const struct offsite_url *url, 
     if (rv < 0)
         return rv;
     /* A share may show its files as some other user's. */
-    box->capabilities |= 1U << CAP_DAC_OVERRIDE | 1U << CAP_FOWNER;
-    restic_sandbox_mount(box, url->path, "/repository",
-                         writes ? RESTIC_MOUNT_WRITE : RESTIC_MOUNT_READ);
-    restic_sandbox_setenv(box, "RESTIC_REPOSITORY", "/repository");
+    *capabilities |= 1U << CAP_DAC_OVERRIDE | 1U << CAP_FOWNER;
+    sandbox_mount(box, url->path, "/repository", writes ? SANDBOX_WRITE : SANDBOX_READ);
+    sandbox_setenv(box, "RESTIC_REPOSITORY", "/repository");
     return 0;
 }

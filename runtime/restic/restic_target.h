@@ -10,7 +10,7 @@
 struct err;
 struct offsite_url;
 struct restic;
-struct restic_sandbox;
+struct sandbox;
 
 /* What ssh calls the server in the sandbox. */
 #define RESTIC_SSH_HOST "target"
@@ -18,8 +18,10 @@ struct restic_sandbox;
 
 /* Add the location and the credentials of @r, whose parsed URL is @url, to @box. A directory is
  * mounted read-only unless restic @writes, and only if it has a repository or restic @creates one.
+ * The capabilities that restic needs for it are added to *@capabilities.
  */
 int restic_target_attach(const struct restic *r, const struct offsite_url *url, bool writes,
-                         bool creates, struct restic_sandbox *box, struct err *err);
+                         bool creates, struct sandbox *box, uint64_t *capabilities,
+                         struct err *err);
 
 #endif

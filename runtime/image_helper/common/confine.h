@@ -2,10 +2,8 @@
 /*
  * confine - give up everything that reading strangers' bytes does not need.
  *
- * The process forks into namespaces of its own (mounts, processes, IPC, host name and, unless it
- * is to pull, the network), makes one folder its root, keeps the named capabilities only, can gain
- * none, is limited in memory and file size, and is refused the system calls that an intruder
- * would want (mounts, namespaces, tracing, executing, sockets).
+ * The process forks into a PID namespace and a sandbox (base/sandbox/sandbox.h). It is limited in
+ * memory and file size, and cannot execute anything.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_HELPER_COMMON_CONFINE_H
 #define WHERRY_RUNTIME_IMAGE_HELPER_COMMON_CONFINE_H
@@ -27,8 +25,5 @@ struct confine {
 
 /* Returns in a confined child. The parent waits for it and ends as it ends. */
 int confine_enter(const struct confine *confine, struct err *err);
-
-/* Refuse dangerous system calls from here on; sockets of the internet only with @network. */
-int confine_system_calls(bool network, struct err *err);
 
 #endif

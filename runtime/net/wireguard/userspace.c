@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/process.h"
+#include "base/sandbox/sandbox.h"
 #include "runtime/common/internal.h"
 #include "runtime/net/netname.h"
 #include "runtime/net/wireguard/uapi.h"
@@ -14,13 +15,9 @@
 #include <linux/capability.h>
 #include <poll.h>
 #include <pthread.h>
-#include <sched.h>
 #include <signal.h>
 #include <sys/mman.h>
-#include <sys/mount.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -67,59 +64,22 @@ int wg_userspace_connect(const char *run_dir, struct err *err)
     return wg_uapi_connect(path, err);
 }
 
-/* Mount @source at @target below the current directory, without the mounts below it. */
-static bool share(const char *source, const char *target, bool read_only)
-{
-    struct stat st;
-    if (stat(source, &st) < 0)
-        return errno == ENOENT; /* not every system has /lib64 */
-    if (S_ISDIR(st.st_mode) ? mkdir(target, 0755) < 0 : mknod(target, S_IFREG | 0644, 0) < 0)
-        return false;
-    return mount(source, target, NULL, MS_BIND, NULL) == 0 &&
-           (!read_only ||
-            mount(NULL, target, NULL, MS_REMOUNT | MS_BIND | MS_RDONLY | MS_NOSUID, NULL) == 0);
-}
-
-/* Any mount point will do for the new root; nothing that it needs is below /proc. */
-static bool change_root(const struct launch *launch)
-{
-    static const char *const parents[] = {"dev", "dev/net", "var", "var/run"};
-    static const char *const libraries[] = {"/usr", "/lib", "/lib64"};
-    if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
-        mount("tmpfs", "/proc", "tmpfs", MS_NOSUID, "mode=755,size=64k") < 0 || chdir("/proc") < 0)
-        return false;
-    for (size_t i = 0; i < ARRAY_SIZE(parents); i++)
-        if (mkdir(parents[i], 0755) < 0)
-            return false;
-    for (size_t i = 0; i < ARRAY_SIZE(libraries); i++)
-        if (!share(libraries[i], libraries[i] + 1, true))
-            return false;
-    return share(launch->program, "wireguard-go", true) &&
-           share(TUN_DEVICE, &TUN_DEVICE[1], false) &&
-           share(launch->socket_dir, "var/run/wireguard", false) &&
-           syscall(SYS_pivot_root, ".", ".") == 0 && umount2(".", MNT_DETACH) == 0 &&
-           chdir("/") == 0;
-}
-
-/* Root's capabilities after exec are those of the bounding set. */
-static bool drop_capabilities(void)
-{
-    for (unsigned long cap = 0; prctl(PR_CAPBSET_READ, cap, 0, 0, 0) >= 0; cap++)
-        if (cap != CAP_NET_ADMIN && cap != CAP_NET_BIND_SERVICE &&
-            prctl(PR_CAPBSET_DROP, cap, 0, 0, 0) < 0)
-            return false;
-    return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0;
-}
-
-/* Mount namespace and capabilities belong to a thread. This one confines itself, passes that on to
- * the child and ends. */
+/* Mount namespace and rights belong to a thread. This one confines itself, passes that on to the
+ * child and ends. */
 static void *launch_thread(void *arg)
 {
+    const struct sandbox_rights rights = {
+        .capabilities = 1U << CAP_NET_ADMIN | 1U << CAP_NET_BIND_SERVICE,
+        .calls = SANDBOX_CALLS_EXEC | SANDBOX_CALLS_INTERNET | SANDBOX_CALLS_UNIX_SOCKETS};
     struct launch *launch = arg;
-    if (change_root(launch) && drop_capabilities())
+    cleanup_sandbox struct sandbox box;
+    sandbox_init(&box, "wireguard-go");
+    sandbox_add_libraries(&box);
+    sandbox_mount(&box, launch->program, "/wireguard-go", SANDBOX_EXECUTE);
+    sandbox_mount(&box, TUN_DEVICE, TUN_DEVICE, SANDBOX_DEVICE);
+    sandbox_mount(&box, launch->socket_dir, "/var/run/wireguard", SANDBOX_WRITE);
+    if (sandbox_enter(&box, &launch->err) == 0 && sandbox_drop_rights(&rights, &launch->err) == 0)
         process_start(&launch->process, 1, &launch->err);
-    else
-        err_errno(&launch->err, errno, "set up the sandbox of wireguard-go");
     return NULL;
 }
 

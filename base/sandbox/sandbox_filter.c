@@ -1,30 +1,29 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * seccomp - the system calls that wherry-image is refused once it is confined.
+ * The system calls that are refused in a sandbox.
  *
  * A list of what an intruder would want, not of what libc may need: the first holds for years, the
  * second breaks with the next libc. Refused calls give EPERM; clone3 gives ENOSYS, so that libc
  * falls back to clone, whose flags can be looked at.
  */
-#include "runtime/image_helper/common/confine.h"
-
 #include "base/base.h"
+#include "base/sandbox/sandbox_steps.h"
 
 #include <errno.h>
 #include <linux/audit.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <sched.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
+#include <unistd.h>
 
 #if defined(__x86_64__)
 #define OUR_ARCH AUDIT_ARCH_X86_64
 #elif defined(__aarch64__)
 #define OUR_ARCH AUDIT_ARCH_AARCH64
 #else
-#error "seccomp.c: add the audit architecture for this CPU"
+#error "sandbox_filter.c: add the audit architecture for this CPU"
 #endif
 
 static const unsigned refused[] = {
@@ -46,8 +45,6 @@ static const unsigned refused[] = {
     SYS_process_vm_writev,
     SYS_pidfd_getfd,
     SYS_kcmp,
-    SYS_execve,
-    SYS_execveat,
     SYS_bpf,
     SYS_perf_event_open,
     SYS_userfaultfd,
@@ -119,24 +116,26 @@ static void give_if(struct program *p, long number, unsigned action)
     give(p, action);
 }
 
-/* socket(): the internet's families, and netlink, by which libc sorts addresses. */
-static void judge_socket(struct program *p, bool network, unsigned deny)
+/* This comes last, because it loads an argument in place of the call's number. Netlink is how libc
+ * sorts addresses. */
+static void judge_socket(struct program *p, unsigned calls, unsigned deny)
 {
-    if (!network) {
-        give_if(p, SYS_socket, deny);
+    if (!(calls & (SANDBOX_CALLS_INTERNET | SANDBOX_CALLS_UNIX_SOCKETS)))
         give_if(p, SYS_socketpair, deny);
-        return;
-    }
-    emit(p, BPF_JMP | BPF_JEQ | BPF_K, SYS_socket, 0, 6);
-    load(p, offsetof(struct seccomp_data, args[0]));
-    emit(p, BPF_JMP | BPF_JEQ | BPF_K, AF_INET, 3, 0);
-    emit(p, BPF_JMP | BPF_JEQ | BPF_K, AF_INET6, 2, 0);
-    emit(p, BPF_JMP | BPF_JEQ | BPF_K, AF_NETLINK, 1, 0);
-    give(p, deny);
+    emit(p, BPF_JMP | BPF_JEQ | BPF_K, SYS_socket, 1, 0);
     give(p, SECCOMP_RET_ALLOW);
+    load(p, offsetof(struct seccomp_data, args[0]));
+    if (calls & SANDBOX_CALLS_INTERNET) {
+        give_if(p, AF_INET, SECCOMP_RET_ALLOW);
+        give_if(p, AF_INET6, SECCOMP_RET_ALLOW);
+        give_if(p, AF_NETLINK, SECCOMP_RET_ALLOW);
+    }
+    if (calls & SANDBOX_CALLS_UNIX_SOCKETS)
+        give_if(p, AF_UNIX, SECCOMP_RET_ALLOW);
+    give(p, deny);
 }
 
-int confine_system_calls(bool network, struct err *err)
+const char *sandbox_filter_calls(unsigned calls)
 {
     const unsigned deny = SECCOMP_RET_ERRNO | EPERM;
     struct program p = {0};
@@ -150,16 +149,23 @@ int confine_system_calls(bool network, struct err *err)
 #endif
     for (size_t i = 0; i < ARRAY_SIZE(refused); i++)
         give_if(&p, (long)refused[i], deny);
+    if (!(calls & SANDBOX_CALLS_EXEC)) {
+        give_if(&p, SYS_execve, deny);
+        give_if(&p, SYS_execveat, deny);
+    }
+    if (!(calls & SANDBOX_CALLS_SIGNALS)) {
+        give_if(&p, SYS_kill, SECCOMP_RET_ERRNO | ESRCH);
+        give_if(&p, SYS_pidfd_open, SECCOMP_RET_ERRNO | ENOSYS);
+    }
     give_if(&p, SYS_clone3, SECCOMP_RET_ERRNO | ENOSYS);
     emit(&p, BPF_JMP | BPF_JEQ | BPF_K, SYS_clone, 0, 4);
     load(&p, offsetof(struct seccomp_data, args[0]));
     emit(&p, BPF_JMP | BPF_JSET | BPF_K, NAMESPACE_FLAGS, 0, 1);
     give(&p, deny);
     give(&p, SECCOMP_RET_ALLOW);
-    judge_socket(&p, network, deny);
-    give(&p, SECCOMP_RET_ALLOW);
+    judge_socket(&p, calls, deny);
     struct sock_fprog prog = {.len = p.len, .filter = p.code};
-    if (prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &prog, 0, 0) < 0)
-        return err_errno(err, errno, "install seccomp filter");
-    return 0;
+    if (syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW, &prog) < 0)
+        return "install the seccomp filter";
+    return NULL;
 }

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * user_namespace - which user and group IDs this machine has. An unprivileged LXC container is a
+ * user namespace with 65,536 of each, and its root cannot do what concerns the whole kernel.
+ *
+ * The answers are read from /proc at the first call, and then kept. Any thread.
+ */
+#ifndef WHERRY_BASE_USER_NAMESPACE_H
+#define WHERRY_BASE_USER_NAMESPACE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum {
+    USER_NAMESPACE_IDS_MIN = 65536,  /* what images count on */
+    USER_NAMESPACE_SPARE_ID = 65533, /* among those, one that distributions leave unused */
+};
+
+enum id_kind {
+    ID_USER,
+    ID_GROUP,
+};
+
+/* True unless this process is in the kernel's initial user namespace. */
+bool user_namespace_is_nested(void);
+
+/* How many IDs from 0 on exist both as users and as groups. */
+uint32_t user_namespace_ids(void);
+
+/* Return the ID map for a namespace below this nested one, whose root is USER_NAMESPACE_SPARE_ID
+ * here. Its other IDs are the same as here, and it lacks that one. The caller frees the text. */
+char *user_namespace_inner_map(enum id_kind kind);
+
+/* The same two, for the text of a uid_map or gid_map file. Pure. */
+uint32_t id_map_count(const char *map);
+char *id_map_inner(const char *map);
+
+#endif
