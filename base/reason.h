@@ -275,6 +275,8 @@ struct err;
     X(CGROUP_CONTROLLER_MISSING, "cgroup_controller_missing")                                      \
     X(KERNEL_NETWORK_MISSING, "kernel_network_missing")                                            \
     X(OCI_RUNTIME_MISSING, "oci_runtime_missing")                                                  \
+    X(TOO_FEW_IDS, "too_few_ids")                                                                  \
+    X(TRIAL_FAILED, "trial_failed")                                                                \
     X(CLOCK_NOT_SYNCHRONIZED, "clock_not_synchronized")                                            \
     X(INVALID_NODE_NAME, "invalid_node_name")                                                      \
     X(NO_DEFAULT_ADDRESS, "no_default_address")                                                    \

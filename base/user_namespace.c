@@ -91,6 +91,15 @@ bool user_namespace_is_nested(void)
     return user_namespace_ids() < UINT32_MAX;
 }
 
+int user_namespace_refuse(const char *what, struct err *err)
+{
+    if (!user_namespace_is_nested())
+        return 0;
+    return err_set(err, ERR_UNSUPPORTED,
+                   "%s cannot work on a node in an unprivileged container: use a virtual machine",
+                   what);
+}
+
 char *user_namespace_inner_map(enum id_kind kind)
 {
     pthread_once(&once, read_maps);

@@ -11,6 +11,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct err;
+
 enum {
     USER_NAMESPACE_IDS_MIN = 65536,  /* what images count on */
     USER_NAMESPACE_SPARE_ID = 65533, /* among those, one that distributions leave unused */
@@ -21,8 +23,18 @@ enum id_kind {
     ID_GROUP,
 };
 
+/* The name of an extended attribute that only the node should set. Root of a nested namespace
+ * cannot use "trusted.", so overlayfs and Wherry use "user." there. */
+#define NODE_XATTR(name) (user_namespace_is_nested() ? "user." name : "trusted." name)
+
+/* Marks a directory of a layer that hides those below it. */
+#define OVERLAY_OPAQUE NODE_XATTR("overlay.opaque")
+
 /* True unless this process is in the kernel's initial user namespace. */
 bool user_namespace_is_nested(void);
+
+/* Return ERR_UNSUPPORTED, saying that @what cannot work here, if the namespace is nested. */
+int user_namespace_refuse(const char *what, struct err *err);
 
 /* How many IDs from 0 on exist both as users and as groups. */
 uint32_t user_namespace_ids(void);

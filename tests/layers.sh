@@ -34,6 +34,7 @@ cli/kube             | translates Kubernetes manifests into a Compose document  
 cli/compose          | the Compose reader                                        | cli/text store/network_gateway store/health_check
 cli/text             | terminal input and output                                 |
 node                 | the daemon: wires the other directories together          | node cluster scheduler runtime store base
+node/host            | whether this machine can be a node: checks and a trial    | node
 node/docker          | Docker's Engine API, translated to our API methods        | node
 node/web             | the HTTP API, the metrics, and the files of the web UI    | node
 node/oci_registry    | the registry protocol                                     | node
@@ -156,7 +157,7 @@ while IFS=: read -r file line text; do
     layer_of "$target"
     [ "$layer" = "$folder" ] && continue
     # cli/main.c alone starts the daemon.
-    [[ $file == cli/main.c && $target =~ ^(node/(node|disk/recover|uninstall|volume/copies|status/hostcheck)|runtime/database/sqlite_helper).h$ ]] && continue
+    [[ $file == cli/main.c && $target =~ ^(node/(node|disk/recover|uninstall|volume/copies|host/hostcheck)|runtime/database/sqlite_helper).h$ ]] && continue
     for prefix in ${may[$folder]} ${may[$top]#*"$top"}; do
         case $target in "$prefix"/* | "$prefix".h) ok=1 ;; esac
     done

@@ -44,13 +44,14 @@ LONG_power-cuts = $(call scripts,vm/replicas/power_cuts)
 LONG_boot = $(call scripts,vm/systemd vm/shutdown vm/check)
 LONG_os = $(filter-out %/lib.sh,$(wildcard tests/vm/os/*.sh)) $(wildcard tests/e2e/machines/os_*.sh)
 LONG_machines = $(call scripts,e2e/machines/machine_long vm/machine)
+LONG_lxc = $(call scripts,e2e/machines/lxc_long)
 LONG_docs = $(call scripts,e2e/cli/guides)
 LONG_release = $(call scripts,e2e/machines/download e2e/machines/upgrade_stored_long) $(FROM_0_9_0)
 FROM_0_9_0 = $(call scripts,e2e/machines/devices_upgrade e2e/machines/upgrade_data e2e/volumes/slot_volumes_upgrade)
 # This one also gets every fault script that no other part names.
 LONG_runtime = $(call scripts,e2e/docker/docker_streams e2e/docker/docker_lost_node) \
   $(filter-out $(foreach part,$(filter-out runtime,$(SCRIPT_PARTS)),$(LONG_$(part))),$(FAULT))
-SCRIPT_PARTS = cluster network storage backups apps churn steady stories services runtime docker images ingress git security sleep tenants kubernetes cri ui vm replicas power-cuts boot os machines release docs
+SCRIPT_PARTS = cluster network storage backups apps churn steady stories services runtime docker images ingress git security sleep tenants kubernetes cri ui vm replicas power-cuts boot os machines lxc release docs
 LONG_SCRIPTS = $(foreach part,$(SCRIPT_PARTS),$(LONG_$(part)))
 
 # Two guests keep two processors busy.
@@ -69,6 +70,7 @@ sanitized-programs:
 
 # What a part runs after its scripts.
 AFTER_boot = BUILDS=1 tests/vm/check.sh
+AFTER_lxc = LAB_LXC=1 tests/run_scripts.sh $(call scripts,e2e/services/app e2e/volumes/volume e2e/ingress/ingress e2e/builds/build)
 AFTER_release = tests/release/rebuild.sh build/download-test || status=1; \
   RELEASE=0.9.0 tests/run_scripts.sh $(FROM_ANY_RELEASE) tests/e2e/network/own_dns_server.sh || status=1; \
   RELEASE=0.8.0 tests/run_scripts.sh $(FROM_ANY_RELEASE)

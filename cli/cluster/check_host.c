@@ -51,8 +51,9 @@ const struct command command_check_host = {
     .usage = "[--data DIR] [--json]",
     .summary = "check whether this machine meets the requirements for a node",
     .details = "Check the kernel, cgroups, network, OCI runtimes, disk, clock, host name,\n"
-               "address, ports and firewall, and suggest a fix for each problem. Nothing is\n"
-               "changed. The exit status is 1 if a requirement is not met.",
+               "address, ports and firewall. Run a test container, and try the optional\n"
+               "programs that are installed. Each problem comes with a fix, and nothing is\n"
+               "left behind. The exit status is 1 if a requirement is not met.",
     .examples = "  sudo wherry check-host\n",
     .options =
         (const struct arg_option[]){

@@ -149,6 +149,17 @@ _Noreturn static void run_stage(const struct git_order *order, uid_t user, git_s
     _exit(fd_write_all(answer_fd, encoded.data, encoded.len) < 0);
 }
 
+/* A process that has unshared its PID namespace cannot start threads, so a child does that. */
+_Noreturn static void run_as_process_1(const struct git_order *order, uid_t user,
+                                       git_stage_cb stage, int answer_fd)
+{
+    git_sandbox_follow_parent();
+    const pid_t pid = unshare(CLONE_NEWPID) < 0 ? -1 : fork();
+    if (pid == 0)
+        run_stage(order, user, stage, answer_fd);
+    _exit(pid < 0 || waitpid(pid, NULL, 0) < 0 ? errno : 0);
+}
+
 static int read_answer(int fd, struct git_answer *ret, struct err *err)
 {
     off_t len = lseek(fd, 0, SEEK_END);
@@ -163,20 +174,19 @@ static int read_answer(int fd, struct git_answer *ret, struct err *err)
 int git_sandbox_run(const struct git_order *order, git_stage_cb stage, struct git_answer *ret,
                     struct err *err)
 {
-    cleanup_close int own_pids = open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC);
     cleanup_close int answer_fd = memfd_create("answer", MFD_CLOEXEC);
     const uid_t user = user_namespace_is_nested() ? USER_NAMESPACE_SPARE_ID : GIT_USER;
+    int status = 0;
     umask(022);
-    if (own_pids < 0 || answer_fd < 0 || unshare(CLONE_NEWPID) < 0)
-        return err_errno(err, errno, "create a PID namespace for git");
     if (enter_root(order, user, err) < 0)
         return err->code;
-    pid_t pid = fork();
+    const pid_t pid = answer_fd < 0 ? -1 : fork();
     if (pid == 0)
-        run_stage(order, user, stage, answer_fd);
-    /* Back in its own namespace, this process can start threads again. */
-    if (pid < 0 || waitpid(pid, NULL, 0) < 0 || setns(own_pids, CLONE_NEWPID) < 0)
+        run_as_process_1(order, user, stage, answer_fd);
+    if (pid < 0 || waitpid(pid, &status, 0) < 0)
         return err_errno(err, errno, "run git");
+    if (WIFEXITED(status) && WEXITSTATUS(status) != 0)
+        return err_errno(err, WEXITSTATUS(status), "create a PID namespace for git");
     return read_answer(answer_fd, ret, err);
 }
 

@@ -164,10 +164,10 @@ static int check_host(struct machine *m, const struct enroll_options *o, struct 
         if (!text || str_equal(result, "ok") || reason == REASON_OCI_RUNTIME_MISSING ||
             reason == REASON_NO_DEFAULT_ADDRESS || reason == REASON_INVALID_NODE_NAME)
             continue;
-        if (reason == REASON_UNSUPPORTED && !o->dry_run)
-            continue; /* note_old_tools() reports it */
+        if ((reason == REASON_UNSUPPORTED || reason == REASON_TRIAL_FAILED) && !o->dry_run)
+            continue; /* check_installed() reports it */
         bool closed = reason == REASON_FIREWALL_BLOCKS_NODES;
-        if (str_equal(result, "failed") && rv == 0)
+        if (str_equal(result, "failed") && reason != REASON_TRIAL_FAILED && rv == 0)
             rv = err_set(err, ERR_FAILED, "%s", text);
         else if (!closed || !o->open_firewall)
             buf_printf(&m->notes, "%s%s\n", text, closed ? " (or use --open-firewall)" : "");
@@ -199,18 +199,25 @@ int enroll_runtime(struct machine *m, struct err *err)
     return ssh_step(m, LIST("provide", runtime), err);
 }
 
-/* Only after the installation is it known which versions the distribution has. */
-static void note_old_tools(struct machine *m)
+/* Only after the installation is it known which versions the distribution has, and only then does a
+ * test container find all that it needs. */
+static int check_installed(struct machine *m, struct err *err)
 {
     cleanup_buf struct buf out = BUF_INIT;
-    cleanup_free char *lead = str_printf("%s/warning=", reason_name(REASON_UNSUPPORTED));
-    struct err ignored; /* the machine has passed this check before */
+    cleanup_free char *old = str_printf("%s/warning=", reason_name(REASON_UNSUPPORTED));
+    cleanup_free char *trial = str_printf("%s/", reason_name(REASON_TRIAL_FAILED));
+    struct err ignored; /* the machine has passed the other checks before */
     ssh_exchange(m, LIST("check"), NULL, &out, &ignored);
     for (char *rest = out.data; rest;) {
         const char *line = strsep(&rest, "\n");
-        if (str_starts(line, lead))
-            buf_printf(&m->notes, "%s\n", line + strlen(lead));
+        const bool is_of_trial = str_starts(line, trial) && !is_witness(m);
+        if (is_of_trial && str_starts(line + strlen(trial), "failed="))
+            return err_set(err, ERR_FAILED, "Wherry was installed, but cannot run a %s",
+                           strchr(line, '=') + 1);
+        if (str_starts(line, old) || (is_of_trial && strchr(line, '=')))
+            buf_printf(&m->notes, "%s\n", strchr(line, '=') + 1);
     }
+    return 0;
 }
 
 void enroll_note_missing(struct machine *m)
@@ -292,8 +299,7 @@ static int prepare(struct machine *m, void *arg, struct err *err)
         provide_backups(m, o, err) < 0 || provide_replication(m, o, err) < 0 ||
         provide_wireguard(m, o, err) < 0)
         return err->code;
-    note_old_tools(m);
-    if (start(m, m->options, err) < 0)
+    if (check_installed(m, err) < 0 || start(m, m->options, err) < 0)
         return err->code;
     machine_say(m, "ready to join");
     return 0;

@@ -50,11 +50,13 @@ in_host() { # in_host N COMMAND...
     nsenter --net="/run/netns/$LAB-$host" "$@"
 }
 
+host_namespace() { ip netns add "$LAB-$1"; }
+
 # The network of host N: a namespace with one link to the switch.
 host_net() {
     # The kernel removes the links of a deleted namespace later, so the old one may still exist.
     ip -n "$LAB-lan" link del "p$1" 2>/dev/null || true
-    ip netns add "$LAB-$1"
+    host_namespace "$1"
     ip -n "$LAB-$1" link set lo up
     ip link add eth0 netns "$LAB-$1" type veth peer name "p$1" netns "$LAB-lan"
     ip -n "$LAB-lan" link set "p$1" master br0 up
@@ -65,13 +67,16 @@ host_net() {
     for address in ${LAB_UNREACHABLE:-}; do ip -n "$LAB-$1" rule add to "$address" priority 32765 unreachable; done
 }
 
+# host_entry N: sets entry to the command that a program of host N is started with.
+host_entry() { entry=(nsenter --net="/run/netns/$LAB-$1"); }
+
 host_up() { # host_up N [DAEMON-OPTION...]
     host_net "$1"
     daemon_start "$@"
 }
 
 daemon_start() { # daemon_start N [OPTION...]; the options are remembered
-    local n=$1 stale
+    local n=$1 stale entry
     shift
     stale=$(daemon_socket "$n") # a killed daemon leaves its socket behind
     mkdir -p "$LAB_RUN/$n" "$LAB_DATA/$n"
@@ -83,8 +88,9 @@ daemon_start() { # daemon_start N [OPTION...]; the options are remembered
     # Tests: LAB_VM is a folder of 'wherry-vm setup', LAB_RUNTIME the default OCI runtime.
     [ -z "${LAB_VM:-}" ] || ln -sfn "$LAB_VM" "$LAB_DATA/$n/vm"
     [ -z "${LAB_RUNTIME:-}" ] || options+=(--oci-runtime "$LAB_RUNTIME")
+    host_entry "$n"
     # A simple command: $! is the daemon itself once these have called exec.
-    setsid nsenter --net="/run/netns/$LAB-$n" "$WHERRY" node --name "n$n" --data "$LAB_DATA/$n" --run "$LAB_RUN/$n" \
+    setsid "${entry[@]}" "$WHERRY" node --name "n$n" --data "$LAB_DATA/$n" --run "$LAB_RUN/$n" \
         "${address[@]}" "${options[@]}" >>"$LAB_RUN/$n.log" 2>&1 </dev/null &
     echo $! >"$LAB_RUN/$n.pid"
     disown

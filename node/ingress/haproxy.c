@@ -132,6 +132,11 @@ static const char *find_program(void)
     return NULL;
 }
 
+bool haproxy_is_installed(void)
+{
+    return find_program() != NULL;
+}
+
 /* Not by getpwnam(3), which a static program does not have. */
 static void find_user(struct haproxy_machine *machine)
 {

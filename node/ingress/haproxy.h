@@ -25,6 +25,9 @@ int haproxy_write(const struct runtime *rt, const char *name, const struct buf *
 /* Append that file to @out. False: it cannot be read. */
 bool haproxy_read(const struct runtime *rt, const char *name, struct buf *out);
 
+/* True if the machine has the program. */
+bool haproxy_is_installed(void);
+
 /* Look at the machine. */
 struct haproxy_machine haproxy_machine(void);
 

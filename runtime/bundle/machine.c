@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/container/option_forms.h"
 #include "base/file.h"
+#include "base/user_namespace.h"
 #include "runtime/bundle/capability.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/bundle/cpuset.h"
@@ -50,7 +51,9 @@ static int own_oom_score(void)
 
 void machine_read(const struct runtime *rt, struct machine *ret)
 {
-    struct machine m = {.capabilities = capability_own(), .oom_score_adj = own_oom_score()};
+    struct machine m = {.capabilities = capability_own(),
+                        .oom_score_adj = own_oom_score(),
+                        .is_nested = user_namespace_is_nested()};
     read_controllers(rt, &m);
     cleanup_buf struct buf text = BUF_INIT;
     m.has_apparmor = file_read("/sys/module/apparmor/parameters/enabled", 16, &text, NULL) == 0 &&
@@ -75,7 +78,7 @@ void machine_read(const struct runtime *rt, struct machine *ret)
 
 static bool may_raise(const struct machine *m)
 {
-    return m->capabilities & (UINT64_C(1) << CAP_SYS_RESOURCE);
+    return !m->is_nested && (m->capabilities & (UINT64_C(1) << CAP_SYS_RESOURCE));
 }
 
 static bool limits_io(const struct blkio_spec *b)
@@ -177,6 +180,8 @@ static int check_cpus(const struct machine *m, const struct container_spec *spec
 int machine_check(const struct machine *m, const struct container_spec *spec, struct err *err)
 {
     uint64_t set;
+    if (options_have_userns(&spec->options) && user_namespace_refuse("userns", err) < 0)
+        return ERR_UNSUPPORTED;
     int rv = check_controllers(m, spec, err);
     if (rv == 0)
         rv = capability_set(spec, m->capabilities, &set, err);

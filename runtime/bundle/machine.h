@@ -36,6 +36,7 @@ struct machine {
     bool has_devices;
     bool has_apparmor;
     bool has_userns;              /* with layers mapped: Linux 5.19 */
+    bool is_nested;               /* in a user namespace, where no capability raises a limit */
     uint64_t capabilities;        /* that it can hand on (capability.h) */
     int oom_score_adj;            /* the daemon's own: without CAP_SYS_RESOURCE it is the least */
     int64_t hard[MACHINE_LIMITS]; /* the daemon's own hard limits, -1: none */

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "base/open_inside.h"
+#include "base/user_namespace.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -13,7 +14,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#define APPLIED "trusted.wherry.owner" /* "UID:GID:MODE", as it was last set */
+#define APPLIED NODE_XATTR("wherry.owner") /* "UID:GID:MODE", as it was last set */
 
 bool mount_owner_is_wanted(const struct container_mount *mount)
 {

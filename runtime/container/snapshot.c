@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/user_namespace.h"
 #include "runtime/common/quota.h"
 
 #include <errno.h>
@@ -38,8 +39,8 @@ int snapshot_create(const char *dir, const char *top_layer, struct err *err)
 
 static void put_upper(const char *dir, struct buf *out)
 {
-    buf_printf(out, ",upperdir=%s/upper,workdir=%s/work,index=off,metacopy=off,redirect_dir=off",
-               dir, dir);
+    buf_printf(out, ",upperdir=%s/upper,workdir=%s/work,index=off,metacopy=off,%s", dir, dir,
+               user_namespace_is_nested() ? "userxattr" : "redirect_dir=off");
 }
 
 /* Overlayfs wants the topmost layer first. */

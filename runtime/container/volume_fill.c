@@ -5,6 +5,7 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/open_inside.h"
+#include "base/user_namespace.h"
 #include "runtime/common/quota.h"
 #include "runtime/common/tree_copy.h"
 
@@ -18,7 +19,7 @@
 #include <unistd.h>
 
 /* On a volume while a whole copy is being moved into it. A new volume of that name lacks it. */
-#define FILLING "trusted.wherry.filling"
+#define FILLING NODE_XATTR("wherry.filling")
 
 /* The folder at @path below @root_fd, whose links lead nowhere else. -1 when there is none. */
 static int open_below(int root_fd, const char *path)

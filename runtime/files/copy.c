@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/user_namespace.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/bundle/idmap.h"
 #include "runtime/bundle/rootfs.h"
@@ -333,8 +334,8 @@ static int on_layer_line(void *arg, char **words, size_t n, enum image_answer *r
     struct open_how how = {.flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC,
                            .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS};
     cleanup_close int fd = (int)syscall(SYS_openat2, l->upper_fd, words[1], &how, sizeof(how));
-    bool opaque = fd >= 0 && fgetxattr(fd, "trusted.overlay.opaque", value, sizeof(value)) > 0 &&
-                  value[0] == 'y';
+    bool opaque =
+        fd >= 0 && fgetxattr(fd, OVERLAY_OPAQUE, value, sizeof(value)) > 0 && value[0] == 'y';
     *ret_answer = opaque ? IMAGE_ANSWER_YES : IMAGE_ANSWER_NO;
     return 0;
 }

@@ -2,6 +2,7 @@
 #include "runtime/files/diff.h"
 
 #include "base/base.h"
+#include "base/user_namespace.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/image.h"
@@ -61,7 +62,7 @@ static bool is_whiteout(const struct stat *st)
 static bool is_opaque(int fd)
 {
     char value[2] = "";
-    return fgetxattr(fd, "trusted.overlay.opaque", value, sizeof(value)) > 0 && value[0] == 'y';
+    return fgetxattr(fd, OVERLAY_OPAQUE, value, sizeof(value)) > 0 && value[0] == 'y';
 }
 
 enum found {

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/user_namespace.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/image_store.h"
 #include "runtime/image/index/index.h"
@@ -81,7 +82,7 @@ static int find_row(struct runtime *rt, const char *ref, struct index_image *ret
 static bool is_opaque(const char *folder)
 {
     char value[2];
-    return getxattr(folder, "trusted.overlay.opaque", value, sizeof(value)) == 1 && value[0] == 'y';
+    return getxattr(folder, OVERLAY_OPAQUE, value, sizeof(value)) == 1 && value[0] == 'y';
 }
 
 /* The layers' folders. A layer whose root is opaque hides all below it; overlayfs does not look at

@@ -13,6 +13,7 @@
 #include "base/file.h"
 #include "base/open_inside.h"
 #include "base/reason.h"
+#include "base/user_namespace.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/image_helper.h"
 #include "runtime/image/image_tree.h"
@@ -108,7 +109,7 @@ static int mark_opaque(int root_fd, const struct paths *paths, struct err *err)
             continue; /* the archive replaced it later */
         if (fd < 0)
             return err_errno(err, -fd, "open layer directory %.100s", paths->paths[i]);
-        if (fsetxattr(fd, "trusted.overlay.opaque", "y", 1, 0) < 0)
+        if (fsetxattr(fd, OVERLAY_OPAQUE, "y", 1, 0) < 0)
             return err_errno(err, errno, "mark layer directory %.100s as opaque", paths->paths[i]);
     }
     return 0;

@@ -2,6 +2,7 @@
 #include "runtime/image/image_whiteout.h"
 
 #include "base/base.h"
+#include "base/user_namespace.h"
 #include "runtime/image/image_store.h"
 
 #include <dirent.h>
@@ -42,7 +43,7 @@ static enum sight look(int layer_fd, const char *path, bool *ret_opaque)
     *ret_opaque = false;
     cleanup_close int at = openat(layer_fd, ".", FOLDER);
     while (at >= 0) {
-        *ret_opaque |= fgetxattr(at, "trusted.overlay.opaque", &value, 1) == 1;
+        *ret_opaque |= fgetxattr(at, OVERLAY_OPAQUE, &value, 1) == 1;
         size_t n = strcspn(path, "/");
         if (n == 0 || n > NAME_MAX)
             return SIGHT_FOLDER;

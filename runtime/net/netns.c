@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/user_namespace.h"
 #include "runtime/net/network.h"
 
 #include <errno.h>
@@ -81,9 +82,10 @@ static int loopback_up(struct err *err)
 /* Any user in a container may listen below 1024 and ping, as images for Docker expect. */
 static int free_ports(struct err *err)
 {
+    const uint32_t last = user_namespace_ids() - 1;
+    cleanup_free char *groups = str_printf("0 %u", last < INT32_MAX ? last : INT32_MAX);
     int rc = file_write_kernel("/proc/sys/net/ipv4/ip_unprivileged_port_start", "0", err);
-    return rc < 0 ? rc
-                  : file_write_kernel("/proc/sys/net/ipv4/ping_group_range", "0 2147483647", err);
+    return rc < 0 ? rc : file_write_kernel("/proc/sys/net/ipv4/ping_group_range", groups, err);
 }
 
 /* Make the file that the namespace is mounted on. */

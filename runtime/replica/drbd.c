@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/process.h"
+#include "base/user_namespace.h"
 #include "runtime/common/internal.h"
 #include "runtime/net/firewall/nft_table.h"
 #include "runtime/replica/drbd_status.h"
@@ -170,7 +171,7 @@ int drbd_check(const char *run_dir, struct err *err)
     static const struct {
         const char *program, *package;
     } tools[] = {{"drbdsetup", "drbd-utils"}, {"mkfs.xfs", "xfsprogs"}, {"nft", "nftables"}};
-    if (check_module(err) < 0)
+    if (user_namespace_refuse("DRBD", err) < 0 || check_module(err) < 0)
         return err->code;
     for (size_t i = 0; i < ARRAY_SIZE(tools); i++)
         if (!tool_exists(tools[i].program))

@@ -6,6 +6,7 @@
 #define WHERRY_RUNTIME_RESTIC_RESTIC_TARGET_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct err;
 struct offsite_url;

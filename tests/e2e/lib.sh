@@ -24,6 +24,13 @@ export WHERRY_WIREGUARD=${WHERRY_WIREGUARD:-userspace}
 # Hosts of tests do not ask this machine's name servers: a lookup of a public registry fails at once.
 LAB_UNREACHABLE=$(awk '$1 == "nameserver" && $2 ~ /^[0-9.]+$/ {print $2}' /etc/resolv.conf)
 
+as_host_root=() # goes before a client that uses the socket of a host
+host_cgroup_path() { host_cgroup "$1"; } # as this machine sees it
+
+# LAB_LXC=1 makes every host an unprivileged container.
+# shellcheck source=tests/e2e/lib/lxc.sh
+[ -z "${LAB_LXC:-}" ] || . "$top/tests/e2e/lib/lxc.sh"
+
 # LAB_SUFFIX keeps runs apart that go on at the same time.
 begin() { # begin NAME HOSTS
     local n range tries=0
@@ -171,7 +178,7 @@ caught_up() {
 # pids_in N ID: processes in the cgroup of container ID on host N, the oldest first
 pids_in() { # by the time they began (proc(5), field 22): numbers begin again at pid_max
     local pid
-    for pid in $(cat /sys/fs/cgroup/*/"$(host_cgroup "$1")/container/$2"/cgroup.procs 2>/dev/null | sort -un); do
+    for pid in $(cat /sys/fs/cgroup/*/"$(host_cgroup_path "$1")/container/$2"/cgroup.procs 2>/dev/null | sort -un); do
         sed "s/.*) //" "/proc/$pid/stat" 2>/dev/null | awk -v pid="$pid" '{print $20, pid}'
     done | sort -k1,1n -k2,2n | cut -d' ' -f2
 }
@@ -179,7 +186,7 @@ pids_in() { # by the time they began (proc(5), field 22): numbers begin again at
 # shim_of N ID: its shim
 shim_of() {
     local p
-    for p in $(cat /sys/fs/cgroup/*/"$(host_cgroup "$1")"/shim/cgroup.procs 2>/dev/null | sort -un); do
+    for p in $(cat /sys/fs/cgroup/*/"$(host_cgroup_path "$1")"/shim/cgroup.procs 2>/dev/null | sort -un); do
         if tr '\0' ' ' <"/proc/$p/cmdline" | grep -qE "[/ ]$2( |\$)"; then
             echo "$p"
             return

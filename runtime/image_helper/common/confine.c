@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/sandbox/sandbox.h"
+#include "base/user_namespace.h"
 
 #include <errno.h>
 #include <sched.h>
@@ -92,6 +93,7 @@ int confine_enter(const struct confine *c, struct err *err)
                                           .calls = c->network ? SANDBOX_CALLS_INTERNET : 0};
     if (close_range(FIRST_FREE_FD + c->keep_fds, ~0U, 0) < 0)
         return err_errno(err, errno, "close files");
+    user_namespace_ids(); /* while /proc is there */
     int rv;
     if ((rv = follow_parent(err)) < 0 || (rv = become_process_1(err)) < 0 ||
         (rv = change_root(c, err)) < 0 || (rv = sandbox_set_limits(&limits, err)) < 0)

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/tree/tree_item.h"
+#include "base/user_namespace.h"
 #include "runtime/image_helper/common/stream.h"
 #include "runtime/image_helper/common/tree.h"
 
@@ -41,6 +42,11 @@ static int get_owner(struct archive_entry *entry, const char *path, uid_t *uid, 
     if (u < 0 || u >= UINT32_MAX || g < 0 || g >= UINT32_MAX)
         return err_set(err, ERR_CORRUPT, "'%.100s' has an invalid owner: user %lld, group %lld",
                        path, (long long)u, (long long)g);
+    if (u >= user_namespace_ids() || g >= user_namespace_ids())
+        return err_set(err, ERR_UNSUPPORTED,
+                       "'%.100s' belongs to %lld:%lld, but this node is an unprivileged container "
+                       "with IDs up to %u",
+                       path, (long long)u, (long long)g, user_namespace_ids() - 1);
     *uid = (uid_t)u;
     *gid = (gid_t)g;
     return 0;
@@ -351,6 +357,9 @@ static int make_node(struct archive_entry *entry, int parent_fd, const char *bas
     if (type != AE_IFIFO && type != AE_IFCHR && type != AE_IFBLK)
         return err_set(err, ERR_CORRUPT, "'%.100s' has a file type that is not allowed in a layer",
                        path);
+    /* The kernel makes no device there, and a container could not open one of its image. */
+    if (device != 0 && user_namespace_is_nested())
+        return 0;
     if (mknodat(parent_fd, base, type | 0600, device) < 0)
         return err_errno(err, errno, "create device or pipe '%.100s'", path);
     return finish_node(entry, parent_fd, base, path, false, err);

@@ -81,7 +81,7 @@ END
 test_case "a failed step names its line" shows 'Dockerfile:3: RUN for .*: exit status 3' not w 1 deploy
 test_case "and shows its output" showed 'last words$'
 test_case "a step reaches the outside, but no member" showed 'reached=3$'
-test_case "its root is not the machine's" showed ' 0 +2147483648 '
+test_case "its root is not the machine's" showed " 0 +$([ -n "${LAB_LXC:-}" ] && echo 65533 || echo 2147483648) "
 test_case "the service runs on" holds shop.web /src/page two
 project shop . <<<"FROM scratch"$'\n'"ADD http://$PREFIX.2:8000/page /"
 test_case "ADD reaches no member either" says 'Dockerfile:2: ADD' w 1 build
@@ -89,7 +89,7 @@ kill "${servers[@]}"
 test_case "nothing of those builds is left" wait_for 20 "the cleanup" no_traces 1
 
 project shop . <<<$'FROM demo/busybox:1\nRUN echo begun; sleep 100000'
-WHERRY_HOST=unix://$LAB_RUN/1/wherry.sock "$WHERRY" build >"$shown" 2>&1 &
+WHERRY_HOST=unix://$LAB_RUN/1/wherry.sock "${as_host_root[@]}" "$WHERRY" build >"$shown" 2>&1 &
 client=$!
 test_case "output comes while a step runs" wait_for 60 "the step" showed ' begun$'
 kill $client

@@ -9,11 +9,46 @@ look() { in_host 1 "$WHERRY" check-host --data "$LAB_DATA/1" "$@"; }
 result() { look --json 2>/dev/null | jq -r --arg w "$1" '.[] | select(.what == $w) | .result' | sort -u; }
 is() { [ "$1" = "$2" ] || { echo "got '$1', wanted '$2'"; return 1; }; }
 test_case "this machine can be one" look
-for what in kernel overlayfs "control groups" network "OCI runtime" disk address ports firewall; do
-    test_case "$what" is "$(result "$what")" ok
+look --json >"$LAB_RUN/checks"
+for what in kernel overlayfs "control groups" network "OCI runtime" container build restic HAProxy WireGuard disk address ports firewall; do
+    test_case "$what" is "$(jq -r --arg w "$what" '.[] | select(.what == $w) | .result' "$LAB_RUN/checks" | sort -u)" ok
 done
-nothing() { [ "$(in_host 1 ip -o link | wc -l)" = 2 ] && lacks . in_host 1 nft list tables && [ ! -e "$LAB_DATA/1/containers" ]; }
+nothing() { [ "$(in_host 1 ip -o link | wc -l)" = 2 ] && lacks . in_host 1 nft list tables && lacks . ls -A "$LAB_DATA"; }
 test_case "nothing was changed" nothing
+test_case "no cgroup is left" lacks . find /sys/fs/cgroup -maxdepth 2 -name "$(host_cgroup .wherry-check)"
+
+# broken COMMANDS: check-host after these, in a mount namespace. They may change $data and $wherry, and set $before.
+broken() {
+    in_host 1 unshare -m bash -ec 'wherry=$0 data=$1 before=
+        replace() { for name in "${@:2}"; do ! path=$(command -v "$name") || mount --bind "$1" "$path"; done; }
+        script() { printf "#!/bin/sh\n%s\n" "$1" | install /dev/stdin /mnt/script; }
+        without() { cp "$wherry"* /mnt; rm "/mnt/$1"; wherry=/mnt/wherry; }
+        mount -t tmpfs none /mnt
+        eval "$2"
+        exec $before "$wherry" check-host --data "$data"' "$WHERRY" "$LAB_DATA/1" "$1"
+}
+while IFS='|' read -r what commands cause; do
+    test_case "it fails with $what" says "^failed .*$cause" broken "$commands" </dev/null
+done <<'MACHINES'
+no OCI runtime|replace /dev/null crun runc|neither crun nor runc is installed
+an OCI runtime that cannot work|script 'echo needs a newer kernel; exit 1'; replace /mnt/script crun runc|needs a newer kernel
+a read-only disk|mount -o remount,ro /mnt; data=/mnt/data|Read-only file system
+a full disk|mount -o remount,size=300k /mnt; data=/mnt/data|space
+its data on overlayfs|cd /mnt; mkdir l u w m; mount -t overlay -o lowerdir=l,upperdir=u,workdir=w none m; data=/mnt/m|put the data directory on ext4
+read-only cgroups|for m in $(findmnt -nlo TARGET -t cgroup,cgroup2); do mount -o remount,bind,ro "$m"; done|create cgroup .*Read-only
+read-only sysctls|mount --bind -o ro /proc/sys /proc/sys|/proc/sys/net.*Read-only
+no right to set up networks|before='setpriv --bounding-set -net_admin'|set up the loopback device
+no right to change users|before='setpriv --bounding-set -setuid,-setgid'|container
+no shim|without wherry-shim|wherry-shim
+no image helper|without wherry-image|wherry-image
+MACHINES
+while IFS='|' read -r what commands cause; do
+    test_case "it warns of $what" grep -E "^warning +$cause" <(broken "$commands" </dev/null)
+done <<'MACHINES'
+builds without a TUN device|mount -t tmpfs none /dev/net|build .*/dev/net/tun
+a restic that is a script|script 'echo restic 0.16.0'; replace /mnt/script restic|restic .*not a script
+an HAProxy that refuses its configuration|script 'echo "[ALERT] : no Lua"; exit 1'; replace /mnt/script haproxy|HAProxy .*no Lua
+MACHINES
 
 like_a_pi() { # like_a_pi FILE...: without the memory controller, and with these in /boot
     in_host 1 unshare -m bash -ec 'mount -t tmpfs none /sys/fs/cgroup

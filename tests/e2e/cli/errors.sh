@@ -231,7 +231,7 @@ no filter                        | a# wherry ps --filter colour=red          | 2
 a volume that is not there       | a# wherry volume rm data                  | 3 | no such volume: data on n1 (see 'wherry volume ls')
 an image that is not there       | a# wherry image rm nginx                  | 3 | is not on this node (see 'wherry image ls')
 a registry that is not there     | a# wherry deploy -f registry.yaml registry --timeout 5s | 8 | 127.0.0.1:5999: Connection refused
-an image that it has not         | a# wherry deploy -f tag.yaml tag          | 3 | has no image shop:1; if it is private, run 'wherry registry login
+an image that it has not         | a# wherry deploy -f tag.yaml tag          | 3 | has no image */shop:1; if it is private, run 'wherry registry login
 a program that the image has not | a# wherry deploy -f program.yaml program  | 1 | executable file `slep` not found
 a constraint nobody meets        | a# wherry deploy -f moon.yaml moon --timeout 5s | 8 | the only node is not suitable: it does not meet the constraints*run 'wherry why'
 more memory than there is        | a# wherry deploy -f memory.yaml memory --timeout 5s | 8 | the only node is not suitable: it has insufficient memory

@@ -82,4 +82,16 @@ test_case "its stack is gone" lacks feature-cart w 1 ls
 test_case "no token of a deploy is left" lacks 'git\.' w 1 token ls
 test_case "the source is removed" w 1 git rm shop
 test_case "its stack stays" serves shop.test v3
+
+host_entry 1
+"${entry[@]}" python3 "$top/tests/e2e/lib/registries/connect_proxy.py" 5447 "$LAB_RUN/proxy.log" >/dev/null 2>&1 &
+proxy=$!
+soon shows :5447 in_host 1 ss -ltn
+daemon_stop 1 && HTTPS_PROXY=http://127.0.0.1:5447 daemon_start 1
+repository proxied && echo 'services: {a: {image: "demo/busybox:1", command: "seen${HTTPS_PROXY:-}.", deploy: {replicas: 0}}}' >"$work/proxied/compose.yaml"
+push proxied && soon w 1 node ls
+test_case "a source is added behind a proxy" w 1 git add proxied "$https/proxied" "${trust[@]}"
+test_case "git has used the daemon's proxy" grep "^CONNECT $PREFIX.211" "$LAB_RUN/proxy.log"
+test_case "which the Compose file cannot read" shows "\"seen[.]\"" w 1 inspect proxied.a --json
+kill $proxy
 finish

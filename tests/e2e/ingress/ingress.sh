@@ -26,7 +26,8 @@ test_case "a site waits for the ports, and the deploy says so" shows "not served
 test_case "the user's proxy deploys again as unchanged" shows "Nothing to do" deploy "$edge"
 test_case "and answers as before" soon answers "It works" 1 http://old.test/
 test_case "no HAProxy was started" test ! -e "$LAB_RUN/1/ingress"
-nsenter --net="/run/netns/$LAB-2" socat TCP-LISTEN:443,reuseaddr,fork /dev/null &
+host_entry 2
+"${entry[@]}" socat TCP-LISTEN:443,reuseaddr,fork /dev/null &
 holder=$!
 soon shows :443 in_host 2 ss -ltn
 w 1 rm edge >/dev/null
@@ -186,7 +187,7 @@ test_case "or the site's own page" soon answers "<h1>100% back soon" 1 https://s
 w 1 ingress resume shop.test >/dev/null
 test_case "until it is resumed" soon status_is 200 2 "https://shop.test/one?token=x"
 test_case "the log has who asked what, and the task" soon shows "n2 $client GET shop.test/one 200 [0-9]+B [0-9]+ms shop.next.1$" w 1 ingress log shop.test
-WHERRY_HOST=unix://$LAB_RUN/1/wherry.sock "$WHERRY" ingress log -f news.test >"$LAB_RUN/followed" 2>&1 &
+WHERRY_HOST=unix://$LAB_RUN/1/wherry.sock "${as_host_root[@]}" "$WHERRY" ingress log -f news.test >"$LAB_RUN/followed" 2>&1 &
 follower=$!
 for path in first second; do
     ask 2 https://news.test/$path >/dev/null

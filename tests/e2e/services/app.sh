@@ -66,7 +66,7 @@ inside() {
     n=$(node_of "$service")
     id=t$(tasks 1 "$service" | jq -r '[.[] | select(.desired == "run")][0].id')
     pid=$(pids_in "$n" "$id" | head -1)
-    nsenter -t "$pid" -m -n -p -u "$@"
+    nsenter -t "$pid" ${LAB_LXC:+-U} -m -n -p -u "$@"
 }
 [ -z "${LAB_VM:-}" ] || inside() { w 1 exec "$@"; } # those namespaces are QEMU's
 

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/status/hostcheck.h"
+#include "node/host/hostcheck.h"
 
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/netip.h"
 #include "base/reason.h"
+#include "base/user_namespace.h"
+#include "node/host/host_trial.h"
 #include "node/member/clock_judge.h"
 #include "node/node.h"
 #include "runtime/common/tool_version.h"
@@ -27,14 +29,11 @@
 #include <linux/netlink.h>
 #include <net/if.h>
 #include <netinet/in.h>
-#include <sched.h>
 #include <stdarg.h>
-#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/statvfs.h>
 #include <sys/timex.h>
 #include <sys/utsname.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 enum {
@@ -44,14 +43,8 @@ enum {
     FILE_MAX = 1 << 16,
 };
 
-#define EXAMPLE 0xc0000201u /* 192.0.2.1 (RFC 5737) */
-
-#define POOL "10.192.0.0/10" /* of networks, unless init is told another */
-
-static void say(struct host_checks *checks, const char *what, const char *result, int reason,
-                const char *fmt, ...) __attribute__((format(printf, 5, 6)));
-static void say(struct host_checks *checks, const char *what, const char *result, int reason,
-                const char *fmt, ...)
+void hostcheck_say(struct host_checks *checks, const char *what, const char *result, int reason,
+                   const char *fmt, ...)
 {
     char text[800];
     va_list args;
@@ -64,7 +57,7 @@ static void say(struct host_checks *checks, const char *what, const char *result
                                                    .reason = str_copy(reason_name(reason))};
 }
 
-static const char ok[] = "ok", warning[] = "warning", failed[] = "failed";
+static const char ok[] = HOSTCHECK_OK, warning[] = HOSTCHECK_WARNING, failed[] = HOSTCHECK_FAILED;
 
 /* --- the kernel ---------------------------------------------------------------------------- */
 
@@ -75,10 +68,10 @@ static void check_kernel(struct host_checks *checks)
     uname(&name);
     sscanf(name.release, "%d.%d", &major, &minor);
     if (major > KERNEL_MAJOR || (major == KERNEL_MAJOR && minor >= KERNEL_MINOR))
-        say(checks, "kernel", ok, REASON_OK, "Linux %s, %s", name.release, name.machine);
+        hostcheck_say(checks, "kernel", ok, REASON_OK, "Linux %s, %s", name.release, name.machine);
     else
-        say(checks, "kernel", failed, REASON_KERNEL_TOO_OLD, "Linux %s: 5.10 or newer is required",
-            name.release);
+        hostcheck_say(checks, "kernel", failed, REASON_KERNEL_TOO_OLD,
+                      "Linux %s: 5.10 or newer is required", name.release);
 }
 
 static bool has_word(const char *path, const char *word)
@@ -98,9 +91,10 @@ static bool has_word(const char *path, const char *word)
 static void check_overlay(struct host_checks *checks)
 {
     if (has_word("/proc/filesystems", "overlay") || system("modprobe -q overlay") == 0)
-        say(checks, "overlayfs", ok, REASON_OK, "there");
+        hostcheck_say(checks, "overlayfs", ok, REASON_OK, "there");
     else
-        say(checks, "overlayfs", failed, REASON_OVERLAYFS_MISSING,
+        hostcheck_say(
+            checks, "overlayfs", failed, REASON_OVERLAYFS_MISSING,
             "not available in this kernel, so images cannot be mounted; load the overlay module");
 }
 
@@ -125,74 +119,42 @@ static void check_cgroups(struct host_checks *checks)
         if (two ? has_word(all, controllers[i]) : access(one, F_OK) == 0)
             continue;
         if (strcmp(controllers[i], "memory") == 0)
-            say(checks, "control groups", failed, REASON_CGROUP_CONTROLLER_MISSING,
+            hostcheck_say(
+                checks, "control groups", failed, REASON_CGROUP_CONTROLLER_MISSING,
                 "the memory controller is missing: add 'cgroup_enable=memory cgroup_memory=1' to "
                 "%s and reboot",
                 command_line_place());
         else
-            say(checks, "control groups", failed, REASON_CGROUP_CONTROLLER_MISSING,
-                "the %s controller is missing: limits would not be enforced", controllers[i]);
+            hostcheck_say(checks, "control groups", failed, REASON_CGROUP_CONTROLLER_MISSING,
+                          "the %s controller is missing: limits would not be enforced",
+                          controllers[i]);
         return;
     }
-    say(checks, "control groups", ok, REASON_OK, "version %d", two ? 2 : 1);
+    hostcheck_say(checks, "control groups", ok, REASON_OK, "version %d", two ? 2 : 1);
 }
 
-/* In a child with a network namespace of its own: the real thing, with one peer that is not there.
- */
-static int try_network(struct err *err)
+/* An unprivileged container needs the IDs that images count on. */
+static void check_user_namespace(struct host_checks *checks)
 {
-    const struct network_peer peer = {.id = 2, .underlay = {htonl(EXAMPLE + 1)}};
-    struct network_state state = {.node_id = 1,
-                                  .underlay = {htonl(EXAMPLE)},
-                                  .vxlan_port = 4789,
-                                  .vxlan_id = 7400,
-                                  .peers = &peer,
-                                  .peers_n = 1};
-    struct ifreq up = {.ifr_name = "lo", .ifr_flags = IFF_UP}, given = {.ifr_name = "lo"},
-                 mask = {.ifr_name = "lo"};
-    struct sockaddr_in *address = (struct sockaddr_in *)(void *)&given.ifr_addr;
-    *address = (struct sockaddr_in){.sin_family = AF_INET, .sin_addr = state.underlay};
-    /* So that the peer is on no link of it. */
-    struct sockaddr_in *alone = (struct sockaddr_in *)(void *)&mask.ifr_netmask;
-    *alone = (struct sockaddr_in){.sin_family = AF_INET, .sin_addr = {INADDR_BROADCAST}};
-    if (unshare(CLONE_NEWNET) < 0)
-        return err_set(err, ERR_DENIED, "cannot create a network namespace");
-    cleanup_close int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (fd < 0 || ioctl(fd, SIOCSIFFLAGS, &up) < 0 || ioctl(fd, SIOCSIFADDR, &given) < 0 ||
-        ioctl(fd, SIOCSIFNETMASK, &mask) < 0)
-        return err_set(err, ERR_IO, "set up the loopback device");
-    check(netprefix_parse(POOL, &state.pool));
-    return network_apply(&state, err);
-}
-
-static void check_network(struct host_checks *checks)
-{
-    struct err err = {0};
-    int fds[2], status = 1;
-    if (pipe(fds) < 0)
+    if (!user_namespace_is_nested())
         return;
-    pid_t child = fork();
-    if (child == 0) {
-        close(fds[0]);
-        if (try_network(&err) < 0) {
-            ssize_t n = write(fds[1], err.msg, strlen(err.msg));
-            _exit(n < 0 ? 2 : 1);
-        }
-        _exit(0);
-    }
-    close(fds[1]);
-    ssize_t n = read(fds[0], err.msg, sizeof(err.msg) - 1);
-    err.msg[n > 0 ? n : 0] = '\0';
-    close(fds[0]);
-    if (child > 0)
-        waitpid(child, &status, 0);
-    if (child > 0 && status == 0)
-        say(checks, "network", ok, REASON_OK,
-            "nftables, VXLAN and policy routing work in a test namespace");
+    if (user_namespace_ids() < USER_NAMESPACE_IDS_MIN)
+        hostcheck_say(
+            checks, "user IDs", failed, REASON_TOO_FEW_IDS,
+            "this container has only the IDs 0 to %u: map at least 65,536 users and groups",
+            user_namespace_ids() - 1);
     else
-        say(checks, "network", failed, REASON_KERNEL_NETWORK_MISSING,
-            "%s: a kernel feature is missing (nf_tables, vxlan)",
-            *err.msg ? err.msg : "not tested");
+        hostcheck_say(
+            checks, "user IDs", ok, REASON_OK,
+            "an unprivileged container: volumes with two copies and 'userns' cannot work here");
+}
+
+static bool has_failed(const struct host_checks *checks)
+{
+    for (size_t i = 0; i < checks->checks_n; i++)
+        if (str_equal(checks->checks[i].result, failed))
+            return true;
+    return false;
 }
 
 /* --- programs, disk, time ------------------------------------------------------------------ */
@@ -213,10 +175,10 @@ static void check_runtimes(struct host_checks *checks)
 {
     char path[64];
     if (find_program("crun", path, sizeof(path)) || find_program("runc", path, sizeof(path)))
-        say(checks, "OCI runtime", ok, REASON_OK, "%s", path);
+        hostcheck_say(checks, "OCI runtime", ok, REASON_OK, "%s", path);
     else
-        say(checks, "OCI runtime", failed, REASON_OCI_RUNTIME_MISSING,
-            "neither crun nor runc is installed: install one ('apt install crun')");
+        hostcheck_say(checks, "OCI runtime", failed, REASON_OCI_RUNTIME_MISSING,
+                      "neither crun nor runc is installed: install one ('apt install crun')");
 }
 
 static void check_tools(struct host_checks *checks)
@@ -224,7 +186,7 @@ static void check_tools(struct host_checks *checks)
     struct err err;
     for (enum tool tool = 0; tool < TOOL_COUNT; tool++)
         if (tool_version_check(tool, &err) < 0)
-            say(checks, "software", warning, REASON_UNSUPPORTED, "%s", err.msg);
+            hostcheck_say(checks, "software", warning, REASON_UNSUPPORTED, "%s", err.msg);
 }
 
 /* Optional, so its absence is no warning. */
@@ -232,10 +194,12 @@ static void check_drbd(struct host_checks *checks)
 {
     struct err err;
     if (drbd_check(NODE_RUN_DIR, &err) == 0)
-        say(checks, "copies", ok, REASON_OK,
+        hostcheck_say(
+            checks, "copies", ok, REASON_OK,
             "volumes can have two copies; they need 17400-17655/tcp open to the other nodes");
     else
-        say(checks, "copies", ok, REASON_OK, "volumes can only have one copy: %s", err.msg);
+        hostcheck_say(checks, "copies", ok, REASON_OK, "volumes can only have one copy: %s",
+                      err.msg);
 }
 
 /* Optional too. */
@@ -248,7 +212,7 @@ static void check_wireguard(struct host_checks *checks)
             "behind NAT use wireguard-go, which is slower",
         [WIREGUARD_NONE] = "not available: install the kernel's wireguard module, or wireguard-go"};
     const struct in_addr firsts[] = {netname_mesh_address(0), netname_relay_address(0)};
-    say(checks, "encryption", ok, REASON_OK, "%s", texts[wireguard_support()]);
+    hostcheck_say(checks, "encryption", ok, REASON_OK, "%s", texts[wireguard_support()]);
     for (size_t i = 0; i < ARRAY_SIZE(firsts); i++) {
         const struct network_prefix range = {.address = netip_from4(firsts[i]),
                                              .length = NETIP_4_BITS + NETNAME_MESH_BITS};
@@ -256,7 +220,8 @@ static void check_wireguard(struct host_checks *checks)
         struct err err;
         bool overlaps;
         if (host_routes_overlap(&range, 1, &overlaps, &err) == 0 && overlaps)
-            say(checks, "encryption", warning, REASON_ADDRESS_POOL_OVERLAP,
+            hostcheck_say(
+                checks, "encryption", warning, REASON_ADDRESS_POOL_OVERLAP,
                 "a route overlaps %s/%d, which Wherry uses inside its tunnels: while traffic is "
                 "encrypted, this node cannot reach other hosts in that range",
                 netip_text(&range.address, text), NETNAME_MESH_BITS);
@@ -268,37 +233,46 @@ static void check_restic(struct host_checks *checks)
 {
     struct err err;
     if (restic_check_installed("", &err) == 0)
-        say(checks, "backups", ok, REASON_OK, "restic is installed for off-site backups");
+        hostcheck_say(checks, "backups", ok, REASON_OK, "restic is installed for off-site backups");
     else
-        say(checks, "backups", ok, REASON_OK, "no off-site backups: %s", err.msg);
+        hostcheck_say(checks, "backups", ok, REASON_OK, "no off-site backups: %s", err.msg);
+}
+
+char *hostcheck_existing_part(const char *path)
+{
+    cleanup_free char *part = str_printf("%s%s", *path == '/' ? "" : "./", path);
+    char *real;
+    for (char *slash; !(real = realpath(*part ? part : "/", NULL)) && (slash = strrchr(part, '/'));)
+        *slash = '\0';
+    return real ?: str_copy("/");
 }
 
 static void check_disk(struct host_checks *checks, const char *data_dir)
 {
-    cleanup_free char *path = str_copy(data_dir);
-    struct statvfs disk;
-    while (statvfs(path, &disk) < 0 && strrchr(path, '/') && path[1])
-        *(strrchr(path, '/') == path ? path + 1 : strrchr(path, '/')) = '\0';
+    cleanup_free char *path = hostcheck_existing_part(data_dir);
+    struct statvfs disk = {0};
+    statvfs(path, &disk);
     unsigned long mb = (unsigned long)(disk.f_bavail * disk.f_frsize >> 20);
     if (mb < DISK_WARN_MB)
-        say(checks, "disk", warning, REASON_DISK_LOW,
-            "only %lu MiB free in %s: images and logs need several GiB", mb, path);
+        hostcheck_say(checks, "disk", warning, REASON_DISK_LOW,
+                      "only %lu MiB free in %s: images and logs need several GiB", mb, path);
     else
-        say(checks, "disk", ok, REASON_OK, "%lu GiB free in %s", mb >> 10, path);
+        hostcheck_say(checks, "disk", ok, REASON_OK, "%lu GiB free in %s", mb >> 10, path);
 }
 
 static void check_time(struct host_checks *checks)
 {
     struct timex t = {0};
     if (clock_wall_ms() < CLOCK_EARLIEST_MS)
-        say(checks, "time", failed, REASON_CLOCK_NOT_SET,
-            "the clock is not set: set it, preferably with NTP");
+        hostcheck_say(checks, "time", failed, REASON_CLOCK_NOT_SET,
+                      "the clock is not set: set it, preferably with NTP");
     else if (adjtimex(&t) == TIME_ERROR || (t.status & STA_UNSYNC))
-        say(checks, "time", warning, REASON_CLOCK_NOT_SYNCHRONIZED,
+        hostcheck_say(
+            checks, "time", warning, REASON_CLOCK_NOT_SYNCHRONIZED,
             "the clock is not synchronized: certificates and schedules depend on it ('apt install "
             "chrony', or use systemd-timesyncd)");
     else
-        say(checks, "time", ok, REASON_OK, "the clock is synchronized");
+        hostcheck_say(checks, "time", ok, REASON_OK, "the clock is synchronized");
 }
 
 /* --- this machine among others ------------------------------------------------------------- */
@@ -308,10 +282,10 @@ static void check_name(struct host_checks *checks)
     char name[256] = "";
     gethostname(name, sizeof(name) - 1);
     if (node_name_is_valid(name) && strcmp(name, "localhost") != 0)
-        say(checks, "name", ok, REASON_OK, "%s", name);
+        hostcheck_say(checks, "name", ok, REASON_OK, "%s", name);
     else
-        say(checks, "name", warning, REASON_INVALID_NODE_NAME,
-            "'%.100s' is not a valid node name: use 'wherry node --name NAME'", name);
+        hostcheck_say(checks, "name", warning, REASON_INVALID_NODE_NAME,
+                      "'%.100s' is not a valid node name: use 'wherry node --name NAME'", name);
 }
 
 static void check_own_address(struct host_checks *checks)
@@ -324,11 +298,12 @@ static void check_own_address(struct host_checks *checks)
     host_address_find6(four, &in6addr_any, &six, &err);
     const struct in6_addr first = four.s_addr ? netip_from4(four) : six;
     if (netip_is_none(&first))
-        say(checks, "address", failed, REASON_NO_DEFAULT_ADDRESS, "%s", HOST_ADDRESS_NONE);
+        hostcheck_say(checks, "address", failed, REASON_NO_DEFAULT_ADDRESS, "%s",
+                      HOST_ADDRESS_NONE);
     else
-        say(checks, "address", ok, REASON_OK, "%s", netip_text(&first, text));
+        hostcheck_say(checks, "address", ok, REASON_OK, "%s", netip_text(&first, text));
     if (four.s_addr && !netip_is_none(&six))
-        say(checks, "address6", ok, REASON_OK, "%s", netip_text(&six, text));
+        hostcheck_say(checks, "address6", ok, REASON_OK, "%s", netip_text(&six, text));
 }
 
 static void check_address(struct host_checks *checks)
@@ -337,7 +312,7 @@ static void check_address(struct host_checks *checks)
     struct ifaddrs *list = NULL;
     char text[INET_ADDRSTRLEN];
     check_own_address(checks);
-    check(netprefix_parse(POOL, &pool));
+    check(netprefix_parse(HOSTCHECK_POOL, &pool));
     if (getifaddrs(&list) < 0)
         return;
     for (const struct ifaddrs *a = list; a; a = a->ifa_next) {
@@ -348,10 +323,10 @@ static void check_address(struct host_checks *checks)
         const struct in6_addr mapped = netip_from4(four);
         if (!netprefix_contains(&pool, &mapped))
             continue;
-        say(checks, "addresses of containers", warning, REASON_ADDRESS_POOL_OVERLAP,
-            "%s has address %s, which is inside " POOL
-            ": create the cluster with 'wherry init --pool RANGE'",
-            a->ifa_name, inet_ntop(AF_INET, &four, text, sizeof(text)));
+        hostcheck_say(checks, "addresses of containers", warning, REASON_ADDRESS_POOL_OVERLAP,
+                      "%s has address %s, which is inside " HOSTCHECK_POOL
+                      ": create the cluster with 'wherry init --pool RANGE'",
+                      a->ifa_name, inet_ntop(AF_INET, &four, text, sizeof(text)));
     }
     freeifaddrs(list);
 }
@@ -367,9 +342,9 @@ static bool check_dns_port(struct host_checks *checks, const struct listener *li
             !(netip_equal(&held->address, &any4) || IN6_IS_ADDR_UNSPECIFIED(&held->address)))
             continue;
         listener_holder(held, holder);
-        say(checks, "ports", failed, REASON_PORT_IN_USE,
-            "%d/%s (DNS for containers) is in use by %s", NETWORK_DNS_PORT,
-            held->protocol == IPPROTO_TCP ? "tcp" : "udp", holder);
+        hostcheck_say(checks, "ports", failed, REASON_PORT_IN_USE,
+                      "%d/%s (DNS for containers) is in use by %s", NETWORK_DNS_PORT,
+                      held->protocol == IPPROTO_TCP ? "tcp" : "udp", holder);
         return false;
     }
     return true;
@@ -393,7 +368,7 @@ static void check_ports(struct host_checks *checks)
     size_t n = 0, free_n = 0;
     struct err err;
     if (listeners_read(&list, &n, &err) < 0) {
-        say(checks, "ports", warning, REASON_CHECK_FAILED, "%s", err.msg);
+        hostcheck_say(checks, "ports", warning, REASON_CHECK_FAILED, "%s", err.msg);
         return;
     }
     for (size_t i = 0; i < ARRAY_SIZE(ports); i++) {
@@ -409,12 +384,12 @@ static void check_ports(struct host_checks *checks)
         if (!held || tunnel || strstr(holder, "wherry"))
             free_n++;
         else
-            say(checks, "ports", ports[i].needed ? failed : warning, REASON_PORT_IN_USE,
-                "%s is in use by %s", ports[i].what, holder);
+            hostcheck_say(checks, "ports", ports[i].needed ? failed : warning, REASON_PORT_IN_USE,
+                          "%s is in use by %s", ports[i].what, holder);
     }
     if (check_dns_port(checks, list, n) && free_n == ARRAY_SIZE(ports))
-        say(checks, "ports", ok, REASON_OK,
-            "7400, 7401, 7453, 7480 and 4789/udp are free or in use by the daemon");
+        hostcheck_say(checks, "ports", ok, REASON_OK,
+                      "7400, 7401, 7453, 7480 and 4789/udp are free or in use by the daemon");
     free(list);
 }
 
@@ -426,8 +401,8 @@ static void check_firewall(struct host_checks *checks)
     char advice[FOREIGN_TEXT], port[FOREIGN_TEXT];
     if (netlink_open(NETLINK_NETFILTER, &nl, &err) < 0 ||
         other_firewalls_scan(nl, true, &foreign, &err) < 0) {
-        say(checks, "firewall", warning, REASON_CHECK_FAILED, "cannot read the firewall rules: %s",
-            err.msg);
+        hostcheck_say(checks, "firewall", warning, REASON_CHECK_FAILED,
+                      "cannot read the firewall rules: %s", err.msg);
         return;
     }
     other_firewalls_advice(&foreign, advice);
@@ -435,21 +410,24 @@ static void check_firewall(struct host_checks *checks)
     if (!*port && iptables_legacy_guards_port())
         str_fill(port, sizeof(port), "iptables-legacy -I INPUT -p tcp --dport 7400 -j ACCEPT");
     if (*advice)
-        say(checks, "firewall", warning, REASON_FIREWALL_BLOCKS_CONTAINERS, "%s", advice);
+        hostcheck_say(checks, "firewall", warning, REASON_FIREWALL_BLOCKS_CONTAINERS, "%s", advice);
     else if (*port)
-        say(checks, "firewall", warning,
+        hostcheck_say(
+            checks, "firewall", warning,
             strstr(port, "nft ") ? REASON_NFTABLES_BLOCKS_NODES : REASON_FIREWALL_BLOCKS_NODES,
             /* 'machine add' of 0.9.0 matches the first two words. */
             "other members cannot connect to this node unless a rule already allows them: %s",
             port);
     else if (*foreign.mesh_command)
-        say(checks, "firewall", ok, REASON_OK,
+        hostcheck_say(
+            checks, "firewall", ok, REASON_OK,
             "rules drop encrypted traffic; to allow it, run this and add it to your nftables "
             "config: nft '%s'",
             foreign.mesh_command);
     else
-        say(checks, "firewall", ok, REASON_OK, "no rules drop node or container traffic%s",
-            foreign.docker ? "; Docker's rules allow it" : "");
+        hostcheck_say(checks, "firewall", ok, REASON_OK,
+                      "no rules drop node or container traffic%s",
+                      foreign.docker ? "; Docker's rules allow it" : "");
 }
 
 void hostcheck(const char *data_dir, struct host_checks *ret)
@@ -457,14 +435,17 @@ void hostcheck(const char *data_dir, struct host_checks *ret)
     *ret = (struct host_checks){0};
     check_kernel(ret);
     if (geteuid() != 0) {
-        say(ret, "rights", failed, REASON_NOT_ROOT,
-            "the daemon and this check must run as root: use sudo");
+        hostcheck_say(ret, "rights", failed, REASON_NOT_ROOT,
+                      "the daemon and this check must run as root: use sudo");
         return;
     }
     check_overlay(ret);
     check_cgroups(ret);
-    check_network(ret);
+    check_user_namespace(ret);
+    host_trial_network(ret);
     check_runtimes(ret);
+    if (!has_failed(ret)) /* it would only repeat that */
+        host_trial(data_dir ? data_dir : NODE_DATA_DIR, ret);
     check_tools(ret);
     check_wireguard(ret);
     check_drbd(ret);

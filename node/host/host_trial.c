@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/host/host_trial.h"
+
+#include "base/base.h"
+#include "base/file.h"
+#include "base/process.h"
+#include "base/reason.h"
+#include "base/user_namespace.h"
+#include "node/common/daemon.h"
+#include "node/host/host_trial_steps.h"
+#include "runtime/common/cgroup.h"
+#include "runtime/common/internal.h"
+#include "runtime/runtime.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <sched.h>
+#include <signal.h>
+#include <sys/file.h>
+#include <sys/mman.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
+#include <unistd.h>
+
+/* Always the same, so that a trial removes what one that was killed has left. */
+#define FOLDER ".wherry-check"
+
+enum {
+    TRIAL_MS = 180000, /* an emulated machine is a hundred times slower */
+    CLEAR_MS = 5000,
+    RESULT_MAX = 1 << 20,
+};
+
+/* --- in the child ----------------------------------------------------------------------------- */
+
+static void try_network(const char *folder, struct host_checks *ret)
+{
+    struct err err;
+    (void)folder;
+    if (host_trial_connect(NULL, &err) == 0)
+        hostcheck_say(ret, "network", HOSTCHECK_OK, REASON_OK,
+                      "nftables, VXLAN and policy routing work in a test namespace");
+    else
+        hostcheck_say(ret, "network", HOSTCHECK_FAILED, REASON_KERNEL_NETWORK_MISSING,
+                      "%s: a kernel feature is missing (nf_tables, vxlan)", err.msg);
+}
+
+static int open_runtime(const char *folder, struct runtime **ret, struct err *err)
+{
+    cleanup_free char *data = str_printf("%s/data", folder), *run = str_printf("%s/run", folder);
+    cleanup_free char *cgroups = daemon_cgroup_parent(folder, NULL);
+    cleanup_free char *programs = daemon_program_dir();
+    if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
+        mkdir(run, 0755) < 0 || mount("tmpfs", run, "tmpfs", 0, "mode=755") < 0)
+        return err_errno(err, errno, "mount a file system");
+    const struct runtime_config config = {
+        .data_dir = data, .run_dir = run, .cgroup_parent = cgroups, .program_dir = programs};
+    return runtime_open(&config, ret, err);
+}
+
+static const char *advise(const char *folder, const struct err *why)
+{
+    struct statfs fs = {0};
+    statfs(folder, &fs);
+    const uint32_t type = (uint32_t)fs.f_type;
+    if (why->code == ERR_NOSPACE)
+        return "free some space there";
+    if (type != EXT4_SUPER_MAGIC && type != XFS_SUPER_MAGIC && type != BTRFS_SUPER_MAGIC &&
+        type != TMPFS_MAGIC)
+        return "put the data directory on ext4, XFS, btrfs or ZFS 2.2, which overlayfs can use";
+    return user_namespace_is_nested()
+               ? "in LXC, turn on the features 'nesting' and 'keyctl'"
+               : "see 'dmesg' for refusals of the kernel or a security module";
+}
+
+static void try_all(const char *folder, struct host_checks *ret)
+{
+    struct runtime *rt = NULL;
+    struct err err;
+    if (open_runtime(folder, &rt, &err) < 0 || host_trial_container(rt, &err) < 0) {
+        hostcheck_say(ret, "container", HOSTCHECK_FAILED, REASON_TRIAL_FAILED, "%s; %s", err.msg,
+                      advise(folder, &err));
+        runtime_close(rt);
+        return;
+    }
+    hostcheck_say(ret, "container", HOSTCHECK_OK, REASON_OK,
+                  "one ran with an image, a network, a volume and limits");
+    for (const struct host_trial_part *part = host_trial_parts; part->what; part++) {
+        if (!part->is_installed())
+            continue;
+        if (part->run(rt, &err) == 0)
+            hostcheck_say(ret, part->what, HOSTCHECK_OK, REASON_OK, "%s", part->success);
+        else
+            hostcheck_say(ret, part->what, HOSTCHECK_WARNING, REASON_TRIAL_FAILED, "%s; %s",
+                          err.msg, part->advice);
+    }
+    runtime_close(rt);
+}
+
+/* --- in the parent ---------------------------------------------------------------------------- */
+
+typedef void (*trial_cb)(const char *folder, struct host_checks *ret);
+
+_Noreturn static void run_child(trial_cb trial, const char *folder, int result_fd)
+{
+    struct host_checks found = {0};
+    struct buf encoded = BUF_INIT;
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDERR_FILENO); /* the runtime's log */
+    trial(folder, &found);
+    record_encode(&host_checks_type, &found, &encoded);
+    _exit(fd_write_all(result_fd, encoded.data, encoded.len) < 0);
+}
+
+static int run_apart(trial_cb trial, const char *folder, struct host_checks *checks,
+                     struct err *err)
+{
+    cleanup_of(host_checks) struct host_checks found = {0};
+    cleanup_close int fd = memfd_create("trial", MFD_CLOEXEC);
+    const pid_t pid = fd < 0 ? -1 : fork();
+    if (pid == 0)
+        run_child(trial, folder, fd);
+    if (pid < 0)
+        return err_errno(err, errno, "start the test");
+    const int status = process_wait(&(struct process){.argv = (const char *[]){"the test", NULL}},
+                                    pid, &(struct process_limits){.timeout_ms = TRIAL_MS}, err);
+    if (status != 0)
+        return status < 0 ? status
+                          : err_set(err, ERR_FAILED, "the test ended with status %d", status);
+    cleanup_free char *data = mem_alloc(RESULT_MAX, 1);
+    const ssize_t len = pread(fd, data, RESULT_MAX, 0);
+    if (record_decode(&host_checks_type, data, len > 0 ? (size_t)len : 0, true, &found, err) < 0)
+        return err->code;
+    for (size_t i = 0; i < found.checks_n; i++)
+        record_copy(&host_check_type, &found.checks[i], &LIST_ADD(checks->checks));
+    return 0;
+}
+
+void host_trial_network(struct host_checks *checks)
+{
+    struct err err;
+    if (run_apart(try_network, NULL, checks, &err) < 0)
+        hostcheck_say(checks, "network", HOSTCHECK_FAILED, REASON_CHECK_FAILED, "%s", err.msg);
+}
+
+static void clear(const char *folder)
+{
+    struct runtime hierarchies = {.cgroup_parent = daemon_cgroup_parent(folder, NULL)};
+    struct err ignored;
+    if (cgroup_probe(&hierarchies, &ignored) == 0)
+        cgroup_clear(&hierarchies, hierarchies.cgroup_parent, CLEAR_MS, &ignored);
+    cgroup_release(&hierarchies);
+    free(hierarchies.cgroup_parent);
+    file_remove_tree(folder, &ignored);
+}
+
+void host_trial(const char *data_dir, struct host_checks *checks)
+{
+    cleanup_free char *parent = hostcheck_existing_part(data_dir);
+    cleanup_free char *folder = str_printf("%s/" FOLDER, str_equal(parent, "/") ? "" : parent);
+    cleanup_close int lock_fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    struct err err;
+    flock(lock_fd, LOCK_EX); /* against another trial; where that fails, none is likely */
+    clear(folder);
+    if (file_mkdirs(folder, 0711, &err) < 0 || run_apart(try_all, folder, checks, &err) < 0)
+        hostcheck_say(checks, "container", HOSTCHECK_FAILED, REASON_TRIAL_FAILED, "%s", err.msg);
+    clear(folder);
+}
