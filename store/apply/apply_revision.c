@@ -228,7 +228,8 @@ bool service_revise_among(struct apply *apply, struct service *service, const st
     }
     /* The file now says what the rollback has brought back, so its problem is fixed. */
     if (store_level(apply->store) >= UNFINISHED_LEVEL && str_equal(cause, CAUSE_DEPLOYED) &&
-        change <= SPEC_SCALED && service->rollout_message &&
+        change <= SPEC_SCALED && *str_or_empty(service->rollout_message) &&
+        !str_equal(service->rollout_message, CAUSE_MANUAL) &&
         (service->rollout == ROLLOUT_ROLLED_BACK || service->rollout == ROLLOUT_ROLLING_BACK)) {
         free(steal(&service->rollout_message));
         apply_put(apply, TABLE_SERVICE, service);

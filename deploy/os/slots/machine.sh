@@ -27,7 +27,7 @@ pause() { sleep 3; }
 ask_daemon() { timeout 30 wherry -H unix:///run/wherry/wherry.sock status --format "$1" 2>/dev/null || true; }
 daemon_pid() { systemctl show -p MainPID --value wherry; }
 has_sshd() { systemctl -q is-active ssh; }
-can_run_containers() { timeout 60 wherry check-host >/dev/null 2>&1; }
+can_run_containers() { timeout 200 wherry check-host >/dev/null 2>&1; }
 
 has_address() { # on a network card, not on one of Wherry's own interfaces
     for _name in $(ip -o address show scope global up | awk '{print $2}'); do

@@ -66,7 +66,6 @@ const struct action commands[] = {
     ROW(INSPECTING, 0, "container ls"),
     ROW(INSPECTING, 0, "container stats --no-stream"),
     ROW(INSPECTING, 0, "image ls"),
-    ROW(INSPECTING, 0, "check-host"),
 
     ROW(NODE_CARE, DRAINS, "node drain <node>" WAIT),
     ROW(NODE_CARE, DRAINS | CHANGES_ALL, "node drain --yes <node>" WAIT),

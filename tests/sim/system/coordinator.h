@@ -41,6 +41,9 @@ void daemon_start(int machine);
 /* Send @signal to the daemon of @machine, if it runs. It does not start again by itself. */
 void daemon_signal(int machine, int signal);
 
+/* True while a daemon that was signalled has not exited. */
+bool daemons_are_stopping(void);
+
 /* End the daemon and the commands of @machine at once. */
 void processes_on_power_cut(int machine);
 

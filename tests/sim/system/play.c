@@ -167,7 +167,8 @@ void settle(const struct step *step)
     (void)step;
     tell("# all faults end, and the cluster settles");
     end_faults(NEVER);
-    while (commands_are_running() && world->now_ms < begin_ms + COMMANDS_END_MS)
+    while ((commands_are_running() || daemons_are_stopping()) &&
+           world->now_ms < begin_ms + COMMANDS_END_MS)
         pass_time(500);
     if (commands_are_running()) {
         violation("command-never-ends", "a command still runs ten minutes after all faults ended");

@@ -212,6 +212,17 @@ void daemon_start(int machine)
     spawn(&world->processes[machine], machine, "/", NULL, arguments);
 }
 
+static int64_t signalled_life[MACHINES];
+
+bool daemons_are_stopping(void)
+{
+    for (int machine = 0; machine < MACHINES; machine++)
+        if (world->processes[machine].pid &&
+            world->processes[machine].life == signalled_life[machine])
+            return true;
+    return false;
+}
+
 void daemon_signal(int machine, int signal)
 {
     struct sim_process *p = &world->processes[machine];
@@ -225,6 +236,7 @@ void daemon_signal(int machine, int signal)
         kill_now(p);
         return;
     }
+    signalled_life[machine] = p->life;
     kill(p->pid, signal);
     p->poked = true;
 }
