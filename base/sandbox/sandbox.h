@@ -93,9 +93,12 @@ void sandbox_init_in(struct sandbox *box, const char *name, const char *folder,
 /* Wipe the environment, and close everything. What was started or entered is not affected. */
 void sandbox_release(struct sandbox *box);
 
-/* Add what one program needs that is mounted by itself: the machine's libraries and bundles of CA
- * certificates, and root as the only user. */
+/* Add the machine's libraries, for a program that is mounted by itself. */
 void sandbox_add_libraries(struct sandbox *box);
+
+/* Add what such a program may expect beside them: the loader's cache, the bundles of CA
+ * certificates, root as the only user, PATH and HOME. */
+void sandbox_add_settings(struct sandbox *box);
 
 /* Add all programs and libraries of the machine, and its directories of CA certificates. */
 void sandbox_add_programs(struct sandbox *box);

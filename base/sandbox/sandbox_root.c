@@ -159,6 +159,10 @@ static void show(struct sandbox *box, const char *const *paths, enum sandbox_mod
 void sandbox_add_libraries(struct sandbox *box)
 {
     SHOW(box, SANDBOX_EXECUTE, "/lib", "/lib64", "/usr/lib", "/usr/lib64");
+}
+
+void sandbox_add_settings(struct sandbox *box)
+{
     SHOW(box, SANDBOX_READ, "/etc/ld.so.cache", "/etc/ssl/certs/ca-certificates.crt",
          "/etc/pki/tls/certs/ca-bundle.crt");
     sandbox_write_public(box, "/etc/passwd", "root:x:0:0::/root:/bin/false\n");

@@ -11,6 +11,7 @@ void restic_sandbox_init(struct sandbox *box, const char *name)
 {
     sandbox_init(box, name);
     sandbox_add_libraries(box);
+    sandbox_add_settings(box);
     sandbox_add_devices(box, SANDBOX_DEVICE);
     box->directory = "/tmp";
     box->expendable = true;

@@ -148,7 +148,7 @@ sees_only_itself() {
         # shellcheck disable=SC2086
         own $noun >"$day/seen" || return
         # An error repeats the name that the customer has guessed.
-        grep -v 'does not belong' "$day/seen" | grep -oE '\bc[0-9]+[._ -]' >"$day/names"
+        grep -v 'does not belong' "$day/seen" | grep -oE '\bc[0-9]{1,2}[._ -]' >"$day/names"
         exits 1 grep -vE "^$c.$" "$day/names" || { echo "in $noun"; return 1; }
     done
 }

@@ -18,8 +18,8 @@
 static void test_the_tightest_quota_counts_on_all_nodes(void **unused)
 {
     char *both[] = {"a", "b"};
-    struct disk_limit limits[] = {{"stack a", both, 1, 100 * MIB, 10000},
-                                  {"token t", both, 2, 200 * MIB, 10000}};
+    struct disk_limit limits[] = {{"stack a", both, 1, .bytes = 100 * MIB, .files = 10000},
+                                  {"token t", both, 2, .bytes = 200 * MIB, .files = 10000}};
     struct disk_use first[] = {{.stack = "a", .bytes = 30 * MIB},
                                {.stack = "c", .bytes = 999 * MIB}};
     struct disk_use second[] = {{.stack = "a", .bytes = 40 * MIB}, {.stack = "b"}};
