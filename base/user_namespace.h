@@ -43,8 +43,10 @@ uint32_t user_namespace_ids(void);
  * here. Its other IDs are the same as here, and it lacks that one. The caller frees the text. */
 char *user_namespace_inner_map(enum id_kind kind);
 
-/* The same two, for the text of a uid_map or gid_map file. Pure. */
+/* Return how many IDs from 0 on the text of a uid_map or gid_map file has without a gap. Pure. */
 uint32_t id_map_count(const char *map);
+
+/* Return what user_namespace_inner_map() does, for the outer @map. The caller frees it. Pure. */
 char *id_map_inner(const char *map);
 
 #endif

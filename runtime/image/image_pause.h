@@ -21,7 +21,10 @@ struct image_pauses {
     size_t list_n;
 };
 
+/* Start @pauses without any pause. */
 void image_pauses_init(struct image_pauses *pauses);
+
+/* Free what @pauses owns. */
 void image_pauses_release(struct image_pauses *pauses);
 
 /* While @key has a pause, fail with the error that caused it. Otherwise return 0. */

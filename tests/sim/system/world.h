@@ -126,7 +126,7 @@ struct machine {
 /* What the program of a container does, from its environment: SERVICE, NEEDS, RELEASE, STARTS_MS,
  * PORT, FOR, and in DOES the words once, migrate, fail, hang, deaf, hoard, renamed and rm. */
 struct behaviour {
-    char service[48];   /* STACK.NAME; "" for a container of no stack, and for an init container */
+    char service[48];   /* STACK.NAME; "" for standalone and init containers */
     char needs[48];     /* the service that it connects to when it starts */
     char meant_for[16]; /* "production" or "preview": whose variables it has got */
     int64_t release;
