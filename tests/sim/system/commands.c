@@ -92,7 +92,7 @@ const struct action commands[] = {
     ROW(VOLUME_CARE, GIVES_UP, "volume snapshot restore <volume> first", .needs = NAMED),
     ROW(VOLUME_CARE, 0, "volume snapshot ls <volume>", .needs = NAMED),
     ROW(VOLUME_CARE, 0, "volume backup --force <volume> /server/<volume>.tar", .needs = NAMED),
-    ROW(VOLUME_CARE, GIVES_UP, "volume restore --force <volume> /server/<volume>.tar",
+    ROW(VOLUME_CARE, CHANGES | GIVES_UP, "volume restore --force <volume> /server/<volume>.tar",
         .needs = NAMED),
     ROW(VOLUME_CARE, CHANGES | GIVES_UP, "path forget /srv/<volume>", .needs = HOST_PATH),
     ROW(VOLUME_CARE, CHANGES | GIVES_UP, "path set-home /srv/<volume> <node>", .needs = HOST_PATH),
