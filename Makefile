@@ -9,6 +9,7 @@
 #                   make check-long-PART: the long tests of one area; make check-long: those that are due (tests/long.mk)
 #   sudo make release                all packages and archives, for a web server: deploy/package.mk
 #   make ARCH=arm64 ...              for another kind of machine: deploy/static/static.mk
+#   make macos                       the client for macOS: deploy/macos/macos.mk
 #   make SAN=address,undefined ...   the same with sanitizers (clang's), in a build folder of its own
 #   make DEBUG=1 ...                 the same without optimization and with debug information, in build/debug
 #   make test, coverage, compile_commands.json: tests/dev.mk
@@ -59,7 +60,7 @@ CRI_SRC := $(call sources,runtime/cri)
 VM_SRC = $(wildcard runtime/vm/*.c)
 VM_SHARED = $(addprefix runtime/,common/oci_json.c common/vm_frame.c net/netdial.c net/netlink.c) \
   $(addprefix base/,buf.c clock.c container/vm_options.c err.c file.c json_path.c mem.c netip.c process.c process_wait.c \
-  shorten.c)
+  shorten.c system.c)
 
 # The tables of records, written from the headers that mark some (base/record/record.h).
 RECORDS := $(patsubst %.h,build/records/%.c,$(sort $(shell grep -rlE '^} (RECORD|WORDS)' --include='*.h' \
@@ -154,6 +155,7 @@ include deploy/static/static.mk
 include node/ui/ui.mk
 include deploy/package.mk
 include deploy/os/os.mk
+include deploy/macos/macos.mk
 include runtime/cri/cri.mk
 include tests/tests.mk
 include tests/dev.mk

@@ -4,13 +4,13 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/system.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -20,7 +20,7 @@ enum {
     DRAIN_READS = 64,     /* empty the largest pipe, but stop if a grandchild keeps writing */
     POLL_MS = 1000,       /* poll() does not count the time that the machine is suspended */
     CANCEL_POLL_MS = 100, /* nothing wakes us when the flag is set */
-    EXIT_POLL_MS = 5,     /* without a pidfd, which Linux has since 5.3 */
+    EXIT_POLL_MS = 5,     /* where the system cannot watch a child */
 };
 
 /* Our end of one of the child's standard streams. */
@@ -94,7 +94,7 @@ static int enforce_limits(const struct process *p, pid_t pid, const struct proce
 static int supervise(const struct process *p, pid_t pid, const struct process_io *io,
                      const struct process_limits *limits, struct stream *streams, struct err *err)
 {
-    cleanup_close int pid_fd = (int)syscall(SYS_pidfd_open, pid, 0);
+    cleanup_close int pid_fd = system_watch_child(pid);
     int64_t deadline_ms = limits->timeout_ms ? clock_boot_ms() + limits->timeout_ms : INT64_MAX;
     int interval_ms = pid_fd < 0 ? EXIT_POLL_MS : limits->cancel ? CANCEL_POLL_MS : POLL_MS;
     int status = 0;

@@ -2,6 +2,7 @@
 /* From the arguments to the command, and the help texts. */
 #include "base/base.h"
 #include "base/reason.h"
+#include "base/system.h"
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/common/print_error.h"
@@ -329,6 +330,9 @@ static int run_command(struct cli *cli, const struct chosen *chosen, int argc, c
         rv = check_words(command, chosen->path, words, argv, err);
     if (rv >= 0 && !cli->help && unset.code < 0)
         rv = err_set_from(err, &unset, unset.code, "%s", unset.msg);
+    if (rv >= 0 && !cli->help && command->linux_only && !system_is_linux())
+        rv = err_set(err, ERR_UNSUPPORTED, "'wherry %s' requires Linux: run it on a node",
+                     chosen->path);
     cli->command = command;
     if (rv >= 0 && !cli->help)
         rv = command->run(cli, options, words, argv, err);

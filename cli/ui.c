@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "base/hostport.h"
 #include "base/process.h"
+#include "base/system.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/container/port_forward.h"
@@ -61,15 +62,14 @@ static int get_link(struct cli *cli, const struct ui_options *o, struct link_rep
  * browser gets a private file that leads to it. */
 static void open_browser(const char *link)
 {
-    const char *folder = getenv("XDG_RUNTIME_DIR"), *chosen = str_or_empty(getenv("BROWSER"));
+    const char *folder = system_private_directory(), *chosen = str_or_empty(getenv("BROWSER"));
+    const char *program = *chosen ? chosen : system_browser();
     struct err err;
-    if (!folder || !(*chosen || getenv("DISPLAY") || getenv("WAYLAND_DISPLAY")) ||
-        !str_starts(link, "http") || strpbrk(link, "\"<>&"))
+    if (!folder || !program || !str_starts(link, "http") || strpbrk(link, "\"<>&"))
         return;
     cleanup_free char *path = str_printf("%s/wherry-ui.html", folder);
     cleanup_free char *page =
         str_printf("<!doctype html><meta http-equiv=refresh content=\"0;url=%s\">\n", link);
-    const char *program = *chosen ? chosen : "xdg-open";
     if (file_write_fast(path, page, strlen(page), 0600, &err) < 0)
         return;
     struct process browser = {.argv = (const char *[]){program, path, NULL}, .foreground = true};

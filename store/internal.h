@@ -5,6 +5,7 @@
 #ifndef WHERRY_STORE_INTERNAL_H
 #define WHERRY_STORE_INTERNAL_H
 
+#include "store/model_internal.h"
 #include "store/sql.h"
 #include "store/store.h"
 
@@ -16,10 +17,6 @@ enum {
     WATCHERS_MAX = 8,
     REQUESTS_KEPT = 65536,
 };
-
-#define CPU_MILLI_MAX    INT64_C(1000000000)
-#define MEMORY_BYTES_MAX (INT64_C(1) << 50)
-#define DURATION_MS_MAX  (INT64_C(366) * 24 * 3600 * 1000)
 
 /* Numbers of the state that are no rows; table meta holds them by position. Kept in memory and
  * written for a snapshot or a digest. */
@@ -86,9 +83,6 @@ struct table_info {
 };
 
 const struct table_info *table_info(enum table table);
-
-/* The three as a new string, several times faster than by str_printf(). NULL is "". */
-char *joined(const char *first, char between, const char *second);
 
 /* Insert or replace @row. It must have its id; a name that another row has is a defect. */
 void row_put(struct store *store, enum table table, const void *row);

@@ -4,8 +4,9 @@
 #include "base/buf.h"
 #include "base/fileset.h"
 #include "base/mem.h"
-#include "store/internal.h"
+#include "store/model_internal.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 bool task_is_terminal(enum task_state state)

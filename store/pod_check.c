@@ -5,8 +5,8 @@
 #include "base/base.h"
 #include "base/container/option_forms.h"
 #include "store/docker_access.h"
-#include "store/internal.h"
 #include "store/model.h"
+#include "store/model_internal.h"
 
 enum {
     NAME_BYTES_MAX = 63,

@@ -45,13 +45,14 @@ LONG_boot = $(call scripts,vm/systemd vm/shutdown vm/check)
 LONG_os = $(filter-out %/lib.sh,$(wildcard tests/vm/os/*.sh)) $(wildcard tests/e2e/machines/os_*.sh)
 LONG_machines = $(call scripts,e2e/machines/machine_long vm/machine)
 LONG_lxc = $(call scripts,e2e/machines/lxc_long)
+LONG_macos = $(call scripts,e2e/machines/macos_long)
 LONG_docs = $(call scripts,e2e/cli/guides)
 LONG_release = $(call scripts,e2e/machines/download e2e/machines/upgrade_stored_long) $(FROM_0_9_0)
 FROM_0_9_0 = $(call scripts,e2e/machines/devices_upgrade e2e/machines/upgrade_data e2e/volumes/slot_volumes_upgrade)
 # This one also gets every fault script that no other part names.
 LONG_runtime = $(call scripts,e2e/docker/docker_streams e2e/docker/docker_lost_node) \
   $(filter-out $(foreach part,$(filter-out runtime,$(SCRIPT_PARTS)),$(LONG_$(part))),$(FAULT))
-SCRIPT_PARTS = cluster network storage backups apps churn steady stories services runtime docker images ingress git security sleep tenants kubernetes cri ui vm replicas power-cuts boot os machines lxc release docs
+SCRIPT_PARTS = cluster network storage backups apps churn steady stories services runtime docker images ingress git security sleep tenants kubernetes cri ui vm replicas power-cuts boot os machines lxc macos release docs
 LONG_SCRIPTS = $(foreach part,$(SCRIPT_PARTS),$(LONG_$(part)))
 
 # Two guests keep two processors busy.
@@ -71,6 +72,10 @@ sanitized-programs:
 # What a part runs after its scripts.
 AFTER_boot = BUILDS=1 tests/vm/check.sh
 AFTER_lxc = LAB_LXC=1 tests/run_scripts.sh $(call scripts,e2e/services/app e2e/volumes/volume e2e/ingress/ingress e2e/builds/build)
+AFTER_macos = tests/macos_client.sh $(MAC)/linux/wherry || status=1; \
+  LAB_CLIENT=$(abspath $(MAC)/linux/wherry) tests/run_scripts.sh $(CLIENT_SCRIPTS)
+CLIENT_SCRIPTS = $(call scripts,e2e/cli/guide e2e/compose/mounts e2e/compose/contents e2e/builds/build e2e/images/push \
+  e2e/backups/restore) $(wildcard tests/e2e/containers/*.sh)
 AFTER_release = tests/release/rebuild.sh build/download-test || status=1; \
   RELEASE=0.9.0 tests/run_scripts.sh $(FROM_ANY_RELEASE) tests/e2e/network/own_dns_server.sh || status=1; \
   RELEASE=0.8.0 tests/run_scripts.sh $(FROM_ANY_RELEASE)
@@ -102,6 +107,15 @@ long-ingress: deps-dns
 deps-os: deps-test
 	$(call install,mmdebstrap erofs-utils ovmf xorriso)
 long-os: deps-os
+
+# The client for macOS must link if there is a zig. What runs is its variant for Linux.
+.PHONY: clients-to-test
+clients-to-test: deps-test deps-macos
+	$(call install,exfat-fuse exfatprogs libarchive-tools)
+	$(MAKE) -j$$(nproc) tarball XZ_OPT=-1
+	rm -rf $(MAC)/served && install -Dm 644 -t $(MAC)/served build/$(ARCHIVE).tar.xz
+	$(MAKE) -j$$(nproc) portable $(if $(shell command -v $(ZIG)),$(MAC)/arm64/wherry $(MAC)/amd64/wherry) URL=http://127.0.0.1:8765 LINUX=$(MAC)/served
+long-macos: clients-to-test
 
 # gVisor, for a runtime class.
 .PHONY: deps-runsc

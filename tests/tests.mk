@@ -83,6 +83,7 @@ $(O)/tests/fault/rundriver: $(call obj,tests/fault/rundriver.c tests/fault/runfu
 	$(call say,LD $@)
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(TEST_LIB) $(LIBS)
 
+$(O)/tests/unit/base/macos_test: $(call obj,deploy/macos/compat.c deploy/macos/open_inside.c)
 $(O)/tests/unit/store/marks_test: $(O)/build/records/tests/unit/store/marks.o
 $(O)/tests/unit/runtime/restic_test: TEST_LDFLAGS = -Wl,--wrap=flock
 $(O)/tests/unit/runtime/conntrack_test: TEST_LDFLAGS = -Wl,--wrap=netlink_dump_run,--wrap=nftnl_expr_set_u32

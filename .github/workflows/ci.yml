@@ -33,3 +33,46 @@ jobs:
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           .ci/run
+
+  macos-build:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    container: debian:12
+    steps:
+      - name: Install git and make
+        run: apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates curl git make xz-utils
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: mlugg/setup-zig@v2
+        with:
+          version: 0.15.2
+      - name: Build the client for macOS
+        run: make deps-macos && make -j"$(nproc)" macos
+      - uses: actions/upload-artifact@v4
+        with:
+          name: macos
+          path: build/wherry-*-darwin-*.tar.xz
+
+  macos:
+    needs: macos-build
+    strategy:
+      matrix:
+        include:
+          - {runner: macos-15, arch: arm64}
+          - {runner: macos-15-intel, arch: amd64}
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v4
+        with:
+          name: macos
+      - name: Run the client
+        env:
+          ARCH: ${{ matrix.arch }}
+        run: |
+          tar -xf wherry-*-darwin-"$ARCH".tar.xz
+          tests/macos_client.sh wherry-*-darwin-"$ARCH"/bin/wherry

@@ -4,7 +4,6 @@
 #include "base/base.h"
 
 #include <arpa/inet.h>
-#include <linux/capability.h>
 #include <sys/resource.h>
 
 enum {
@@ -63,11 +62,9 @@ const char *const capability_names[CAPABILITY_LAST + 1] = {
 
 #define BIT(number) (UINT64_C(1) << (number))
 
-const uint64_t capability_default = BIT(CAP_CHOWN) | BIT(CAP_DAC_OVERRIDE) | BIT(CAP_FOWNER) |
-                                    BIT(CAP_FSETID) | BIT(CAP_KILL) | BIT(CAP_SETGID) |
-                                    BIT(CAP_SETUID) | BIT(CAP_SETPCAP) | BIT(CAP_NET_BIND_SERVICE) |
-                                    BIT(CAP_NET_RAW) | BIT(CAP_SYS_CHROOT) | BIT(CAP_MKNOD) |
-                                    BIT(CAP_AUDIT_WRITE) | BIT(CAP_SETFCAP);
+/* AUDIT_WRITE, CHOWN, DAC_OVERRIDE, FOWNER, FSETID, KILL, MKNOD, NET_BIND_SERVICE, NET_RAW,
+ * SETFCAP, SETGID, SETPCAP, SETUID and SYS_CHROOT. */
+const uint64_t capability_default = 0xa80425fb;
 
 /* The bit of "CHOWN"; 0: there is none of that name. */
 static uint64_t capability_bit(const char *name)

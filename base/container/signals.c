@@ -4,7 +4,12 @@
 #include "base/base.h"
 
 #include <ctype.h>
-#include <signal.h>
+
+/* The numbers are those of Linux, also in a client that runs elsewhere. */
+enum {
+    REAL_TIME_FIRST = 34,
+    REAL_TIME_LAST = 64,
+};
 
 /* The names that release 0.8.0 knows. */
 static int first_number(const char *name)
@@ -12,14 +17,12 @@ static int first_number(const char *name)
     static const struct {
         const char *name;
         int number;
-    } names[] = {{"HUP", SIGHUP},       {"INT", SIGINT},   {"QUIT", SIGQUIT},   {"ILL", SIGILL},
-                 {"TRAP", SIGTRAP},     {"ABRT", SIGABRT}, {"BUS", SIGBUS},     {"FPE", SIGFPE},
-                 {"KILL", SIGKILL},     {"USR1", SIGUSR1}, {"SEGV", SIGSEGV},   {"USR2", SIGUSR2},
-                 {"PIPE", SIGPIPE},     {"ALRM", SIGALRM}, {"TERM", SIGTERM},   {"CHLD", SIGCHLD},
-                 {"CONT", SIGCONT},     {"STOP", SIGSTOP}, {"TSTP", SIGTSTP},   {"TTIN", SIGTTIN},
-                 {"TTOU", SIGTTOU},     {"URG", SIGURG},   {"XCPU", SIGXCPU},   {"XFSZ", SIGXFSZ},
-                 {"VTALRM", SIGVTALRM}, {"PROF", SIGPROF}, {"WINCH", SIGWINCH}, {"IO", SIGIO},
-                 {"PWR", SIGPWR},       {"SYS", SIGSYS}};
+    } names[] = {{"HUP", 1},   {"INT", 2},    {"QUIT", 3},  {"ILL", 4},   {"TRAP", 5},
+                 {"ABRT", 6},  {"BUS", 7},    {"FPE", 8},   {"KILL", 9},  {"USR1", 10},
+                 {"SEGV", 11}, {"USR2", 12},  {"PIPE", 13}, {"ALRM", 14}, {"TERM", 15},
+                 {"CHLD", 17}, {"CONT", 18},  {"STOP", 19}, {"TSTP", 20}, {"TTIN", 21},
+                 {"TTOU", 22}, {"URG", 23},   {"XCPU", 24}, {"XFSZ", 25}, {"VTALRM", 26},
+                 {"PROF", 27}, {"WINCH", 28}, {"IO", 29},   {"PWR", 30},  {"SYS", 31}};
     if (str_starts(name, "SIG"))
         name += 3;
     for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
@@ -28,7 +31,7 @@ static int first_number(const char *name)
     }
     int base = 0;
     if (str_starts(name, "RTMIN")) {
-        base = SIGRTMIN;
+        base = REAL_TIME_FIRST;
         name += 5;
         if (!*name)
             return base;
@@ -38,7 +41,7 @@ static int first_number(const char *name)
     if (!*name || strlen(name) > 2 || strspn(name, "0123456789") != strlen(name))
         return 0;
     int number = base + atoi(name);
-    return number <= SIGRTMAX ? number : 0;
+    return number <= REAL_TIME_LAST ? number : 0;
 }
 
 int container_signal_number(const char *name)
@@ -46,7 +49,7 @@ int container_signal_number(const char *name)
     static const struct {
         const char *name;
         int number;
-    } more[] = {{"CLD", SIGCHLD}, {"IOT", SIGIOT}, {"POLL", SIGPOLL}, {"STKFLT", SIGSTKFLT}};
+    } more[] = {{"CLD", 17}, {"IOT", 6}, {"POLL", 29}, {"STKFLT", 16}};
     char upper[sizeof("SIGRTMAX-30")] = "";
     if (strlen(name) >= sizeof(upper))
         return 0;
@@ -61,11 +64,11 @@ int container_signal_number(const char *name)
         return number;
     rest += strlen("RTMAX");
     if (!*rest)
-        return SIGRTMAX;
+        return REAL_TIME_LAST;
     if (rest[0] != '-' || !rest[1] || strspn(rest + 1, "0123456789") != strlen(rest + 1))
         return 0;
-    number = SIGRTMAX - atoi(rest + 1);
-    return number >= SIGRTMIN ? number : 0;
+    number = REAL_TIME_LAST - atoi(rest + 1);
+    return number >= REAL_TIME_FIRST ? number : 0;
 }
 
 char *container_signal_text(const char *name)

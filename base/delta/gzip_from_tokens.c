@@ -96,7 +96,7 @@ static bool put_part(struct bit_writer *w, unsigned kind, struct bit_reader head
     if (w->bad)
         return false;
     if (kind == GZIP_OUTSIDE && (n == 0 || w->bits_n == 0) && n <= (size_t)(w->full - w->to))
-        w->to = mempcpy(w->to, tokens, n);
+        w->to = (unsigned char *)memcpy(w->to, tokens, n) + n;
     else if (kind == GZIP_STORED)
         put_tokens(w, NULL, tokens, tokens + n);
     else if (kind == GZIP_CODED && deflate_block_take(&head, &block) && !block.stored)

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/path_name.h"
 #include "base/process.h"
 #include "cli/common/backup_time.h"
 #include "cli/service/service_state.h"
@@ -39,7 +40,7 @@ int cluster_restore_check_unused(const struct cluster_restore_options *o,
                        "%s takes an off-site backup target, not a file; to restore a backup file, "
                        "install Wherry on the first machine, copy the file there, run 'wherry "
                        "restore %.40s', and add the other machines",
-                       url_option, basename(o->url));
+                       url_option, path_name(o->url));
     return given && !o->url ? err_set(err, ERR_INVALID, "%s requires %s URL", given, url_option)
                             : 0;
 }

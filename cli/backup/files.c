@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/path_name.h"
 #include "cli/backup/restore_commands.h"
 #include "cli/common/backup_time.h"
 #include "cli/common/restore_follow.h"
@@ -41,7 +42,7 @@ static int call(struct cli *cli, const char *method, const struct files_options 
     /* The backup of a project file, STACK:./FILE, is a directory that has only that file. */
     const char *colon = strchr(words[0], ':');
     if (!request.path && !o->dump && colon && str_equal(method, "offsite.download"))
-        request.path = basename(colon + 1);
+        request.path = (char *)(uintptr_t)path_name(colon + 1);
     if (backup_time_parse(o->at, clock_wall_ms(), &request.backup, err) < 0)
         return err->code;
     return cli_call_within(cli, method, &request, ret_reply, RESTORE_CALL_MS, err);
@@ -158,9 +159,9 @@ static char *default_name(const struct files_options *o, int words_n, char **wor
                           bool is_directory)
 {
     cleanup_free char *path = host_path_clean(words_n > 1 ? words[1] : "");
-    const char *name = basename(path);
+    const char *name = path_name(path);
     if (!*name || str_equal(name, "."))
-        name = basename(words[0]);
+        name = path_name(words[0]);
     return str_printf("%s%s", name, o->dump ? ".dump" : is_directory ? ".tar" : "");
 }
 

@@ -329,7 +329,7 @@ static int settle_service(struct run *run, const char *name, struct err *err)
                    "the Compose file has no service '%.63s' with a build: section", name);
 }
 
-static void bind(struct spec *spec, const struct build_result *result)
+static void use_image(struct spec *spec, const struct build_result *result)
 {
     spec->image_digest = str_copy(result->image);
     spec->built =
@@ -358,7 +358,7 @@ int project_build(struct cli *cli, struct compose_project *project,
     for (size_t i = 0; i < project->services_n && rv == 0; i++) {
         const struct unit *u = unit_of(&run, project->services[i].spec.image);
         if (u && u->result.source)
-            bind(&project->services[i].spec, &u->result);
+            use_image(&project->services[i].spec, &u->result);
     }
     for (size_t i = 0; i < run.n; i++)
         build_result_cleanup(&units[i].result);

@@ -64,5 +64,6 @@ const struct command command_check_host = {
     .options_size = sizeof(struct check_options),
     .json = true,
     .local = true,
+    .linux_only = true,
     .run = run_check_host,
 };

@@ -185,5 +185,6 @@ const struct command command_recover = {
     .options_size = sizeof(struct recover_options),
     .json = true,
     .local = true,
+    .linux_only = true,
     .run = run_recover,
 };

@@ -62,5 +62,6 @@ const struct command command_uninstall = {
         },
     .options_size = sizeof(struct uninstall_options),
     .local = true,
+    .linux_only = true,
     .run = run_uninstall,
 };

@@ -70,6 +70,7 @@ struct command {
     bool stale;                               /* knows --stale */
     bool filter;                              /* knows --filter: cli->filters (filter.h) */
     bool local;                               /* calls no member */
+    bool linux_only;                          /* is refused on other systems */
     command_run_cb run;                       /* NULL: only subcommands */
     const struct command *const *subcommands; /* NULL-terminated, or NULL */
 };

@@ -114,7 +114,10 @@ static int walk(struct files_scan *scan, const struct files_scan_options *o, con
             break;
         }
         cleanup_free char *below = str_printf("%s%s%s", path, *path ? "/" : "", e->d_name);
-        if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0)
+        /* macOS writes .DS_Store when someone looks at a directory, which is no change to deploy.
+         */
+        if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0 &&
+            strcmp(e->d_name, ".DS_Store") != 0)
             rv = take(scan, o, below, depth, err);
     }
     closedir(dir);

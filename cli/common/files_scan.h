@@ -3,7 +3,8 @@
  * files_scan - read a folder or a file of this machine as a file set (base/fileset.h).
  *
  * Nothing is copied: files_send.h reads the files again for the packs that a member lacks. Links in
- * a folder stay links; sockets, pipes and devices are left out, and so are setuid bits.
+ * a folder stay links; sockets, pipes, devices and .DS_Store files are left out, and so are setuid
+ * bits.
  */
 #ifndef WHERRY_CLI_COMMON_FILES_SCAN_H
 #define WHERRY_CLI_COMMON_FILES_SCAN_H

@@ -119,6 +119,18 @@ static int send_all(struct sending *s, int64_t size, struct err *err)
     return rv;
 }
 
+int image_upload_file(struct cli *cli, int fd, char **ret_upload, struct err *err)
+{
+    struct stat st;
+    struct sending s = {.cli = cli, .fd = fd};
+    if (send_all(&s, fstat(fd, &st) == 0 && S_ISREG(st.st_mode) ? st.st_size : 0, err) < 0) {
+        free(s.id);
+        return err->code;
+    }
+    *ret_upload = s.id;
+    return 0;
+}
+
 int image_upload(struct cli *cli, const char *path, char **ret_upload, struct err *err)
 {
     struct stat st;
@@ -135,13 +147,7 @@ int image_upload(struct cli *cli, const char *path, char **ret_upload, struct er
     if (standard && isatty(fd))
         return err_set(err, ERR_INVALID,
                        "standard input is a terminal: pipe or redirect an archive to it");
-    struct sending s = {.cli = cli, .fd = fd};
-    if (send_all(&s, S_ISREG(st.st_mode) ? st.st_size : 0, err) < 0) {
-        free(s.id);
-        return err_wrap(err, "send %.100s", path);
-    }
-    *ret_upload = s.id;
-    return 0;
+    return image_upload_file(cli, fd, ret_upload, err) < 0 ? err_wrap(err, "send %.100s", path) : 0;
 }
 
 /* --- jobs --------------------------------------------------------------------------------------

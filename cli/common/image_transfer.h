@@ -15,6 +15,9 @@ struct job_progress;
 /* Send the file @path ("-": standard input) in pieces. The caller frees *@ret_upload, its id. */
 int image_upload(struct cli *cli, const char *path, char **ret_upload, struct err *err);
 
+/* As image_upload(), for the open file @fd from its current offset. */
+int image_upload_file(struct cli *cli, int fd, char **ret_upload, struct err *err);
+
 /* Show the progress of @job of member @node ("" or NULL: the called one) until it is done, then
  * print the names of its images, or return its error. @upload is the id of what it loads, NULL for
  * others.

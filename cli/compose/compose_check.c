@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/container/device_request.h"
+#include "base/path_name.h"
 #include "cli/compose/keys/compose_autoscale.h"
 #include "cli/compose/keys/compose_lifecycle.h"
 #include "cli/compose/keys/compose_mac.h"
@@ -268,7 +269,7 @@ static void check_shared_networks(struct reader *r)
 static void warn_of_watchtower(struct reader *r, size_t i)
 {
     const struct spec *spec = &r->project.services[i].spec;
-    const char *image = basename(str_or_empty(spec->image));
+    const char *image = path_name(str_or_empty(spec->image));
     const char *wanted =
         pair_get(spec->labels, spec->labels_n, "com.centurylinklabs.watchtower.enable");
     if ((str_starts(image, "watchtower") && strchr(":@", image[strlen("watchtower")])) ||

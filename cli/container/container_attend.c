@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/container/logline.h"
+#include "base/container/signals.h"
 #include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/container/session.h"
@@ -42,6 +43,9 @@ static void hand_on(struct attended *run, int number)
     char text[12];
     struct empty reply;
     struct err err;
+    /* The other signals have the same numbers on all systems. */
+    if (number == SIGUSR1 || number == SIGUSR2)
+        number = container_signal_number(number == SIGUSR1 ? "USR1" : "USR2");
     snprintf(text, sizeof(text), "%d", number);
     struct container_signal_request request = {
         .node = run->node, .container = run->id, .signal = text};

@@ -18,8 +18,12 @@ int pieces_temporary(int *ret_fd, struct err *err)
 {
     const char *dir = getenv("TMPDIR");
     dir = dir && *dir ? dir : "/tmp";
-    *ret_fd = open(dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-    return *ret_fd < 0 ? err_errno(err, errno, "create a temporary file in %s (TMPDIR)", dir) : 0;
+    cleanup_free char *path = str_printf("%s/wherry-XXXXXX", dir);
+    *ret_fd = mkostemp(path, O_CLOEXEC);
+    if (*ret_fd < 0)
+        return err_errno(err, errno, "create a temporary file in %s (TMPDIR)", dir);
+    unlink(path);
+    return 0;
 }
 
 int pieces_send(struct cli *cli, const char *node, const char *container, int fd, char **ret_upload,

@@ -69,7 +69,7 @@ static void to_job(const struct run_options *o, struct spec *spec)
     }
 }
 
-static int send(struct cli *cli, const struct deploy_request *request, struct err *err)
+static int send_request(struct cli *cli, const struct deploy_request *request, struct err *err)
 {
     struct deploy_reply reply;
     int rv = ERR_CONFLICT;
@@ -101,7 +101,7 @@ static int deploy(struct cli *cli, const char *name, const struct spec *spec, st
     for (size_t i = 0; i < spec->mounts_n; i++)
         if (spec->mounts[i].kind == MOUNT_VOLUME && *str_or_empty(spec->mounts[i].source))
             volumes[request.volumes_n++] = spec->mounts[i].source;
-    return send(cli, &request, err);
+    return send_request(cli, &request, err);
 }
 
 /* --- attend -------------------------------------------------------------------------------------
@@ -316,7 +316,7 @@ static int deploy_service(struct cli *cli, const struct run_options *o, struct s
         return err->code;
     *ret_title = str_printf("%s.%s", project.name, name);
     project_request(&project, &request);
-    int rv = send(cli, &request, err);
+    int rv = send_request(cli, &request, err);
     if (rv < 0 && err->reason == REASON_STACK_EXISTS)
         err_set_reason(err, rv, REASON_STACK_EXISTS, project.name,
                        "stack %s was deployed from another directory; run this there, or take the "

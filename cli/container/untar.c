@@ -2,14 +2,15 @@
 #include "cli/container/untar.h"
 
 #include "base/base.h"
+#include "base/open_inside.h"
 #include "base/tree/tar_write.h"
 #include "cli/common/cli.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/xattr.h>
 #include <time.h>
 #include <unistd.h>
@@ -51,6 +52,9 @@ struct untar {
     struct folder *folders;
     size_t folders_n;
     char *copy;
+    char *listed;   /* the folder that @entries are of, with a slash unless it is the top */
+    char **entries; /* sorted */
+    size_t entries_n;
 };
 
 /* --- reading -----------------------------------------------------------------------------------
@@ -257,8 +261,8 @@ static int open_beneath(int fd, const char *path, int flags)
     struct open_how how = {.flags = (unsigned)(flags | O_CLOEXEC | O_NOFOLLOW),
                            .resolve =
                                RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS | RESOLVE_NO_MAGICLINKS};
-    long rv = syscall(SYS_openat2, fd, path, &how, sizeof(how));
-    return rv < 0 ? -errno : (int)rv;
+    int rv = open_resolved(fd, path, &how);
+    return rv < 0 ? -errno : rv;
 }
 
 /* The folder that @path is in, and its last name. */
@@ -269,6 +273,48 @@ static int open_parent(struct untar *u, const char *path, const char **ret_base,
     *ret_base = slash ? slash + 1 : path;
     int fd = open_beneath(u->dir_fd, dir, O_PATH | O_DIRECTORY);
     return fd < 0 ? err_errno(err, -fd, "open directory %.150s", dir) : fd;
+}
+
+static int compare_names(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+static void forget_entries(struct untar *u)
+{
+    while (u->entries_n > 0)
+        free(u->entries[--u->entries_n]);
+    free(steal(&u->entries));
+    free(steal(&u->listed));
+}
+
+static bool has_entry(const struct untar *u, const char *name)
+{
+    return u->entries_n > 0 &&
+           bsearch(&name, u->entries, u->entries_n, sizeof(char *), compare_names);
+}
+
+/* Where names ignore case or the Unicode form, as on macOS, a lookup also finds other files. True
+ * if the folder @parent has no entry that is spelled exactly like @base, the end of @path. */
+static bool is_spelled_otherwise(struct untar *u, int parent, const char *path, const char *base)
+{
+    cleanup_free char *folder = str_printf("%.*s", (int)(base - path), path);
+    if (str_equal(u->listed, folder) && has_entry(u, base))
+        return false;
+    forget_entries(u);
+    int fd = openat(parent, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+    if (!dir) {
+        cleanup_close_fn(&fd);
+        return false;
+    }
+    for (const struct dirent *e; (e = readdir(dir));)
+        ARRAY_ADD(u->entries, u->entries_n) = str_copy(e->d_name);
+    closedir(dir);
+    if (u->entries_n > 0)
+        qsort(u->entries, u->entries_n, sizeof(char *), compare_names);
+    u->listed = steal(&folder);
+    return !has_entry(u, base);
 }
 
 /* --- files -------------------------------------------------------------------------------------
@@ -460,6 +506,12 @@ static int unpack_entry(struct untar *u, const struct entry *e, struct err *err)
             return err_set(err, ERR_EXISTS, "cannot overwrite directory %.150s with a file", path);
         if (S_ISCHR(st.st_mode) || S_ISBLK(st.st_mode))
             return err_set(err, ERR_EXISTS, "cannot overwrite device %.150s with a file", path);
+        if (!str_equal(path, u->name) && is_spelled_otherwise(u, parent, path, base))
+            return err_set(err, ERR_EXISTS,
+                           "%.100s would overwrite a file whose name differs only in case or "
+                           "Unicode form: copy to a "
+                           "case-sensitive disk, or to '-' for an archive",
+                           path);
         if (unlinkat(parent, base, 0) < 0)
             return err_errno(err, errno, "replace %.150s", path);
     }
@@ -504,6 +556,7 @@ int untar(int fd, const char *folder, const char *name, bool owners, struct err 
         entry_release(&e);
     }
     finish_folders(&u);
+    forget_entries(&u);
     free(u.root);
     free(u.copy);
     return rv;

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/process.h"
+#include "base/system.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -42,8 +43,10 @@ void import_command_add(struct step *step, const char *const *words)
 
 static struct process describe(const char *const *command, const int *stdio)
 {
+    static char *own;
+    own = own ? own : system_own_binary();
     return (struct process){.argv = command,
-                            .program = str_equal(command[0], "wherry") ? "/proc/self/exe" : NULL,
+                            .program = str_equal(command[0], "wherry") ? own : NULL,
                             .stdio = stdio,
                             .foreground = true};
 }

@@ -5,6 +5,8 @@
 #include "base/container/architecture.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/system.h"
+#include "cli/common/cli.h"
 #include "cli/machine/script.h"
 #include "cli/machine/ssh.h"
 
@@ -15,6 +17,7 @@
 #include <libgen.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 
 enum {
     INDEX_MAX = 1 << 16,
@@ -72,7 +75,8 @@ static int offer_file(const char *folder, const char *path, const char *sha256, 
 static int is_release(const struct dirent *entry)
 {
     return fnmatch("wherry_*.deb", entry->d_name, 0) == 0 ||
-           fnmatch("wherry-*.tar.xz", entry->d_name, 0) == 0;
+           (fnmatch("wherry-*.tar.xz", entry->d_name, 0) == 0 &&
+            !strstr(entry->d_name, "-darwin-"));
 }
 
 /* The digits and dots after "wherry_" or "wherry-". */
@@ -123,12 +127,30 @@ static int offer_url(const char *folder, const struct programs_options *o, struc
     return file_remove_tree(path, err);
 }
 
+/* A client for another system is of no use to nodes, but knows the checksums of its release. */
+static int offer_downloads(const char *folder, struct err *err)
+{
+    const struct system_download *d = system_downloads();
+    if (!d->url)
+        return err_set(err, ERR_NOTFOUND,
+                       "this client has no binaries for Linux: add --from with an archive, a "
+                       "package or their directory");
+    for (; d->url; d++) {
+        if (isatty(STDERR_FILENO))
+            cli_warn("downloading %s", d->url);
+        if (offer_url(folder, &(struct programs_options){d->url, d->sha256}, err) < 0)
+            return err_wrap(err, "cannot get the binaries for Linux (--from takes a local copy)");
+    }
+    return 0;
+}
+
 static int offer(const char *folder, const struct programs_options *o, struct err *err)
 {
     struct stat st;
     if (o->from && (str_starts(o->from, "https://") || str_starts(o->from, "http://")))
         return offer_url(folder, o, err);
-    cleanup_free char *path = realpath(o->from ? o->from : "/proc/self/exe", NULL);
+    cleanup_free char *own = system_own_binary();
+    cleanup_free char *path = realpath(o->from ? o->from : str_or_empty(own), NULL);
     if (!path || stat(path, &st) < 0)
         return err_errno(err, errno, "cannot read");
     if (o->from && !S_ISDIR(st.st_mode))
@@ -145,6 +167,8 @@ int binaries_gather(const struct programs_options *options, const char *root, st
     cleanup_free char *index = str_printf("%s/index", folder);
     if (file_mkdirs(folder, 0755, err) < 0 || file_write_fast(index, "", 0, 0644, err) < 0)
         return err->code;
+    if (!options->from && !options->sha256 && !system_is_linux())
+        return offer_downloads(folder, err) < 0 ? err->code : binaries_open(root, ret, err);
     if (offer(folder, options, err) < 0)
         return err_wrap(err, "%.100s",
                         options->from ? options->from : "the directory of this binary");

@@ -12,7 +12,7 @@ enum {
 };
 
 struct programs_options {
-    const char *from; /* a file, a folder or a URL; NULL: the programs that run here */
+    const char *from; /* a file, a folder or a URL; NULL: this release's own */
     const char *sha256;
 };
 

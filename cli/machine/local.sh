@@ -3,6 +3,11 @@
 # The steps that run on the user's own machine. Those that offer programs put them into a folder, ready to be sent,
 # and add a line to its file "index": KIND ARCHITECTURE VERSION FILE. A package may have that of wherry-vm as FILE.vm.
 
+# macOS has neither xz nor ar, but its tar reads both formats.
+has_bsdtar() { tar --version 2>/dev/null | grep -q bsdtar; }
+sha256=sha256sum
+has sha256sum || sha256='shasum -a 256'
+
 offer() { # offer FOLDER KIND ARCHITECTURE VERSION: the file FOLDER/new
     offered=$(($(wc -l <"$1/index"))).$2
     mv "$1/new" "$1/$offered"
@@ -38,7 +43,11 @@ step_offer_programs() {
 }
 
 package_field() {
-    if has dpkg-deb; then dpkg-deb -f "$1" "$2"; else ar p "$1" control.tar.xz | tar -xJO ./control | sed -n "s/^$2: //p"; fi
+    if has dpkg-deb; then
+        dpkg-deb -f "$1" "$2"
+    else
+        if has_bsdtar; then tar -xOf "$1" control.tar.xz; else ar p "$1" control.tar.xz; fi | tar -xJOf - ./control | sed -n "s/^$2: //p"
+    fi
 } 2>/dev/null
 
 step_offer_file() { # FOLDER FILE [WHERRY-VM.deb, which may be missing]
@@ -50,8 +59,9 @@ step_offer_file() { # FOLDER FILE [WHERRY-VM.deb, which may be missing]
         return
     fi
     # Small installations have no xz, but all have gzip.
-    has xz || fail "xz is required to read the archive: install xz-utils"
-    xz -dc <"$2" >"$1/new.tar" 2>/dev/null || fail "the file is corrupt, or not a Debian package or a 'make tarball' archive"
+    has xz || has_bsdtar || fail "xz is required to read the archive: install xz-utils"
+    if has xz; then xz -dc; else tar -cf - @-; fi <"$2" >"$1/new.tar" 2>/dev/null ||
+        fail "the file is corrupt, or not a Debian package or a 'make tarball' archive"
     found=$(tar -tf "$1/new.tar" | sed -n 's,^wherry-\([^/ ]*\)-linux-\([a-z0-9]*\)/install.sh$,\2 \1,p')
     [ "$found" ] || fail "not a Wherry archive: run 'make tarball' to create one"
     gzip -1n <"$1/new.tar" >"$1/new"
@@ -118,10 +128,11 @@ step_format() { tar -xOf - bundle/format <"$1"; } # BUNDLE
 
 step_seal() { # FOLDER
     cd "$1"
-    find . -type f ! -path ./SHA256SUMS -exec sha256sum {} + >SHA256SUMS
+    # shellcheck disable=SC2086
+    find . -type f ! -path ./SHA256SUMS -exec $sha256 {} + >SHA256SUMS
 }
 
 step_verify() { # FOLDER
     cd "$1"
-    sha256sum -c SHA256SUMS >/dev/null 2>&1 || fail "checksum mismatch: the bundle is corrupt; copy it again"
+    $sha256 -c SHA256SUMS >/dev/null 2>&1 || fail "checksum mismatch: the bundle is corrupt; copy it again"
 }

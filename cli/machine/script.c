@@ -3,12 +3,14 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/system.h"
 #include "cli/common/cli.h"
 
 /* The text of a file as a C string. deploy/package.mk has the dependencies. */
 #define EMBED(name, path)                                                                          \
-    __asm__(".pushsection .rodata\n" #name ": .incbin \"" path "\"\n.byte 0\n.popsection");        \
-    extern const char(name)[] __attribute__((visibility("hidden")))
+    __asm__(".pushsection " SYSTEM_CONSTANTS "\n" #name ": .incbin \"" path                        \
+            "\"\n.byte 0\n.popsection");                                                           \
+    extern const char(name)[] __asm__(#name) __attribute__((visibility("hidden")))
 
 #ifdef EMBEDDED_SUM
 _Static_assert(EMBEDDED_SUM >= 0, "makes the preprocessed source change with the files");
@@ -25,10 +27,9 @@ EMBED(wherry_service, "deploy/systemd/wherry.service");
 
 #define STEP_BEGINS "wherry-step-begins"
 
-static char *prepare(const char *first, const char *script, const char *const *step,
-                     struct buf *input)
+static void prepare(const char *first, const char *script, const char *const *step,
+                    struct buf *input)
 {
-    size_t before = input->len;
     /* In braces, so that a script that was cut off does nothing. */
     buf_printf(input, "{\n%s%s%sstep_%s", first, common_sh, script, *step);
     while (*++step) {
@@ -41,13 +42,14 @@ static char *prepare(const char *first, const char *script, const char *const *s
         buf_putc(input, '\'');
     }
     buf_puts(input, "\n}\n");
-    return str_printf("sh -c 'eval \"$(dd bs=%zu count=1 iflag=fullblock 2>/dev/null)\"'",
-                      input->len - before);
 }
 
 char *script_remote(const char *const *step, struct buf *input)
 {
-    return prepare("echo " STEP_BEGINS "; echo " STEP_BEGINS " >&2\n", remote_sh, step, input);
+    size_t before = input->len;
+    prepare("echo " STEP_BEGINS "; echo " STEP_BEGINS " >&2\n", remote_sh, step, input);
+    return str_printf("sh -c 'eval \"$(dd bs=%zu count=1 iflag=fullblock 2>/dev/null)\"'",
+                      input->len - before);
 }
 
 bool script_drop_greeting(struct buf *stream)
@@ -63,8 +65,8 @@ int script_local(const char *const *step, struct buf *out, struct err *err)
 {
     cleanup_subprocess struct subprocess child = {0};
     cleanup_buf struct buf notes = BUF_INIT;
-    cleanup_free char *command = prepare("", local_sh, step, &child.input);
-    child.argv = LIST("/bin/sh", "-c", command);
+    prepare("", local_sh, step, &child.input);
+    child.argv = LIST("/bin/sh");
     if (subprocess_run(&child, err) < 0 || script_outcome(&child, &notes, err) < 0)
         return err->code;
     for (char *rest = notes.data; rest && *rest;)

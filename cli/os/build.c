@@ -225,6 +225,7 @@ const struct command os_build = {
     .options_size = sizeof(struct build_options),
     .json = true,
     .local = true,
+    .linux_only = true,
     .run = run_build,
 };
 

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/system.h"
 #include "cli/machine/script.h"
 
 #include <unistd.h>
@@ -10,11 +11,11 @@
 /* deploy/package.mk makes the archive. */
 #ifdef OS_KIT
 _Static_assert(EMBEDDED_SUM >= 0, "makes the preprocessed source change with the files");
-__asm__(".pushsection .rodata\nos_kit: .incbin \"" OS_KIT "\"\nos_kit_end:\n"
-        ".balign 4\nos_kit_bytes: .int os_kit_end - os_kit\n.popsection");
+__asm__(".pushsection " SYSTEM_CONSTANTS "\nos_kit: .incbin \"" OS_KIT "\"\n1:\n"
+        ".balign 4\nos_kit_bytes: .int 1b - os_kit\n.popsection");
 #endif
-extern const char os_kit[] __attribute__((visibility("hidden")));
-extern const uint32_t os_kit_bytes __attribute__((visibility("hidden")));
+extern const char os_kit[] __asm__("os_kit") __attribute__((visibility("hidden")));
+extern const uint32_t os_kit_bytes __asm__("os_kit_bytes") __attribute__((visibility("hidden")));
 
 static bool is_installed(const char *program, const char *search)
 {

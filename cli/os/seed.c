@@ -331,5 +331,6 @@ const struct command os_seed = {
     .options_size = sizeof(struct seed_options),
     .words_max = 1,
     .json = true,
+    .linux_only = true,
     .run = run_seed,
 };

@@ -22,8 +22,8 @@ struct sending {
 
 static int upload(struct sending *s, int fd, struct push_blob_request *request, struct err *err)
 {
-    cleanup_free char *path = str_printf("/proc/self/fd/%d", fd);
-    if (image_upload(s->cli, path, &request->upload, err) < 0)
+    lseek(fd, 0, SEEK_SET);
+    if (image_upload_file(s->cli, fd, &request->upload, err) < 0)
         return err->code;
     s->sent_bytes += lseek(fd, 0, SEEK_END);
     int rv = cli_call_within(s->cli, "push.blob", request, &(struct empty){0}, PUSH_STORE_MS, err);

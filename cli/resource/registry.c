@@ -23,7 +23,8 @@ struct registry_options {
     bool no_ca;
 };
 
-static int send(struct cli *cli, const struct registry_set_request *request, struct err *err)
+static int send_request(struct cli *cli, const struct registry_set_request *request,
+                        struct err *err)
 {
     struct empty reply;
     return cli_call(cli, "registry.set", request, &reply, err);
@@ -67,7 +68,7 @@ static int run_login(struct cli *cli, const void *options, int words_n, char **w
                                            .username = user,
                                            .password = password,
                                            .check = !o->no_check};
-    int rv = send(cli, &request, err);
+    int rv = send_request(cli, &request, err);
     secret_free(password);
     if (rv == 0)
         printf("All nodes are logged in to %s as %s.\n", name, user);
@@ -107,7 +108,8 @@ static int run_logout(struct cli *cli, const void *options, int words_n, char **
     (void)options;
     if (registry_name_read(words_n ? words[0] : NULL, &name, err) < 0)
         return err->code;
-    int rv = send(cli, &(struct registry_set_request){.name = name, .set_login = true}, err);
+    int rv =
+        send_request(cli, &(struct registry_set_request){.name = name, .set_login = true}, err);
     if (rv == 0)
         printf("All nodes are logged out of %s.\n", name);
     return rv;
@@ -165,7 +167,7 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
         .set_ca = o->ca || o->no_ca,
         .ca = ca,
     };
-    return send(cli, &request, err);
+    return send_request(cli, &request, err);
 }
 
 static const struct command registry_set = {

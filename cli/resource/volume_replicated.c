@@ -173,5 +173,6 @@ const struct command command_release_copies = {
     .words_min = 3,
     .words_max = 3,
     .local = true,
+    .linux_only = true,
     .run = run_release_copies,
 };

@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/system.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/service/project.h"
@@ -21,7 +22,7 @@ struct options {
 static char *redirected_to(void)
 {
     struct stat st;
-    return fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode) ? realpath("/proc/self/fd/1", NULL)
+    return fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode) ? system_path_of(STDOUT_FILENO)
                                                                  : NULL;
 }
 

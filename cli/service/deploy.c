@@ -300,8 +300,8 @@ static int review(struct cli *cli, enum deployer who, struct deploy_request *req
     return rv < 0 ? rv : 0;
 }
 
-static int send(struct cli *cli, const struct deploy_request *request, struct deploy_reply *ret,
-                struct err *err)
+static int send_request(struct cli *cli, const struct deploy_request *request,
+                        struct deploy_reply *ret, struct err *err)
 {
     int rv = ERR_CONFLICT;
     for (int i = 0; i < CONFLICTS_MAX && rv == ERR_CONFLICT; i++) {
@@ -425,7 +425,7 @@ static int deploy(struct cli *cli, const struct deploy_options *o, struct compos
     if (stored)
         request.stored = (struct bytes){(unsigned char *)stored->data, stored->len};
     if (rv == 0)
-        rv = send(cli, &request, &reply, err);
+        rv = send_request(cli, &request, &reply, err);
     if (rv == 0) {
         if (o->git.ret_applied)
             *o->git.ret_applied = true;

@@ -53,7 +53,7 @@ bool seal_key_matches(const struct seal_key *key, const struct bytes *check)
 /* --- sealing ------------------------------------------------------------------------------- */
 
 /* What is authenticated beside the value. */
-static void bind(const char *kind, const char *name, int64_t generation, struct buf *out)
+static void put_binding(const char *kind, const char *name, int64_t generation, struct buf *out)
 {
     static const char label[] = "wherry sealed 1";
     buf_append(out, label, sizeof(label));
@@ -67,7 +67,7 @@ void seal_close(const struct seal_key *key, const char *kind, const char *name, 
 {
     check(len <= SEALED_MAX - SEAL_NONCE_BYTES - SEAL_TAG_BYTES);
     cleanup_buf struct buf bound = BUF_INIT;
-    bind(kind, name, key->generation, &bound);
+    put_binding(kind, name, key->generation, &bound);
     cleanup_free unsigned char *sealed = mem_alloc(SEAL_NONCE_BYTES + len + SEAL_TAG_BYTES, 1);
     random_bytes(sealed, SEAL_NONCE_BYTES);
     EVP_CIPHER_CTX *ctx = EVP_CIPHER_CTX_new();
@@ -108,7 +108,7 @@ int seal_open(const struct seal_key *key, const char *kind, const char *name,
         return err_set(err, ERR_DENIED, "%s %s is encrypted with cluster key %lld, not %lld", kind,
                        name, (long long)sealed->generation, (long long)key->generation);
     cleanup_buf struct buf bound = BUF_INIT;
-    bind(kind, name, key->generation, &bound);
+    put_binding(kind, name, key->generation, &bound);
     cleanup_secret struct buf plain = BUF_INIT;
     bool ok =
         sealed->data.len >= SEAL_NONCE_BYTES + SEAL_TAG_BYTES && sealed->data.len <= SEALED_MAX;

@@ -14,7 +14,6 @@
 #include <nng/supplemental/tls/tls.h>
 #include <poll.h>
 #include <pthread.h>
-#include <semaphore.h>
 #include <stdatomic.h>
 #include <sys/socket.h>
 #include <time.h>
@@ -226,14 +225,17 @@ int client_nng_open(const char *address, const unsigned char ca_hash[32], struct
 struct closing {
     nng_socket socket;
     atomic_int users; /* the last one frees it */
-    sem_t closed;
+    pthread_mutex_t lock;
+    pthread_cond_t changed;
+    bool closed;
 };
 
 static void closing_unref(struct closing *c)
 {
     if (atomic_fetch_sub(&c->users, 1) > 1)
         return;
-    sem_destroy(&c->closed);
+    pthread_cond_destroy(&c->changed);
+    pthread_mutex_destroy(&c->lock);
     free(c);
 }
 
@@ -241,7 +243,10 @@ static void *close_socket(void *arg)
 {
     struct closing *c = arg;
     nng_close(c->socket);
-    sem_post(&c->closed);
+    pthread_mutex_lock(&c->lock);
+    c->closed = true;
+    pthread_cond_signal(&c->changed);
+    pthread_mutex_unlock(&c->lock);
     closing_unref(c);
     return NULL;
 }
@@ -253,13 +258,16 @@ static void close_in_time(nng_socket socket)
     pthread_t thread;
     c->socket = socket;
     atomic_init(&c->users, 2);
-    check(sem_init(&c->closed, 0, 0) == 0);
+    pthread_mutex_init(&c->lock, NULL);
+    pthread_cond_init(&c->changed, NULL);
     check(pthread_create(&thread, NULL, close_socket, c) == 0);
     pthread_detach(thread);
     clock_gettime(CLOCK_REALTIME, &until);
     until.tv_sec += CLOSE_S;
-    while (sem_timedwait(&c->closed, &until) < 0 && errno == EINTR) {
+    pthread_mutex_lock(&c->lock);
+    while (!c->closed && pthread_cond_timedwait(&c->changed, &c->lock, &until) == 0) {
     }
+    pthread_mutex_unlock(&c->lock);
     closing_unref(c);
 }
 

@@ -90,7 +90,7 @@ daemon_start() { # daemon_start N [OPTION...]; the options are remembered
     [ -z "${LAB_RUNTIME:-}" ] || options+=(--oci-runtime "$LAB_RUNTIME")
     host_entry "$n"
     # A simple command: $! is the daemon itself once these have called exec.
-    setsid "${entry[@]}" "$WHERRY" node --name "n$n" --data "$LAB_DATA/$n" --run "$LAB_RUN/$n" \
+    setsid "${entry[@]}" "${WHERRY_DAEMON:-$WHERRY}" node --name "n$n" --data "$LAB_DATA/$n" --run "$LAB_RUN/$n" \
         "${address[@]}" "${options[@]}" >>"$LAB_RUN/$n.log" 2>&1 </dev/null &
     echo $! >"$LAB_RUN/$n.pid"
     disown

@@ -7,10 +7,7 @@ set -e
 arch=$1 out=$2
 shift 2
 release=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
-# The server that this machine has its packages from.
-mirror=${DEBIAN_MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' "Codename: $release" | head -1)}
-mirror=${mirror%/}
-[ "$mirror" ] || { echo "unpack.sh: apt has no package lists for $release: run 'apt-get update' or set DEBIAN_MIRROR" >&2; exit 1; }
+. "$(dirname "$0")/own_apt.sh"
 declare -A mnl=(
     [amd64]=7f9a7c3f470ec400171981816df189ec86b11083c3f8d391d0800ed09a87bfc3
     [arm64]=046ecea98bfb827fffdc9a19c3efd75b9862995e3532987a9272787e70a3a9b6
@@ -19,22 +16,12 @@ declare -A mnl=(
 rm -rf "$out"
 work=$out.new
 rm -rf "$work"
-mkdir -p "$work"/{apt/lists/partial,apt/cache/archives/partial,debs,root}
+mkdir -p "$work"/{debs,root}
 work=$(realpath "$work")
 
 if [ $# -gt 0 ]; then
-    key="[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]"
-    cat >"$work/apt/sources.list" <<LIST
-deb $key $mirror $release main
-deb $key $mirror $release-updates main
-deb $key ${DEBIAN_SECURITY_MIRROR:-$mirror-security} $release-security main
-LIST
-    options=(-q -o "Dir::Etc::sourcelist=$work/apt/sources.list" -o Dir::Etc::sourceparts=-
-        -o "Dir::State::lists=$work/apt/lists" -o "Dir::Cache=$work/apt/cache" -o Dir::State::status=/dev/null
-        -o "APT::Architecture=$arch" -o "APT::Architectures=$arch" -o APT::Sandbox::User=
-        -o Acquire::Languages=none)
-    apt-get "${options[@]}" update
-    (cd "$work/debs" && apt-get "${options[@]}" download "$@")
+    own_apt_begin "$work/apt" deb "$release" "$arch"
+    (cd "$work/debs" && own_apt download "$@")
 fi
 /usr/lib/apt/apt-helper -o APT::Sandbox::User= download-file \
     "$mirror/pool/main/libm/libmnl/libmnl-dev_1.0.5-3_$arch.deb" "$work/debs/libmnl.deb" "SHA256:${mnl[$arch]}"

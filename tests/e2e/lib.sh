@@ -12,6 +12,8 @@ top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 . "$top/deploy/demo/hosts.sh"
 . "$top/tests/e2e/lib/negatives.sh"
 WHERRY=${WHERRY_PROGRAMS:-$top/build/release/bin}/wherry
+# LAB_CLIENT=PATH runs the commands with another binary than the daemons.
+[ -z "${LAB_CLIENT:-}" ] || WHERRY_DAEMON=$WHERRY WHERRY=$LAB_CLIENT
 images=$top/build/images
 [ ! -x "$top/build/jq/bin/jq" ] || PATH=$top/build/jq/bin:$PATH # see quick-jq in tests.mk
 passed=0 failed=0

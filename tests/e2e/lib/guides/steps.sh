@@ -31,7 +31,7 @@ use_hub() { laptop registry set docker.io --mirror "http://$PREFIX.254:5000"; }
 # daemon MACHINE [OPTION...]: what installing the package does, in less time. One that runs is left alone.
 daemon() {
     ! run "$1" 'test -S /run/wherry/wherry.sock' || return 0
-    run "$1" "ln -sf $WHERRY $WHERRY-vm /usr/local/bin/; setsid wherry node ${*:2} >>/var/log/wherry.log 2>&1 &" &&
+    run "$1" "ln -sf ${WHERRY_DAEMON:-$WHERRY}{,-vm} /usr/local/bin/; setsid wherry node ${*:2} >>/var/log/wherry.log 2>&1 &" &&
         wait_for 20 "the daemon of $1" run "$1" 'test -S /run/wherry/wherry.sock'
 }
 

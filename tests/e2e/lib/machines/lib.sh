@@ -54,6 +54,8 @@ laptop_up() {
     echo 'KexAlgorithms curve25519-sha256' >"$home/.ssh/config"
     machine_up 9 laptop
     on 9 ln -s "$WHERRY" /usr/local/bin/wherry
+    # Where the client of check-long-macos downloads the binaries for nodes.
+    [ -z "${LAB_CLIENT:-}" ] || { on 9 cp -r "$top/build/macos/served" /var/served && on 9 busybox httpd -p 127.0.0.1:8765 -h /var/served; }
 }
 
 # apt_repository FOLDER NEEDS: these packages and all that they depend on, for machines without a way out
