@@ -24,7 +24,7 @@ static struct dataset {
     int64_t first_row, next_row;
     int64_t backed_up, backing_up; /* next_row when a backup began */
     int64_t needed;                /* rows from this one on may be gone; NEVER: none may */
-    int machine;                   /* of the last write */
+    int machine;                   /* of the last write, or start with all rows */
     int lost_disks;                /* since its last write */
     bool mirrored;
     bool left_rows; /* a fault has made it start without its rows */
@@ -143,8 +143,12 @@ void data_on_start(const struct box *b, const char *rows)
         report("recovers-nothing", d->target, d->service, "starts empty after 'volume recover'");
     /* A node that is cut off may restart a task on its frozen copy, to which nothing is written. */
     const struct copy *copy = mirror_below(b);
-    if (!lacks_rows(d, rows, NEVER) || (copy && copy->device.status.frozen))
+    if (copy && copy->device.status.frozen)
         return;
+    if (!lacks_rows(d, rows, NEVER)) {
+        d->machine = b->machine; /* the data may have been moved */
+        return;
+    }
     /* An anonymous volume does not wait for a node that seems lost. */
     const bool failed_over = kind_of(d->target) == ANONYMOUS && guarantees_effects() & FAULT;
     if (lacks_rows(d, rows, d->needed) && !failed_over && !d->promised && !was_set_aside(d, b))
