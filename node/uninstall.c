@@ -7,6 +7,7 @@
 #include "node/common/daemon.h"
 #include "node/ingress/haproxy.h"
 #include "node/task/docker_socket.h"
+#include "runtime/bundle/apparmor.h"
 #include "runtime/container/container.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
@@ -223,6 +224,8 @@ int uninstall(const struct uninstall_options *options, struct err *err)
     if (network_clear(&failed) < 0)
         note(&u, &failed);
     if (swap_file_set(rt, 0, &failed) < 0)
+        note(&u, &failed);
+    if (apparmor_unload(&failed) < 0)
         note(&u, &failed);
     runtime_close(rt);
     remove_folders(&u);

@@ -127,7 +127,7 @@ struct container_options {
     size_t device_rules_n;
     bool no_new_privileges;
     char *seccomp;  /* "": the default profile; "unconfined"; else the profile's JSON */
-    char *apparmor; /* "": none; a profile's name */
+    char *apparmor; /* "": the default profile; "unconfined"; else a profile's name */
     struct pair *sysctls;
     size_t sysctls_n;
     struct ulimit_spec *ulimits;

@@ -49,8 +49,9 @@ struct container_details {
     struct health_spec check;      /* with what the image adds */
     struct health_result *results; /* the last ones, oldest first */
     size_t results_n;
-    int64_t failures;  /* in a row */
-    int64_t first_run; /* of a single container since its last start; 0: not known */
+    int64_t failures;       /* in a row */
+    int64_t first_run;      /* of a single container since its last start; 0: not known */
+    char *apparmor_profile; /* of its last run; "": none yet, or the node has no AppArmor */
 } RECORD(container_details);
 
 struct container_list_reply {

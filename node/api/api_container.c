@@ -12,6 +12,7 @@
 #include "node/task/health_log.h"
 #include "node/task/reconcile.h"
 #include "node/task/secret_mask.h"
+#include "runtime/bundle/apparmor.h"
 #include "runtime/container/container.h"
 #include "runtime/container/freeze.h"
 #include "runtime/container/inspect.h"
@@ -141,6 +142,8 @@ static void work_list(void *arg)
     reply->containers = mem_alloc(w->n, sizeof(*reply->containers));
     for (size_t i = 0; i < w->n && w->err.code == 0; i++)
         describe(w, &w->targets[i], reply);
+    if (w->one)
+        reply->details.apparmor_profile = apparmor_profile_of(w->runtime, w->targets->id);
 }
 
 static void add_details(struct daemon *d, const char *id, struct container_details *details)

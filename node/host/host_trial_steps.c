@@ -10,6 +10,7 @@
 #include "node/host/hostcheck.h"
 #include "node/ingress/haproxy_sync.h"
 #include "runtime/builder/builder.h"
+#include "runtime/bundle/apparmor.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
 #include "runtime/files/commit.h"
@@ -258,7 +259,15 @@ static int try_mkfs(struct runtime *rt, struct err *err)
     return replica_fs_format(path, err);
 }
 
+static int try_apparmor(struct runtime *rt, struct err *err)
+{
+    (void)rt;
+    return apparmor_load(err);
+}
+
 const struct host_trial_part host_trial_parts[] = {
+    {"AppArmor", "containers get the profile " APPARMOR_DEFAULT,
+     "until then, containers run without a profile", apparmor_is_enabled, try_apparmor},
     {"build", "buildah built an image in its sandbox",
      "builds need user namespaces, /dev/net/tun and a file system that overlayfs can use",
      has_builder, try_build},

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * hostcheck - has this machine what a member needs? Before a daemon is started, or when one does
- * not start. It looks at the machine, and runs a trial (host_trial.h) that leaves nothing behind.
+ * not start. It looks at the machine, and runs a trial (host_trial.h) that leaves nothing behind
+ * but loaded modules and the AppArmor profile.
  */
 #ifndef WHERRY_NODE_HOST_HOSTCHECK_H
 #define WHERRY_NODE_HOST_HOSTCHECK_H

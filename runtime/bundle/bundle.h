@@ -27,12 +27,13 @@ struct bundle {
     const struct rootfs_user *user;
     const struct machine *machine;
     const struct device_set *devices;
-    struct json_t *seccomp;      /* the config's "seccomp", borrowed; NULL: no filter */
-    const char *seccomp_program; /* the same as crun takes it (seccomp_bpf.h), or NULL */
-    const char *rootfs;          /* where the root will be attached */
-    const char *state_dir;       /* where the shim mounts subpaths */
-    const char *etc_dir;         /* holds hostname, hosts and resolv.conf */
-    const char *init;            /* the program that is process 1 when the spec says so */
+    struct json_t *seccomp;       /* the config's "seccomp", borrowed; NULL: no filter */
+    const char *seccomp_program;  /* the same as crun takes it (seccomp_bpf.h), or NULL */
+    const char *apparmor_profile; /* NULL: none */
+    const char *rootfs;           /* where the root will be attached */
+    const char *state_dir;        /* where the shim mounts subpaths */
+    const char *etc_dir;          /* holds hostname, hosts and resolv.conf */
+    const char *init;             /* the program that is process 1 when the spec says so */
     uint32_t userns_base; /* with spec->userns the range's first id; @rootfs is then a tree of
                              userns.h */
     const char *cgroup;   /* its control group, absolute */

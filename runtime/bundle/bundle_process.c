@@ -166,7 +166,7 @@ json_t *bundle_process(const struct bundle *b, json_t *args, uint64_t capabiliti
     if (process && spec->options.tty)
         json_object_set_new(process, "consoleSize",
                             json_pack("{s:i, s:i}", "height", TTY_ROWS, "width", TTY_COLUMNS));
-    if (process && *str_or_empty(spec->options.apparmor) && b->machine->has_apparmor)
-        json_object_set_new(process, "apparmorProfile", json_string(spec->options.apparmor));
+    if (process && b->apparmor_profile)
+        json_object_set_new(process, "apparmorProfile", json_string(b->apparmor_profile));
     return process;
 }

@@ -5,6 +5,7 @@
 #include "base/container/option_forms.h"
 #include "base/file.h"
 #include "base/user_namespace.h"
+#include "runtime/bundle/apparmor.h"
 #include "runtime/bundle/capability.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/bundle/cpuset.h"
@@ -56,9 +57,7 @@ void machine_read(const struct runtime *rt, struct machine *ret)
                         .is_nested = user_namespace_is_nested()};
     read_controllers(rt, &m);
     cleanup_buf struct buf text = BUF_INIT;
-    m.has_apparmor = file_read("/sys/module/apparmor/parameters/enabled", 16, &text, NULL) == 0 &&
-                     text.data[0] == 'Y';
-    buf_reset(&text);
+    m.has_apparmor = apparmor_is_enabled();
     m.has_userns = seccomp_kernel() >= (5 << 16 | 19) &&
                    file_read("/proc/sys/user/max_user_namespaces", 32, &text, NULL) == 0 &&
                    atoi(text.data) > 0;

@@ -62,8 +62,7 @@ static int check_machine(struct runtime *rt, const struct container_spec *spec, 
         rv = oci_find(rt, spec->options.runtime, &oci, err);
     if (rv == 0 && oci->vm)
         rv = vm_guest_check(spec, err);
-    if (rv == 0 && *str_or_empty(spec->pod.pid_holder) &&
-        (oci->vm || str_starts(oci->version, "runsc ")))
+    if (rv == 0 && *str_or_empty(spec->pod.pid_holder) && oci_isolates(oci))
         rv = err_set(err, ERR_UNSUPPORTED,
                      "runtime %s gives each container its own kernel, so they cannot share a PID "
                      "namespace",

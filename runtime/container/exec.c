@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/process.h"
+#include "runtime/bundle/apparmor.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
@@ -256,6 +257,8 @@ int exec_start(struct runtime *rt, const char *id, const char *name, const struc
     if (state.paused)
         return err_set(err, ERR_BUSY, "container %s is paused; resume it first", id);
     check(exec_name_ok(name));
+    if ((rv = apparmor_prepare_exec(rt, id, err)) < 0)
+        return rv;
     container_wake(rt, id);
     if (sweep(rt, id) >= EXECS_MAX)
         return err_set(err, ERR_BUSY, "too many commands (limit %d) are running in container %s",

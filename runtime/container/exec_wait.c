@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/process.h"
+#include "runtime/bundle/apparmor.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
@@ -72,6 +73,8 @@ static int exec_and_wait(struct runtime *rt, const char *id, const char *const *
         return err_set(err, ERR_INVALID, "exec in container %s: no command specified", id);
     if (state.status != CONTAINER_RUNNING || state.pid == 0)
         return err_set(err, ERR_NOTFOUND, "container %s is not running", id);
+    if ((rv = apparmor_prepare_exec(rt, id, err)) < 0)
+        return rv;
     if (state.asleep)
         container_wake(rt, id);
     /* Several may run at once. */

@@ -58,6 +58,9 @@ struct oci_runtime {
     char *reason;     /* why it does not work */
 };
 
+/* Return true if @oci, which works, gives each container a kernel of its own. */
+bool oci_isolates(const struct oci_runtime *oci);
+
 /* Those by runc's command line. */
 extern const struct oci_ops oci_command_line;
 

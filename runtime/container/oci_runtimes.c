@@ -225,6 +225,11 @@ const struct oci_runtime *oci_of(const struct runtime *rt, const char *id)
     return oci && oci->health == OCI_WORKS ? oci : rt->oci->chosen;
 }
 
+bool oci_isolates(const struct oci_runtime *oci)
+{
+    return oci->vm || str_starts(oci->version, "runsc ");
+}
+
 char **oci_exec_argv(const struct runtime *rt, const char *id, const char *pid_file,
                      const char *const *argv)
 {

@@ -13,6 +13,7 @@
 #include "base/file.h"
 #include "base/process.h"
 #include "base/reason.h"
+#include "runtime/bundle/apparmor.h"
 #include "runtime/bundle/bundle.h"
 #include "runtime/bundle/capability.h"
 #include "runtime/bundle/container_check.h"
@@ -309,6 +310,9 @@ static int write_config(struct start *s, const struct rootfs_user *user, struct 
     };
     cleanup_buf struct buf json = BUF_INIT;
     rv = make_seccomp(s, &machine, &bundle, err);
+    if (rv == 0)
+        rv = apparmor_prepare(s->rt, bundle.spec, oci_isolates(s->oci), &bundle.apparmor_profile,
+                              err);
     if (rv == 0)
         rv = bundle_write(&bundle, &json, err);
     if (rv == 0)

@@ -178,6 +178,7 @@ static void on_image(struct docker_request *q, const struct err *err, const void
     json_t *json = docker_container_show(q->daemon, c, image);
     docker_task_show(q->daemon, c, image, json);
     docker_size_show(c, json);
+    json_object_set_new(json, "AppArmorProfile", docker_text(c->details.apparmor_profile));
     docker_inspect_add_defaults(json, image);
     hide_added_labels(q, docker_get(json, "Config.Labels"));
     docker_answer(q, 200, json);

@@ -38,7 +38,7 @@ static int read_security(const char *text, struct container_options *o, json_t *
     } else if (str_starts(text, "seccomp") && !o->seccomp) {
         o->seccomp = str_copy(str_equal(value, "builtin") ? "" : value);
     } else if (str_starts(text, "apparmor") && !o->apparmor) {
-        o->apparmor = str_copy(str_equal(value, "unconfined") ? "" : value);
+        o->apparmor = str_copy(value);
     } else if (len == strlen("label") && str_starts(text, "label")) {
         if (!str_equal(value, "disable"))
             json_array_append_new(warnings, json_string("Wherry ignores SELinux labels"));

@@ -9,7 +9,7 @@ enum {
 
 static const char empty_values[] =
     "{\"ResolvConfPath\":\"\",\"HostnamePath\":\"\",\"HostsPath\":\"\",\"MountLabel\":\"\","
-    "\"ProcessLabel\":\"\",\"AppArmorProfile\":\"\"}";
+    "\"ProcessLabel\":\"\"}";
 
 static const char empty_host_values[] =
     "{\"ContainerIDFile\":\"\",\"VolumeDriver\":\"\",\"VolumesFrom\":null,\"Links\":null,"

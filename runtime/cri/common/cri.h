@@ -25,7 +25,7 @@ struct cri_options {
     const char *cni_conf_dir;     /* "/etc/cni/net.d" */
     char **cni_bin_dirs;          /* "/opt/cni/bin", "/usr/lib/cni" */
     const char *netns_dir;        /* NULL: netns in the run directory */
-    const char *apparmor_profile; /* the default for containers; NULL: none */
+    const char *apparmor_profile; /* the default for containers; NULL: the built-in one */
     const char *stream_address;   /* "127.0.0.1:0": the server for exec, attach and port-forward */
     const char *oci_runtime;      /* the default OCI runtime; NULL: the first that works */
     char **runtime_classes;       /* "NAME=PATH" of further OCI runtimes */

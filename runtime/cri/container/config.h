@@ -21,7 +21,7 @@ struct spec_draft {
     const struct oci_runtime *oci;
     bool isolated;
     bool may_be_privileged;       /* its sandbox says so */
-    const char *apparmor_profile; /* the node's default; NULL: none */
+    const char *apparmor_profile; /* the node's default; NULL: the built-in one */
     char *const *image_volumes;   /* the image's VOLUMEs, NULL-terminated; may be NULL */
     const char *volumes_dir;      /* where they are kept; it is removed with the container */
     struct container_spec *spec;

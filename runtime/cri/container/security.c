@@ -3,6 +3,7 @@
 #include "base/container/option_forms.h"
 #include "base/file.h"
 #include "base/text_decode.h"
+#include "runtime/bundle/apparmor.h"
 #include "runtime/bundle/capability.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/container/mount_probe.h"
@@ -191,16 +192,14 @@ static int set_seccomp(const struct spec_draft *d, const struct profile *p, stru
 
 static int set_apparmor(const struct spec_draft *d, const struct profile *p, struct err *err)
 {
+    if (p->given && p->type == PROFILE(Unconfined))
+        d->spec->options.apparmor = arena_string(d->arena, APPARMOR_UNCONFINED);
     if (p->given ? p->type == PROFILE(Unconfined) : d->isolated || !d->apparmor_profile)
         return 0;
     if (d->isolated)
         return err_set(err, ERR_UNSUPPORTED, "runtime class %s does not support AppArmor",
                        d->oci->name);
-    if (p->type != PROFILE(Localhost) && !d->apparmor_profile)
-        return err_set(err, ERR_UNSUPPORTED,
-                       "this node has no default AppArmor profile; name one with wherry-cri "
-                       "--apparmor-profile, or use the type Localhost");
-    const char *name = *p->name ? p->name : d->apparmor_profile;
+    const char *name = *p->name ? p->name : d->apparmor_profile ?: APPARMOR_DEFAULT;
     d->spec->options.apparmor =
         arena_string(d->arena, str_starts(name, LOCALHOST) ? name + strlen(LOCALHOST) : name);
     return 0;

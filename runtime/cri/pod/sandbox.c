@@ -144,7 +144,7 @@ static int choose_runtime(struct sandbox_entry *entry, struct err *err)
     }
     /* By name, so that a restart with another default cannot weaken a running pod. */
     entry->runtime = arena_string(&entry->arena, *s->handler ? s->handler : oci->name);
-    s->isolated = oci->vm || str_starts(oci->version, "runsc ");
+    s->isolated = oci_isolates(oci);
     return s->isolated ? sandbox_config_check_isolated(s->config, entry->runtime, oci->vm, err) : 0;
 }
 

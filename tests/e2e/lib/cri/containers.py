@@ -151,8 +151,8 @@ def security_settings_that_cannot_be_applied_are_refused():
     write(DIR + "/word.json", "unconfined")
     for path, text in (DIR + "/absent.json", "No such file"), (DIR + "/word.json", "not a JSON object"), (DIR, "not a file"):
         refused("INVALID_ARGUMENT", text, security={"seccomp": {"profile_type": "Localhost", "localhost_ref": path}})
-    refused("UNIMPLEMENTED", "--apparmor-profile", security={"apparmor": {"profile_type": "RuntimeDefault"}})
     if not os.path.exists("/sys/kernel/security/apparmor") and not os.path.exists("/sys/module/apparmor"):
+        refused("UNIMPLEMENTED", "AppArmor support", security={"apparmor": {"profile_type": "RuntimeDefault"}})
         refused("UNIMPLEMENTED", "AppArmor", security={"apparmor": {"profile_type": "Localhost", "localhost_ref": "mine"}})
     refused("UNIMPLEMENTED", "SELinux", security={"selinux_options": {"type": "container_t"}})
     refused("UNIMPLEMENTED", "ambient", security={"capabilities": {"add_ambient_capabilities": ["CHOWN"]}})
