@@ -42,6 +42,7 @@ LONG_replicas = $(call scripts,vm/replicas/incidents vm/replicas/killed_daemons 
   vm/replicas/upgrade)
 LONG_power-cuts = $(call scripts,vm/replicas/power_cuts)
 LONG_boot = $(call scripts,vm/systemd vm/shutdown vm/check)
+LONG_server = $(call scripts,vm/server)
 LONG_os = $(filter-out %/lib.sh,$(wildcard tests/vm/os/*.sh)) $(wildcard tests/e2e/machines/os_*.sh)
 LONG_machines = $(call scripts,e2e/machines/machine_long vm/machine)
 LONG_lxc = $(call scripts,e2e/machines/lxc_long)
@@ -52,7 +53,7 @@ FROM_0_9_0 = $(call scripts,e2e/machines/devices_upgrade e2e/machines/upgrade_da
 # This one also gets every fault script that no other part names.
 LONG_runtime = $(call scripts,e2e/docker/docker_streams e2e/docker/docker_lost_node) \
   $(filter-out $(foreach part,$(filter-out runtime,$(SCRIPT_PARTS)),$(LONG_$(part))),$(FAULT))
-SCRIPT_PARTS = cluster network storage backups apps churn steady stories services runtime docker images ingress git security sleep tenants kubernetes cri ui vm replicas power-cuts boot os machines lxc macos release docs
+SCRIPT_PARTS = cluster network storage backups apps churn steady stories services runtime docker images ingress git security sleep tenants kubernetes cri ui vm replicas power-cuts boot server os machines lxc macos release docs
 LONG_SCRIPTS = $(foreach part,$(SCRIPT_PARTS),$(LONG_$(part)))
 
 # Two guests keep two processors busy.
@@ -63,6 +64,7 @@ long-sleep: export CHECK_JOBS = 1
 
 # What else a part builds.
 BUILD_cri = cri $(O)/tests/unit/runtime/pod_test
+BUILD_server = static
 BUILD_stories = $(O)/tests/sim/system_test sanitized-programs
 
 .PHONY: sanitized-programs

@@ -7,9 +7,10 @@
 #
 # Its first boots run debian_guest.sh. The base, of Debian's packages alone, is kept beside OUT.img.
 # PACKAGES lists more of them, and MODULES is a directory with the modules of the kernel.
+# FILES is a directory to copy over the root. With INSTALL=no the package is only put there, as /wherry.deb.
 set -euo pipefail
 
-[ $# = 3 ] || [ $# = 4 ] || { sed -n '3,9s/^# \{0,1\}//p' "$0"; exit 2; }
+[ $# = 3 ] || [ $# = 4 ] || { sed -n '3,10s/^# \{0,1\}//p' "$0"; exit 2; }
 here=$(cd "$(dirname "$0")" && pwd)
 out=$(realpath "$1") package=$2 image=$3 release=${4:-bookworm}
 work=$(mktemp -d "$(dirname "$out")/.debian.XXXXXX")
@@ -36,11 +37,14 @@ cp "$package" "$root/wherry.deb"
 cp "$image" "$root/image.tar"
 cp "$here/debian_guest.sh" "$root/check.sh"
 [ -z "${MODULES:-}" ] || cp -a "$MODULES" "$root/usr/lib/"
+[ -z "${FILES:-}" ] || tar -C "$FILES" -cf - . | tar -C "$root" --keep-directory-symlink --no-overwrite-dir -xf -
 echo vm >"$root/etc/hostname"
 echo '127.0.0.1 localhost vm' >"$root/etc/hosts"
-# As images of machines are made: no systemd runs.
-chroot "$root" dpkg -i /wherry.deb >"$work/log" 2>&1 || { tail -20 "$work/log" >&2; exit 1; }
-echo 'WHERRY_NODE_OPTIONS="--address 10.9.9.1"' >"$root/etc/default/wherry"
+if [ "${INSTALL:-}" != no ]; then
+    # As images of machines are made: no systemd runs.
+    chroot "$root" dpkg -i /wherry.deb >"$work/log" 2>&1 || { tail -20 "$work/log" >&2; exit 1; }
+    echo 'WHERRY_NODE_OPTIONS="--address 10.9.9.1"' >"$root/etc/default/wherry"
+fi
 units=$root/etc/systemd/system
 cat >"$units/lan.service" <<'UNIT'
 [Service]
@@ -60,5 +64,5 @@ for unit in getty.target apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.
     ln -sf /dev/null "$units/$unit"
 done
 rm -f "$out"
-truncate -s 1500M "$out"
+truncate -s 4G "$out"
 mke2fs -q -F -t ext4 -O ^has_journal -d "$root" "$out"

@@ -236,6 +236,8 @@ aftercopy() {
     systemctl poweroff -ff
 }
 
+# shellcheck disable=SC1091
+[ ! -e /stages.sh ] || . /stages.sh # a test may bring its own
 echo "# systemd $(systemctl --version | awk 'NR == 1 {print $2}'), kernel $(uname -r)"
 sed -n 's/.*stage=\([a-z]*\).*/\1/p' /proc/cmdline >/run/stage
 "$(cat /run/stage)"

@@ -9,9 +9,10 @@
 # root.img, a read-only ext4 with this machine's tools and the programs and tests of BUILD-DIR at
 # /wherry. With SSHD=DIR, an unpacked openssh-server, it is replicas.img instead: a node with DRBD (replicas/lib.sh).
 # With LAB_IMAGE=NAME it is NAME.img, in which end-to-end scripts run on a kernel that has WireGuard (lib.sh).
+# With KERNEL_OF=RELEASE the kernel is that of another release of Debian.
 set -euo pipefail
 
-[ $# = 1 ] || [ $# = 3 ] || { sed -n '3,12s/^# \{0,1\}//p' "$0"; exit 2; }
+[ $# = 1 ] || [ $# = 3 ] || { sed -n '3,13s/^# \{0,1\}//p' "$0"; exit 2; }
 here=$(cd "$(dirname "$0")" && pwd)
 mkdir -p "$1"
 out=$(realpath "$1") build=${2:+$(realpath "$2")} image=${3:+$(realpath "$3")}
@@ -21,11 +22,19 @@ exec 9>"$out/.lock"
 flock 9
 
 fetch_kernel() {
-    local package
+    local package mirror apt=()
     [ ! -e "$out/vmlinuz" ] || return 0
-    package=$(apt-cache depends linux-image-cloud-amd64 | awk '/Depends: linux-image-/ && !seen++ {print $2}')
+    if [ "${KERNEL_OF:-}" ]; then
+        mirror=${DEBIAN_MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)}
+        echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror $KERNEL_OF main" >"$work/sources.list"
+        mkdir -p "$work/lists/partial"
+        apt=(-o "Dir::Etc::sourcelist=$work/sources.list" -o Dir::Etc::sourceparts=- -o "Dir::State::lists=$work/lists"
+            -o "Dir::Cache=$work" -o Dir::State::status=/dev/null -o Acquire::Languages=none)
+        apt-get "${apt[@]}" -qq -o APT::Sandbox::User=root update --error-on=any
+    fi
+    package=$(apt-cache "${apt[@]}" depends linux-image-cloud-amd64 | awk '/Depends: linux-image-/ && !seen++ {print $2}')
     [ -n "$package" ] || { echo "image.sh: there is no package linux-image-cloud-amd64" >&2; exit 1; }
-    (cd "$work" && apt-get -qq -o APT::Sandbox::User=root download "$package")
+    (cd "$work" && apt-get "${apt[@]}" -qq -o APT::Sandbox::User=root download "$package")
     rm -rf "$out/kernel.new"
     mkdir "$out/kernel.new"
     dpkg-deb -x "$work"/linux-image-*.deb "$out/kernel.new"
