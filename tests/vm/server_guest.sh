@@ -153,6 +153,7 @@ rebootedserver() {
     test_case "a user namespace is confined too" says "$confined" run --userns auto "$label"
     test_case "the profile denies mounts" says 'ermission denied' run --cap-add SYS_ADMIN --security-opt apparmor=wherry-default "$mount_tmpfs"
     test_case "Docker's API can turn it off" says written api run --rm --security-opt apparmor=unconfined demo/busybox:1 sh -c "$write_proc"
+    test_case "so can the CLI" says written run --security-opt apparmor=unconfined "$write_proc"
     unload wherry-default
     test_case "a command loads the profile again" says "$confined" inside web "$label"
 

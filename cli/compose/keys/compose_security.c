@@ -118,7 +118,7 @@ static void read_apparmor(struct reader *r, const struct yaml *at, const char *v
         return;
     }
     free(o->apparmor);
-    o->apparmor = str_copy(strcmp(value, "unconfined") == 0 ? "" : value);
+    o->apparmor = str_copy(value);
 }
 
 static void read_no_new_privileges(struct reader *r, const struct yaml *at, const char *value,

@@ -82,15 +82,15 @@ static void translate_profiles(struct kube_container *c)
     const struct yaml *seccomp = kube_map(k, context_of(c, "seccompProfile"), "seccompProfile");
     const struct yaml *apparmor = kube_map(k, context_of(c, "appArmorProfile"), "appArmorProfile");
     const int filter = kube_choice(k, seccomp, "type", profile_types, PROFILE_DEFAULT);
-    const int confinement = kube_choice(k, apparmor, "type", profile_types, PROFILE_UNCONFINED);
+    const int confinement = kube_choice(k, apparmor, "type", profile_types, PROFILE_DEFAULT);
     if (filter == PROFILE_UNCONFINED)
         add_option(c, "security_opt", seccomp, "seccomp=unconfined");
     if (filter == PROFILE_LOCALHOST)
         kube_error(k, kube_accept(k, seccomp, ""),
                    "nodes have no seccomp profiles of their own; use RuntimeDefault, or convert "
                    "the manifests and name the file in security_opt");
-    if (confinement == PROFILE_DEFAULT)
-        kube_no_effect_named(k, apparmor, "appArmorProfile");
+    if (confinement == PROFILE_UNCONFINED)
+        add_option(c, "security_opt", apparmor, "apparmor=unconfined");
     if (confinement == PROFILE_LOCALHOST)
         add_option(c, "security_opt", apparmor,
                    kube_printf(k, "apparmor=%.256s",

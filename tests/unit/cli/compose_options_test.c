@@ -39,7 +39,7 @@ static void security_is_read(void **state)
         {"security_opt: ['seccomp:unconfined']", "\"seccomp\": \"unconfined\""},
         {"security_opt: [seccomp=unconfined, seccomp=builtin]", "\"seccomp\": \"\""},
         {"security_opt: [apparmor=web-profile]", "\"apparmor\": \"web-profile\""},
-        {"security_opt: ['apparmor:unconfined', 'label=disable']", "\"apparmor\": \"\""},
+        {"security_opt: ['apparmor:unconfined', 'label=disable']", "\"apparmor\": \"unconfined\""},
         {"sysctls: {net.core.somaxconn: 1024, kernel.shm_rmid_forced: '1'}",
          "\"sysctls\": [{\"key\": \"kernel.shm_rmid_forced\", \"value\": \"1\"}, "
          "{\"key\": \"net.core.somaxconn\", \"value\": \"1024\"}]"},
