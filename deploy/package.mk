@@ -42,10 +42,14 @@ uninstall:
 stripped = $(STRIP) --strip-unneeded -o $(2)/wherry $(1)/wherry; \
   $(STRIP) --strip-unneeded -o $(2)/wherry-image $(1)/wherry-image; cp $(1)/wherry-shim $(2)/
 
-# What is linked into the programs has its licenses with it.
-llhttp_license = $(if $(LLHTTP_LICENSE),install -Dm 644 $(LLHTTP_LICENSE) $(1)/llhttp,true)
-licenses = mkdir -p $(1) && $(call llhttp_license,$(1)) && cp /usr/share/doc/libc6/copyright $(1)/libc6 && \
-  for p in $(LINKED_PACKAGES); do cp $(CROSS)/usr/share/doc/$$p/copyright $(1)/$$p; done
+# What is linked into the binaries, for deploy/release/libraries.sh. With shared libraries, that is still the shim's libc,
+# a library of headers, the web UI, and llhttp on Debian 12.
+copyrights = $(patsubst %,$(2)/usr/share/doc/%/copyright,$(1))
+INSIDE_ALWAYS = $(LLHTTP_LICENSE) $(if $(filter no,$(PAGE)),,node/ui/package-lock.json)
+INSIDE_SHARED = $(INSIDE_ALWAYS) $(call copyrights,musl-dev uthash-dev)
+TOOLCHAIN_PACKAGES = $(addsuffix $(if $(CROSS),-$(ARCH)-cross),libc6-dev libgcc-$(shell gcc -dumpversion)-dev)
+INSIDE_STATIC = $(INSIDE_ALWAYS) $(call copyrights,$(TOOLCHAIN_PACKAGES)) $(call copyrights,libmnl-dev,$(SYSROOT)) \
+  $(call copyrights,$(filter-out libmnl-dev,$(LINKED_PACKAGES)),$(CROSS))
 
 # Linked with Debian's own libraries, which it keeps up to date; for another kind of machine with none. So is the client:
 # "wherry machine add" copies its binaries to machines of any release.
@@ -60,7 +64,7 @@ deb deb-client:
 	$(call stripped,$(if $(DEB_STATIC),$(STATIC),$(O)/bin),$(DEB_STAGE).programs)
 	PREFIX=/usr DESTDIR=$(abspath $(DEB_STAGE)) PROGRAMS=$(abspath $(DEB_STAGE).programs) RUN='$(RUN)' \
 	  deploy/install.sh $(if $(filter deb-client,$@),client)
-	@$(call $(if $(DEB_STATIC),licenses,llhttp_license),$(DEB_STAGE)/usr/share/doc/wherry/licenses)
+	@deploy/release/libraries.sh $(DEB_STAGE)/usr/share/doc/wherry $(if $(DEB_STATIC),$(INSIDE_STATIC),$(INSIDE_SHARED))
 	deploy/debian/build.sh $(DEB_STAGE) $(DEB_VERSION) $(ARCH) build/$(DEB_NAME)_$(DEB_VERSION)_$(ARCH).deb $(DEB_NAME)
 
 deb-vm: $(O)/bin/wherry-vm
@@ -72,7 +76,7 @@ tarball: static
 	$(call stripped,$(STATIC),build/$(ARCHIVE))
 	cp -r deploy/install.sh README.md ADOPTERS.md LICENSE docs build/$(ARCHIVE)/
 	cp -r deploy/systemd deploy/grafana build/$(ARCHIVE)/deploy/
-	@$(call licenses,build/$(ARCHIVE)/licenses)
+	@deploy/release/libraries.sh build/$(ARCHIVE) $(INSIDE_STATIC)
 	[ ! -e build/page/licenses.txt ] || cp build/page/licenses.txt build/$(ARCHIVE)/licenses/web-page
 	XZ_OPT="$${XZ_OPT:--8}" tar -C build --owner=0 --group=0 --mode=go=rX,u+w,g-s --sort=name \
 	  $(SOURCE_DATE_EPOCH:%=--mtime=@%) -cJf build/$(ARCHIVE).tar.xz $(ARCHIVE)
@@ -80,5 +84,5 @@ tarball: static
 	@echo build/$(ARCHIVE).tar.xz
 
 release: as-root
-	$(call install,debootstrap debian-archive-keyring git gpg gpg-agent $(PAGE_PACKAGES))
+	$(call install,debootstrap debian-archive-keyring git gpg gpg-agent jq xz-utils $(PAGE_PACKAGES))
 	@deploy/release/build.sh $(VERSION) build/download

@@ -14,9 +14,7 @@ ln -s ../lib/wherry-cri/wherry-cri "$root/usr/bin/"
 install -Dm 644 -t "$root/usr/lib/systemd/system" "$here/wherry-cri.service"
 install -Dm 644 "$here/default" "$root/etc/default/wherry-cri"
 install -Dm 644 "$here/../../LICENSE" "$doc/copyright"
-for license in "${@:5}"; do # /usr/share/doc/PACKAGE/copyright
-    install -Dm 644 "$license" "$doc/licenses/$(basename "$(dirname "$license")")"
-done
+"$here/../release/libraries.sh" "$doc" "${@:5}" /usr/share/doc/{musl,uthash}-dev/copyright
 install -m 755 "$here"/{postinst,prerm,postrm} "$root/DEBIAN/"
 echo /etc/default/wherry-cri >"$root/DEBIAN/conffiles"
 touch "$work/debian/control" # dpkg-shlibdeps needs one

@@ -10,6 +10,7 @@ mkdir -p "$work/debian" "$root/DEBIAN" "$root/usr/bin"
 install -Ds "$1" "$root/usr/lib/wherry/wherry-vm"
 ln -s ../lib/wherry/wherry-vm "$root/usr/bin/"
 install -Dm 644 "$(dirname "$0")/../../LICENSE" "$root/usr/share/doc/wherry-vm/copyright"
+"$(dirname "$0")/../release/libraries.sh" "$root/usr/share/doc/wherry-vm" # it has none inside
 touch "$work/debian/control" # dpkg-shlibdeps wants one
 libraries=$(cd "$work" && dpkg-shlibdeps -O "$root/usr/lib/wherry/wherry-vm")
 cat >"$root/DEBIAN/control" <<CONTROL

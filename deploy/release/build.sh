@@ -37,6 +37,7 @@ for number in 12 13; do
     { printf '\n[Debian %s]\n' $number; cat "$root"/src/build/{tools,libraries-arm64/versions}; } >>"$out.new/BUILDINFO"
 done
 
+deploy/release/sbom.sh "$version" "$out.new"/wherry*
 deploy/release/publish.sh "$version" "$out.new" 9>&- # gpg's agent would keep the lock
 rm -rf "$out" && mv "$out.new" "$out"
 echo "$2 is ready: copy it to ${URL:-a web server}"

@@ -56,7 +56,7 @@ epoch=$(sed -n 's/^SOURCE_DATE_EPOCH=//p' BUILDINFO)
 rm -rf dists wherry.asc SHA256SUMS.asc
 for number in "${!SUITES[@]}"; do write_suite "$number"; done
 [ ! "$KEY" ] || gpg --armor --export-options export-minimal --export "$KEY" >wherry.asc
-sums=$(sha256sum wherry*) awk -v version="$1" -v url="$URL" \
+sums=$(sha256sum wherry* | grep -v '\.cdx\.json$') awk -v version="$1" -v url="$URL" \
     '{sub(/@VERSION@/, version); sub(/@URL@/, url); sub(/@SUMS@/, ENVIRON["sums"])} 1' "$here/installer.sh" >install.sh
 sha256sum BUILDINFO install.sh wherry* >SHA256SUMS
 if [ "$KEY" ]; then

@@ -91,6 +91,19 @@ archive=wherry-$version-linux-$(dpkg --print-architecture)
 away=$root/away # its root folder
 test_archive() { XZ_OPT=-0 make -C "$top" -s tarball >"$root/log" 2>&1 || { tail -5 "$root/log"; return 1; }; }
 test_case "the archive is made" test_archive
+inside_of() { # inside_of FILE: the libraries that its list names
+    "$top/deploy/release/sbom.sh" "$version" "$1" &&
+        jq -r '.components[].name' "$1.cdx.json"
+}
+cp "$top/build/$archive.tar.xz" "$root"
+test_case "its libraries are listed" inside_of "$root/$archive.tar.xz"
+listed() { jq -e "any(.components[]; $2)" "$1.cdx.json"; } # listed FILE CONDITION
+test_case "with the version and license of OpenSSL" listed "$root/$archive.tar.xz" \
+    ".version == \"$(dpkg-query -W -f '${source:Version}' libssl-dev)\" and .licenses[0].expression == \"Apache-2.0\""
+test_case "with the libmnl that is linked, not the one that is installed" listed "$root/$archive.tar.xz" \
+    '.purl == "pkg:deb/debian/libmnl@1.0.5-3?arch=source"'
+test_case "with those of the web UI" listed "$root/$archive.tar.xz" '.purl | startswith("pkg:npm/%40xterm/xterm@")'
+test_case "the package's list has no shared library" has_but_lacks '^musl$' openssl inside_of "$deb"
 mkdir -p "$away"/{bin,etc,dev,proc,sys,run,tmp,old,opt,usr/bin,"$LAB_RUN","$LAB_DATA"}
 cp "$(command -v busybox)" "$away/bin/"
 for applet in $(busybox --list); do [ -e "$away/bin/$applet" ] || ln -s busybox "$away/bin/$applet"; done
