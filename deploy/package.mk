@@ -9,7 +9,8 @@
 #   make tarball                                    build/wherry-VERSION-linux-ARCH.tar.xz, for any Linux
 #   make deb ARCH=arm64, make tarball ARCH=arm64    the same for another kind of machine, with no library needed
 #   sudo make release [URL=…] [KEY=…]               build/download: all of these for Debian 12 and 13, with install.sh,
-#                                                   checksums and an apt repository (deploy/release/publish.sh)
+#                                                   checksums and an apt repository (deploy/release/publish.sh).
+#                                                   With zig on PATH, or ZIG=…, also the client for macOS
 #
 # The tarball and the client package take the packages of "make deps-static".
 
@@ -24,6 +25,8 @@ STAGE = build/stage-$(ARCH)
 ARCHIVE = wherry-$(VERSION)-linux-$(ARCH)
 
 .PHONY: install uninstall deb deb-client deb-vm tarball release
+
+TEST_PACKAGES += libarchive-tools ruby
 
 INSTALL = PREFIX='$(PREFIX)' DESTDIR='$(DESTDIR)' UNITDIR='$(UNITDIR)' deploy/install.sh
 

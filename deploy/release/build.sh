@@ -20,6 +20,16 @@ flock 9
 rm -rf "$out.new" && mkdir "$out.new"
 printf 'commit %s\nSOURCE_DATE_EPOCH=%s\nesbuild %s\n' "$commit" "$SOURCE_DATE_EPOCH" "$(esbuild --version)" >"$out.new/BUILDINFO"
 
+if zig=$(command -v "${ZIG:-zig}"); then
+    make -s deps-macos
+    echo "zig $("$zig" version)" >>"$out.new/BUILDINFO"
+elif [ "${ZIG:-}" ]; then
+    echo "release: no such program: ZIG=$ZIG" >&2
+    exit 1
+else
+    echo "release: zig is not on PATH, so the client for macOS is left out: set ZIG to its path" >&2
+fi
+
 for number in 12 13; do
     root=$(realpath -m build/debian$number)
     echo "  Debian $number: installing the tools (log: $root.log)"
@@ -36,6 +46,13 @@ for number in 12 13; do
     find "$root/src/build" -maxdepth 1 \( -name '*.deb' -o -name '*.tar.xz' \) -exec mv -t "$out.new" {} +
     { printf '\n[Debian %s]\n' $number; cat "$root"/src/build/{tools,libraries-arm64/versions}; } >>"$out.new/BUILDINFO"
 done
+
+# It comes last, because it has the checksums of the Linux archives built in.
+if [ "$zig" ]; then
+    echo "  macOS: the client"
+    make -s say= -j"$(nproc)" macos ZIG="$zig" URL="${URL:-}" LINUX="$out.new"
+    cp "build/wherry-$version-darwin-"{arm64,amd64}.tar.xz "$out.new"
+fi
 
 deploy/release/sbom.sh "$version" "$out.new"/wherry*
 deploy/release/publish.sh "$version" "$out.new" 9>&- # gpg's agent would keep the lock

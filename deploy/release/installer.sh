@@ -16,6 +16,7 @@ Usage: sh install.sh [OPTION...]    or    curl -fsSL URL/install.sh | sh -s -- [
 
 Install Wherry $version and start its daemon. Uses the package on Debian 12 and 13, and
 static binaries in /usr/local elsewhere. Containers keep running during an upgrade.
+On macOS, it installs only the CLI, as with --client.
 
   --client        install only the CLI, in ~/.local; needs no root and starts no daemon
   --archive       install the static binaries, even on Debian
@@ -32,6 +33,7 @@ fail() {
     exit 1
 }
 has() { command -v "$1" >/dev/null 2>&1; }
+sha256() { if has sha256sum; then sha256sum; else shasum -a 256; fi | cut -c1-64; }
 has_package() { dpkg-query -W -f '${Status}' "$1" 2>/dev/null | grep -qvE 'not-installed|config-files'; }
 apt_get() { $sudo env DEBIAN_FRONTEND=noninteractive apt-get -q -o DPkg::Lock::Timeout=300 "$@"; }
 
@@ -66,13 +68,21 @@ read_options() {
 
 # Sets $files. A machine keeps the kind of installation that it has: a second one would hide the first.
 choose_files() {
-    [ "$(uname -s)" = Linux ] || fail "unsupported operating system $(uname -s): Wherry requires Linux"
-    arch=$(dpkg --print-architecture 2>/dev/null || uname -m)
+    case $(uname -s) in
+    Linux) mac='' arch=$(dpkg --print-architecture 2>/dev/null || uname -m) ;;
+    Darwin) mac=1 arch=$(uname -m) ;;
+    *) fail "unsupported operating system $(uname -s): Wherry requires Linux, or macOS for the client" ;;
+    esac
     case $arch in
     amd64 | x86_64) arch=amd64 ;;
     arm64 | aarch64) arch=arm64 ;;
     *) fail "unsupported architecture $arch: Wherry requires amd64 or arm64" ;;
     esac
+    if [ "$mac" ]; then
+        [ ! "$repository$vm" ] || fail "--repository and --vm require Debian: only the client runs on macOS"
+        client=1 archive=1 files=wherry-$version-darwin-$arch.tar.xz
+        return
+    fi
     # shellcheck disable=SC1091
     case $([ ! -r /etc/os-release ] || { . /etc/os-release && echo "${DEBIAN_CODENAME:-${VERSION_CODENAME:-}}"; }) in
     bookworm) suite=bookworm revision=deb12 ;;
@@ -115,7 +125,7 @@ fetch() { # fetch FILE: into $work
         ;;
     *) cp -- "$source" "$work/$1" ;;
     esac || fail "failed to fetch $source; nothing was installed"
-    [ "$(sha256sum <"$work/$1" | cut -c1-64)" = "$wanted" ] ||
+    [ "$(sha256 <"$work/$1")" = "$wanted" ] ||
         fail "checksum mismatch: $1 is corrupt or from another build; nothing was installed"
     chmod 644 "$work/$1"
 }
@@ -142,15 +152,28 @@ provide() { # provide PACKAGE...: from the distribution
 }
 
 unpack() {
-    if has apt-get; then xz='xz-utils'; else xz=xz; fi
-    has xzcat || { [ ! "$client" ] && provide $xz; } || fail "xz is required to unpack the archive: install $xz"
-    xzcat "$work/$files" | tar -C "$work" -xf -
+    if [ "$mac" ]; then
+        tar -C "$work" -xf "$work/$files" # macOS has no xz, but its tar reads that format
+    else
+        if has apt-get; then xz='xz-utils'; else xz=xz; fi
+        has xzcat || { [ ! "$client" ] && provide $xz; } || fail "xz is required to unpack the archive: install $xz"
+        xzcat "$work/$files" | tar -C "$work" -xf -
+    fi
     unpacked=$work/${files%.tar.xz}
-    "$unpacked/wherry" version >/dev/null || fail "cannot run the binaries in $work: if it is mounted noexec, set TMPDIR"
+    "$unpacked/${mac:+bin/}wherry" version >/dev/null || fail "cannot run the binaries in $work: if it is mounted noexec, set TMPDIR"
+}
+
+# macOS remembers the signature of a binary that has run, and kills one that was overwritten in place.
+install_on_mac() {
+    mkdir -p "$HOME/.local/bin" "$HOME/.local/share"
+    rm -rf "$HOME/.local/share/doc/wherry"
+    cp -R "$unpacked"/share/* "$HOME/.local/share/"
+    cp "$unpacked/bin/wherry" "$HOME/.local/bin/.wherry.new"
+    mv -f "$HOME/.local/bin/.wherry.new" "$HOME/.local/bin/wherry"
 }
 
 install_client() {
-    PREFIX=$HOME/.local sh "$unpacked/install.sh" client
+    if [ "$mac" ]; then install_on_mac; else PREFIX=$HOME/.local sh "$unpacked/install.sh" client; fi
     echo "Wherry $version is installed. Next: wherry machine add USER@HOST..."
     case :$PATH: in *":$HOME/.local/bin:"*) ;; *) echo "Add $HOME/.local/bin to your PATH first." ;; esac
 }
@@ -172,7 +195,8 @@ main() {
     umask 022
     read_options "$@"
     choose_files
-    for tool in sha256sum tar; do has $tool || fail "$tool not found: install it first"; done
+    has tar || fail "tar not found: install it first"
+    has sha256sum || has shasum || fail "sha256sum not found: install it first"
     [ "$client" ] || refuse_downgrade
     [ "$client$dry_run" ] || [ "$(id -u)" = 0 ] || sudo=$(command -v sudo || command -v doas) ||
         fail "run this as root, or use --client to install only the CLI"

@@ -3,6 +3,7 @@
 # publish.sh VERSION FOLDER makes a download site of a folder of packages and archives. It adds:
 #
 #   install.sh                   installer.sh, with $URL and the checksums
+#   wherry.rb                    the formula for Homebrew, if there are a $URL and archives for macOS
 #   SHA256SUMS, SHA256SUMS.asc   signed with $KEY, a key of gpg; wherry.asc is its public half
 #   dists/                       indexes for apt, one suite for each Debian
 #
@@ -42,6 +43,13 @@ write_suite() { # write_suite NUMBER
     [ ! "$KEY" ] || sign --clearsign <"$folder/Release" >"$folder/InRelease"
 }
 
+fill_in() { # fill_in TEMPLATE NAME=VALUE...: it has @NAME@ for these, and for VERSION and URL
+    local text pair
+    text=$(<"$here/$1")
+    for pair in "VERSION=$version" "URL=$URL" "${@:2}"; do text=${text//"@${pair%%=*}@"/"${pair#*=}"}; done
+    echo "$text"
+}
+
 # It becomes part of a script.
 [[ $URL =~ ^(https?://[][A-Za-z0-9._~:/%+=@-]+)?$ ]] || fail "invalid URL: expected the URL of a directory, such as https://example.com/wherry"
 [ ! "$KEY" ] || sign --detach-sign <<<'' >/dev/null ||
@@ -50,14 +58,17 @@ write_suite() { # write_suite NUMBER
 [ $# = 2 ] || fail "usage: [URL=ADDRESS] [KEY=ID] publish.sh VERSION DIR"
 
 [ ! "${GNUPGHOME:-}" ] || GNUPGHOME=$(realpath "$GNUPGHOME")
+version=$1 mac=wherry-$1-darwin
 cd "$2"
 epoch=$(sed -n 's/^SOURCE_DATE_EPOCH=//p' BUILDINFO)
 [ -e "wherry-$1-linux-amd64.tar.xz" ] || fail "release $1 not found in $2"
-rm -rf dists wherry.asc SHA256SUMS.asc
+rm -rf dists wherry.asc wherry.rb SHA256SUMS.asc
 for number in "${!SUITES[@]}"; do write_suite "$number"; done
 [ ! "$KEY" ] || gpg --armor --export-options export-minimal --export "$KEY" >wherry.asc
-sums=$(sha256sum wherry* | grep -v '\.cdx\.json$') awk -v version="$1" -v url="$URL" \
-    '{sub(/@VERSION@/, version); sub(/@URL@/, url); sub(/@SUMS@/, ENVIRON["sums"])} 1' "$here/installer.sh" >install.sh
+fill_in installer.sh "SUMS=$(sha256sum wherry* | grep -v '\.cdx\.json$')" >install.sh
+if [ "$URL" ] && [ -e "$mac-arm64.tar.xz" ]; then
+    fill_in wherry.rb "ARM64=$(checksum "$mac-arm64.tar.xz")" "AMD64=$(checksum "$mac-amd64.tar.xz")" >wherry.rb
+fi
 sha256sum BUILDINFO install.sh wherry* >SHA256SUMS
 if [ "$KEY" ]; then
     sign --detach-sign <SHA256SUMS >SHA256SUMS.asc

@@ -5,6 +5,7 @@
 # RELEASE=FOLDER takes the packages and archives of that folder instead of building them.
 . "$(dirname "$0")/../lib.sh"
 . "$top/tests/e2e/lib/machines/lib.sh"
+. "$top/tests/e2e/lib/machines/mac.sh"
 . "$top/deploy/release/root.sh"
 name=download url=http://127.0.0.1:8000/wherry arch=$(dpkg --print-architecture)
 version=$("$WHERRY" version | cut -d' ' -f2)
@@ -14,6 +15,7 @@ for number in 12 13; do "$top/tests/e2e/lib/machines/bare.sh" "$top/build/bare$n
 machines_begin $name
 www=$LAB_DATA/www site=$LAB_DATA/www/wherry
 mkdir "$www" && cp -r "$built" "$site"
+[ -e "$site/wherry-$version-darwin-arm64.tar.xz" ] || mac_archives "$site" "$version"
 
 # --- signing --------------------------------------------------------------------------------------
 export GNUPGHOME=$LAB_RUN/gnupg
