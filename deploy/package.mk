@@ -11,6 +11,7 @@
 #   sudo make release [URL=…] [KEY=…]               build/download: all of these for Debian 12 and 13, with install.sh,
 #                                                   checksums and an apt repository (deploy/release/publish.sh).
 #                                                   With zig on PATH, or ZIG=…, also the client for macOS
+#   make release-tag, release-sign, release-attach    the other steps of a release on GitHub (deploy/release/github.sh)
 #
 # The tarball and the client package take the packages of "make deps-static".
 
@@ -23,10 +24,11 @@ REVISION =
 DEB_VERSION = $(VERSION)$(REVISION:%=-%)
 STAGE = build/stage-$(ARCH)
 ARCHIVE = wherry-$(VERSION)-linux-$(ARCH)
+DOWNLOAD = build/download
 
-.PHONY: install uninstall deb deb-client deb-vm tarball release
+.PHONY: install uninstall deb deb-client deb-vm tarball release release-tag release-sign release-attach
 
-TEST_PACKAGES += libarchive-tools ruby
+TEST_PACKAGES += gh libarchive-tools ruby
 
 INSTALL = PREFIX='$(PREFIX)' DESTDIR='$(DESTDIR)' UNITDIR='$(UNITDIR)' deploy/install.sh
 
@@ -88,4 +90,7 @@ tarball: static
 
 release: as-root
 	$(call install,debootstrap debian-archive-keyring git gpg gpg-agent jq xz-utils $(PAGE_PACKAGES))
-	@deploy/release/build.sh $(VERSION) build/download
+	@deploy/release/build.sh $(VERSION) $(DOWNLOAD)
+
+release-tag release-sign release-attach: release-%:
+	@deploy/release/github.sh $* $(VERSION) $(DOWNLOAD)

@@ -6,6 +6,7 @@ set -eu
 
 version='@VERSION@'
 from='@URL@'
+apt_url='@APT_URL@'
 sums='
 @SUMS@
 '
@@ -49,10 +50,10 @@ read_options() {
         --vm) vm=1 ;;
         --minimal) minimal=1 ;;
         --dry-run) dry_run=1 ;;
-        --from=*) from=${1#*=} beside='' ;;
+        --from=*) from=${1#*=} beside='' apt_url='' ;;
         --from)
             [ $# -gt 1 ] || fail "--from requires a URL or a directory"
-            from=$2 beside=''
+            from=$2 beside='' apt_url=''
             shift
             ;;
         -h | --help) usage && exit ;;
@@ -63,7 +64,8 @@ read_options() {
     [ "$from" ] || from=$beside
     [ "$from" ] || fail "no release location given: use --from URL"
     from=${from%/}
-    case $from in http://* | https://*) ;; *) [ ! "$repository" ] || fail "--repository requires --from with a URL" ;; esac
+    apt_url=${apt_url:-$from}
+    case $apt_url in http://* | https://*) ;; *) [ ! "$repository" ] || fail "--repository requires --from with a URL" ;; esac
 }
 
 # Sets $files. A machine keeps the kind of installation that it has: a second one would hide the first.
@@ -85,8 +87,8 @@ choose_files() {
     fi
     # shellcheck disable=SC1091
     case $([ ! -r /etc/os-release ] || { . /etc/os-release && echo "${DEBIAN_CODENAME:-${VERSION_CODENAME:-}}"; }) in
-    bookworm) suite=bookworm revision=deb12 ;;
-    trixie) suite=trixie revision=deb13 ;;
+    bookworm) revision=deb12 ;;
+    trixie) revision=deb13 ;;
     *) archive=1 ;;
     esac
     [ ! -e /usr/local/lib/wherry/wherry ] || archive=1
@@ -135,8 +137,10 @@ install_packages() {
     apt_get update || true # a source that is down may not be needed
     apt_get install -y --no-remove -o Dpkg::Options::=--force-confold ${minimal:+--no-install-recommends} "$work"/*.deb
     [ "$repository" ] || return 0
-    printf '%s\n' 'Types: deb' "URIs: $from" "Suites: $suite" 'Components: main' "Architectures: $arch" \
-        'Signed-By: /etc/apt/keyrings/wherry.asc' >"$work/wherry.sources"
+    printf '%s\n' 'Types: deb' "URIs: $apt_url/" 'Suites: ./' 'Signed-By: /etc/apt/keyrings/wherry.asc' >"$work/wherry.sources"
+    # One index has the packages for every Debian, and apt would take those for the newest.
+    printf '%s\n' 'Package: wherry wherry-*' "Pin: version *-$revision" 'Pin-Priority: 600' >"$work/wherry.pref"
+    $sudo install -Dm 644 "$work/wherry.pref" /etc/apt/preferences.d/wherry.pref
     $sudo install -Dm 644 "$work/wherry.asc" /etc/apt/keyrings/wherry.asc
     $sudo install -Dm 644 "$work/wherry.sources" /etc/apt/sources.list.d/wherry.sources
 }

@@ -5,16 +5,19 @@
 #   install.sh                   installer.sh, with $URL and the checksums
 #   wherry.rb                    the formula for Homebrew, if there are a $URL and archives for macOS
 #   SHA256SUMS, SHA256SUMS.asc   signed with $KEY, a key of gpg; wherry.asc is its public half
-#   dists/                       indexes for apt, one suite for each Debian
+#   InRelease, Packages          the index for apt. It is flat, because a GitHub release has no directories
+#   dists/                       the same with a suite for each Debian, which machines read that 0.10.0's installer set up
 #
-# It needs no root, and can run again for another address or on the machine that has the key.
-# publish.sh --check only checks $URL and $KEY.
+# $APT_URL is where apt will also find later releases; by default $URL.
+# It needs no root, and can run again for another address or on the machine that has the key. The client for macOS keeps
+# the address that it was built with.
+# publish.sh --check only checks the URLs and $KEY.
 set -euo pipefail
 export LC_ALL=C
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/root.sh"
-URL=${URL:-} KEY=${KEY:-}
-URL=${URL%/}
+URL=${URL:-} APT_URL=${APT_URL:-$URL} KEY=${KEY:-}
+URL=${URL%/} APT_URL=${APT_URL%/}
 
 fail() { echo "release: $*" >&2; exit 1; }
 sign() { gpg --quiet --armor --digest-algo SHA512 --local-user "$KEY" "$@"; }
@@ -29,18 +32,24 @@ list_packages() { # list_packages FILE...
 }
 
 # The format: https://wiki.debian.org/DebianRepository/Format
+write_release() { # write_release DIRECTORY FIELD...: for the indexes in it and in its main/
+    local index
+    {
+        printf '%s\n' 'Origin: Wherry' 'Label: Wherry' "Date: $(date -Rud "@$epoch")" 'Architectures: amd64 arm64' "${@:2}" SHA256:
+        for index in "$1"/{,main/*/}Packages; do
+            [ ! -e "$index" ] || echo " $(checksum "$index") $(wc -c <"$index") ${index#"$1"/}"
+        done
+    } >"$1/Release"
+    [ ! "$KEY" ] || sign --clearsign <"$1/Release" >"$1/InRelease"
+}
+
 write_suite() { # write_suite NUMBER
-    local suite=${SUITES[$1]} arch index
-    local folder=dists/$suite
-    mkdir -p "$folder"/main/binary-{amd64,arm64}
-    printf '%s\n' 'Origin: Wherry' 'Label: Wherry' "Suite: $suite" "Codename: $suite" "Date: $(date -Rud "@$epoch")" \
-        'Architectures: amd64 arm64' 'Components: main' SHA256: >"$folder/Release"
+    local suite=${SUITES[$1]} arch
     for arch in amd64 arm64; do
-        index=main/binary-$arch/Packages
-        list_packages wherry*-deb"$1"_$arch.deb >"$folder/$index"
-        echo " $(checksum "$folder/$index") $(wc -c <"$folder/$index") $index" >>"$folder/Release"
+        mkdir -p "dists/$suite/main/binary-$arch"
+        list_packages wherry*-deb"$1"_$arch.deb >"dists/$suite/main/binary-$arch/Packages"
     done
-    [ ! "$KEY" ] || sign --clearsign <"$folder/Release" >"$folder/InRelease"
+    write_release "dists/$suite" "Suite: $suite" "Codename: $suite" 'Components: main'
 }
 
 fill_in() { # fill_in TEMPLATE NAME=VALUE...: it has @NAME@ for these, and for VERSION and URL
@@ -50,8 +59,10 @@ fill_in() { # fill_in TEMPLATE NAME=VALUE...: it has @NAME@ for these, and for V
     echo "$text"
 }
 
-# It becomes part of a script.
-[[ $URL =~ ^(https?://[][A-Za-z0-9._~:/%+=@-]+)?$ ]] || fail "invalid URL: expected the URL of a directory, such as https://example.com/wherry"
+# They become part of a script.
+for url in "$URL" "$APT_URL"; do
+    [[ $url =~ ^(https?://[][A-Za-z0-9._~:/%+=@-]+)?$ ]] || fail "invalid URL: expected the URL of a directory, such as https://example.com/wherry"
+done
 [ ! "$KEY" ] || sign --detach-sign <<<'' >/dev/null ||
     fail "gpg cannot sign with '$KEY'. Under sudo, set GNUPGHOME to the directory with your keys"
 [ "${1:-}" != --check ] || exit 0
@@ -62,10 +73,12 @@ version=$1 mac=wherry-$1-darwin
 cd "$2"
 epoch=$(sed -n 's/^SOURCE_DATE_EPOCH=//p' BUILDINFO)
 [ -e "wherry-$1-linux-amd64.tar.xz" ] || fail "release $1 not found in $2"
-rm -rf dists wherry.asc wherry.rb SHA256SUMS.asc
+rm -rf dists InRelease wherry.asc wherry.rb SHA256SUMS.asc
 for number in "${!SUITES[@]}"; do write_suite "$number"; done
+cat dists/*/main/*/Packages >Packages
+write_release .
 [ ! "$KEY" ] || gpg --armor --export-options export-minimal --export "$KEY" >wherry.asc
-fill_in installer.sh "SUMS=$(sha256sum wherry* | grep -v '\.cdx\.json$')" >install.sh
+fill_in installer.sh "APT_URL=$APT_URL" "SUMS=$(sha256sum wherry* | grep -v '\.cdx\.json$')" >install.sh
 if [ "$URL" ] && [ -e "$mac-arm64.tar.xz" ]; then
     fill_in wherry.rb "ARM64=$(checksum "$mac-arm64.tar.xz")" "AMD64=$(checksum "$mac-amd64.tar.xz")" >wherry.rb
 fi

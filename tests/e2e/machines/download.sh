@@ -7,7 +7,7 @@
 . "$top/tests/e2e/lib/machines/lib.sh"
 . "$top/tests/e2e/lib/machines/mac.sh"
 . "$top/deploy/release/root.sh"
-name=download url=http://127.0.0.1:8000/wherry arch=$(dpkg --print-architecture)
+name=download url=http://127.0.0.1:8000/wherry latest=http://127.0.0.1:8000/latest arch=$(dpkg --print-architecture)
 version=$("$WHERRY" version | cut -d' ' -f2)
 built=${RELEASE:-$top/build/download-test}
 [ "${RELEASE:-}" ] || KEY='' URL='' "$top/deploy/release/build.sh" "$version" "$built" || exit 1
@@ -21,7 +21,7 @@ mkdir "$www" && cp -r "$built" "$site"
 export GNUPGHOME=$LAB_RUN/gnupg
 mkdir -m 700 "$GNUPGHOME"
 gpg -q --batch --passphrase '' --quick-generate-key test@example.com ed25519 sign never 2>/dev/null
-publish() { env URL=$url KEY=test@example.com "$@" "$top/deploy/release/publish.sh" "$version" "$site"; }
+publish() { env URL=$url APT_URL=$latest KEY=test@example.com "$@" "$top/deploy/release/publish.sh" "$version" "$site"; }
 test_case "an unknown key is refused" says 'gpg cannot sign' publish KEY=other@example.com
 test_case "so is an address that is none" says 'invalid URL' publish "URL=$url/it's"
 test_case "the folder is signed" publish
@@ -32,6 +32,8 @@ gpg --dearmor <"$site/wherry.asc" >"$LAB_RUN/key.gpg"
 gpgconf --kill gpg-agent
 test_case "the signature holds" gpgv --keyring "$LAB_RUN/key.gpg" "$site"/SHA256SUMS{.asc,}
 test_case "the checksums hold" env -C "$site" sha256sum -c SHA256SUMS
+# As on GitHub: the latest release has an address of its own, and no directories.
+mkdir "$www/latest" && find "$site" -maxdepth 1 -type f ! -name Release -exec ln -t "$www/latest" {} +
 
 # --- machines -------------------------------------------------------------------------------------
 mirror() { # mirror NUMBER: the part of that Debian which the machines need
@@ -62,7 +64,7 @@ bare_up 5 13
 # --- install.sh -----------------------------------------------------------------------------------
 cp -r "$site" "$www/damaged"
 truncate -s -1 "$www"/damaged/*.deb
-sed -i 's/^Label: .*/Label: Other/' "$www/damaged/dists/bookworm/InRelease"
+sed -i 's/^Label: .*/Label: Other/' "$www/damaged/InRelease"
 test_case "a damaged download" says 'checksum mismatch' piped 1 --from "${url%/*}/damaged"
 test_case "a wrong address" says 'failed to fetch' piped 1 --from "$url/none"
 test_case "an unknown option" says 'unknown option' piped 1 --clint
@@ -84,8 +86,11 @@ for n in 1 2; do
 done
 test_case "no archive over a package" says 'installed as a package' piped 1 --archive
 test_case "no older release over a newer" says 'newer than 0.1.0' on 1 sh -c "sed 's/^version=.*/version=0.1.0/' $site/install.sh | sh"
-on 1 sed -i '/^URIs/s/wherry$/damaged/' /etc/apt/sources.list.d/wherry.sources
+on 1 sed -i '/^URIs/s/latest/damaged/' /etc/apt/sources.list.d/wherry.sources
 test_case "apt refuses a changed index" says BADSIG on 1 apt-get -q update
+on 1 sed -i 's/damaged/wherry/; s,^Suites: .*,Suites: bookworm\nComponents: main,' /etc/apt/sources.list.d/wherry.sources
+test_case "the source that 0.10.0's installer wrote still works" prints 'bookworm/main' on 1 sh -c \
+    'apt-get -qq update --error-on=any && apt-cache policy wherry'
 on 1 rm /etc/apt/sources.list.d/wherry.sources
 
 on 5 sh -c 'echo ID=other >/etc/os-release'

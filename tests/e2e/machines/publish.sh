@@ -63,4 +63,57 @@ ln "$mac/my home/.local/bin/wherry" "$mac/running"
 test_case "Apple silicon installs over it" on_mac arm64
 test_case "and gets its own client" prints 'for arm64' "$mac/my home/.local/bin/wherry"
 test_case "as a new file" prints 'for amd64' "$mac/running"
-finish
+
+# --- the steps of the workflow, in a repository of their own ----------------------------------------
+export GIT_DIR=$LAB_DATA/git GNUPGHOME=$LAB_RUN/gnupg TAG=v$version
+commit() { git -c user.name=test -c user.email=test@example.com commit-tree -m "$1" "$(git mktree </dev/null)"; }
+step() { env "${@:2}" "$steps/github.sh" "$1" "$version" "$site"; }
+target() { make -sC "$top" "$1" DOWNLOAD="$site"; }
+git init -q --bare && git update-ref HEAD "$(commit first)"
+test_case "a tag must be the version" says "expected TAG=v$version" step tag TAG=v0.1.0
+test_case "and exist" says 'no such tag' step tag
+git tag "$TAG" "$(commit other)"
+test_case "and be checked out" says 'not the commit that is checked out' step tag
+git update-ref HEAD "$TAG"
+test_case "make release-tag" target release-tag
+
+# The real gh, with no network but the socket of a server that keeps what it gets.
+github=$LAB_DATA/github
+"$top/tests/e2e/lib/machines/github.py" "$LAB_RUN/github.sock" "$github" &
+server=$!
+trap 'kill $server; finish' EXIT
+export GH_CONFIG_DIR=$LAB_DATA/gh GH_HOST=github.invalid GH_REPO=team/wherry GH_ENTERPRISE_TOKEN=test GH_NO_UPDATE_NOTIFIER=1
+unset GH_TOKEN GITHUB_TOKEN
+echo "http_unix_socket: $LAB_RUN/github.sock" | install -Dm 644 /dev/stdin "$GH_CONFIG_DIR/config.yml"
+attach() { step attach unshare --net; }
+echo "commit $(git rev-parse HEAD) with changes" >>"$site/BUILDINFO"
+test_case "a build with uncommitted changes is not attached" says 'not built from the unchanged sources' attach
+sed -i 's/ with changes//' "$site/BUILDINFO"
+test_case "nor is one without a signature" says 'is not signed' attach
+
+mkdir -m 700 "$GNUPGHOME"
+gpg -q --batch --passphrase '' --quick-generate-key test@example.com ed25519 sign never 2>/dev/null
+public=$(gpg --armor --export) secret=$(gpg --armor --export-secret-keys)
+gpgconf --kill gpg-agent
+rm -rf "$GNUPGHOME"
+test_case "a secret that is not set stops the signing" says 'no key to sign with' step sign SIGNING_KEY=
+test_case "so does a public key in its place" says 'invalid SIGNING_KEY' step sign SIGNING_KEY="$public"
+export SIGNING_KEY=$secret APT_URL=${URL%/download/*}/latest/download
+step sign URL=https://example.com/wherry
+test_case "an installer for another address is not attached" says 'install.sh would download from' attach
+mv "$site"/*darwin* "$LAB_DATA" && step sign
+test_case "nor is a release without the Mac client" says 'no client for macOS' attach
+mv "$LAB_DATA"/*darwin* "$site"
+test_case "make release-sign" target release-sign
+test_case "apt is to follow the latest release" grep -x "apt_url='$APT_URL'" "$site/install.sh"
+echo >>"$site/wherry.rb"
+test_case "a file that changed since is not attached" says 'has changed since it was signed' attach
+truncate -s -1 "$site/wherry.rb"
+wait_for 10 "the server" test -S "$LAB_RUN/github.sock"
+test_case "none of those reached GitHub" test ! -e "$github/requests"
+
+test_case "make release-attach" unshare --net make -sC "$top" release-attach DOWNLOAD="$site"
+test_case "the release has the tag" grep "^POST .*/repos/team/wherry/releases .*\"tag_name\":\"$TAG\"" "$github/requests"
+test_case "and is published in the end" prints '^PATCH .*"draft": ?false' tail -n 1 "$github/requests"
+test_case "with every file that apt and install.sh need" diff -r -x dists -x Release "$site" "$github/assets"
+exit
