@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# lint.sh [FILE...]: clang-format on all C files; shellcheck, pyflakes and ESLint on the files that are new since
-# release 0.9.0. With FILE, only on those among them.
+# lint.sh [FILE...]: clang-format on all C files, actionlint on all workflows; shellcheck, pyflakes and ESLint on the
+# files that are new since release 0.9.0. With FILE, only on those among them.
 # QUICK=1 has shellcheck read the files that a script sources only if the script changed since the last release.
 # Each linter counts as one test: "PASSED FAILED SKIPPED" is appended to $WHERRY_COUNTS if that is set.
 cd "$(dirname "$0")/../.." || exit 2
@@ -51,6 +51,18 @@ if [ "${version:-14}" = 14 ]; then
     lint clang-format ${#sources[@]} clang-format --dry-run --Werror --ferror-limit=3 "${sources[@]}"
 else
     skip clang-format "the code is formatted with version 14, this is $version"
+fi
+
+# Debian has no package of it.
+mapfile -t workflows < <(printf '%s\n' .github/workflows/*.yml | chosen)
+PATH=$PATH:$PWD/build/actionlint/bin
+if [ ${#workflows[@]} = 0 ] || command -v actionlint >/dev/null; then
+    lint actionlint ${#workflows[@]} actionlint "${workflows[@]}"
+elif command -v micromamba >/dev/null; then
+    micromamba create -q -y -p "$PWD/build/actionlint" -c conda-forge actionlint >&2
+    lint actionlint ${#workflows[@]} actionlint "${workflows[@]}"
+else
+    skip actionlint "it must be on PATH, or micromamba installs it"
 fi
 
 files=$(tests/new_files.sh $since)
