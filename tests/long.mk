@@ -79,6 +79,7 @@ AFTER_macos = tests/macos_client.sh $(MAC)/linux/wherry || status=1; \
 CLIENT_SCRIPTS = $(call scripts,e2e/cli/guide e2e/compose/mounts e2e/compose/contents e2e/builds/build e2e/images/push \
   e2e/backups/restore) $(wildcard tests/e2e/containers/*.sh)
 AFTER_release = tests/release/rebuild.sh build/download-test || status=1; \
+  tests/release/quick_start.sh build/download-test || status=1; \
   RELEASE=0.9.0 tests/run_scripts.sh $(FROM_ANY_RELEASE) tests/e2e/network/own_dns_server.sh || status=1; \
   RELEASE=0.8.0 tests/run_scripts.sh $(FROM_ANY_RELEASE)
 FROM_ANY_RELEASE = $(call scripts,e2e/machines/upgrade e2e/cluster/level e2e/images/layer_delta)

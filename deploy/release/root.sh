@@ -26,11 +26,11 @@ root_create() { # root_create SUITE
     local mirror=${DEBIAN_MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -1)}
     if [ ! -e "$root/etc/made" ]; then
         logged debootstrap --variant=minbase "$1" "$root" ${mirror:+"$mirror"}
-        # Proxies and the like. Hooks would call programs that are not in there.
-        apt-config dump Acquire::http Acquire::https >"$root/etc/apt/apt.conf.d/50host"
-        echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/unsafe-io"
         touch "$root/etc/made"
     fi
+    # Proxies and the like. Hooks would call programs that are not in there.
+    apt-config dump Acquire::http Acquire::https >"$root/etc/apt/apt.conf.d/50host"
+    echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/unsafe-io"
     # Static programs contain their libraries, so those must have Debian's fixes.
     read -r _ mirror _ <"$root/etc/apt/sources.list"
     printf 'deb %s %s main\n' "$mirror" "$1-updates" "${DEBIAN_SECURITY_MIRROR:-${mirror%/}-security}" "$1-security" \

@@ -6,6 +6,7 @@
 # lib/guides has the steps that a page can ask for in a comment.
 #
 # UPDATE=1 goes on after a difference, and writes the real output into the page. Read the diff.
+# LAB_MACHINES=ROOT starts the machines from that system, and LAB_MIRROR=DIRECTORY is their apt repository.
 . "$(dirname "$0")/../lib/acme/lib.sh"
 . "$top/tests/e2e/lib/machines/lib.sh"
 for steps in "$top"/tests/e2e/lib/guides/*.sh; do
@@ -18,7 +19,11 @@ trap 'registry_stop; finish' EXIT
 hub_start "$top/$page" || { failed=1; exit; }
 
 declare -A host=([a]=1 [b]=2 [c]=3 [laptop]=9)
-for machine in a b c; do machine_up "${host[$machine]}" $machine; done
+for machine in a b c; do machine_up "${host[$machine]}" $machine "${LAB_MACHINES:-}"; done
+if [ "${LAB_MIRROR:-}" ]; then
+    cp -r "$LAB_MIRROR" "$LAB_DATA/mirror"
+    for machine in a b c; do run $machine "echo 'deb [trusted=yes] copy:$LAB_DATA/mirror ./' >/etc/apt/sources.list"; done
+fi
 for machine in "${!host[@]}"; do echo '-sS' >"$LAB_DATA/home/$machine/.curlrc"; done # no meter, as on a terminal
 run laptop "echo 'root ALL=(ALL) ALL' >>/etc/sudoers"
 

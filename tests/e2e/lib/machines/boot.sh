@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # boot.sh N NAME [BASE]: the first process of a machine of lib.sh. Its root is in memory, with /usr, /etc and /var laid
-# over those of BASE. What it wrote to them is in /layers.
+# over those of BASE. What it wrote to them is in /layers. Only a machine without a BASE sees the binaries of this checkout.
 set -e
 [ $$ = 1 ] || { echo "boot.sh is started by machine_up" >&2; exit 2; }
 n=$1 base=${3-} root=$LAB_RUN/$1
@@ -10,13 +10,14 @@ hostname "$2"
 mount -t tmpfs -o mode=755 root "$root"
 cd "$root"
 # Whiteouts hide a Wherry that this machine may have, and its ways to the outside.
-for path in {usr,usr/local}/{lib,bin}/wherry var/lib/wherry{,-machine} etc/{default/wherry,resolv.conf,hosts,ssh,sudoers} \
-    etc/apt/{sources.list,sources.list.d,apt.conf.d} var/lib/apt/lists; do
+hidden=(var/lib/wherry{,-machine} etc/{resolv.conf,hosts,ssh,sudoers} etc/apt/{sources.list,sources.list.d,apt.conf.d} var/lib/apt/lists)
+[ "$base" ] || hidden+=({usr,usr/local}/{lib,bin}/wherry etc/default/wherry)
+for path in "${hidden[@]}"; do
     mkdir -p "layers/${path%/*}"
     [ ! -e "$base/$path" ] && [ ! -L "$base/$path" ] || mknod "layers/$path" c 0 0
 done
 for dir in usr etc var; do
-    mkdir -p $dir {work,sshd}/$dir "$top/build/sshd/$dir"
+    mkdir -p $dir {layers,work,sshd}/$dir "$top/build/sshd/$dir"
     cp -a "$top/build/sshd/$dir" sshd # a layer must not lie in another, as it would for a clone in /var or /usr/src
     mount -t overlay -o "lowerdir=$base/$dir:sshd/$dir,upperdir=layers/$dir,workdir=work/$dir" $dir $dir
 done
@@ -28,7 +29,7 @@ mount --rbind /sys sys
 mount --rbind /dev dev
 mount --bind "$LAB_DATA" ".$LAB_DATA"
 mount --bind "$LAB_DATA/home/$2" root
-for dir in "$top/build" "${WHERRY%/*}"; do
+[ "$base" ] || for dir in "$top/build" "${WHERRY%/*}"; do
     mkdir -p ".$dir"
     mount --bind -o ro "$dir" ".$dir"
 done

@@ -5,7 +5,7 @@
 # so whatever is installed or removed there never touches this machine.
 #
 #   machines_begin NAME        a lab, with a laptop as host 9, whose home is $home
-#   laptop_up                  that laptop, in a lab that is up already
+#   laptop_up                  that laptop, in a lab that is up already. $LAB_LAPTOP is a BASE for it that has Wherry
 #   machine_up N NAME [BASE]   host N with Debian's sshd, on the files of BASE (default: this machine's)
 #   on N COMMAND...            as root there
 #   laptop ARGUMENT...         wherry on the laptop
@@ -52,8 +52,8 @@ laptop_up() {
     echo "$PREFIX.* $(<"$LAB_DATA/host_key.pub")" >"$home/.ssh/known_hosts"
     # The default exchange takes most of a login's time.
     echo 'KexAlgorithms curve25519-sha256' >"$home/.ssh/config"
-    machine_up 9 laptop
-    on 9 ln -s "$WHERRY" /usr/local/bin/wherry
+    machine_up 9 laptop "${LAB_LAPTOP:-}"
+    [ "${LAB_LAPTOP:-}" ] || on 9 ln -s "$WHERRY" /usr/local/bin/wherry
     # Where the client of check-long-macos downloads the binaries for nodes.
     [ -z "${LAB_CLIENT:-}" ] || { on 9 cp -r "$top/build/macos/served" /var/served && on 9 busybox httpd -p 127.0.0.1:8765 -h /var/served; }
 }
