@@ -2,13 +2,10 @@
 #include "cli/machine/enroll.h"
 
 #include "base/base.h"
-#include "base/legacy_errors.h"
 #include "base/netip.h"
-#include "base/reason.h"
 #include "cli/machine/impostor.h"
 #include "cli/machine/node_flags.h"
 #include "cli/machine/restart_safety.h"
-#include "cli/machine/script.h"
 #include "cli/machine/ssh.h"
 
 enum {
@@ -27,14 +24,6 @@ struct enrolment {
 static bool is_member(const struct machine *m)
 {
     return *str_or_empty(m->facts.cluster);
-}
-
-/* What sites and builds need. */
-#define TOOLS "haproxy", "buildah", "slirp4netns", "git"
-
-static bool is_witness(const struct machine *m)
-{
-    return strstr(m->options ? m->options : m->facts.options, "--witness");
 }
 
 /* --- before anything changes ------------------------------------------------------------------ */
@@ -59,8 +48,8 @@ static int take_name(struct machine *m, void *arg, struct err *err)
 static int adopt(struct machine *m, void *arg, struct err *err)
 {
     struct cluster_access *a = arg;
-    if (a->cluster || !is_member(m) || is_witness(m) || !*m->facts.version || *m->facts.copy ||
-        !str_equal(m->name, m->facts.name))
+    if (a->cluster || !is_member(m) || machine_is_witness(m) || !*m->facts.version ||
+        *m->facts.copy || !str_equal(m->name, m->facts.name))
         return 0;
     return cluster_access_log_in(a, m, err);
 }
@@ -144,35 +133,14 @@ static int choose_options(struct machine *m, const char *checks, struct err *err
     return node_flags_change(m->facts.options, &spec, !spec.host, &m->options, NULL, err);
 }
 
-/* We bring the runtime, and choose address and name. */
 static int check_host(struct machine *m, const struct enroll_options *o, struct err *err)
 {
-    cleanup_buf struct buf out = BUF_INIT;
+    cleanup_buf struct buf checks = BUF_INIT;
     machine_say(m, "checking");
-    if (ssh_exchange(m, LIST("check"), NULL, &out, err) < 0 ||
-        choose_options(m, str_or_empty(out.data), err) < 0)
+    if (requirements_check(m, o->dry_run ? CHECK_DRY_RUN : CHECK_BEFORE_INSTALL, o->open_firewall,
+                           &checks, err) < 0)
         return err->code;
-    int rv = 0;
-    for (char *rest = out.data; rest;) {
-        char *text = strsep(&rest, "\n");
-        const char *result = strsep(&text, "=");
-        const char *slash =
-            strchr(result, '/'); /* "REASON/RESULT"; older releases have no reason */
-        cleanup_free char *name = str_printf("%.*s", slash ? (int)(slash - result) : 0, result);
-        result = slash ? slash + 1 : result;
-        int reason = legacy_host_check_reason(name, text);
-        if (!text || str_equal(result, "ok") || reason == REASON_OCI_RUNTIME_MISSING ||
-            reason == REASON_NO_DEFAULT_ADDRESS || reason == REASON_INVALID_NODE_NAME)
-            continue;
-        if ((reason == REASON_UNSUPPORTED || reason == REASON_TRIAL_FAILED) && !o->dry_run)
-            continue; /* check_installed() reports it */
-        bool closed = reason == REASON_FIREWALL_BLOCKS_NODES;
-        if (str_equal(result, "failed") && reason != REASON_TRIAL_FAILED && rv == 0)
-            rv = err_set(err, ERR_FAILED, "%s", text);
-        else if (!closed || !o->open_firewall)
-            buf_printf(&m->notes, "%s%s\n", text, closed ? " (or use --open-firewall)" : "");
-    }
-    return rv;
+    return choose_options(m, str_or_empty(checks.data), err);
 }
 
 /* The daemon checks it too, but only after it was installed. */
@@ -199,64 +167,6 @@ int enroll_runtime(struct machine *m, struct err *err)
     return ssh_step(m, LIST("provide", runtime), err);
 }
 
-/* Only after the installation is it known which versions the distribution has, and only then does a
- * test container find all that it needs. */
-static int check_installed(struct machine *m, struct err *err)
-{
-    cleanup_buf struct buf out = BUF_INIT;
-    cleanup_free char *old = str_printf("%s/warning=", reason_name(REASON_UNSUPPORTED));
-    cleanup_free char *trial = str_printf("%s/", reason_name(REASON_TRIAL_FAILED));
-    struct err ignored; /* the machine has passed the other checks before */
-    ssh_exchange(m, LIST("check"), NULL, &out, &ignored);
-    for (char *rest = out.data; rest;) {
-        const char *line = strsep(&rest, "\n");
-        const bool is_of_trial = str_starts(line, trial) && !is_witness(m);
-        if (is_of_trial && str_starts(line + strlen(trial), "failed="))
-            return err_set(err, ERR_FAILED, "Wherry was installed, but cannot run a %s",
-                           strchr(line, '=') + 1);
-        if (str_starts(line, old) || (is_of_trial && strchr(line, '=')))
-            buf_printf(&m->notes, "%s\n", strchr(line, '=') + 1);
-    }
-    return 0;
-}
-
-void enroll_note_missing(struct machine *m)
-{
-    cleanup_buf struct buf out = BUF_INIT;
-    struct err ignored; /* it is only advice */
-    ssh_exchange(m, is_witness(m) ? LIST("missing") : LIST("missing", TOOLS), NULL, &out, &ignored);
-    cleanup_free char *packages = script_value(&out, "packages");
-    if (*packages)
-        buf_printf(&m->notes,
-                   "some features need packages that are not installed (%s): to install them, run "
-                   "'wherry machine add %s'\n",
-                   packages, m->host);
-}
-
-static int provide_tools(struct machine *m, const struct enroll_options *o, struct err *err)
-{
-    return o->minimal || is_witness(m) ? 0 : ssh_step(m, LIST("tools", TOOLS), err);
-}
-
-/* A bundle does not have these packages. */
-static int provide_backups(struct machine *m, const struct enroll_options *o, struct err *err)
-{
-    bool restores = o->create != NULL;
-    return (o->minimal && !restores) || is_witness(m) ? 0 : ssh_step(m, LIST("backups"), err);
-}
-
-static int provide_replication(struct machine *m, const struct enroll_options *o, struct err *err)
-{
-    return o->minimal || o->bundle_root || is_witness(m) ? 0
-                                                         : ssh_step(m, LIST("replication"), err);
-}
-
-/* Witnesses too: behind NAT they may need a tunnel. A bundle does not have the package. */
-static int provide_wireguard(struct machine *m, const struct enroll_options *o, struct err *err)
-{
-    return o->minimal || o->bundle_root ? 0 : ssh_step(m, LIST("wireguard"), err);
-}
-
 static int start(struct machine *m, const char *options, struct err *err)
 {
     machine_say(m, "starting");
@@ -267,6 +177,8 @@ static int prepare(struct machine *m, void *arg, struct err *err)
 {
     const struct enrolment *e = arg;
     const struct enroll_options *o = e->options;
+    const struct package_choice packages = {
+        .minimal = o->minimal, .restores = o->create != NULL, .bundled = o->bundle_root != NULL};
     if (m == e->prepared)
         return 0;
     if (!is_member(m)) {
@@ -284,22 +196,16 @@ static int prepare(struct machine *m, void *arg, struct err *err)
     }
     if (o->open_firewall && ssh_step(m, LIST("firewall"), err) < 0)
         return err_wrap(err, "open firewall ports");
-    if (is_member(m) && !o->bundle_root &&
-        (provide_tools(m, o, err) < 0 || provide_backups(m, o, err) < 0))
-        return err->code;
-    if (is_member(m) && (provide_replication(m, o, err) < 0 || provide_wireguard(m, o, err) < 0))
+    /* A bundle's packages are sent only to new nodes. */
+    if (is_member(m) && !o->bundle_root && requirements_install(m, &packages, err) < 0)
         return err->code;
     if (is_member(m))
         return *m->facts.version ? 0 : start(m, m->facts.options, err);
     machine_say(m, "installing");
-    const char *const *install = o->minimal || is_witness(m) ? LIST("install")
-                                 : o->bundle_root            ? LIST("install", "haproxy")
-                                                             : LIST("install", TOOLS);
-    if (enroll_runtime(m, err) < 0 || ssh_step(m, install, err) < 0 ||
-        provide_backups(m, o, err) < 0 || provide_replication(m, o, err) < 0 ||
-        provide_wireguard(m, o, err) < 0)
-        return err->code;
-    if (check_installed(m, err) < 0 || start(m, m->options, err) < 0)
+    if (enroll_runtime(m, err) < 0 || ssh_step(m, LIST("install"), err) < 0 ||
+        requirements_install(m, &packages, err) < 0 ||
+        requirements_check(m, CHECK_AFTER_INSTALL, o->open_firewall, NULL, err) < 0 ||
+        start(m, m->options, err) < 0)
         return err->code;
     machine_say(m, "ready to join");
     return 0;
@@ -309,7 +215,7 @@ static int found(struct machine *m, void *arg, struct err *err)
 {
     const struct enrolment *e = arg;
     const char *pool = e->options->address_pool;
-    if (e->access->cluster || is_witness(m))
+    if (e->access->cluster || machine_is_witness(m))
         return 0;
     machine_say(m, "creating the cluster");
     int rv = e->options->create
@@ -325,7 +231,7 @@ static int join(struct machine *m, struct cli *cli, struct err *err)
 {
     cleanup_of(token_reply) struct token_reply token = {0};
     struct token_request request = {
-        .kind = TOKEN_JOIN, .ttl_ms = TOKEN_MS, .witness = is_witness(m)};
+        .kind = TOKEN_JOIN, .ttl_ms = TOKEN_MS, .witness = machine_is_witness(m)};
     struct err ignored;
     machine_say(m, "joining");
     if (cli_call(cli, "token.create", &request, &token, err) < 0)
@@ -360,7 +266,7 @@ static struct machine *create_first(struct fleet *fleet, struct enrolment *e)
         return NULL;
     for (size_t i = 0; i < fleet->n; i++) {
         struct machine *m = fleet->machines[i];
-        if (m->err.code || is_witness(m))
+        if (m->err.code || machine_is_witness(m))
             continue;
         machine_do(m, prepare, e);
         machine_do(m, found, e);

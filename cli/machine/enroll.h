@@ -9,6 +9,7 @@
 
 #include "cli/machine/binaries.h"
 #include "cli/machine/cluster_access.h"
+#include "cli/machine/requirements.h"
 
 struct enroll_options {
     struct fleet_options fleet;
@@ -27,9 +28,7 @@ struct enroll_options {
     PROGRAMS_OPTIONS(struct enroll_options),                                                       \
         ARG_OPTION(struct enroll_options, ARG_FLAG, open_firewall, 0, "open-firewall", NULL,       \
                    "open Wherry's ports in ufw, firewalld or iptables"),                           \
-        ARG_OPTION(                                                                                \
-            struct enroll_options, ARG_FLAG, minimal, 0, "minimal", NULL,                          \
-            "skip packages for sites, builds, backups, replicated volumes and wireguard-go"),      \
+        ARG_OPTION(struct enroll_options, ARG_FLAG, minimal, 0, "minimal", NULL, MINIMAL_HELP),    \
         FLEET_OPTIONS(struct enroll_options)
 
 /* Give the machines their names, and fail those that cannot be members: of another cluster, or with
@@ -40,9 +39,6 @@ void enroll_admit(struct fleet *fleet, struct cluster_access *a);
  * there is none. What fails on a machine is kept with it; the result is about the programs. */
 int enroll(struct fleet *fleet, struct cluster_access *a, const struct enroll_options *o,
            struct err *err);
-
-/* Add a note to the node @m that names the packages which enroll() would install on it, if any. */
-void enroll_note_missing(struct machine *m);
 
 /* Install the OCI runtime that m->spec names, if distributions have it. */
 int enroll_runtime(struct machine *m, struct err *err);

@@ -96,6 +96,11 @@ void machine_say(struct machine *m, const char *fmt, ...)
     pthread_mutex_unlock(&screen);
 }
 
+bool machine_is_witness(const struct machine *m)
+{
+    return strstr(m->options ? m->options : m->facts.options, "--witness");
+}
+
 int machine_do(struct machine *m, machine_work_cb work, void *arg)
 {
     struct err err = {0};

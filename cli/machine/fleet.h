@@ -53,6 +53,7 @@ struct machine_facts {
     char *leader;    /* that its daemon follows; "": none */
     char *addresses; /* its IPv4 addresses and the one it advertises, separated by spaces */
     char *lock;      /* as in struct status_reply */
+    char *minimal;   /* "yes": it was last added with --minimal */
     char *pid;
     char *apt;  /* "-deb12" on Debian 12, "other"; "": it has no apt */
     char *free; /* "MIB MOUNT-POINT" of the fullest file system that we write to */
@@ -116,6 +117,9 @@ void fleet_each(struct fleet *fleet, machine_work_cb work, void *arg);
 
 /* Do it for one such machine. Returns the code that the machine has failed with, or 0. */
 int machine_do(struct machine *m, machine_work_cb work, void *arg);
+
+/* Return true if @m is a witness, or is about to become one. */
+bool machine_is_witness(const struct machine *m);
 
 /* Show what is going on with @m. */
 void machine_say(struct machine *m, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

@@ -8,6 +8,7 @@ stage=$state/stage            # programs that are not installed yet
 settings=/etc/default/wherry
 pid_file=/run/wherry.pid log=/var/log/wherry.log # without systemd
 no_autoload=/etc/modules-load.d/drbd.conf no_autoload_text="# Wherry loads drbd when a volume needs it."
+tools="haproxy buildah slirp4netns git" # for sites and builds
 backup_tools="restic curl" # curl repairs a damaged pack on S3, which restic 0.14 cannot
 replication_tools="drbdsetup=drbd-utils mkfs.xfs=xfsprogs nft=nftables"
 
@@ -183,6 +184,93 @@ provide() { # provide PROGRAM[=PACKAGE]...: those that are missing
     fi
 }
 
+# --- optional packages: add_GROUP installs them, and needs_GROUP prints the arguments for provide -------
+
+provide_tools() { why=$(provide "$@" 2>&1) || note "sites and builds need $*, but $why"; }
+
+needs_tools() { echo "$tools"; }
+# shellcheck disable=SC2086
+add_tools() { provide_tools $tools; }
+
+needs_haproxy() { echo haproxy; }
+add_haproxy() { provide_tools haproxy; }
+
+needs_backups() { echo "$backup_tools"; }
+# shellcheck disable=SC2086
+add_backups() { why=$(provide $backup_tools 2>&1) || has restic || note "off-site backups need restic, but $why"; }
+
+has_drbd_module() { [ -e /proc/drbd ] || [ -d "/lib/modules/$(uname -r)/kernel/drivers/block/drbd" ]; }
+
+# Ubuntu has drbd in a separate package for each kernel. Prints the package that brings it with each kernel update, if
+# that is missing.
+kernel_extras() {
+    dpkg -s "linux-modules-extra-$(uname -r)" >/dev/null 2>&1 || return 0
+    dpkg-query -Wf '${db:Status-Abbrev} ${Package} ${Depends}\n' 'linux-image-[a-z]*' 'linux-modules-extra-[a-z]*' 2>/dev/null | awk '
+        $1 != "ii" { next }
+        / linux-modules-extra-[0-9]/ { followed = 1 }
+        / linux-image-[0-9]/ { name = $2 }
+        END {
+            if (!sub(/image-virtual/, "image-extra-virtual", name)) sub(/image/, "modules-extra", name)
+            if (name && !followed) print name
+        }'
+}
+
+provide_replication() {
+    if ! has_drbd_module; then
+        case $(release_name) in Ubuntu*) provide "linux-modules-extra-$(uname -r)" || return ;; *) return 0 ;; esac
+        has_drbd_module || fail "this kernel has no drbd module"
+    fi
+    had_tools=$(command -v drbdsetup) || true
+    # shellcheck disable=SC2086
+    provide $replication_tools || return
+    # The package leaves its service disabled, but loads the module at boot. That takes 36 MiB, also where no volume needs it.
+    [ "$had_tools" ] || [ -e $no_autoload ] || [ ! -d ${no_autoload%/*} ] || echo "$no_autoload_text" >$no_autoload
+}
+
+needs_replication() {
+    if has_drbd_module; then
+        echo "$replication_tools $(kernel_extras)"
+    else
+        case $(release_name) in Ubuntu*) echo "$replication_tools linux-modules-extra-$(uname -r)" ;; esac
+    fi
+}
+
+will_restart() { [ -e $stage/programs ] && [ ! -e $stage/same ]; }
+
+add_replication() { # what volumes with two copies need, as far as it can be had
+    # shellcheck disable=SC2086
+    if has_drbd_module && [ ! "$(lacking $replication_tools)" ]; then
+        [ "$(kernel_extras)" ] || return 0
+    elif ! why=$(provide_replication 2>&1); then
+        note "volumes cannot have two copies on this node: $(printf '%s\n' "$why" | tail -n 1)"
+    elif has_drbd_module && daemon_pid >/dev/null && ! will_restart; then
+        note "installed what volumes with two copies need: restart the daemon to use it (containers keep running)"
+    fi
+    extras=$(kernel_extras)
+    [ ! "$extras" ] || why=$(provide "$extras" 2>&1) ||
+        note "install $extras, or the next kernel will have no drbd module: $(printf '%s\n' "$why" | tail -n 1)"
+}
+
+needs_wireguard() { # only where the kernel cannot encrypt
+    [ -d /sys/module/wireguard ] || modprobe -nq wireguard 2>/dev/null || echo wireguard-go
+}
+
+add_wireguard() {
+    [ ! "$(needs_wireguard)" ] || why=$(provide wireguard-go 2>&1) ||
+        note "this node cannot encrypt its traffic: its kernel has no WireGuard, and $(printf '%s\n' "$why" | tail -n 1)"
+}
+
+add_minimal() { mkdir -p $state && touch $state/minimal; } # no packages, but a mark for upgrades
+
+step_packages() { # GROUP...
+    rm -f $state/minimal
+    for group; do "add_$group"; done
+    [ -e $stage/programs ] || step_clean
+}
+
+# shellcheck disable=SC2046
+step_missing() { echo "packages=$(lacking $(for group; do [ "$group" = minimal ] || "needs_$group"; done))"; } # GROUP...
+
 # --- steps that change nothing outside the stage ------------------------------------------------------
 
 step_probe() {
@@ -198,6 +286,7 @@ step_probe() {
     advertised=$(option --advertise '')
     six=$(sed 's/ .*//; s/..../&:/g; s/:$//' /proc/net/if_inet6 2>/dev/null | tr '\n' ' ')
     echo "addresses=$(awk '/32 host/ && !seen[last]++ {printf "%s ", last} {last = $2}' /proc/net/fib_trie)$six$advertised"
+    [ ! -e $state/minimal ] || echo minimal=yes
     echo "pid=$(daemon_pid)"
     echo "apt=$(! has apt-get || debian_suffix | grep . || echo other)"
     echo "free=$({ free_mb "$data"; free_mb $state; free_mb $prefix/lib; } | sort -n | head -n 1)"
@@ -246,7 +335,7 @@ step_stage() {
     if [ "$1" = package ]; then require_exec /usr/lib/wherry; else require_exec $prefix/lib/wherry; fi
     mkdir -p $stage
     cd $stage
-    rm -rf package archive root programs libraries
+    rm -rf package archive root programs libraries same
     mkdir root libraries
     cat >"$1"
     [ "$(sha256sum <"$1" | cut -c1-64)" = "$2" ] || fail "checksum mismatch: the binaries were corrupted in transit"
@@ -292,7 +381,7 @@ step_stage() {
         note "wherry-vm is not upgraded: use --from with a directory that also contains wherry-vm"
     fi
     for program in wherry-shim wherry-image; do cmp -s programs/$program $prefix/lib/wherry/$program || return 0; done
-    ! cmp -s programs/wherry "/proc/$(daemon_pid)/exe" || echo same
+    ! cmp -s programs/wherry "/proc/$(daemon_pid)/exe" || echo same | tee same
 }
 
 step_check() {
@@ -319,96 +408,14 @@ put_programs() {
     ! systemd || systemctl daemon-reload
 }
 
-provide_tools() { why=$(provide "$@" 2>&1) || note "sites and builds need $*, but $why"; }
-
-step_install() { # PROGRAM...: those that sites and builds need
+step_install() {
     [ ! -e $stage/programs ] || put_programs
     has runc || provide crun
-    provide_tools "$@"
-}
-
-step_tools() { # the same for a node that is installed already
-    provide_tools "$@"
-    [ -e $stage/programs ] || step_clean
-}
-
-# shellcheck disable=SC2086
-step_backups() {
-    [ "$(lacking $backup_tools)" ] || return 0
-    why=$(provide $backup_tools 2>&1) || has restic || note "off-site backups need restic, but $why"
-    [ -e $stage/programs ] || step_clean
 }
 
 step_provide() {
     provide "$@"
     [ -e $stage/programs ] || step_clean
-}
-
-has_drbd_module() { [ -e /proc/drbd ] || [ -d "/lib/modules/$(uname -r)/kernel/drivers/block/drbd" ]; }
-
-# Ubuntu has drbd in a separate package for each kernel. Prints the package that brings it with each kernel update, if
-# that is missing.
-kernel_extras() {
-    dpkg -s "linux-modules-extra-$(uname -r)" >/dev/null 2>&1 || return 0
-    dpkg-query -Wf '${db:Status-Abbrev} ${Package} ${Depends}\n' 'linux-image-[a-z]*' 'linux-modules-extra-[a-z]*' 2>/dev/null | awk '
-        $1 != "ii" { next }
-        / linux-modules-extra-[0-9]/ { followed = 1 }
-        / linux-image-[0-9]/ { name = $2 }
-        END {
-            if (!sub(/image-virtual/, "image-extra-virtual", name)) sub(/image/, "modules-extra", name)
-            if (name && !followed) print name
-        }'
-}
-
-provide_replication() {
-    if ! has_drbd_module; then
-        case $(release_name) in Ubuntu*) provide "linux-modules-extra-$(uname -r)" || return ;; *) return 0 ;; esac
-        has_drbd_module || fail "this kernel has no drbd module"
-    fi
-    had_tools=$(command -v drbdsetup) || true
-    # shellcheck disable=SC2086
-    provide $replication_tools || return
-    # The package leaves its service disabled, but loads the module at boot. That takes 36 MiB, also where no volume needs it.
-    [ "$had_tools" ] || [ -e $no_autoload ] || [ ! -d ${no_autoload%/*} ] || echo "$no_autoload_text" >$no_autoload
-}
-
-step_replication() { # what volumes with two copies need, as far as it can be had
-    # shellcheck disable=SC2086
-    if has_drbd_module && [ ! "$(lacking $replication_tools)" ]; then
-        [ "$(kernel_extras)" ] || return 0
-    elif ! why=$(provide_replication 2>&1); then
-        note "volumes cannot have two copies on this node: $(printf '%s\n' "$why" | tail -n 1)"
-    elif has_drbd_module && daemon_pid >/dev/null; then
-        note "installed what volumes with two copies need: restart the daemon to use it (containers keep running)"
-    fi
-    extras=$(kernel_extras)
-    [ ! "$extras" ] || why=$(provide "$extras" 2>&1) ||
-        note "install $extras, or the next kernel will have no drbd module: $(printf '%s\n' "$why" | tail -n 1)"
-    [ -e $stage/programs ] || step_clean
-}
-
-has_wireguard_module() { [ -d /sys/module/wireguard ] || modprobe -nq wireguard 2>/dev/null; }
-
-step_wireguard() { # only where the kernel cannot encrypt
-    ! { has_wireguard_module || has wireguard-go; } || return 0
-    why=$(provide wireguard-go 2>&1) ||
-        note "this node cannot encrypt its traffic: its kernel has no WireGuard, and $(printf '%s\n' "$why" | tail -n 1)"
-    [ -e $stage/programs ] || step_clean
-}
-
-# [PROGRAM...]: prints the packages that the steps above would install. Without a program, those for a witness.
-# shellcheck disable=SC2046,SC2086
-step_missing() {
-    if [ $# != 0 ]; then
-        set -- "$@" $backup_tools
-        if has_drbd_module; then
-            set -- "$@" $replication_tools $(kernel_extras)
-        else
-            case $(release_name) in Ubuntu*) set -- "$@" $replication_tools "linux-modules-extra-$(uname -r)" ;; esac
-        fi
-    fi
-    has_wireguard_module || set -- "$@" wireguard-go
-    echo "packages=$(lacking "$@")"
 }
 
 step_firewall() {

@@ -4,10 +4,11 @@
 #include "base/reason.h"
 #include "cli/common/commands.h"
 #include "cli/machine/binaries.h"
-#include "cli/machine/enroll.h"
+#include "cli/machine/cluster_access.h"
 #include "cli/machine/offline_bundle.h"
 #include "cli/machine/os_reboot.h"
 #include "cli/machine/os_update.h"
+#include "cli/machine/requirements.h"
 #include "cli/machine/restart_safety.h"
 #include "cli/machine/ssh.h"
 #include "cli/machine/task_hold.h"
@@ -23,7 +24,7 @@ struct upgrade_options {
     struct programs_options programs;
     const char *bundle, *since;
     int64_t steady_ms, trial_ms;
-    bool dry_run, no_drain, downgrade;
+    bool dry_run, no_drain, downgrade, minimal;
 };
 
 struct upgrade {
@@ -62,10 +63,7 @@ static int skip_other_kind(struct machine *m, void *arg, struct err *err)
 static int stage_os(struct machine *m, void *arg, struct err *err)
 {
     const struct upgrade *u = arg;
-    if (os_update_stage(&u->os, m, u->options->downgrade, err) < 0)
-        return err->code;
-    m->aside = m->current;
-    return 0;
+    return os_update_stage(&u->os, m, u->options->downgrade, err);
 }
 
 static int stage(struct machine *m, void *arg, struct err *err)
@@ -82,15 +80,43 @@ static int stage(struct machine *m, void *arg, struct err *err)
             err, ERR_INVALID,
             "the node runs %.30s, and %s is older: use --allow-downgrade to install it anyway",
             m->facts.version, m->staged->version);
-    /* They are not installed here, since the node may have been added with --minimal. */
-    enroll_note_missing(m);
     if (m->current)
         machine_say(m, "up to date, Wherry %s", m->facts.version);
     else
         machine_say(m, "can upgrade from %s to %s%s", m->facts.version,
                     str_equal(m->facts.version, m->staged->version) ? "another build of " : "",
                     m->staged->version);
-    m->aside = m->current;
+    return 0;
+}
+
+/* Before the restart, so that the new daemon finds them. The node has worked without them so far,
+ * so a failure is only a note. */
+static int add_packages(struct machine *m, void *arg, struct err *err)
+{
+    const struct upgrade_options *o = ((const struct upgrade *)arg)->options;
+    const struct package_choice choice = {.bundled = o->bundle != NULL};
+    if (o->minimal || *m->facts.minimal)
+        return 0;
+    cleanup_free char *missing = requirements_missing(m, &choice), *state = str_copy(m->state);
+    if (*missing && o->dry_run)
+        buf_printf(&m->notes, "the upgrade would install %s (use --minimal to skip that)\n",
+                   missing);
+    if (!*missing || o->dry_run)
+        return 0;
+    machine_say(m, "installing %s", missing);
+    if (requirements_install(m, &choice, err) < 0)
+        buf_printf(&m->notes, "cannot install %s: %s\n", missing, err->msg);
+    machine_say(m, "%s", state);
+    return 0;
+}
+
+/* A failed check stops nothing. It may have failed before, the node may work all the same with the
+ * options of its daemon, and the upgrade may be what the user needs to fix it. */
+static int check_node(struct machine *m, void *arg, struct err *err)
+{
+    (void)arg;
+    if (requirements_check(m, CHECK_NODE, false, NULL, err) < 0)
+        buf_printf(&m->notes, "cannot run check-host: %s\n", err->msg);
     return 0;
 }
 
@@ -123,8 +149,7 @@ static int upgrade_one(struct machine *m, void *arg, struct err *err)
 {
     struct upgrade *u = arg;
     const struct upgrade_options *o = u->options;
-    if (!strstr(m->facts.options, "--witness") &&
-        ssh_step(m, LIST("call", "backup", "--force", BACKUP), err) < 0)
+    if (!machine_is_witness(m) && ssh_step(m, LIST("call", "backup", "--force", BACKUP), err) < 0)
         return err_wrap(err, "back up the cluster state");
     if (restart_safety_ask_key(m, err) < 0 ||
         (u->os.directory ? switch_os(u, m, false, err) : switch_binaries(u, m, err)) < 0)
@@ -194,7 +219,7 @@ static int upgrade_each(struct fleet *fleet, const struct cluster_access *a, str
     for (int leaders = 0; leaders <= 1; leaders++)
         for (size_t i = 0; i < fleet->n; i++) {
             struct machine *m = fleet->machines[i];
-            if (leads[i] == leaders && machine_do(m, upgrade_one, u) < 0)
+            if (leads[i] == leaders && !m->current && machine_do(m, upgrade_one, u) < 0)
                 return task_hold_is_interrupted() ? err_set(err, ERR_CANCELED, "interrupted")
                                                   : go_back(u, m, level, err);
         }
@@ -206,7 +231,8 @@ static int roll(struct fleet *fleet, const struct cluster_access *a, struct upgr
 {
     /* Now, so that a copy that is stuck causes no rollback. */
     for (size_t i = 0; i < fleet->n; i++)
-        if (!fleet->machines[i]->aside && restart_safety_await_copies(fleet->machines[i], err) < 0)
+        if (!fleet->machines[i]->aside && !fleet->machines[i]->current &&
+            restart_safety_await_copies(fleet->machines[i], err) < 0)
             return err_wrap(err, "nothing was upgraded");
     if (restart_safety_note(a->cli, &u->before, err) < 0)
         return err->code;
@@ -298,9 +324,14 @@ static int run_upgrade(struct cli *cli, const void *options, int words_n, char *
     if (!fleet_failure(&fleet))
         fleet_each(&fleet, u.os.directory ? stage_os : stage, &u);
     const struct machine *failure = fleet_failure(&fleet);
+    /* The OS image brings its packages, and runs check-host in its trial boot. */
+    if (!failure && !u.os.directory)
+        fleet_each(&fleet, add_packages, &u);
     int rv = failure      ? err_set(err, failure->err.code, "nothing was upgraded")
              : o->dry_run ? 0
                           : roll(&fleet, &a, &u, err);
+    if (rv == 0 && !u.os.directory)
+        fleet_each(&fleet, check_node, NULL);
     service_list_reply_cleanup(&u.before);
     binaries_clean(&fleet);
     fleet_report(&fleet);
@@ -317,6 +348,9 @@ const struct command command_upgrade = {
     .details = "Upload new binaries over ssh to all nodes, or to the given ones, then restart\n"
                "the daemons one at a time. Containers keep running. A service's only replica is\n"
                "moved to another node first, unless it or its image has a volume.\n\n"
+               "The packages that the new version needs are installed first, as by 'wherry\n"
+               "machine add'. At the end each node runs 'wherry check-host'. What fails in\n"
+               "these two steps is reported, but does not fail the upgrade.\n\n"
                "If a daemon fails to start or a healthy service becomes unhealthy, all nodes are\n"
                "rolled back. Each node keeps a backup of the previous state in\n" BACKUP ".\n\n"
                "If SOURCE is a directory from 'wherry os build', upgrade the nodes that run the\n"
@@ -331,8 +365,8 @@ const struct command command_upgrade = {
             PROGRAMS_OPTIONS(struct upgrade_options),
             OPTION(ARG_TEXT, bundle, 0, "bundle", "FILE", "use the binaries in this bundle"),
             OPTION(ARG_TEXT, since, 0, "since", "FILE", BUNDLE_SINCE_HELP),
-            OPTION(ARG_FLAG, dry_run, 0, "dry-run", NULL,
-                   "only check that the binaries run on every node"),
+            OPTION(ARG_FLAG, dry_run, 0, "dry-run", NULL, "only check the binaries and the nodes"),
+            OPTION(ARG_FLAG, minimal, 0, "minimal", NULL, MINIMAL_HELP),
             OPTION(ARG_FLAG, no_drain, 0, "no-drain", NULL, "do not move any tasks"),
             OPTION(ARG_DURATION, steady_ms, 0, "monitor", "DURATION",
                    "how long everything must stay healthy before the next node (default 3s)"),

@@ -61,6 +61,11 @@ test_case "a partial failure is not summed up as a success" says 'Finished with 
 test_case "the others are a cluster, one through sudo, and the laptop is logged in" wait_for 10 members members_are a b
 on 3 umount /usr/local
 before=$(daemons 1 2)
+break_runtimes() { for program in crun runc; do script "$1" /usr/local/sbin/$program 'echo needs a newer kernel; exit 1'; done; }
+break_runtimes 3
+test_case "add stops if no container runs" says 'installed, but cannot run a container: .*needs a newer kernel' laptop machine add "$c"
+test_case "that machine does not join" members_are a b
+on 3 rm /usr/local/sbin/{crun,runc}
 script 3 /usr/local/bin/buildah 'echo "buildah version 1.23.1 (image-spec 1.0.1, runtime-spec 1.0.2-dev)"'
 script 3 /usr/local/bin/selinuxenabled true
 laptop machine add "$a" "$b" "$c" >"$home/added" 2>&1
@@ -171,9 +176,24 @@ wait_for 15 "three voters" prints '^3 3$' laptop status --format '{voters_up} {n
 test_case "a release that does not start stops the upgrade" says 'rolled back to the previous binaries.*out of luck' laptop upgrade --from broken --monitor 1ms
 all_current() { [ "$(laptop upgrade --dry-run --format '{state}' | grep -c '^up to date')" = 3 ]; }
 test_case "and all run the old programs again" wait_for 15 "the old programs" all_current
+mkdir "$LAB_DATA/mirror"
+sh -c '. "$0"; repack "$1" slirp4netns' "$top/cli/machine/common.sh" "$LAB_DATA/mirror/slirp4netns.deb"
+(cd "$LAB_DATA/mirror" && dpkg-scanpackages . >Packages 2>/dev/null)
+on 2 sh -c "echo 'deb [trusted=yes] copy:$LAB_DATA/mirror ./' >/etc/apt/sources.list"
 on 2 dpkg --force-depends -r slirp4netns restic >/dev/null 2>&1
-test_case "upgrade names the packages that a node lacks" prints "not installed \(slirp4netns restic.*'wherry machine add .*$PREFIX.2'" laptop upgrade b
-test_case "the advised command tries to install them" prints 'sites and builds need .*slirp4netns' laptop machine add "$b"
+break_runtimes 2
+leaves_out() { "$@" && exits 127 on 2 slirp4netns --version; }
+test_case "a dry run only names the packages that a node lacks" leaves_out prints 'would install slirp4netns restic' laptop upgrade --dry-run b
+test_case "upgrade --minimal installs none" leaves_out laptop upgrade --minimal b
+laptop machine add --minimal "$b" >/dev/null 2>&1
+test_case "nor does upgrade on a node that was added with --minimal" leaves_out laptop upgrade b
+on 2 rm /var/lib/wherry-machine/minimal
+laptop upgrade --json b >"$home/upgraded" 2>/dev/null
+test_case "neither a failed check nor a missing package fails an upgrade" [ $? = 0 ]
+test_case "upgrade installs what the node lacks" on 2 slirp4netns --version
+test_case "its notes have the package that it cannot get, and the failed check" jq -e '.[0] | (.state | test("^up to date")) and
+    any(.notes[]; test("backups need restic")) and any(.notes[]; test("^failed check: container: .*needs a newer kernel"))' "$home/upgraded"
+on 2 rm /usr/local/sbin/{crun,runc}
 on 1 touch /usr/local/lib/wherry/wherry-vm
 test_case "an old wherry-vm counts" wait_for 15 "a dry run" prints 'another build' laptop upgrade --dry-run a
 

@@ -28,7 +28,7 @@ upgrades() {
     local before n
     start_sshd && before=$(started_at) || return 1
     for n in 1 2; do guest "$n" touch /run/paused; done
-    prints 'upgraded to' w 3 upgrade -F "$LAB_RUN/ssh_config" -u root --timeout 5m n1 n2 && settles &&
+    prints 'upgraded to' w 3 upgrade --minimal -F "$LAB_RUN/ssh_config" -u root --timeout 5m n1 n2 && settles &&
         [ "$(started_at)" = "$before" ]
 }
 test_case "'wherry upgrade' does not restart the database" upgrades
