@@ -544,3 +544,8 @@ char *http_escape(const char *text)
     curl_free(escaped);
     return copy;
 }
+
+bool http_is_busy(const struct http_answer *answer)
+{
+    return answer->status == 429 || answer->status >= 500;
+}

@@ -86,4 +86,7 @@ bool http_url_valid(const char *url, bool *ret_tls);
 /* @text percent-encoded for a query, which the caller frees. */
 char *http_escape(const char *text);
 
+/* Return true if @answer asks to try again later, by status 429 or 5xx. */
+bool http_is_busy(const struct http_answer *answer);
+
 #endif

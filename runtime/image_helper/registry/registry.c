@@ -254,6 +254,12 @@ static void give_up(struct registry *r, const struct endpoint *e)
             atomic_store(&r->set->dead[i], true);
 }
 
+static void note_busy(struct registry *r, const struct endpoint *e)
+{
+    if (!e->mirror && http_is_busy(&r->answer) && r->answer.retry_after_s > r->set->busy_s)
+        r->set->busy_s = r->answer.retry_after_s;
+}
+
 int registry_call(struct registry *r, size_t at, const struct http_request *request,
                   struct err *err)
 {
@@ -274,6 +280,7 @@ int registry_call(struct registry *r, size_t at, const struct http_request *requ
         if (again)
             rv = session_renew(session, r->http, authorization, &r->answer, err);
         auth_wipe(authorization);
+        note_busy(r, e);
         if ((rv == ERR_UNAVAILABLE || rv == ERR_TIMEOUT) && e->mirror)
             give_up(r, e);
         if (rv < 0 || !again)
@@ -303,13 +310,10 @@ int registry_status_err(struct registry *r, size_t at, const char *what, struct 
                        entry_words(endpoint_at(r, at), a), ref->repository, colon, a->words);
     if (a->status == 416)
         return err_set(err, ERR_CONFLICT, "registry %.60s cannot resume the transfer", host);
-    if (a->status == 429 || a->status >= 500) {
-        if (!endpoint_at(r, at)->mirror && a->retry_after_s > r->set->busy_s)
-            r->set->busy_s = a->retry_after_s;
+    if (http_is_busy(a))
         return err_set(err, ERR_UNAVAILABLE,
                        "registry %.60s returned HTTP status %ld%s%.90s; try again later", host,
                        a->status, colon, a->words);
-    }
     return err_set(err, ERR_FAILED, "registry %.60s returned HTTP status %ld for %.60s%s%.90s",
                    host, a->status, ref->repository, colon, a->words);
 }
@@ -344,7 +348,7 @@ int registry_ping(struct registry *r, size_t at, struct err *err)
     if (status == 401 || status == 403)
         return err_set(err, ERR_DENIED, "registry %.80s did not %s%s%.90s", e->registry,
                        entry_words(e, &r->answer), colon, r->answer.words);
-    return err_set(err, status >= 500 || status == 429 ? ERR_UNAVAILABLE : ERR_FAILED,
+    return err_set(err, http_is_busy(&r->answer) ? ERR_UNAVAILABLE : ERR_FAILED,
                    "registry %.80s returned HTTP status %ld for /v2/%s%.100s; is it a registry?",
                    e->registry, status, colon, r->answer.words);
 }

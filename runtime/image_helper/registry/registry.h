@@ -69,8 +69,8 @@ int registry_get_blob(struct registry *registry, size_t at, const char *digest, 
                       int64_t length, http_sink_cb sink, void *arg, const atomic_bool *cancel,
                       struct err *err);
 
-/* Return -1 unless the registry itself, not a mirror, has answered 429 or 5xx. Then return the
- * seconds that it asked to wait, or 0. */
+/* Return -1 unless the registry or its token service, not a mirror, has answered 429 or 5xx. Then
+ * return the seconds that it asked to wait, or 0. */
 int64_t registry_set_busy_s(const struct registries *set);
 
 /* Seconds that the last answer asked to wait before another try; 0 when it did not. */

@@ -166,7 +166,7 @@ static int ask_with_refresh(const struct session *s, struct http *http, struct b
 static int token_err(const struct session *s, const struct http_answer *a, struct err *err)
 {
     const char *registry = s->endpoint->registry;
-    if (a->status == 429 || a->status >= 500)
+    if (http_is_busy(a))
         return err_set(
             err, ERR_UNAVAILABLE,
             "the token service of registry %.60s returned HTTP status %ld; try again later",
@@ -197,8 +197,10 @@ static int check_realm(const struct session *s, struct err *err)
     return 0;
 }
 
-/* Get a token from the service of the challenge. Under the lock. */
-static int fetch_token_once(struct session *s, struct http *http, struct err *err)
+/* Get a token from the service of the challenge. Under the lock. If the service is busy, @busy gets
+ * its answer, unless that is NULL. */
+static int fetch_token_once(struct session *s, struct http *http, struct http_answer *busy,
+                            struct err *err)
 {
     cleanup_free struct http_answer *answer = mem_alloc(1, sizeof(*answer));
     struct buf text = BUF_INIT;
@@ -207,10 +209,13 @@ static int fetch_token_once(struct session *s, struct http *http, struct err *er
     if (rv == 0)
         rv = s->refresh ? ask_with_refresh(s, http, &text, answer, err)
                         : ask_with_password(s, http, &text, answer, err);
-    if (rv == 0 && s->refresh && has_password(s) && answer->status >= 400 && answer->status < 500) {
+    if (rv == 0 && s->refresh && has_password(s) && answer->status >= 400 &&
+        !http_is_busy(answer)) {
         buf_reset(&text); /* it was given one and does not take it: as before */
         rv = ask_with_password(s, http, &text, answer, err);
     }
+    if (rv == 0 && busy && http_is_busy(answer))
+        *busy = *answer;
     if (rv == 0 && answer->status != 200)
         rv = token_err(s, answer, err);
     if (rv == 0 && (rv = auth_token_parse(str_or_empty(text.data), text.len, &token, err)) < 0)
@@ -232,13 +237,14 @@ static int fetch_token_once(struct session *s, struct http *http, struct err *er
 }
 
 /* The same. Some services refuse all when they do not grant a part. */
-static int fetch_token(struct session *s, struct http *http, struct err *err)
+static int fetch_token(struct session *s, struct http *http, struct http_answer *busy,
+                       struct err *err)
 {
-    int rv = fetch_token_once(s, http, err);
+    int rv = fetch_token_once(s, http, busy, err);
     if (rv != ERR_DENIED || !s->more[0])
         return rv;
     s->more[0] = '\0';
-    return fetch_token_once(s, http, err);
+    return fetch_token_once(s, http, busy, err);
 }
 
 /* --- what callers see --------------------------------------------------------------------------
@@ -248,15 +254,15 @@ char *session_authorization(struct session *s, struct http *http)
 {
     pthread_mutex_lock(&s->lock);
     if (s->expires_ms && clock_boot_ms() > s->expires_ms - RENEW_EARLY_MS)
-        fetch_token(s, http, NULL); /* if not, the registry will say so */
+        fetch_token(s, http, NULL, NULL); /* if not, the registry will say so */
     char *copy = str_copy(s->authorization);
     pthread_mutex_unlock(&s->lock);
     return copy;
 }
 
 /* Take what the challenge asks for. Under the lock. */
-static int meet(struct session *s, struct http *http, const char *sent,
-                const struct http_answer *answer, struct err *err)
+static int meet(struct session *s, struct http *http, const char *sent, struct http_answer *answer,
+                struct err *err)
 {
     const char *registry = s->endpoint->registry;
     struct auth_challenge challenge;
@@ -265,7 +271,7 @@ static int meet(struct session *s, struct http *http, const char *sent,
         return err_wrap(err, "registry %.60s", registry);
     if (challenge.scheme == AUTH_BEARER) {
         s->challenge = challenge;
-        return fetch_token(s, http, err);
+        return fetch_token(s, http, answer, err);
     }
     if (!has_password(s))
         return err_set(err, ERR_DENIED,
@@ -281,7 +287,7 @@ static int meet(struct session *s, struct http *http, const char *sent,
 }
 
 int session_renew(struct session *s, struct http *http, const char *sent,
-                  const struct http_answer *answer, struct err *err)
+                  struct http_answer *answer, struct err *err)
 {
     pthread_mutex_lock(&s->lock);
     int rv = 0;

@@ -32,8 +32,9 @@ char *session_authorization(struct session *session, struct http *http);
 
 /* The answer to a request with @sent (may be NULL) was 401: get what its challenge asks for. 0 when
  * another try makes sense. ERR_DENIED when there is nothing (else) to offer or the token service
- * refuses, with its words; other codes as of http_perform. */
+ * refuses, with its words; other codes as of http_perform. If the token service is busy, its
+ * answer replaces @answer. */
 int session_renew(struct session *session, struct http *http, const char *sent,
-                  const struct http_answer *answer, struct err *err);
+                  struct http_answer *answer, struct err *err);
 
 #endif

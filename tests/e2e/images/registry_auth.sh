@@ -113,6 +113,8 @@ refuses "a registry may name a date to be asked again" "status 429" pull $plain/
 is "it is not asked before" "$(grep -c laterdate "$dir/5450.log")" 1
 refuses "a task's retries repeat the registry's refusal" "status 429" retry $plain/later/app:1
 is "they wait as long as it has asked" "$(grep -c /later/ "$dir/5450.log")" 1
+refuses "a token service can be busy too" "the token service of" retry $plain/latertoken/app:1
+is "it gets the same pause" "$(grep -c /busytoken "$dir/5450.log")" 1
 refuses "a missing image is retried" "has no image" retry $plain/missing/app:1
 is "each time" "$(grep -c /missing/ "$dir/5450.log")" 3
 forget

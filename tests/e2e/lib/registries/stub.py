@@ -160,6 +160,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.answer(503, headers=[("Retry-After", "1")])
         elif sin == "later":
             self.answer(429, headers=[("Retry-After", "3000")])
+        elif sin == "latertoken":
+            realm = f'Bearer realm="http://127.0.0.1:{port}/busytoken",service="s"'
+            self.answer(401, headers=[("WWW-Authenticate", realm)])
         elif sin == "laterblobs" and kind == "blobs":
             self.answer(503, headers=[("Retry-After", "3000")])
         elif sin == "laterdate":  # the same as a date, by a clock that is a day behind
@@ -257,6 +260,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return self.answer(200, b"{}")
         if parts[1] == "token":
             return self.answer(200, json.dumps({"token": f"t{count('token')}"}).encode())
+        if parts[1] == "busytoken":
+            return self.answer(429, headers=[("Retry-After", "3000")])
         if parts[1] == "onetoken":
             if len(set(re.findall("repository%3A([^&]*?)%3A", self.path))) > 1:
                 return self.answer(403, b'{"details":"only one repository"}')
