@@ -50,9 +50,10 @@ char *builder_platform(char *const *platforms, size_t n)
     return fits ? str_printf("%s/%s", host.os, host.architecture) : NULL;
 }
 
-static const char *oci_runtime(void)
+/* A path, because buildah has its own idea of where a name is. The caller frees it. */
+static char *oci_runtime(void)
 {
-    return is_installed("crun") ? "crun" : "runc";
+    return build_sandbox_program("crun") ?: build_sandbox_program("runc") ?: str_copy("runc");
 }
 
 static int install_program(const struct build *b, const char *name, const struct buf *content,
@@ -68,6 +69,7 @@ static int install_program(const struct build *b, const char *name, const struct
 static int install_runtime(const struct build *b, struct err *err)
 {
     cleanup_free char *path = str_printf("%s/wherry-image", b->rt->program_dir);
+    cleanup_free char *runtime = oci_runtime();
     cleanup_buf struct buf helper = BUF_INIT, script = BUF_INIT;
     buf_printf(&script,
                "#!/bin/sh\n"
@@ -76,7 +78,7 @@ static int install_runtime(const struct build *b, struct err *err)
                "*' delete '*) " BUILD_HELPER_PATH " clean-step ;;\n"
                "esac\n"
                "exec %s \"$@\"\n",
-               oci_runtime());
+               runtime);
     if (file_read(path, PROGRAM_MAX, &helper, err) < 0 ||
         install_program(b, BUILD_HELPER_PATH, &helper, err) < 0)
         return err->code;
@@ -103,10 +105,11 @@ static void add_options(const struct build *b, struct build_words *words)
                                          RESULT};
     const struct build_order *order = b->order;
     const struct recipe *recipe = &order->recipe;
+    cleanup_free char *runtime = oci_runtime();
     struct rlimit files;
     for (size_t i = 0; i < ARRAY_SIZE(always); i++)
         build_word(words, "%s", always[i]);
-    build_word(words, "--runtime=%s", b->adjusts_steps ? BUILD_RUNTIME : oci_runtime());
+    build_word(words, "--runtime=%s", b->adjusts_steps ? BUILD_RUNTIME : runtime);
     if (is_installed("crun"))
         build_word(words, "--runtime-flag=cgroup-manager=disabled");
     if (getrlimit(RLIMIT_NOFILE, &files) == 0)
