@@ -3,9 +3,11 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/proxy.h"
 #include "runtime/builder/sandbox_dns.h"
 #include "runtime/builder/sandbox_egress.h"
 #include "runtime/builder/sandbox_net.h"
+#include "runtime/builder/sandbox_proxy.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/registry.h"
 #include "runtime/image/format/build_step.h"
@@ -205,10 +207,37 @@ static int connect_network(struct build *b, int *ret_link, struct sandbox_egress
     return sandbox_dns_new(b->netns, *ret_egress, &b->dns, err);
 }
 
+/* A proxy would get in the way of a build that names its own, or whose network is a special one. */
+static bool wants_proxy(const struct build *b)
+{
+    const struct recipe *recipe = &b->order->recipe;
+    for (size_t i = 0; i < recipe->args_n; i++)
+        if (strcasecmp(str_or_empty(recipe->args[i].key), "http_proxy") == 0 ||
+            strcasecmp(str_or_empty(recipe->args[i].key), "https_proxy") == 0)
+            return false;
+    return !recipe->no_network && !b->host->joined &&
+           !(b->host->egress && b->host->egress->restricts);
+}
+
+/* Sets b->box.proxy to @proxy if that was filled in. */
+static void offer_proxy(struct build *b, struct proxy *proxy)
+{
+    const struct sandbox_filter filter = {b->host->closed, b->host->closed_n, NULL};
+    struct err why;
+    if (!wants_proxy(b))
+        return;
+    if (sandbox_proxy_read(&filter, proxy, &why) == 0)
+        b->box.proxy = proxy;
+    else
+        build_say(b, "warning: the build does not use the node's proxy: %s", why.msg);
+}
+
 static int run_steps(struct build *b, char *const *command, struct err *err)
 {
     struct sandbox_egress *egress = NULL;
     cleanup_close int link = -1;
+    struct proxy proxy;
+    offer_proxy(b, &proxy);
     int rv = build_import(b, err);
     if (rv >= 0)
         rv = connect_network(b, &link, &egress, err);
@@ -218,6 +247,8 @@ static int run_steps(struct build *b, char *const *command, struct err *err)
         rv = build_command(b, command, false, err);
     sandbox_dns_free(steal(&b->dns));
     sandbox_egress_free(egress);
+    if (steal(&b->box.proxy))
+        proxy_release(&proxy);
     if (rv == 0 && !b->last_step_seen)
         return err_set(err, ERR_FAILED,
                        "buildah skipped the end of %s; shorten its longest instruction",

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/proxy.h"
 #include "base/sandbox/sandbox.h"
 #include "base/user_namespace.h"
 #include "runtime/builder/sandbox_net.h"
@@ -162,6 +163,11 @@ void build_sandbox_close_namespaces(struct build_sandbox *box)
     box->userns_fd = box->net_fd = -1;
 }
 
+static void set_build_variable(void *sandbox, const char *name, const char *value)
+{
+    sandbox_setenv(sandbox, name, value);
+}
+
 static void furnish(const struct build_sandbox *box, struct sandbox *ret)
 {
     cleanup_free char *run = str_printf("mode=700,uid=%u,gid=%u", sandbox_root(), sandbox_root());
@@ -181,6 +187,8 @@ static void furnish(const struct build_sandbox *box, struct sandbox *ret)
     sandbox_setenv(ret, "TMPDIR", "/cache/tmp"); /* buildah keeps cache mounts there */
     sandbox_setenv(ret, "XDG_RUNTIME_DIR", "/run");
     sandbox_setenv(ret, "_CONTAINERS_USERNS_CONFIGURED", "done");
+    if (box->proxy) /* buildah passes these on to RUN steps, and keeps them out of the image */
+        proxy_export(box->proxy, set_build_variable, ret);
     ret->host_name = "build";
     ret->expendable = true;
 }

@@ -14,17 +14,19 @@
 #include <sys/types.h>
 
 struct err;
+struct proxy;
 struct runtime;
 
 struct build_sandbox {
-    const char *root;    /* a folder that build_sandbox_prepare() filled */
-    const char *cache;   /* a folder that becomes /cache */
-    const char *secrets; /* … and one that becomes /secrets */
-    const char *netns;   /* the path of its router's network namespace: see sandbox_net.h */
-    const char *group;   /* its control group, which exists */
-    int64_t file_bytes;  /* the most that one file may have */
-    int userns_fd;       /* from build_sandbox_create_namespaces(); -1 before */
-    int net_fd;          /* … and its own network namespace */
+    const char *root;          /* a folder that build_sandbox_prepare() filled */
+    const char *cache;         /* a folder that becomes /cache */
+    const char *secrets;       /* … and one that becomes /secrets */
+    const char *netns;         /* the path of its router's network namespace: see sandbox_net.h */
+    const char *group;         /* its control group, which exists */
+    const struct proxy *proxy; /* for its environment; may be NULL */
+    int64_t file_bytes;        /* the most that one file may have */
+    int userns_fd;             /* from build_sandbox_create_namespaces(); -1 before */
+    int net_fd;                /* … and its own network namespace */
 };
 
 /* The path of the program @name among those that a sandbox has, or NULL. The caller frees it. */

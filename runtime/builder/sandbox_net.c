@@ -64,29 +64,46 @@ static void refuse(struct nft_batch *b, const struct network_prefix *prefix)
     nft_rule_end(b, rule);
 }
 
-static int refuse_machine(struct nft_batch *b, struct err *err)
+/* The caller frees *@ret. */
+static int list_closed(const struct sandbox_filter *filter, struct network_prefix **ret,
+                       size_t *ret_n, struct err *err)
 {
     static const char *const local[] = {"0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16",
                                         "224.0.0.0/3"};
-    struct network_prefix prefix;
+    struct network_prefix *closed = NULL;
+    size_t closed_n = 0;
     struct ifaddrs *all;
-    for (size_t i = 0; i < ARRAY_SIZE(local); i++) {
-        check(netprefix_parse(local[i], &prefix));
-        refuse(b, &prefix);
-    }
     if (getifaddrs(&all) < 0)
         return err_errno(err, errno, "list this node's addresses");
+    for (size_t i = 0; i < filter->closed_n; i++)
+        LIST_ADD(closed) = filter->closed[i];
+    for (size_t i = 0; i < ARRAY_SIZE(local); i++) {
+        struct network_prefix prefix;
+        check(netprefix_parse(local[i], &prefix));
+        LIST_ADD(closed) = prefix;
+    }
     for (const struct ifaddrs *a = all; a; a = a->ifa_next) {
         struct sockaddr_in in;
         if (!a->ifa_addr || a->ifa_addr->sa_family != AF_INET)
             continue;
         memcpy(&in, a->ifa_addr, sizeof(in));
-        struct in6_addr address = netip_from4(in.sin_addr);
-        prefix = netprefix_of(&address);
-        refuse(b, &prefix);
+        const struct in6_addr address = netip_from4(in.sin_addr);
+        LIST_ADD(closed) = netprefix_of(&address);
     }
     freeifaddrs(all);
+    *ret = closed;
+    *ret_n = closed_n;
     return 0;
+}
+
+bool sandbox_net_reaches(const struct sandbox_filter *filter, const struct in6_addr *address)
+{
+    cleanup_free struct network_prefix *closed = NULL;
+    size_t n = 0;
+    bool reaches = list_closed(filter, &closed, &n, &(struct err){0}) == 0;
+    for (size_t i = 0; i < n; i++)
+        reaches &= !netprefix_contains(&closed[i], address);
+    return reaches || (filter->joined && netprefix_contains(filter->joined, address));
 }
 
 /* With another source, the router's own answers would go to that address. */
@@ -105,6 +122,10 @@ static void guard_source(struct nft_batch *b)
 
 static int build_filter(struct nft_batch *b, const struct sandbox_filter *filter, struct err *err)
 {
+    cleanup_free struct network_prefix *closed = NULL;
+    size_t closed_n = 0;
+    if (list_closed(filter, &closed, &closed_n, err) < 0)
+        return err->code;
     guard_source(b);
     nft_base_chain(b, "snat", "nat", NF_INET_POST_ROUTING, PRIORITY_SRCNAT);
     struct nftnl_rule *rule = nft_rule(b, "snat");
@@ -117,10 +138,8 @@ static int build_filter(struct nft_batch *b, const struct sandbox_filter *filter
     rule_end_verdict(b, rule, NF_ACCEPT);
     if (filter->joined)
         rule_end_verdict(b, rule_to(b, filter->joined), NF_ACCEPT);
-    for (size_t i = 0; i < filter->closed_n; i++)
-        refuse(b, &filter->closed[i]);
-    if (refuse_machine(b, err) < 0)
-        return err->code;
+    for (size_t i = 0; i < closed_n; i++)
+        refuse(b, &closed[i]);
     nft_batch_end(b);
     return 0;
 }

@@ -32,6 +32,9 @@ struct sandbox_filter {
     const struct network_prefix *joined; /* may be NULL */
 };
 
+/* Return true if @filter lets a build reach the IPv4 @address. */
+bool sandbox_net_reaches(const struct sandbox_filter *filter, const struct in6_addr *address);
+
 /* Give the network namespace of @box its loopback device, and a container's settings. */
 int sandbox_net_prepare(const struct build_sandbox *box, struct err *err);
 

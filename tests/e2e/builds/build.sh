@@ -85,6 +85,18 @@ test_case "its root is not the machine's" showed " 0 +$([ -n "${LAB_LXC:-}" ] &&
 test_case "the service runs on" holds shop.web /src/page two
 project shop . <<<"FROM scratch"$'\n'"ADD http://$PREFIX.2:8000/page /"
 test_case "ADD reaches no member either" says 'Dockerfile:2: ADD' w 1 build
+mkdir -p "$LAB_RUN/proxy/http:/outside.test" && echo proxied >"$LAB_RUN/proxy/http:/outside.test/page"
+nsenter --net="/run/netns/$LAB-3" python3 -m http.server -d "$LAB_RUN/proxy" 3128 >/dev/null 2>&1 &
+servers+=($!)
+daemon_stop 1
+http_proxy=http://$PREFIX.3:3128 daemon_start 1
+wait_for 20 "the proxy" in_host 1 busybox wget -qO- "http://$PREFIX.3:3128/" >/dev/null
+wait_for 20 "the cluster" w 1 plan >/dev/null
+project shop . <<<$'FROM demo/busybox:1\nADD http://outside.test/page /\nRUN echo "$(cat /page)+$(wget -qO- http://outside.test/page)"'
+test_case "ADD and RUN use the node's proxy" shows 'proxied\+proxied' w 1 build
+test_case "the image does not keep it" lacks ':3128' w 1 image inspect shop-web
+project shop '{args: {HTTP_PROXY: ""}}' <<<$'FROM demo/busybox:1\nRUN echo "proxy=$http_proxy$HTTP_PROXY."'
+test_case "a build can go without it" shows 'proxy=\.$' w 1 build
 kill "${servers[@]}"
 test_case "nothing of those builds is left" wait_for 20 "the cleanup" no_traces 1
 
