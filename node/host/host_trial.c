@@ -2,6 +2,7 @@
 #include "node/host/host_trial.h"
 
 #include "base/base.h"
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/process.h"
 #include "base/reason.h"
@@ -29,17 +30,47 @@
 #define FOLDER ".wherry-check"
 
 enum {
-    TRIAL_MS = 180000, /* an emulated machine is a hundred times slower */
+    STEP_MAX_S = 180, /* an emulated machine is a hundred times slower */
+    PART_MIN_S = 30,
+    PART_FACTOR = 20, /* how much longer than the container an optional part may take on top */
     CLEAR_MS = 5000,
     RESULT_MAX = 1 << 20,
 };
 
 /* --- in the child ----------------------------------------------------------------------------- */
 
-static void try_network(const char *folder, struct host_checks *ret)
+struct trial {
+    const char *folder;
+    struct host_checks *checks; /* all so far */
+    int result_fd;
+};
+
+static void save_results(const struct trial *t, const struct host_checks *checks)
 {
+    cleanup_buf struct buf encoded = BUF_INIT;
+    record_encode(&host_checks_type, checks, &encoded);
+    if (ftruncate(t->result_fd, 0) < 0 ||
+        pwrite(t->result_fd, encoded.data, encoded.len, 0) != (ssize_t)encoded.len)
+        _exit(1);
+}
+
+/* End the child in @seconds, and have @result for @what ready for that case. */
+static void limit_step(const struct trial *t, const char *what, const char *result, int reason,
+                       int64_t seconds)
+{
+    cleanup_of(host_checks) struct host_checks if_late = {0};
+    record_copy(&host_checks_type, t->checks, &if_late);
+    hostcheck_say(&if_late, what, result, reason, "the test did not finish within %" PRId64 " s",
+                  seconds);
+    save_results(t, &if_late);
+    alarm((unsigned)seconds);
+}
+
+static void try_network(const struct trial *t)
+{
+    struct host_checks *ret = t->checks;
     struct err err;
-    (void)folder;
+    limit_step(t, "network", HOSTCHECK_FAILED, REASON_CHECK_FAILED, STEP_MAX_S);
     if (host_trial_connect(NULL, &err) == 0)
         hostcheck_say(ret, "network", HOSTCHECK_OK, REASON_OK,
                       "nftables, VXLAN and policy routing work in a test namespace");
@@ -76,67 +107,82 @@ static const char *advise(const char *folder, const struct err *why)
                : "see 'dmesg' for refusals of the kernel or a security module";
 }
 
-static void try_all(const char *folder, struct host_checks *ret)
+static void try_part(const struct trial *t, const struct host_trial_part *part, struct runtime *rt,
+                     int64_t seconds)
 {
+    struct err err;
+    limit_step(t, part->what, HOSTCHECK_WARNING, REASON_TRIAL_FAILED, seconds);
+    if (part->run(rt, &err) < 0)
+        hostcheck_say(t->checks, part->what, HOSTCHECK_WARNING, REASON_TRIAL_FAILED, "%s; %s",
+                      err.msg, part->advice);
+    else if (part->success)
+        hostcheck_say(t->checks, part->what, HOSTCHECK_OK, REASON_OK, "%s", part->success);
+    alarm(0);
+}
+
+/* Leaves out the parts that have a result from an earlier child. */
+static void try_all(const struct trial *t)
+{
+    const int64_t began_ms = clock_boot_ms();
     struct runtime *rt = NULL;
     struct err err;
-    if (open_runtime(folder, &rt, &err) < 0 || host_trial_container(rt, &err) < 0) {
-        hostcheck_say(ret, "container", HOSTCHECK_FAILED, REASON_TRIAL_FAILED, "%s; %s", err.msg,
-                      advise(folder, &err));
+    limit_step(t, "container", HOSTCHECK_FAILED, REASON_TRIAL_FAILED, STEP_MAX_S);
+    if (open_runtime(t->folder, &rt, &err) < 0 || host_trial_container(rt, &err) < 0) {
+        hostcheck_say(t->checks, "container", HOSTCHECK_FAILED, REASON_TRIAL_FAILED, "%s; %s",
+                      err.msg, advise(t->folder, &err));
         runtime_close(rt);
         return;
     }
-    hostcheck_say(ret, "container", HOSTCHECK_OK, REASON_OK,
-                  "one ran with an image, a network, a volume and limits");
-    for (const struct host_trial_part *part = host_trial_parts; part->what; part++) {
-        if (!part->is_installed())
-            continue;
-        if (part->run(rt, &err) == 0)
-            hostcheck_say(ret, part->what, HOSTCHECK_OK, REASON_OK, "%s", part->success);
-        else
-            hostcheck_say(ret, part->what, HOSTCHECK_WARNING, REASON_TRIAL_FAILED, "%s; %s",
-                          err.msg, part->advice);
-    }
+    alarm(0);
+    if (!hostcheck_has(t->checks, "container"))
+        hostcheck_say(t->checks, "container", HOSTCHECK_OK, REASON_OK,
+                      "one ran with an image, a network, a volume and limits");
+    const int64_t seconds = PART_MIN_S + PART_FACTOR * (clock_boot_ms() - began_ms) / 1000;
+    for (const struct host_trial_part *part = host_trial_parts; part->what; part++)
+        if (!hostcheck_has(t->checks, part->what) && part->is_installed())
+            try_part(t, part, rt, MIN(seconds, STEP_MAX_S));
     runtime_close(rt);
 }
 
 /* --- in the parent ---------------------------------------------------------------------------- */
 
-typedef void (*trial_cb)(const char *folder, struct host_checks *ret);
+typedef void (*trial_cb)(const struct trial *t);
 
-_Noreturn static void run_child(trial_cb trial, const char *folder, int result_fd)
+_Noreturn static void run_child(trial_cb trial, const struct trial *t)
 {
-    struct host_checks found = {0};
-    struct buf encoded = BUF_INIT;
     prctl(PR_SET_PDEATHSIG, SIGKILL);
+    signal(SIGALRM, SIG_DFL);
     dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDERR_FILENO); /* the runtime's log */
-    trial(folder, &found);
-    record_encode(&host_checks_type, &found, &encoded);
-    _exit(fd_write_all(result_fd, encoded.data, encoded.len) < 0);
+    trial(t);
+    alarm(0);
+    save_results(t, t->checks);
+    _exit(0);
 }
 
+/* Returns 1 if an optional part took too long, so that those after it are still to be tried. */
 static int run_apart(trial_cb trial, const char *folder, struct host_checks *checks,
                      struct err *err)
 {
-    cleanup_of(host_checks) struct host_checks found = {0};
+    struct host_checks found = {0};
     cleanup_close int fd = memfd_create("trial", MFD_CLOEXEC);
     const pid_t pid = fd < 0 ? -1 : fork();
     if (pid == 0)
-        run_child(trial, folder, fd);
+        run_child(trial, &(struct trial){folder, checks, fd});
     if (pid < 0)
         return err_errno(err, errno, "start the test");
     const int status = process_wait(&(struct process){.argv = (const char *[]){"the test", NULL}},
-                                    pid, &(struct process_limits){.timeout_ms = TRIAL_MS}, err);
-    if (status != 0)
+                                    pid, &(struct process_limits){0}, err);
+    const bool late = status == 128 + SIGALRM;
+    if (status != 0 && !late)
         return status < 0 ? status
                           : err_set(err, ERR_FAILED, "the test ended with status %d", status);
     cleanup_free char *data = mem_alloc(RESULT_MAX, 1);
     const ssize_t len = pread(fd, data, RESULT_MAX, 0);
     if (record_decode(&host_checks_type, data, len > 0 ? (size_t)len : 0, true, &found, err) < 0)
         return err->code;
-    for (size_t i = 0; i < found.checks_n; i++)
-        record_copy(&host_check_type, &found.checks[i], &LIST_ADD(checks->checks));
-    return 0;
+    host_checks_cleanup(checks);
+    *checks = found;
+    return late && str_equal(found.checks[found.checks_n - 1].result, HOSTCHECK_WARNING);
 }
 
 void host_trial_network(struct host_checks *checks)
@@ -164,8 +210,13 @@ void host_trial(const char *data_dir, struct host_checks *checks)
     cleanup_close int lock_fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     struct err err;
     flock(lock_fd, LOCK_EX); /* against another trial; where that fails, none is likely */
-    clear(folder);
-    if (file_mkdirs(folder, 0711, &err) < 0 || run_apart(try_all, folder, checks, &err) < 0)
+    int rv;
+    do {
+        clear(folder);
+        rv = file_mkdirs(folder, 0711, &err) < 0 ? err.code
+                                                 : run_apart(try_all, folder, checks, &err);
+    } while (rv > 0);
+    if (rv < 0)
         hostcheck_say(checks, "container", HOSTCHECK_FAILED, REASON_TRIAL_FAILED, "%s", err.msg);
     clear(folder);
 }

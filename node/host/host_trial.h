@@ -11,7 +11,8 @@
 
 #include "node/host/hostcheck.h"
 
-/* Add the results to @checks: "failed" if no container runs, and "warning" for an optional program.
+/* Add the results to @checks: "failed" if no container runs, and "warning" for an optional program
+ * that fails or hangs.
  * The files of the trial are on the file system of @data_dir, which need not exist, and are removed
  * afterwards. */
 void host_trial(const char *data_dir, struct host_checks *checks);

@@ -11,7 +11,7 @@ struct runtime;
 /* An optional part of a node. */
 struct host_trial_part {
     const char *what;    /* NULL ends the list */
-    const char *success; /* what was done */
+    const char *success; /* what was done; NULL: hostcheck.c has a line for it */
     const char *advice;  /* for a failure */
     bool (*is_installed)(void);
     int (*run)(struct runtime *rt, struct err *err);

@@ -57,6 +57,14 @@ void hostcheck_say(struct host_checks *checks, const char *what, const char *res
                                                    .reason = str_copy(reason_name(reason))};
 }
 
+bool hostcheck_has(const struct host_checks *checks, const char *what)
+{
+    for (size_t i = 0; i < checks->checks_n; i++)
+        if (str_equal(checks->checks[i].what, what))
+            return true;
+    return false;
+}
+
 static const char ok[] = HOSTCHECK_OK, warning[] = HOSTCHECK_WARNING, failed[] = HOSTCHECK_FAILED;
 
 /* --- the kernel ---------------------------------------------------------------------------- */
@@ -212,7 +220,8 @@ static void check_wireguard(struct host_checks *checks)
             "behind NAT use wireguard-go, which is slower",
         [WIREGUARD_NONE] = "not available: install the kernel's wireguard module, or wireguard-go"};
     const struct in_addr firsts[] = {netname_mesh_address(0), netname_relay_address(0)};
-    hostcheck_say(checks, "encryption", ok, REASON_OK, "%s", texts[wireguard_support()]);
+    if (!hostcheck_has(checks, "encryption")) /* its trial has failed */
+        hostcheck_say(checks, "encryption", ok, REASON_OK, "%s", texts[wireguard_support()]);
     for (size_t i = 0; i < ARRAY_SIZE(firsts); i++) {
         const struct network_prefix range = {.address = netip_from4(firsts[i]),
                                              .length = NETIP_4_BITS + NETNAME_MESH_BITS};
@@ -232,6 +241,8 @@ static void check_wireguard(struct host_checks *checks)
 static void check_restic(struct host_checks *checks)
 {
     struct err err;
+    if (hostcheck_has(checks, "backups")) /* its trial has failed */
+        return;
     if (restic_check_installed("", &err) == 0)
         hostcheck_say(checks, "backups", ok, REASON_OK, "restic is installed for off-site backups");
     else

@@ -26,6 +26,9 @@ void hostcheck(const char *data_dir, struct host_checks *ret);
 void hostcheck_say(struct host_checks *checks, const char *what, const char *result, int reason,
                    const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 
+/* Return true if @checks has a result for @what. */
+bool hostcheck_has(const struct host_checks *checks, const char *what);
+
 /* Return the absolute path of @path, or of its nearest parent that exists. The caller frees it. */
 char *hostcheck_existing_part(const char *path);
 

@@ -10,9 +10,11 @@ result() { look --json 2>/dev/null | jq -r --arg w "$1" '.[] | select(.what == $
 is() { [ "$1" = "$2" ] || { echo "got '$1', wanted '$2'"; return 1; }; }
 test_case "this machine can be one" look
 look --json >"$LAB_RUN/checks"
-for what in kernel overlayfs "control groups" network "OCI runtime" container build restic HAProxy WireGuard disk address ports firewall; do
+for what in kernel overlayfs "control groups" network "OCI runtime" container build backups HAProxy encryption disk address ports firewall; do
     test_case "$what" is "$(jq -r --arg w "$what" '.[] | select(.what == $w) | .result' "$LAB_RUN/checks" | sort -u)" ok
 done
+test_case "restic and WireGuard have one line each" \
+    jq -e '[.[] | select(.what + .text | test("restic|WireGuard")) | .what] == ["encryption", "backups"]' "$LAB_RUN/checks"
 nothing() { [ "$(in_host 1 ip -o link | wc -l)" = 2 ] && lacks . in_host 1 nft list tables && lacks . ls -A "$LAB_DATA"; }
 test_case "nothing was changed" nothing
 test_case "no cgroup is left" lacks . find /sys/fs/cgroup -maxdepth 2 -name "$(host_cgroup .wherry-check)"
@@ -27,6 +29,10 @@ broken() {
         eval "$2"
         exec $before "$wherry" check-host --data "$data"' "$WHERRY" "$LAB_DATA/1" "$1"
 }
+# It waits for a while, so it runs beside the next cases, with a directory of its own.
+mkdir "$LAB_DATA/hang"
+broken 'data=${data%/*}/hang; script "[ \$1 = --version ] || exec sleep 1000"; replace /mnt/script buildah' >"$LAB_RUN/hang" 2>&1 </dev/null &
+hanging=$!
 while IFS='|' read -r what commands cause; do
     test_case "it fails with $what" says "^failed .*$cause" broken "$commands" </dev/null
 done <<'MACHINES'
@@ -46,7 +52,7 @@ while IFS='|' read -r what commands cause; do
     test_case "it warns of $what" grep -E "^warning +$cause" <(broken "$commands" </dev/null)
 done <<'MACHINES'
 builds without a TUN device|mount -t tmpfs none /dev/net|build .*/dev/net/tun
-a restic that is a script|script 'echo restic 0.16.0'; replace /mnt/script restic|restic .*not a script
+a restic that is a script|script 'echo restic 0.16.0'; replace /mnt/script restic|backups .*not a script
 an HAProxy that refuses its configuration|script 'echo "[ALERT] : no Lua"; exit 1'; replace /mnt/script haproxy|HAProxy .*no Lua
 MACHINES
 
@@ -70,6 +76,12 @@ with_haproxy() { # with_haproxy FIRST-LINE: the warnings about software, with an
 test_case "an old HAProxy is named with both versions" is "$(with_haproxy 'HAProxy version 2.4.24-0ubuntu0.22.04.1')" \
     "sites require HAProxy 2.6 or newer, but 2.4.24 is installed"
 test_case "versions are compared as numbers" is "$(with_haproxy 'HAProxy version 2.10.0')" ""
+
+wait $hanging
+test_case "an optional program that hangs does not fail the machine" [ $? = 0 ]
+test_case "it is a warning" grep -E '^warning +build .*did not finish' "$LAB_RUN/hang"
+test_case "the programs after it are tried" grep -E '^ok +HAProxy' "$LAB_RUN/hang"
+test_case "it leaves no files" rmdir "$LAB_DATA/hang"
 
 in_host 1 python3 -c "
 import os, socket, time

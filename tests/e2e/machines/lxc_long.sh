@@ -12,7 +12,7 @@ load busybox 1 2 3 && git_server_start https || exit 1
 
 check_host() { in_lxc "$1" "$WHERRY" check-host --data "$LAB_DATA/$1"; }
 check_host 1 >"$LAB_RUN/checks"
-for what in container build restic HAProxy WireGuard; do
+for what in container build backups HAProxy encryption; do
     test_case "check-host tries $what" grep -E "^ok +$what " "$LAB_RUN/checks"
 done
 test_case "it names what cannot work" grep "copies .*unprivileged container" "$LAB_RUN/checks"
