@@ -45,3 +45,21 @@ const char *oci_json_string(json_t *json, const char *path)
 {
     return str_or_empty(json_string_value(oci_json_at(json, path)));
 }
+
+/* crun 1.28 spreads an entry over several lines. */
+char *oci_json_last_error(const char *log)
+{
+    char *found = NULL;
+    while (*(log += strspn(log, "\n"))) {
+        json_error_t end;
+        json_auto_t *entry = json_loads(log, JSON_DISABLE_EOF_CHECK, &end);
+        const char *level = json_string_value(json_object_get(entry, "level"));
+        const char *msg = json_string_value(json_object_get(entry, "msg"));
+        if (msg && (str_equal(level, "error") || str_equal(level, "fatal"))) {
+            free(found);
+            found = str_copy(msg);
+        }
+        log += entry ? (size_t)end.position : strcspn(log, "\n");
+    }
+    return found;
+}

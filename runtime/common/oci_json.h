@@ -21,4 +21,8 @@ json_t *oci_json_at(json_t *json, const char *path);
 /* The string at @path, or "". Borrowed. */
 const char *oci_json_string(json_t *json, const char *path);
 
+/* Return the message of the last error in the JSON @log of an OCI runtime, or NULL. The caller
+ * frees it. Text between the entries is skipped. */
+char *oci_json_last_error(const char *log);
+
 #endif

@@ -5,10 +5,10 @@
 #include "base/file.h"
 #include "base/process.h"
 #include "runtime/common/internal.h"
+#include "runtime/common/oci_json.h"
 #include "runtime/image/image.h"
 #include "runtime/shim/protocol.h"
 
-#include <jansson.h>
 #include <unistd.h>
 
 enum {
@@ -153,28 +153,11 @@ int oci_update(const struct runtime *rt, const char *id, const char *resources, 
     return rv;
 }
 
-/* The message of the last error in a log of JSON lines. */
-static char *last_error(char *text)
-{
-    char *found = NULL, *save;
-    for (char *line = strtok_r(text, "\n", &save); line; line = strtok_r(NULL, "\n", &save)) {
-        json_t *entry = json_loads(line, 0, NULL);
-        const char *level = json_string_value(json_object_get(entry, "level"));
-        const char *msg = json_string_value(json_object_get(entry, "msg"));
-        if (msg && level && (strcmp(level, "error") == 0 || strcmp(level, "fatal") == 0)) {
-            free(found);
-            found = str_copy(msg);
-        }
-        json_decref(entry);
-    }
-    return found;
-}
-
 int oci_log_error(const char *path, const char *fallback, struct err *err)
 {
     cleanup_buf struct buf text = BUF_INIT;
     cleanup_free char *msg = NULL;
     if (file_read(path, LOG_MAX, &text, NULL) == 0)
-        msg = last_error(text.data);
+        msg = oci_json_last_error(text.data);
     return err_set(err, ERR_FAILED, "%s", msg ? msg : fallback);
 }

@@ -66,7 +66,7 @@ _Noreturn static void run_crun(const struct program *p, const char *dir, const i
     _exit(1);
 }
 
-/* The last line of crun's output, which is JSON unless it failed very early. */
+/* crun's output is JSON, unless it failed very early. Then its last line says why. */
 static int crun_error(int fd, struct err *err)
 {
     char text[8192] = "crun failed in the guest; it may have too little memory";
@@ -74,9 +74,8 @@ static int crun_error(int fd, struct err *err)
     if (n > 0)
         text[n - 1] = '\0';
     const char *line = strrchr(text, '\n');
-    line = line ? line + 1 : text;
-    json_auto_t *entry = json_loads(line, 0, NULL);
-    return err_set(err, ERR_FAILED, "%s", entry ? oci_json_string(entry, "msg") : line);
+    cleanup_free char *logged = oci_json_last_error(text);
+    return err_set(err, ERR_FAILED, "%s", logged ? logged : line ? line + 1 : text);
 }
 
 /* crun has sent the master of the container's terminal to @listener. */
