@@ -101,13 +101,18 @@ static int decode_saved(const char *path, const struct buf *saved, struct buf *t
     return 0;
 }
 
+int text_file_read_bytes(const char *path, size_t max, struct buf *out, struct err *err)
+{
+    const int rv = read_saved(path, max, false, out, err);
+    buf_append(out, "", 0);
+    return rv == ERR_TOOBIG ? too_large(path, max, err) : rv;
+}
+
 int text_file_read(const char *path, size_t max, struct buf *out, struct err *err)
 {
     cleanup_text struct buf saved = BUF_INIT;
     cleanup_text struct buf text = BUF_INIT;
-    int rv = read_saved(path, max, false, &saved, err);
-    if (rv == ERR_TOOBIG)
-        return too_large(path, max, err);
+    int rv = text_file_read_bytes(path, max, &saved, err);
     if (rv == 0)
         rv = decode_saved(path, &saved, &text, err);
     if (rv == 0)

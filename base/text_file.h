@@ -26,6 +26,10 @@ int text_file_read_trimmed(const char *path, size_t max, char **ret, struct err 
  * standard input gets the next one. An input without any byte is ERR_INVALID. */
 int text_file_read_line(const char *path, size_t max, char **ret, struct err *err);
 
+/* Read the unchanged bytes at @path into the empty @out, for content that may be binary or that its
+ * parser decodes. NUL bytes are allowed. After ERR_TOOBIG, @out has the beginning. */
+int text_file_read_bytes(const char *path, size_t max, struct buf *out, struct err *err);
+
 /* Cut blanks and carriage returns off the end of @line, and return where it begins after blanks and
  * byte order marks, which joined files have in any line. */
 char *text_trim(char *line);

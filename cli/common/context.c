@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/reason.h"
+#include "base/text_file.h"
 #include "store/model.h"
 
 #include <errno.h>
@@ -215,8 +216,8 @@ static int parse_line(struct parser *p, char *line, struct err *err)
         return *line ? corrupt(p, "expected KEY VALUE", err) : 0;
     *blank = '\0';
     const char *value = blank + 1;
-    if (strlen(value) > WORD_MAX || !*value)
-        return corrupt(p, "value is empty or too long", err);
+    if (strlen(value) > WORD_MAX)
+        return corrupt(p, "value is too long", err);
     return take_line(p, line, value, err);
 }
 
@@ -235,10 +236,8 @@ int contexts_parse(const char *text, size_t len, struct contexts *ret, struct er
         size_t line = end ? (size_t)(end - text) : len;
         char *copy = mem_alloc(line + 1, 1);
         memcpy(copy, text, line);
-        if (line > 0 && copy[line - 1] == '\r')
-            copy[line - 1] = '\0';
         p.line++;
-        rv = parse_line(&p, copy, err);
+        rv = parse_line(&p, text_trim(copy), err);
         explicit_bzero(copy, line);
         free(copy);
         text += line + (end != NULL);
@@ -328,7 +327,7 @@ int contexts_load(struct contexts *ret, struct err *err)
     }
     int rv = check_owner(path, err);
     if (rv == 0)
-        rv = file_read(path, CONTEXTS_BYTES_MAX, &text, err);
+        rv = text_file_read(path, CONTEXTS_BYTES_MAX, &text, err);
     if (rv < 0)
         return rv;
     rv = contexts_parse(str_or_empty(text.data), text.len, &contexts, err);

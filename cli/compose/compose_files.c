@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "base/text_decode.h"
+#include "base/text_file.h"
 #include "cli/compose/compose_inputs.h"
 #include "cli/compose/compose_sops.h"
 
@@ -108,15 +108,6 @@ void compose_merge_documents(struct reader *r, struct yaml_document *document)
             document->root = compose_merge_roots(r, document->root, later->items[i]);
 }
 
-int compose_read_saved(const char *path, struct buf *text, struct err *err)
-{
-    cleanup_buf struct buf saved = BUF_INIT;
-    int rc = file_read(path, COMPOSE_FILE_MAX, &saved, err);
-    if (rc == 0)
-        text_decode(str_or_empty(saved.data), saved.len, text);
-    return rc;
-}
-
 static int parse(struct reader *r, const struct buf *text, struct compose_file *file)
 {
     struct yaml_error error;
@@ -195,7 +186,7 @@ int compose_read_named(struct compose_errors *errs, const char *name, struct buf
         compose_error_at(errs, name, 0, 0, "is a directory; specify a file in it");
         return ERR_INVALID;
     }
-    int rc = file_read(str_equal(name, "-") ? "/dev/stdin" : name, COMPOSE_FILE_MAX, text, &err);
+    int rc = text_file_read_bytes(name, COMPOSE_FILE_MAX, text, &err);
     if (rc < 0)
         compose_error_at(errs, name, 0, 0, "%s", rc == ERR_NOTFOUND ? "no such file" : err.msg);
     return rc;
@@ -290,13 +281,11 @@ int compose_read_defaults(struct reader *r, const struct yaml *at, const char *p
     struct stat st;
     if (!required && stat(full, &st) == 0 && S_ISDIR(st.st_mode))
         return 0; /* Python's virtual environments are often called .env */
-    int rc = compose_read_saved(full, &text, &err);
+    int rc = text_file_read(full, COMPOSE_FILE_MAX, &text, &err);
     if (rc == ERR_NOTFOUND && !required)
         return 0;
     if (rc == 0 && !r->unrecorded)
         compose_inputs_add_file(r->options->inputs, STORED_PRIVATE, full, &text);
-    if (rc == 0 && memchr(str_or_empty(text.data), 0, text.len))
-        rc = err_set(&err, ERR_INVALID, "contains a NUL byte; is it a text file?");
     if (rc == 0 && sops_is_encrypted(text.data, text.len))
         rc = compose_sops_defaults(&place, full, &text, env, &err);
     else if (rc == 0)

@@ -52,9 +52,6 @@ char *compose_path(struct reader *r, const struct yaml *at, const char *path);
 /* Merge the later documents of a file over its first. */
 void compose_merge_documents(struct reader *r, struct yaml_document *document);
 
-/* Read the text file at @path into the empty @text, as plain UTF-8 (text_decode.h). */
-int compose_read_saved(const char *path, struct buf *text, struct err *err);
-
 /* Have @root, the first file's, contain all that it includes and extends. Reports what is wrong. */
 void compose_gather(struct reader *r, struct yaml *root);
 

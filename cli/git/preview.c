@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/text_file.h"
 #include "cli/builds/build_source.h"
 #include "cli/common/cli.h"
 #include "cli/compose/compose_files.h"
@@ -63,7 +64,7 @@ void preview_set_variables(const struct git_settings *s)
 {
     cleanup_buf struct buf own = BUF_INIT;
     struct err ignored; /* the reader of the project reports it */
-    compose_read_saved(PREVIEW_ENV, &own, &ignored);
+    text_file_read(PREVIEW_ENV, COMPOSE_FILE_MAX, &own, &ignored);
     for (size_t i = 0; i < s->env_n && s->preview_env_n == 0; i++)
         if (!sets_variable(str_or_empty(own.data), s->env[i]))
             putenv(s->env[i]);

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/text_decode.h"
+#include "base/text_file.h"
 #include "cli/compose/compose_reader.h"
 
 #include <dirent.h>
@@ -85,20 +86,6 @@ struct kube_source *kube_input_add(struct kube_input *input, const char *name, c
     return &input->sources[input->sources_n - 1];
 }
 
-/* As file_read(). /dev/stdin cannot be opened if it is a socket, or another user's pipe. */
-static int read_stdin(size_t max, struct buf *out, struct err *err)
-{
-    while (out->len <= max) {
-        const ssize_t n = read(STDIN_FILENO, buf_reserve(out, CHUNK_BYTES), CHUNK_BYTES);
-        if (n == 0)
-            return 0;
-        if (n < 0 && errno != EINTR)
-            return err_errno(err, errno, "read standard input");
-        out->len += n > 0 ? (size_t)n : 0;
-    }
-    return ERR_TOOBIG;
-}
-
 static int read_file(struct kube_input *input, const char *name, bool found,
                      struct compose_errors *errs)
 {
@@ -106,8 +93,7 @@ static int read_file(struct kube_input *input, const char *name, bool found,
     struct err err;
     /* The start of a file that is too large can still show that it is an operator. */
     const size_t max = KUBE_INPUT_MAX - input->bytes + CHUNK_BYTES;
-    int rc =
-        str_equal(name, "-") ? read_stdin(max, &text, &err) : file_read(name, max, &text, &err);
+    int rc = text_file_read_bytes(name, max, &text, &err);
     if (rc == ERR_NOTFOUND && (str_starts(name, "https://") || str_starts(name, "http://"))) {
         compose_error_at(errs, name, 0, 0, "is a URL; download the file, and specify that");
         return rc;

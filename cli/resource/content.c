@@ -2,7 +2,7 @@
 /* config and secret: files that services have from the cluster. */
 #include "base/base.h"
 #include "base/clock.h"
-#include "base/file.h"
+#include "base/text_file.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/common/labels.h"
@@ -11,33 +11,12 @@
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 
-#include <errno.h>
-#include <unistd.h>
-
 struct content_options {
     struct arg_texts labels;
 };
 
 /* --- create and update -------------------------------------------------------------------------
  */
-
-static int read_stdin(struct buf *out, struct err *err)
-{
-    char chunk[4096];
-    for (;;) {
-        ssize_t n = read(STDIN_FILENO, chunk, sizeof(chunk));
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n < 0)
-            return err_errno(err, errno, "read standard input");
-        if (n == 0)
-            return 0;
-        buf_append(out, chunk, (size_t)n);
-        if (out->len > CONTENT_BYTES_MAX)
-            return err_set(err, ERR_TOOBIG, "standard input is too large (limit %d bytes)",
-                           CONTENT_BYTES_MAX);
-    }
-}
 
 static void print_set(const struct cli *cli, const char *name,
                       const struct content_set_reply *reply)
@@ -58,8 +37,7 @@ static int set(struct cli *cli, const struct content_options *o, enum content_ki
     cleanup_buf struct buf data = BUF_INIT;
     struct content_set_request request = {.kind = kind, .name = words[0], .update = update};
     struct content_set_reply reply;
-    int rv = strcmp(words[1], "-") == 0 ? read_stdin(&data, err)
-                                        : file_read(words[1], CONTENT_BYTES_MAX, &data, err);
+    int rv = text_file_read_bytes(words[1], CONTENT_BYTES_MAX, &data, err);
     if (rv == 0)
         rv = labels_read(&o->labels, &request.labels, &request.labels_n, err);
     if (rv == 0) {

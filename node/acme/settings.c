@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/base64.h"
 #include "base/netip.h"
+#include "base/text_decode.h"
 #include "cluster/pki/cert.h"
 #include "node/acme/acme.h"
 #include "node/acme/dns_credentials.h"
@@ -158,9 +159,7 @@ static int put_file(struct site_keys *keys, bool is_hook, const char *value, str
     cleanup_secret struct buf plain = BUF_INIT;
     if (strlen(value) > ISSUER_FILE_MAX)
         return err_set(err, ERR_TOOBIG, "the file is too large (limit %d bytes)", ISSUER_FILE_MAX);
-    for (const char *at = value + (str_starts(value, "\xef\xbb\xbf") ? 3 : 0); *at; at++)
-        if (!str_starts(at, "\r\n"))
-            buf_putc(&plain, *at);
+    text_decode(value, strlen(value), &plain);
     const char *text = str_or_empty(plain.data);
     if (!is_hook)
         return put_ca(&keys->issuer.acme, text, err);

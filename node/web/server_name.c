@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/netip.h"
+#include "base/text_file.h"
 #include "cluster/pki/cert.h"
 #include "cluster/pki/identity.h"
 #include "node/common/daemon.h"
@@ -165,16 +166,24 @@ static int show(struct site *site, const char *chain, const char *key, struct er
     return 0;
 }
 
+static void forget_pem(char *pem)
+{
+    if (pem)
+        explicit_bzero(pem, strlen(pem));
+    free(pem);
+}
+
 static int show_users(struct site *site, struct err *err)
 {
     const struct node_options *o = &site->daemon->options;
-    cleanup_secret struct buf chain = BUF_INIT;
-    cleanup_secret struct buf key = BUF_INIT;
-    if (file_read(o->http_cert, PEM_MAX, &chain, err) < 0 ||
-        file_read(o->http_key ? o->http_key : o->http_cert, PEM_MAX, &key, err) < 0 ||
-        show(site, str_or_empty(chain.data), str_or_empty(key.data), err) < 0)
-        return err_wrap(err, "--http-cert %.80s", o->http_cert);
-    return 0;
+    char *chain = NULL, *key = NULL;
+    const bool failed =
+        text_file_read_trimmed(o->http_cert, PEM_MAX, &chain, err) < 0 ||
+        text_file_read_trimmed(o->http_key ? o->http_key : o->http_cert, PEM_MAX, &key, err) < 0 ||
+        show(site, chain, key, err) < 0;
+    forget_pem(chain); /* it may hold the key too */
+    forget_pem(key);
+    return failed ? err_wrap(err, "--http-cert %.80s", o->http_cert) : 0;
 }
 
 /* The member's certificate with @names, in PEM. NULL: we lack the key that signed it. */

@@ -6,6 +6,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/text_file.h"
 #include "cli/compose/compose_inputs.h"
 
 #include <sys/stat.h>
@@ -221,7 +222,7 @@ static void load_env_file(struct reader *r, const struct env_entry *entry, struc
         compose_error(r, entry->at, "'%.100s' is not a regular file", entry->path);
         return;
     }
-    int rc = compose_read_saved(path, &text, &err);
+    int rc = text_file_read(path, COMPOSE_FILE_MAX, &text, &err);
     cleanup_free char *input =
         str_printf("%s%s", strchr(entry->path, '/') ? "" : "./", entry->path);
     compose_note_input(r, input, rc == 0);
@@ -240,9 +241,6 @@ static void load_env_file(struct reader *r, const struct env_entry *entry, struc
         r->text_left = 0;
         compose_error(r, entry->at, "the env files are too large in total (limit %d MiB)",
                       COMPOSE_TEXTS_MAX >> 20);
-    } else if (memchr(str_or_empty(text.data), 0, text.len)) {
-        compose_error(r, entry->at, "'%.100s' contains a NUL byte; is it a text file?",
-                      entry->path);
     } else if (sops_is_encrypted(text.data, text.len)) {
         r->text_left -= text.len;
         if (compose_sops_env(&place, path, &text, entry->raw, env, &err) < 0)

@@ -6,6 +6,7 @@
 #include "cli/compose/sops/sops_reader.h"
 
 #include "base/base.h"
+#include "base/text_file.h"
 
 #define METADATA "sops_"
 #define BOM      "\xef\xbb\xbf"
@@ -41,13 +42,15 @@ static int split(char *text, struct lines *lines, struct err *err)
 {
     int number = 1;
     for (char *line; (line = strsep(&text, "\n")); number++) {
-        if (!*line || *line == '#')
+        if (!line[strspn(line, " \t")] || *line == '#')
             continue;
         char *name = strsep(&line, "=");
         if (!line)
             return err_set(err, ERR_CORRUPT, "line %d: expected NAME=VALUE", number);
         if (lines->values_n == LINES_MAX || lines->metadata_n == METADATA_MAX)
             return err_set(err, ERR_TOOBIG, "it has too many lines");
+        if (str_starts(name, METADATA) || sops_value_is_encrypted(line))
+            line = text_trim(line); /* in other values the MAC covers the blanks */
         unescape(line);
         if (str_starts(name, METADATA))
             LIST_ADD(lines->metadata) = (struct pair){name + strlen(METADATA), line};

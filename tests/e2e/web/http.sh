@@ -218,6 +218,7 @@ test_case "a restart keeps the certificate" wait_for 10 "it" eval 'is "$(serial)
 own=(--http-cert "$LAB_RUN/own.crt" --http-key "$LAB_RUN/own.key")
 certify() { openssl req -x509 -newkey rsa:2048 -nodes -subj "/CN=$1" -addext "subjectAltName=DNS:$1" -out "${own[1]}" -keyout "${own[3]}" 2>/dev/null; }
 certify own.example
+sed 's/^/ /; s/$/\r/' "${own[3]}" | iconv -t UTF-16 >"${own[3]}.saved" && mv "${own[3]}"{.saved,} # as from Windows
 daemon_stop 2
 daemon_start 2 --http "$PREFIX.2:7480" "${own[@]}"
 test_case "a certificate of one's own" wait_for 10 "it" trusted "${own[1]}" own.example

@@ -95,6 +95,16 @@ static void other_text_keeps_its_blanks(void **state)
     assert_string_equal(text.data, "\n A=b \n");
 }
 
+static void bytes_are_read_unchanged(void **state)
+{
+    cleanup_buf struct buf bytes = BUF_INIT;
+    (void)state;
+    close(give("a\r", LITTLE_MARKED));
+    assert_int_equal(text_file_read_bytes("-", 6, &bytes, NULL), 0);
+    assert_int_equal(bytes.len, 6);
+    assert_memory_equal(bytes.data, "\xff\xfe\x61\0\r\0", 7);
+}
+
 static void what_is_no_small_text_is_refused(void **state)
 {
     cleanup_buf struct buf text = BUF_INIT;
@@ -120,6 +130,7 @@ int main(void)
         cmocka_unit_test(each_line_is_read_without_waiting_for_the_next),
         cmocka_unit_test(a_key_has_trimmed_lines),
         cmocka_unit_test(other_text_keeps_its_blanks),
+        cmocka_unit_test(bytes_are_read_unchanged),
         cmocka_unit_test(what_is_no_small_text_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -158,7 +158,7 @@ static void damage_is_named(void **state)
          "address a\ntoken t\n",
          ERR_CORRUPT, "duplicate context name"},
         {"wherry contexts 1\ncontext\n", ERR_CORRUPT, "expected KEY VALUE"},
-        {"wherry contexts 1\ncontext \n", ERR_CORRUPT, "empty"},
+        {"wherry contexts 1 \n \n context \n", ERR_CORRUPT, "line 3: expected KEY VALUE"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct err err = {0};

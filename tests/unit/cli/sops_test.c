@@ -83,6 +83,19 @@ static void each_format_is_decrypted(void **state)
     assert_memory_equal(file.plain.data, "\0\xff\r\nbytes", 9);
 }
 
+static void stray_blanks_are_ignored(void **state)
+{
+    (void)state;
+    static const char *const edits[][2] = {
+        {"]\n", "] \n"}, {"\nsops_", " \nsops_"}, {"\nsops_mac", "\n \t\nsops_mac"}};
+    for (size_t i = 0; i < ARRAY_SIZE(edits); i++) {
+        cleanup_sops_file struct sops_file file = {0};
+        struct err err;
+        if (decrypt_edited("windows.env", edits[i][0], edits[i][1], &file, &err) < 0)
+            fail_msg("edit %zu: %s", i, err.msg);
+    }
+}
+
 static void a_changed_file_is_refused(void **state)
 {
     (void)state;
@@ -343,6 +356,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_recipient_is_the_one_of_age_keygen),
         cmocka_unit_test(each_format_is_decrypted),
+        cmocka_unit_test(stray_blanks_are_ignored),
         cmocka_unit_test(a_changed_file_is_refused),
         cmocka_unit_test(decrypted_variables_become_secrets),
         cmocka_unit_test(decrypted_variables_go_nowhere_else),
