@@ -84,7 +84,7 @@ AFTER_release = tests/release/rebuild.sh build/download-test || status=1; \
   RELEASE=0.8.0 tests/run_scripts.sh $(FROM_ANY_RELEASE)
 FROM_ANY_RELEASE = $(call scripts,e2e/machines/upgrade e2e/cluster/level e2e/images/layer_delta)
 
-LONG_PARTS = unit lint sim fuzz $(SCRIPT_PARTS) debian13
+LONG_PARTS = unit lint sim fuzz $(SCRIPT_PARTS) newest debian13
 
 .PHONY: check-long check-long-status $(LONG_PARTS:%=check-long-%) $(LONG_PARTS:%=long-%)
 
@@ -147,6 +147,12 @@ long-sim:
 
 long-fuzz:
 	$(MAKE) -j$$(nproc) fuzz FUZZ_SECONDS=60
+
+# The cheapest scripts that use each of buildah, HAProxy, git, restic, crun and sops.
+long-newest: deps-test
+	$(MAKE) -j$$(nproc) quick-jq all $(DRIVERS)
+	tests/newest.sh tests/run_scripts.sh $(call scripts,e2e/builds/build e2e/builds/dockerfile e2e/ingress/ingress e2e/git/git \
+	  e2e/backups/restic e2e/backups/restore e2e/containers/container_run e2e/security/secrets_long)
 
 long-debian13: deps-test
 	$(MAKE) -j$$(nproc) all $(DRIVERS)

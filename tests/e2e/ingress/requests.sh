@@ -103,8 +103,9 @@ for version in http1.1 http2; do
 done
 large=(-H "Cookie: a=$(printf %040000d 0)")
 logged() { soon shows "$1.*--max-header-size" w 1 ingress log; }
-test_case "a request with too many bytes of headers is refused" status_is 400 1 https://shop.test/ --http1.1 "${large[@]}"
-test_case "the log names the limit for such a request" logged "400 .*the request is malformed"
+# Newer versions of HAProxy answer 431.
+test_case "a request with too many bytes of headers is refused" status_is "(400|431)" 1 https://shop.test/ --http1.1 "${large[@]}"
+test_case "the log names the limit for such a request" logged "(400|431) .*the request is malformed"
 for method in GET POST; do
     test_case "too large a response to a $method is a 502" status_is 502 1 https://shop.test/cookies/400 -X $method
     test_case "the log names the limit for the response to a $method" logged "$method shop.test/cookies/400 502 .* shop.web.[123] "

@@ -115,7 +115,8 @@ w 1 backup "$LAB_RUN/locked.backup" >/dev/null
 test_case "the cluster is backed up off site" eval \
     'w 1 backup target set --schedule off "${options[@]}" --key-out "$LAB_RUN/recovery" "$(offsite_url sftp)" && w 1 backup now'
 test_case "a copy of the stack is restored" w 1 backup restore shop --as copy
-test_case "it has the same password" [ "$(w 1 exec copy.web sh -c 'echo $DB')" = "$password" ]
+copy_has_it() { [ "$(w 1 exec copy.web sh -c 'echo $DB')" = "$password" ]; }
+test_case "it has the same password" wait_for 60 "the copy's task" copy_has_it
 test_case "which counts as generated" grep "wherry secret rm copy_db$" <(w 1 rm copy)
 lose_cluster
 test_case "the cluster is restored from there" w 1 restore --from "$(offsite_url sftp)" "${options[@]}" --key-file "$LAB_RUN/recovery" --start
