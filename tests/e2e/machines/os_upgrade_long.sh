@@ -12,6 +12,7 @@
 # shellcheck source=tests/e2e/lib/os/nodes.sh
 . "$top/tests/e2e/lib/os/nodes.sh"
 
+export SLOT_LEVEL=99 # the made-up systems support the cluster's feature level, whichever it is
 machines_begin osupgrade
 for v in 1 2 3 4; do small_update "$home/v$v" v$v "BUILT=$(($(date +%s) - 100 + v))"; done
 image_node_up 1 a "$home/v1"

@@ -22,7 +22,7 @@ small_update() {
     poke "$1/linux" 0 MZ
     poke "$1/linux" 60 '\x40\0\0\0PE\0\0\x64\x86\x01\0\0\0\0\0\0\0\0\0\0\0\0\0\xa0'
     poke "$1/linux" 264 '\0\x20\0\0\0\x10' # its one section: 8192 bytes at 4096
-    printf '%s\n' "VERSION=$2" BUILT=1800000000 WHERRY=0.10.0 LEVEL=10 ARCH=amd64 "${@:3}" >"$1/release"
+    printf '%s\n' "VERSION=$2" BUILT=1800000000 WHERRY=0.10.0 "LEVEL=${SLOT_LEVEL:-10}" ARCH=amd64 "${@:3}" >"$1/release"
     sh "$slots/image.sh" manifest "$1" "$1/release" quiet
 }
 
