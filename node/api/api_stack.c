@@ -57,6 +57,9 @@ static int64_t revision_at(struct store *store, const struct service *service, i
 static void list_revisions(struct store *store, const struct deploy_request *request,
                            struct deploy_reply *reply)
 {
+    /* On a full disk this node has not applied the deploy yet, and knows only the earlier ones. */
+    if (store_index(store) < reply->index)
+        return;
     for (size_t i = 0; i < request->services_n; i++) {
         cleanup_of(service) struct service service = {0};
         cleanup_free char *name = str_printf("%s.%s", str_or_empty(request->name),
