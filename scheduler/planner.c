@@ -5,6 +5,7 @@
 
 #include "base/base.h"
 #include "store/dataset.h"
+#include "store/run_once.h"
 
 #include <stdarg.h>
 
@@ -40,8 +41,12 @@ static struct step *add_task_step(struct planner *planner, enum step_kind kind,
 void planner_end(struct planner *planner, const struct service *service, const struct task *task,
                  const char *fmt, ...)
 {
+    const struct view *view = planner->view;
     struct step *step = add_task_step(planner, STEP_END, service, task);
     va_list args;
+    step->unless_working =
+        task->state == TASK_WAITING && !task_may_be_working(task) &&
+        service_runs_once(service, &service->spec, view->services, view->services_n);
     va_start(args, fmt);
     vsnprintf(step->reason, sizeof(step->reason), fmt, args);
     va_end(args);

@@ -145,11 +145,12 @@ struct step {
     int64_t slot;
     int64_t node_id;
     int64_t task_id;
-    bool lost;        /* STEP_REMOVE: its node is gone */
-    bool beside;      /* STEP_CREATE: the slot's task runs on for now */
-    bool hold;        /* STEP_CREATE: it gets ready, and starts when it is released */
-    bool is_optional; /* STEP_MOVE: see task.move_is_optional */
-    int64_t revision; /* STEP_CREATE: an earlier one; 0: the service's */
+    bool lost;           /* STEP_REMOVE: its node is gone */
+    bool beside;         /* STEP_CREATE: the slot's task runs on for now */
+    bool hold;           /* STEP_CREATE: it gets ready, and starts when it is released */
+    bool unless_working; /* STEP_END: it was planned for work that runs once and has not begun */
+    bool is_optional;    /* STEP_MOVE: see task.move_is_optional */
+    int64_t revision;    /* STEP_CREATE: an earlier one; 0: the service's */
     enum rollout_state rollout;
     int64_t job_id;       /* STEP_CREATE: the run it is of */
     int64_t network_task; /* STEP_CREATE: the task that it runs beside; 0: none */

@@ -335,10 +335,12 @@ struct change_task_create {
     int64_t revision FIELD(.since = 11); /* an earlier one, which must be kept; 0: the service's */
 } RECORD(change_task_create);
 
-/* The leader wants a task ended. Fine when it already does; ERR_NOTFOUND when it is gone. */
+/* The leader wants a task ended. Fine when it already does; ERR_NOTFOUND when it is gone. With
+ * @unless_working it is ERR_CONFLICT if the task's program may have started (run_once.h). */
 struct change_task_end {
     int64_t task_id;
     char *reason; /* for the event: "node n3 is down", "update" */
+    bool unless_working FIELD(.since = 11);
 } RECORD(change_task_end);
 
 /* The leader removes a task that is desired to end and observed terminal, or whose node is down or

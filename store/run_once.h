@@ -65,8 +65,13 @@ bool spec_runs_once(const struct spec *spec);
 bool service_runs_once(const struct service *service, const struct spec *spec,
                        const struct service *others, size_t n);
 
+enum {
+    UNLESS_WORKING_LEVEL = 11, /* of change_task_end.unless_working */
+};
+
 /* Return true if the program of @task may be running. Its row lags behind its node, so that
- * includes a task that is on its way to a start. */
+ * includes a task that is on its way to a start. If this is false, its node starts work that runs
+ * once only after the row has changed. */
 bool task_may_be_working(const struct task *task);
 
 #endif

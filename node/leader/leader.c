@@ -19,6 +19,7 @@
 #include "store/quota_demand.h"
 #include "store/quota_room.h"
 #include "store/restored_cluster.h"
+#include "store/run_once.h"
 
 struct leader {
     struct daemon *daemon;
@@ -192,6 +193,8 @@ static void propose_step(struct leader *l, const struct step *step)
 {
     struct step_change c;
     step_to_change(step, &c);
+    if (c.kind == CHANGE_TASK_END && store_level(l->daemon->store) < UNLESS_WORKING_LEVEL)
+        c.body.end.unless_working = false;
     l->outstanding++;
     bool rolls_back = c.kind == CHANGE_ROLLOUT_SET && c.body.rollout.state == ROLLOUT_ROLLING_BACK;
     propose_change_by(l->daemon->member->propose, rolls_back ? AUTHOR_AUTO_ROLLBACK : "", c.kind,

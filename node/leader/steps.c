@@ -40,7 +40,8 @@ void step_to_change(const struct step *step, struct step_change *ret)
         break;
     case STEP_END:
         ret->kind = CHANGE_TASK_END;
-        ret->body.end = (struct change_task_end){.task_id = step->task_id, .reason = reason};
+        ret->body.end = (struct change_task_end){
+            .task_id = step->task_id, .reason = reason, .unless_working = step->unless_working};
         break;
     case STEP_REMOVE:
         ret->kind = CHANGE_TASK_REMOVE;

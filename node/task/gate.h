@@ -77,7 +77,8 @@ struct gate {
     X(disk_gate)       /* its stack is within its disk quota */                                    \
     X(shutdown_gate)   /* its machine is shutting down */                                          \
     X(stop_order_gate) /* tasks that need it stop first */                                         \
-    X(sidecar_gate)    /* last, since early sidecars need what the others prepare */
+    X(sidecar_gate)    /* late, since early sidecars need what the others prepare */               \
+    X(once_gate)       /* last: the row of work that runs once shows that nothing holds it */
 
 #define DECLARE_GATE(name) extern const struct gate name;
 GATES(DECLARE_GATE)

@@ -8,6 +8,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/run_once.h"
 
 char *task_title(const struct task *task)
 {
@@ -268,6 +269,8 @@ int apply_task_end(struct apply *apply, const struct change_task_end *change, st
     cleanup_of(task) struct task task = {0};
     if (apply_get(apply, TABLE_TASK, change->task_id, &task, err) < 0)
         return err->code;
+    if (change->unless_working && task_may_be_working(&task))
+        return err_set(err, ERR_CONFLICT, "the task is starting");
     if (task.desired != DESIRED_END) {
         cleanup_free char *title = task_title(&task);
         evidence_note(apply, &task, apply->now_ms);

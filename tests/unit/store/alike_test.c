@@ -255,7 +255,7 @@ static void change_task(struct world *w)
                                     .attempts = any(3),
                                     .message = "so it is"};
     struct change_task_report report = {task.node_id, &seen, 1};
-    struct change_task_end end = {task.id, "by chance"};
+    struct change_task_end end = {task.id, "by chance", false};
     struct change_task_remove removal = {task.id, chance(20)};
     struct change_task_move move = {task.id, any(5) - 1, "by chance", false};
     struct change_task_release release = {task.id};

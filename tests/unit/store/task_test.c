@@ -69,7 +69,7 @@ static void test_one_successor_stands_beside_a_task(void **state)
 static void test_a_slot_is_free_again_when_its_task_is_to_end(void **state)
 {
     struct world *w = *state;
-    setup_app(w, 1);
+    setup_app(w, 2);
     int64_t first = place(w, "app.web", 1, 1).id;
     struct change_task_end end = {.task_id = first, .reason = "update"};
     must(w, CHANGE_TASK_END, &end);
@@ -80,6 +80,8 @@ static void test_a_slot_is_free_again_when_its_task_is_to_end(void **state)
     assert_int_equal(task.modified_index, ended_at);
     record_release(&task_type, &task);
     assert_int_equal(place(w, "app.web", 1, 2).err.code, 0);
+    end = (struct change_task_end){.task_id = place(w, "app.web", 2, 1).id, .unless_working = true};
+    refused(w, CHANGE_TASK_END, &end, ERR_CONFLICT, "is starting");
     end.task_id = 999;
     refused(w, CHANGE_TASK_END, &end, ERR_NOTFOUND, "task 999");
 }
