@@ -203,7 +203,8 @@ static void judge_deploy(const struct user_command *c)
     const struct stack_state *stack = &stacks[step->about.stack];
     if (planned.step == step && last_step == step && !(stack->effects & FOLLOWS_GIT))
         judge_plan(c);
-    if (step->file.guess && c->status == 0)
+    /* A command that nobody waits for may read the file of a later step. */
+    if (step->file.guess && c->status == 0 && strstr(c->output, "tenant.guess"))
         violation("token-takes-name", "the tenant has deployed its guess %d", step->file.guess);
     if (step->about.stack != TENANT && c->status != 0 && strstr(c->output, "stack tenant"))
         violation("token-blocks-another-stack", "%.200s",
