@@ -21,6 +21,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <mntent.h>
 #include <sys/mount.h>
 #include <sys/socket.h>
@@ -95,10 +96,56 @@ static void remove_containers_and_replicas(struct undoing *u, struct runtime *rt
         replica_guard_stop();
 }
 
+/* What daemons of all releases create in the data directory. It may be a disk that holds other
+ * things too. */
+static bool is_wherrys(const char *name)
+{
+    static const char *const patterns[] = {"backups",
+                                           "builds",
+                                           "containers",
+                                           "docker-link",
+                                           "files",
+                                           "http.crt",
+                                           "identity",
+                                           "identity.left",
+                                           "images",
+                                           "lock",
+                                           "no-quorum-told.*",
+                                           "raft",
+                                           "raft.damaged-*",
+                                           "raft.restored",
+                                           "reserve",
+                                           "restic",
+                                           "spare",
+                                           "standalone",
+                                           "stopped",
+                                           "storage",
+                                           "swap",
+                                           "trash",
+                                           "upload",
+                                           "vm",
+                                           "volumes",
+                                           ".wherry-*",
+                                           "*.tmp.[0-9]*.[0-9]*"};
+    for (size_t i = 0; i < ARRAY_SIZE(patterns); i++)
+        if (fnmatch(patterns[i], name, 0) == 0)
+            return true;
+    return false;
+}
+
 static bool is_below(const char *path, const char *folder)
 {
     size_t len = strlen(folder);
     return strncmp(path, folder, len) == 0 && path[len] == '/';
+}
+
+static bool is_wherrys_mount(const struct undoing *u, const char *path)
+{
+    if (!is_below(path, u->data_dir))
+        return is_below(path, u->run_dir);
+    const char *rest = path + strlen(u->data_dir) + 1;
+    cleanup_free char *name = str_printf("%.*s", (int)strcspn(rest, "/"), rest);
+    return is_wherrys(name) || is_below(path, u->run_dir);
 }
 
 /* Unmount what is mounted below our folders, the last first: volumes, layers, files in memory. */
@@ -114,7 +161,7 @@ static void unmount_all(struct undoing *u)
         return;
     }
     for (struct mntent *m; (m = getmntent(mounts));) {
-        if (!is_below(m->mnt_dir, u->data_dir) && !is_below(m->mnt_dir, u->run_dir))
+        if (!is_wherrys_mount(u, m->mnt_dir))
             continue;
         ARRAY_ADD(points, n) = str_copy(m->mnt_dir);
     }
@@ -126,18 +173,25 @@ static void unmount_all(struct undoing *u)
     free(points);
 }
 
-/* Delete all in the data folder but the volumes, deployed files (programs may have written to
- * them), and the backups that say what belongs to them. */
-static void remove_but_volumes(struct undoing *u)
+/* The volumes, deployed files (programs may have written to them), and the backups that say what
+ * belongs to them. */
+static bool goes_with_volumes(const char *name)
+{
+    return str_equal(name, "volumes") || str_equal(name, "files") || str_equal(name, "backups");
+}
+
+static void remove_data(struct undoing *u)
 {
     DIR *dir = opendir(u->data_dir);
     for (struct dirent *e; dir && (e = readdir(dir));) {
+        const char *name = e->d_name;
         struct err err;
-        if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0 ||
-            strcmp(e->d_name, "volumes") == 0 || strcmp(e->d_name, "files") == 0 ||
-            strcmp(e->d_name, "backups") == 0)
+        if (str_equal(name, ".") || str_equal(name, "..") || str_equal(name, "lost+found") ||
+            (u->options->keep_volumes && goes_with_volumes(name)))
             continue;
-        if (file_remove_at(dirfd(dir), e->d_name, &err) < 0)
+        if (!is_wherrys(name))
+            log_warn("uninstall", "keeping %s/%s, which Wherry did not create", u->data_dir, name);
+        else if (file_remove_at(dirfd(dir), name, &err) < 0)
             note(u, &err);
     }
     if (dir)
@@ -151,12 +205,11 @@ static void remove_folders(struct undoing *u)
         note(u, &err);
     /* What is still mounted there would be emptied. */
     unmount_all(u);
-    if (u->options->keep_volumes)
-        remove_but_volumes(u);
-    else if (file_remove_tree(u->data_dir, &err) < 0)
-        note(u, &err);
     if (file_remove_tree(u->run_dir, &err) < 0)
         note(u, &err);
+    remove_data(u);
+    /* This leaves a directory that has other files, is a mount point or is reached by a link. */
+    rmdir(u->options->data_dir ? u->options->data_dir : NODE_DATA_DIR);
 }
 
 /* Never a folder that only happens to have been named. */

@@ -3,9 +3,9 @@
  * uninstall - a machine is again as it was before there was a daemon on it.
  *
  * Containers with their mounts and control groups, network namespaces, links, routes, rules, the
- * nftables table and the AppArmor profile go, then the run folder and the data folder. Works
- * without a daemon, and whatever state one left the machine in; what fails is told and the rest is
- * still done.
+ * nftables table and the AppArmor profile go, then the run folder and Wherry's files in the data
+ * folder. Works without a daemon, and whatever state one left the machine in; what fails is told
+ * and the rest is still done.
  */
 #ifndef WHERRY_NODE_UNINSTALL_H
 #define WHERRY_NODE_UNINSTALL_H

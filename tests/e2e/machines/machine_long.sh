@@ -98,7 +98,6 @@ test_case "the firewall is open" prints 7400/tcp on 5 ufw status
 test_case "the ports of replicated volumes are open too" prints 17400:17655/tcp on 5 ufw status
 test_case "the password is not shown or kept" no_file_has -F sesame "$home/screen" "$home/.config"
 on 5 sh -c "echo 'ops ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers"
-mkdir "$LAB_DATA/2"
 test_case "a witness joins through it" laptop machine add --witness --from www/wherry.tar.xz "$PREFIX.2"
 laptop machine export | sed 's/^  walled:/&\n    runtime: runc/' >"$home/cluster.yaml"
 on 5 wherry lock on >/dev/null

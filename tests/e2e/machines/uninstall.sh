@@ -71,12 +71,25 @@ test_case "no control groups" gone
 echo precious >"$LAB_DATA/2/volumes/kept/file" 2>/dev/null || echo precious >"$(w 2 volume inspect kept | jq -r '.[0].path')/file"
 dirs=$(host_cgroup_dirs 2 | sort -r)
 mkdir -p "$LAB_DATA/2/backups" && echo state >"$LAB_DATA/2/backups/state.backup"
+mkdir "$LAB_DATA/2/photos" && mount -t tmpfs photos "$LAB_DATA/2/photos" && echo mine | tee "$LAB_DATA/2/"{photos/1,notes} >/dev/null
 daemon_stop 2
 test_case "uninstall but for volumes" uninstall 2 --keep-volumes
 test_case "the network is as it was there too" same_network 2
 test_case "volumes are there" bash -c "grep -rq precious $LAB_DATA/2/volumes"
 test_case "backups too" grep -q state "$LAB_DATA/2/backups/state.backup"
-test_case "and nothing else" [ "$(ls -A "$LAB_DATA/2" | xargs)" = "backups volumes" ]
+test_case "so is what Wherry did not create" [ "$(cat "$LAB_DATA/2/"{photos/1,notes} | xargs)" = "mine mine" ]
+test_case "and nothing else" [ "$(ls -A "$LAB_DATA/2" | xargs)" = "backups notes photos volumes" ]
+umount "$LAB_DATA/2/photos"
 test_case "no control groups there either" gone
 test_case "a second time says so" says "not a Wherry data directory" uninstall 2
+
+# A data disk of its own, and a link to one.
+disk=$LAB_DATA/disk
+mkdir "$disk" "$LAB_DATA/linked" && mount -t tmpfs disk "$disk" && ln -s linked "$LAB_DATA/link"
+mkdir "$disk/"{identity,lost+found} "$LAB_DATA/linked/identity"
+test_case "uninstall from a mount point" in_host 1 "$WHERRY" uninstall --data "$disk" --run "$LAB_RUN/disk" --yes
+test_case "leaves the disk as it was" [ "$(ls -A "$disk")" = lost+found ]
+umount "$disk"
+test_case "uninstall through a link" in_host 1 "$WHERRY" uninstall --data "$LAB_DATA/link" --run "$LAB_RUN/link" --yes
+test_case "leaves it leading to an empty directory" rmdir "$LAB_DATA/link/../linked"
 finish
