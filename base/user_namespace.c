@@ -105,3 +105,13 @@ char *user_namespace_inner_map(enum id_kind kind)
     pthread_once(&once, read_maps);
     return id_map_inner(maps[kind].data);
 }
+
+int user_namespace_check_ids(int64_t uid, int64_t gid, const char *subject, struct err *err)
+{
+    if (uid < user_namespace_ids() && gid < user_namespace_ids())
+        return 0;
+    return err_set(err, ERR_UNSUPPORTED,
+                   "%s %" PRId64 ":%" PRId64
+                   ", but this node is an unprivileged container with only the IDs 0 to %u",
+                   subject, uid, gid, user_namespace_ids() - 1);
+}

@@ -39,6 +39,10 @@ int user_namespace_refuse(const char *what, struct err *err);
 /* How many IDs from 0 on exist both as users and as groups. */
 uint32_t user_namespace_ids(void);
 
+/* Return ERR_UNSUPPORTED unless @uid and @gid exist here. @subject begins the message, as in
+ * "the file belongs to". */
+int user_namespace_check_ids(int64_t uid, int64_t gid, const char *subject, struct err *err);
+
 /* Return the ID map for a namespace below this nested one, whose root is USER_NAMESPACE_SPARE_ID
  * here. Its other IDs are the same as here, and it lacks that one. The caller frees the text. */
 char *user_namespace_inner_map(enum id_kind kind);

@@ -8,6 +8,7 @@
 #
 # PREFIX=/usr/local, DESTDIR= and UNITDIR= are as usual; PROGRAMS is where the programs are, RUN what runs them.
 set -e
+umask 022
 here=$(cd "$(dirname "$0")" && pwd)
 [ -e "$here/deploy" ] || here=$(dirname "$here") # in the source it is in deploy/
 PREFIX=${PREFIX:-/usr/local} PROGRAMS=${PROGRAMS:-$here}
@@ -71,6 +72,7 @@ documents() {
 
 client() {
     cd "$here"
+    mkdir -p "$lib" 2>/dev/null && [ -w "$lib" ] || { echo "install.sh: cannot write to $lib: run this with sudo, or set PREFIX" >&2; exit 1; }
     put 755 "$lib" "$PROGRAMS/wherry" "$PROGRAMS/wherry-shim" "$PROGRAMS/wherry-image"
     mkdir -p "$DESTDIR$PREFIX/bin"
     ln -sf ../lib/wherry/wherry "$DESTDIR$PREFIX/bin/wherry"

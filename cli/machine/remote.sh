@@ -44,6 +44,13 @@ read_settings() {
         END { if (wanted == "value") print value }' $settings
 }
 
+export_settings() { # the other variables of that file, as systemd would
+    while IFS= read -r variable; do [ ! "$variable" ] || export "${variable?}"; done <<END
+$(read_settings rest | sed -nE 's/[[:space:]]+$//; s/^([^=]*=)[[:space:]]*["'\''](.*)["'\'']$/\1\2/
+    s/^[[:space:]]*([A-Za-z_][A-Za-z0-9_]*)[[:space:]]*=[[:space:]]*/\1=/p')
+END
+}
+
 look() {
     options=$(read_settings value)
     data=$(option --data /var/lib/wherry) run=$(option --run /run/wherry)
@@ -114,7 +121,7 @@ start() { # start SECONDS: and wait until it answers
         systemctl start --no-block wherry
     else
         # shellcheck disable=SC2086
-        setsid "$wherry" node $options >>$log 2>&1 </dev/null &
+        (export_settings && exec setsid "$wherry" node $options) >>$log 2>&1 </dev/null &
         echo $! >$pid_file
     fi
     end=$(($(date +%s) + $1))

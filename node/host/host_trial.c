@@ -24,6 +24,7 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 /* Always the same, so that a trial removes what one that was killed has left. */
@@ -69,14 +70,18 @@ static void limit_step(const struct trial *t, const char *what, const char *resu
 static void try_network(const struct trial *t)
 {
     struct host_checks *ret = t->checks;
+    struct statvfs fs;
     struct err err;
     limit_step(t, "network", HOSTCHECK_FAILED, REASON_CHECK_FAILED, STEP_MAX_S);
     if (host_trial_connect(NULL, &err) == 0)
         hostcheck_say(ret, "network", HOSTCHECK_OK, REASON_OK,
                       "nftables, VXLAN and policy routing work in a test namespace");
     else
-        hostcheck_say(ret, "network", HOSTCHECK_FAILED, REASON_KERNEL_NETWORK_MISSING,
-                      "%s: a kernel feature is missing (nf_tables, vxlan)", err.msg);
+        hostcheck_say(ret, "network", HOSTCHECK_FAILED, REASON_KERNEL_NETWORK_MISSING, "%s: %s",
+                      err.msg,
+                      statvfs("/proc/sys/net", &fs) == 0 && fs.f_flag & ST_RDONLY
+                          ? "/proc/sys/net must be writable; in LXC, turn on the feature 'nesting'"
+                          : "a kernel feature is missing (nf_tables, vxlan)");
 }
 
 static int open_runtime(const char *folder, struct runtime **ret, struct err *err)

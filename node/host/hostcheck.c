@@ -31,6 +31,7 @@
 #include <netinet/in.h>
 #include <stdarg.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/timex.h>
 #include <sys/utsname.h>
@@ -123,7 +124,7 @@ static void check_cgroups(struct host_checks *checks)
     static const char all[] = "/sys/fs/cgroup/cgroup.controllers";
     bool two = access(all, F_OK) == 0;
     for (size_t i = 0; i < ARRAY_SIZE(controllers); i++) {
-        cleanup_free char *one = str_printf("/sys/fs/cgroup/%s", controllers[i]);
+        cleanup_free char *one = str_printf("/sys/fs/cgroup/%s/cgroup.procs", controllers[i]);
         if (two ? has_word(all, controllers[i]) : access(one, F_OK) == 0)
             continue;
         if (strcmp(controllers[i], "memory") == 0)
@@ -262,9 +263,14 @@ static void check_disk(struct host_checks *checks, const char *data_dir)
 {
     cleanup_free char *path = hostcheck_existing_part(data_dir);
     struct statvfs disk = {0};
+    struct stat st;
     statvfs(path, &disk);
     unsigned long mb = (unsigned long)(disk.f_bavail * disk.f_frsize >> 20);
-    if (mb < DISK_WARN_MB)
+    if (lstat(data_dir, &st) == 0 && (stat(data_dir, &st) < 0 || !S_ISDIR(st.st_mode)))
+        hostcheck_say(checks, "disk", failed, REASON_CHECK_FAILED,
+                      "%s is not a directory, nor a link to one: remove it, or mount its disk",
+                      data_dir);
+    else if (mb < DISK_WARN_MB)
         hostcheck_say(checks, "disk", warning, REASON_DISK_LOW,
                       "only %lu MiB free in %s: images and logs need several GiB", mb, path);
     else

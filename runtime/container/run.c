@@ -13,6 +13,7 @@
 #include "base/file.h"
 #include "base/process.h"
 #include "base/reason.h"
+#include "base/user_namespace.h"
 #include "runtime/bundle/apparmor.h"
 #include "runtime/bundle/bundle.h"
 #include "runtime/bundle/capability.h"
@@ -278,6 +279,10 @@ static int write_config(struct start *s, const struct rootfs_user *user, struct 
     struct machine machine;
     struct device_set devices = {0};
     cleanup_buf struct buf file_env = BUF_INIT;
+    for (size_t i = 0; i < user->groups_n; i++)
+        if (user_namespace_check_ids(user->uid, user->groups[i], "the container's user is", err) <
+            0)
+            return err->code;
     if (read_env_files(&s->record.spec, &file_env, err) < 0)
         return err->code;
     cleanup_of(container_spec) struct container_spec expanded = {0};

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "base/user_namespace.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -173,6 +174,8 @@ static int sync_one(const struct merge *m, int fd, struct err *err)
 
 static int set_owner(int fd, const struct stat *like, struct err *err)
 {
+    if (user_namespace_check_ids(like->st_uid, like->st_gid, "it belongs to", err) < 0)
+        return err->code;
     /* Some file systems (NFS with root_squash, FAT) choose owners and modes themselves. */
     if ((fchown(fd, like->st_uid, like->st_gid) < 0 && errno != EPERM) ||
         (fchmod(fd, like->st_mode) < 0 && errno != EPERM))

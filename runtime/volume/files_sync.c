@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/user_namespace.h"
 #include "runtime/common/internal.h"
 #include "runtime/volume/files_checkout.h"
 
@@ -186,6 +187,9 @@ static int merge(const struct files_sync *sync, const struct image_files *files,
     if (sync->stamp)
         files_stamp_read_for(sync->stamp, sync->checkout, &files->set, &old, ret_kept);
     if (old.n == 0 && files_count(sync->folder, 1) == 0) {
+        if (!sync->users_folder &&
+            user_namespace_check_ids(top->uid, top->gid, "the directory belongs to", err) < 0)
+            return err->code;
         if (!sync->users_folder &&
             (fchown(fd, top->uid, top->gid) < 0 || fchmod(fd, top->mode) < 0))
             return err_errno(err, errno, "set owner and mode of %s", sync->folder);

@@ -304,12 +304,17 @@ static void set_limits(CURL *c, const struct exchange *x)
         curl_easy_setopt(c, CURLOPT_TIMEOUT, (long)DOCUMENT_TIMEOUT_S);
 }
 
+/* "" if there is none. It may not apply to this host. */
+static const char *proxy_for(const struct exchange *x)
+{
+    const struct settings *s = x->http->settings;
+    return str_or_empty(str_starts(x->request->url, "https:") ? s->proxy_https : s->proxy_http);
+}
+
 static void set_proxy(CURL *c, const struct exchange *x)
 {
     const struct settings *s = x->http->settings;
-    bool tls = str_starts(x->request->url, "https:");
-    const char *proxy = tls ? s->proxy_https : s->proxy_http;
-    curl_easy_setopt(c, CURLOPT_PROXY, str_or_empty(proxy));
+    curl_easy_setopt(c, CURLOPT_PROXY, proxy_for(x));
     curl_easy_setopt(c, CURLOPT_NOPROXY, str_or_empty(s->proxy_except));
     curl_easy_setopt(c, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
 }
@@ -346,14 +351,25 @@ static int transfer_err(struct exchange *x, CURLcode rc, struct err *err)
     struct http *h = x->http;
     const char *host = x->request->host;
     const char *why = h->curl_error[0] ? h->curl_error : curl_easy_strerror(rc);
-    long number = 0;
+    long number = 0, refusal = 0;
     curl_easy_getinfo(h->curl, CURLINFO_OS_ERRNO, &number);
+    curl_easy_getinfo(h->curl, CURLINFO_HTTP_CONNECTCODE, &refusal);
     if (rc == CURLE_ABORTED_BY_CALLBACK)
         return err_set(err, ERR_CANCELED, "%.100s: canceled", host);
     if (rc == CURLE_OPERATION_TIMEDOUT)
         return err_set(err, ERR_TIMEOUT, "%.100s stalls: %.100s", host, why);
+    /* curl's own text may quote a part of the proxy's password. */
+    if (rc == CURLE_COULDNT_RESOLVE_PROXY)
+        return err_set(err, ERR_UNAVAILABLE,
+                       "cannot resolve the proxy for %.100s; special characters in its password "
+                       "must be percent-encoded",
+                       host);
+    if (refusal >= 400)
+        return err_set(err, ERR_UNAVAILABLE,
+                       "the proxy refused to connect to %.100s (HTTP status %ld)", host, refusal);
     if (rc == CURLE_COULDNT_CONNECT && number)
-        return err_set(err, ERR_UNAVAILABLE, "%.100s: %s", host, strerror((int)number));
+        return err_set(err, ERR_UNAVAILABLE, "%.100s: %s%s", host, strerror((int)number),
+                       *proxy_for(x) ? " (the node has a proxy, which may be down)" : "");
     if (rc == CURLE_COULDNT_RESOLVE_HOST)
         return err_set(err, ERR_UNAVAILABLE, "cannot resolve %.100s", host);
     if (rc == CURLE_PEER_FAILED_VERIFICATION)

@@ -42,11 +42,10 @@ static int get_owner(struct archive_entry *entry, const char *path, uid_t *uid, 
     if (u < 0 || u >= UINT32_MAX || g < 0 || g >= UINT32_MAX)
         return err_set(err, ERR_CORRUPT, "'%.100s' has an invalid owner: user %lld, group %lld",
                        path, (long long)u, (long long)g);
-    if (u >= user_namespace_ids() || g >= user_namespace_ids())
-        return err_set(err, ERR_UNSUPPORTED,
-                       "'%.100s' belongs to %lld:%lld, but this node is an unprivileged container "
-                       "with IDs up to %u",
-                       path, (long long)u, (long long)g, user_namespace_ids() - 1);
+    if (user_namespace_check_ids(u, g, "belongs to", err) < 0) {
+        const struct err why = *err;
+        return err_set_from(err, &why, why.code, "'%.100s' %s", path, why.msg);
+    }
     *uid = (uid_t)u;
     *gid = (gid_t)g;
     return 0;

@@ -157,6 +157,8 @@ access docker.io mirrors
 HTTPS_PROXY=http://127.0.0.1:5447 succeeds "a proxy of the environment is used" pull $tls/team/app:1
 is "for the registry" "$(sort -u "$dir/proxy.log")" "CONNECT $tls"
 forget
+HTTPS_PROXY=http://127.0.0.1:1 refuses "a proxy that is down is suspected" "the node has a proxy" pull $tls/team/app:1
+HTTPS_PROXY='http://me:p@ss.invalid#word@127.0.0.1:5447' refuses "its password is not quoted" "must be percent-encoded" pull $tls/team/app:1
 : >"$dir/proxy.log"
 HTTPS_PROXY=http://127.0.0.1:5447 NO_PROXY=.test succeeds "unless it is excepted" pull $tls/team/app:1
 is "then it is not asked" "$(cat "$dir/proxy.log")" ""

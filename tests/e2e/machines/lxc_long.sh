@@ -44,6 +44,12 @@ test_case "its second layer hides files of the first" run layers:1 sh -c '[ -e /
 test_case "a directory of the image can be replaced" run layers:1 sh -c 'mkdir -p /a && rm -r /bin/ls /etc/new && [ ! -e /etc/new ]'
 chown 70000 "$layer/etc/new"
 test_case "an owner that does not exist here is named" says "etc/new' belongs to 70000:0, but this node is an unprivileged container" image owners
+test_case "so is such a user" says "user is 100000:0, but this node is an unprivileged container" run --user 100000 demo/busybox:1 true
+mkdir -p "$LAB_DATA/ids/own" && echo x >"$LAB_DATA/ids/own/key" && chown 1234567 "$LAB_DATA/ids/own/key" && chmod 600 "$LAB_DATA/ids/own/key"
+echo 'services: {web: {image: "demo/busybox:1", pull_policy: never, command: [sleep, "999"], volumes: ["./own:/own:ro"]}}' >"$LAB_DATA/ids/compose.yaml"
+test_case "and such a file of a project" says "key: it belongs to 1234567:0, but" \
+    in_host 1 "$WHERRY" -H "$PREFIX.1" --token "$(w 1 token create -q ids)" deploy --timeout 20s -f "$LAB_DATA/ids/compose.yaml"
+w 1 rm ids >/dev/null
 
 repository shop && site shop v1 shop.test && push shop
 test_case "a stack is deployed from git" w 1 git add shop "$https/shop" "${trust[@]}"

@@ -173,9 +173,12 @@ exec "$WHERRY" "\$@"
 SH
 chmod +x "$home/broken/wherry"
 wait_for 15 "three voters" prints '^3 3$' laptop status --format '{voters_up} {nodes_up}'
+for n in 1 2 3; do on $n sh -c "printf '%s\n' '# NO=1' ' NO_PROXY = \"a b\" ' >>/etc/default/wherry"; done
 test_case "a release that does not start stops the upgrade" says 'rolled back to the previous binaries.*out of luck' laptop upgrade --from broken --monitor 1ms
 all_current() { [ "$(laptop upgrade --dry-run --format '{state}' | grep -c '^up to date')" = 3 ]; }
 test_case "and all run the old programs again" wait_for 15 "the old programs" all_current
+environments() { for n in 1 2 3; do on $n sh -c 'tr "\0" "\n" </proc/$(cat /run/wherry.pid)/environ'; done; }
+test_case "a daemon that was restarted has the variables of its settings" prints '^NO_PROXY=a b$' environments
 mkdir "$LAB_DATA/mirror"
 sh -c '. "$0"; repack "$1" slirp4netns' "$top/cli/machine/common.sh" "$LAB_DATA/mirror/slirp4netns.deb"
 (cd "$LAB_DATA/mirror" && dpkg-scanpackages . >Packages 2>/dev/null)
@@ -226,7 +229,7 @@ edit '/^  c:/d; /hook/d'
 test_case "what left the file is pruned" changes "remove notifier hook: "$'\n'"remove machine c: " --prune --yes
 test_case "it is no member" wait_for 10 members members_are a b
 test_case "nothing is left on it" untouched 3
-test_case "nor of its data" mkdir "$LAB_DATA/3"
+test_case "nor of its data" lacks . ls -A "$LAB_DATA/3"
 
 mkdir -p "$home/shop/www"
 echo "from the bundle" >"$home/shop/www/index.html"

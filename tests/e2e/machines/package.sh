@@ -126,7 +126,8 @@ elsewhere() { exec env PATH=/usr/local/bin:/bin:/usr/bin:/usr/sbin:/sbin unshare
 there() { (elsewhere "$@"); }
 version_there() { [ "$(there "/opt/$archive/wherry" version)" = "wherry $version" ]; }
 test_case "it runs where there are no libraries" version_there
-test_case "its script installs it" there "/opt/$archive/install.sh"
+test_case "its script installs it" there sh -c "umask 077 && /opt/$archive/install.sh"
+test_case "for all users, whatever the umask" lacks . there find /usr/local/lib/wherry /usr/local/share/man ! -perm -o=r
 test_case "zsh looks where that puts its completion" zsh_finds "$away"
 # An OCI runtime is what it needs; this one brings libraries.
 for file in $(command -v crun) $(ldd "$(command -v crun)" | grep -o '/[^ ]*'); do
