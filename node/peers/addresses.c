@@ -132,7 +132,7 @@ static void give_to_bus(struct addresses *a, const struct peers *members)
     for (size_t i = 0; i < members->members_n && !d->is_copy; i++) /* a copy speaks to none */
         all[together.members_n++] = members->members[i];
     int64_t highest = highest_id(members, d->id);
-    for (size_t i = 0; i < a->introduced.members_n && together.members_n > 0; i++)
+    for (size_t i = 0; i < a->introduced.members_n && !d->is_copy && !d->removed; i++)
         if (a->introduced.members[i].id > highest)
             all[together.members_n++] = a->introduced.members[i];
     cleanup_free struct bus_peer *peers = mem_alloc(known->members_n + 1, sizeof(*peers));

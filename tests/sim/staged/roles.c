@@ -2,6 +2,8 @@
 /* Which nodes vote, and what becomes of tasks when a node is drained, paused or activated. */
 #include "stage.h"
 
+#include "base/file.h"
+
 /* --- voters ----------------------------------------------------------------------------------- */
 
 /* How many nodes vote whose zone matches @zone. */
@@ -28,6 +30,26 @@ STAGED_RUN(voters_are_spread_over_zones)
 
     start_and_join(N5, N1);
     within(20, voters_in("a") == 3 && voters_in("b") == 1 && voters_in("c") == 1);
+}
+
+/* A node records how far its log is committed only once a second. After a power cut, the first one
+ * may thus have other voters in its Raft log, but no other node in its state. */
+STAGED_RUN(a_power_cut_just_after_the_first_joins_leaves_a_whole_cluster)
+{
+    cleanup_free char *progress = machine_path(N1, DATA_DIR "/raft/progress");
+    cleanup_buf struct buf alone = BUF_INIT;
+    form_cluster_of(1);
+    pass_time(2000);
+    check(file_read(progress, 4096, &alone, NULL) == 0);
+    start_and_join(N2, N1);
+    start_and_join(N3, N1);
+    within(30, lines(succeeds(N1, "status --format {voters_up}"), "^3$"));
+
+    machine_cut_power(N1);
+    check(file_write(progress, alone.data, alone.len, 0600, NULL) == 0);
+    machine_start(N1);
+    within(30, lines(wherry(N1, "status --format {voters_up}")->output, "^3$"));
+    succeeds(N1, "node pause n3");
 }
 
 /* --- availability ----------------------------------------------------------------------------- */

@@ -59,7 +59,11 @@ int bus_start(const struct bus_config *config, struct bus **ret_bus, struct err 
     *ret_bus = the_bus = mem_alloc(1, sizeof(*the_bus));
     the_bus->config = *config;
     here()->listens = true;
-    here()->key = key_hash(identity_public_key(config->identity));
+    const struct bytes *key = identity_public_key(config->identity);
+    check(key->len <= sizeof(here()->public_key));
+    memcpy(here()->public_key, key->data, key->len);
+    here()->public_key_len = key->len;
+    here()->key = key_hash(key);
     inbox_open(config->loop);
     return 0;
 }
@@ -81,8 +85,9 @@ void bus_stop(struct bus *bus, void (*on_stopped)(void *arg), void *arg)
 
 void bus_set_peers(struct bus *bus, int64_t self_id, const struct bus_peer *peers, size_t n)
 {
-    (void)bus;
     check(n <= ARRAY_SIZE(here()->peers));
+    if (!identity_ca_hash(bus->config.identity, here()->ca_hash))
+        memset(here()->ca_hash, 0, sizeof(here()->ca_hash));
     here()->node_id = self_id;
     here()->peers_n = n;
     for (size_t i = 0; i < n; i++) {
@@ -217,6 +222,9 @@ void bus_on_message(const struct message *m)
     } else if (m->kind == MESSAGE_PEER_UP || m->kind == MESSAGE_PEER_DOWN) {
         bus->connected[m->from] = m->kind == MESSAGE_PEER_UP ? m->number : 0;
         bus->config.on_peer(bus->config.arg, m->number, m->kind == MESSAGE_PEER_UP);
+    } else if (m->kind == MESSAGE_UNKNOWN) {
+        const struct bytes key = {(unsigned char *)(uintptr_t)m->data, m->len};
+        bus->config.on_unknown(bus->config.arg, m->number, &key);
     } else if (m->kind == MESSAGE_JOIN) {
         on_join(m);
     } else if (m->kind == MESSAGE_WELCOME) {

@@ -6,6 +6,7 @@
 
 enum {
     TIMEOUT_MS = 5000,
+    REDIAL_MS = 1000,
 };
 
 /* When each connection, by its lower machine first, breaks although nothing is cut; 0: never. */
@@ -67,19 +68,40 @@ static int64_t step_pair(int a, int b)
     return there->connected ? end_ms : NEVER;
 }
 
+/* A node keeps dialing a peer that refuses it, and that peer learns who calls if both have the same
+ * CA. Returns when @from dials next. */
+static int64_t redial(int from, int to)
+{
+    static int64_t next_ms[MACHINES][MACHINES];
+    const struct machine *caller = &world->machines[from], *called = &world->machines[to];
+    if (!accepts(caller, called) || !called->listens || accepts(called, caller) ||
+        wire_of(from, to)->cut || wire_of(to, from)->cut ||
+        memcmp(caller->ca_hash, called->ca_hash, sizeof(caller->ca_hash)) != 0)
+        return NEVER;
+    if (next_ms[from][to] <= world->now_ms) {
+        next_ms[from][to] = world->now_ms + REDIAL_MS;
+        struct message *m = message_new(MESSAGE_UNKNOWN, caller->node_id, caller->public_key,
+                                        caller->public_key_len);
+        m->from = from;
+        process_post(&world->processes[to], m);
+    }
+    return next_ms[from][to];
+}
+
 int64_t wires_step(void)
 {
-    static int64_t next_break_ms;
-    if (world->wires_changed || next_break_ms <= world->now_ms) {
+    static int64_t next_step_ms;
+    if (world->wires_changed || next_step_ms <= world->now_ms) {
         world->wires_changed = false;
-        next_break_ms = NEVER;
+        next_step_ms = NEVER;
         for (int a = 0; a < MACHINES; a++)
             for (int b = a + 1; b < MACHINES; b++) {
                 const int64_t end_ms = step_pair(a, b);
-                next_break_ms = MIN(next_break_ms, end_ms);
+                const int64_t there_ms = redial(a, b), back_ms = redial(b, a);
+                next_step_ms = MIN(MIN(next_step_ms, end_ms), MIN(there_ms, back_ms));
             }
     }
-    return next_break_ms;
+    return next_step_ms;
 }
 
 void wire_cut(int from, int to, bool cut)

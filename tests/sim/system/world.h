@@ -57,6 +57,7 @@ enum message_kind {
     MESSAGE_BUS,       /* @number: its enum bus_kind */
     MESSAGE_PEER_UP,   /* @number: the peer's node id */
     MESSAGE_PEER_DOWN, /* likewise */
+    MESSAGE_UNKNOWN,   /* A node that is not a peer calls. @number: its id; the data: its key */
     MESSAGE_JOIN,      /* @number: the length of the public key that the data begins with */
     MESSAGE_WELCOME,
     MESSAGE_CALL, /* @number: true over the node's socket */
@@ -111,7 +112,10 @@ struct machine {
     bool listens, takes_calls, takes_remote_calls;
     int64_t skew_ms;
     int64_t node_id; /* as its daemon has told the bus */
-    uint64_t key;
+    uint64_t key;    /* a hash of the following */
+    unsigned char public_key[128];
+    size_t public_key_len;
+    unsigned char ca_hash[32]; /* of the CA that has certified it */
     struct {
         int64_t id;
         uint64_t key;
