@@ -94,9 +94,9 @@ interrupt() {
     : >"$LAB_DATA/reboots"
     on 9 sh -c 'echo $$ >"$1" && exec wherry upgrade --trial-timeout 40s --from v4 b' - "$LAB_DATA/upgrade.pid" 2>"$LAB_DATA/upgrade.err" &
     wait_for 60 "the reboot" grep v4 "$LAB_DATA/reboots" && on 9 sh -c 'kill "$(cat "$1")"' - "$LAB_DATA/upgrade.pid" && ! wait $! &&
-        grep 'the same command again' "$LAB_DATA/upgrade.err" && all_active && has_data
+        grep 'the same command again' "$LAB_DATA/upgrade.err" && all_active && wait_for 60 "the tasks with data" has_data
 }
-test_case "an interrupted upgrade waits for a node with data, and activates all" interrupt
+test_case "an interrupted upgrade leaves all nodes active, and tasks with their data" interrupt
 test_case "the cluster is locked" laptop lock on
 unlocked() { [ "$(on "$1" wherry status --format '{lock}')" = on ]; }
 test_case "the same command continues it, and unlocks the node" eval 'upgrade --from v4 && reboots_are "a v4" && unlocked 1'

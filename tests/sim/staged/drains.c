@@ -161,6 +161,6 @@ STAGED_RUN(a_service_says_what_a_drain_does_to_its_data)
                    " web: {image: web, volumes: ['cache:/cache']}},"
                    " volumes: {data: {}, cache: {driver_opts: {type: tmpfs, device: tmpfs}}}}");
     succeeds(N1, "deploy -d -f app/compose.yaml");
-    expect(lines(succeeds(N1, "inspect --json app.db"), "on_drain.*wait"));
-    expect(lines(succeeds(N1, "inspect --json app.web"), "on_drain.*move"));
+    expect(lines(succeeds(N1, "inspect --json app.db"), "\"on_drain\": \"wait\""));
+    expect(lines(succeeds(N1, "inspect --json app.web"), "\"on_drain\": \"move\""));
 }
