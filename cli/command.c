@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* From the arguments to the command, and the help texts. */
+/* From the arguments to the command. */
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/system.h"
@@ -8,14 +8,9 @@
 #include "cli/common/print_error.h"
 #include "cli/habit.h"
 #include "cli/settings.h"
-#include "cli/topics.h"
 #include "cluster/rpc/client.h"
 
 #include <errno.h>
-
-enum {
-    COMMANDS_MAX = 96,
-};
 
 const struct arg_option global_options[] = {
     ARG_OPTION(struct cli, ARG_TEXT, host, 'H', "host", "TARGET",
@@ -66,34 +61,6 @@ static const struct arg_option filter_options[] = {
     ARG_END,
 };
 
-/* --- help --------------------------------------------------------------------------------------
- */
-
-static const struct command *find_exactly(const struct command *const *commands, const char *name)
-{
-    for (; *commands; commands++)
-        if (strcmp((*commands)->name, name) == 0)
-            return *commands;
-    return NULL;
-}
-
-const struct command *command_find(const struct command *const *commands, const char *name)
-{
-    static const char *const also[][2] = {{"list", "ls"}, {"remove", "rm"}};
-    const struct command *found = find_exactly(commands, name);
-    for (size_t i = 0; i < ARRAY_SIZE(also) && !found; i++)
-        if (strcmp(name, also[i][0]) == 0)
-            found = find_exactly(commands, also[i][1]);
-    return found;
-}
-
-static void list_commands(const struct command *const *commands, struct buf *out)
-{
-    for (; *commands; commands++)
-        if ((*commands)->summary)
-            buf_printf(out, "  %-14s%s\n", (*commands)->name, (*commands)->summary);
-}
-
 void command_tables(const struct command *command, const struct arg_option *ret[COMMAND_TABLES])
 {
     ret[0] = command->options;
@@ -104,80 +71,8 @@ void command_tables(const struct command *command, const struct arg_option *ret[
     ret[5] = command->local ? help_options : global_options;
 }
 
-void command_describe(const struct command *command, const char *path, struct buf *out)
-{
-    const struct arg_option *tables[COMMAND_TABLES];
-    const char *intro = "Usage: ";
-    if (command->run) {
-        buf_printf(out, "%swherry %s%s%s\n", intro, path, *command->usage ? " " : "",
-                   command->usage);
-        intro = "       ";
-    }
-    if (command->subcommands)
-        buf_printf(out, "%swherry %s COMMAND\n", intro, path);
-    if (command->details)
-        buf_printf(out, "\n%s\n", command->details);
-    else if (command->summary)
-        buf_printf(out, "\n%c%s.\n", command->summary[0] - 'a' + 'A', command->summary + 1);
-    if (command->subcommands) {
-        buf_puts(out, "\nCommands:\n");
-        list_commands(command->subcommands, out);
-    }
-    buf_puts(out, "\nOptions:\n");
-    command_tables(command, tables);
-    for (size_t i = 0; i < COMMAND_TABLES; i++)
-        args_describe(tables[i], i > 0 ? command->options : NULL, out);
-    if (command->examples)
-        buf_printf(out, "\nExamples:\n%s", command->examples);
-}
-
-void program_describe(const struct program *program, struct buf *out)
-{
-    buf_puts(out, "Usage: wherry [OPTIONS] COMMAND\n\n"
-                  "Wherry runs services from Compose files on a cluster of machines.\n");
-    for (const struct help_line *line = program->help; line->heading || line->command; line++)
-        if (line->heading)
-            buf_printf(out, "\n%s:\n", line->heading);
-        else
-            list_commands((const struct command *const[]){line->command, NULL}, out);
-    buf_puts(out, "\nOptions:\n");
-    args_describe(global_options, NULL, out);
-    buf_puts(out, "\nTopics:\n");
-    topics_list(out);
-    buf_puts(out, "\n"
-                  "Run 'wherry help COMMAND' for a command's options and examples, or\n"
-                  "'wherry help TOPIC' for a short guide.\n"
-                  "To get started, create a cluster with 'wherry machine add root@HOST...', then\n"
-                  "run 'wherry deploy'.\n");
-}
-
-int command_unknown(const struct command *const *commands, const char *path, int n,
-                    char *const *words, struct err *err)
-{
-    const char *names[COMMANDS_MAX + 1] = {0};
-    cleanup_buf struct buf use = BUF_INIT;
-    const char *blank = *path ? " " : "";
-    int tool = *path ? 0 : habit_tool(n, words);
-    for (size_t i = 0; commands[i] && i < COMMANDS_MAX; i++)
-        names[i] = commands[i]->name;
-    const char *nearest = args_nearest(words[tool], names);
-    if (tool > 0 && command_find(commands, words[tool]))
-        buf_printf(&use, "did you mean 'wherry %s'?", words[tool]);
-    else if (!habit_find(path, n - tool, words + tool, &use) && nearest)
-        buf_printf(&use, "did you mean 'wherry %s%s%s'?", path, blank, nearest);
-    if (use.len == 0)
-        buf_printf(&use, "see 'wherry help%s%s'", blank, path);
-    return err_set(err, ERR_INVALID, "unknown command '%s%s%.60s' (%s)", path, blank, words[0],
-                   use.data);
-}
-
 /* --- from the arguments to the command ---------------------------------------------------------
  */
-
-struct chosen {
-    const struct command *command; /* NULL: the program itself */
-    char path[64];                 /* "node ls" */
-};
 
 static void remove_word(int *argc, char **argv, int at)
 {
@@ -201,17 +96,18 @@ static bool is_backup_file(const struct command *parent, const struct command *f
 }
 
 /* Take the words of the command out of the arguments. */
-static int choose(const struct program *program, int *argc, char **argv, struct chosen *ret,
+static int choose(const struct program *program, int *argc, char **argv, struct command_path *ret,
                   struct err *err)
 {
     struct arg_set sets[] = {{global_options, NULL}, {NULL, NULL}};
-    const struct command *const *commands = program->commands;
-    *ret = (struct chosen){0};
-    while (commands) {
+    *ret = (struct command_path){0};
+    while (command_path_next(program, ret)) {
         int at = args_first_word(sets, 2, *argc, argv);
         if (at == *argc)
             return 0;
-        const struct command *found = command_find(commands, argv[at]);
+        struct command_path next = *ret;
+        const struct command *found =
+            command_path_enter(program, &next, argv[at]) ? next.command : NULL;
         /* "wherry docker ps" is a habit, and gets its advice. */
         if (found && !ret->command && found->subcommands && habit_tool(*argc - at, argv + at) &&
             *argv[at + 1] != '-' && !command_find(found->subcommands, argv[at + 1]))
@@ -221,21 +117,20 @@ static int choose(const struct program *program, int *argc, char **argv, struct 
         if (!found && ret->command && ret->command->run && (ret->command->words_max != 0 || at > 0))
             return 0; /* a word for the command itself, or behind an option to complain of */
         if (!found)
-            return command_unknown(commands, ret->path, *argc - at, argv + at, err);
+            return command_unknown(program, ret, *argc - at, argv + at, err);
         remove_word(argc, argv, at);
-        size_t len = strlen(ret->path);
-        snprintf(ret->path + len, sizeof(ret->path) - len, "%s%s", len ? " " : "", found->name);
-        ret->command = found;
-        commands = found->subcommands;
+        *ret = next;
         sets[1].options = found->options;
     }
     return 0;
 }
 
-static int check_words(const struct command *command, const char *path, int n, char **words,
-                       struct err *err)
+static int check_words(const struct program *program, const struct command_path *chosen, int n,
+                       char **words, struct err *err)
 {
-    if (!command->run)
+    const struct command *command = chosen->command;
+    const char *path = chosen->words;
+    if (!command->run || (command->bare_is_old && n < command->words_min))
         return err_set(err, ERR_INVALID, "'%s' requires a subcommand; see 'wherry help %s'", path,
                        path);
     if (n < command->words_min)
@@ -243,32 +138,32 @@ static int check_words(const struct command *command, const char *path, int n, c
                        command->usage);
     if (command->words_max >= 0 && n > command->words_max) {
         if (command->subcommands)
-            return command_unknown(command->subcommands, path, n, words, err);
+            return command_unknown(program, chosen, n, words, err);
         return err_set(err, ERR_INVALID, "unexpected argument '%.60s'; usage: wherry %s %s",
                        words[command->words_max], path, command->usage);
     }
     return 0;
 }
 
-static void print_help(const struct cli *cli, const struct chosen *chosen)
+static void print_help(const struct cli *cli, const struct command_path *chosen)
 {
     cleanup_buf struct buf out = BUF_INIT;
     if (chosen->command)
-        command_describe(chosen->command, chosen->path, &out);
+        command_describe(chosen->command, chosen->words, chosen->successor, &out);
     else
         program_describe(cli->program, &out);
     fputs(out.data, stdout);
 }
 
 /* Add the hints that depend on the command. */
-static void amend(const struct chosen *chosen, struct err *err)
+static void amend(const struct command_path *chosen, struct err *err)
 {
     struct err was = *err;
     if (was.reason == REASON_STATE_NOT_CURRENT && chosen->command->stale)
         err_set_from(err, &was, was.code, "%.180s; use --stale to read this node's local state",
                      was.msg);
     if (was.reason == REASON_UNKNOWN_OPTION)
-        err_set_from(err, &was, was.code, "%.200s (see 'wherry help %s')", was.msg, chosen->path);
+        err_set_from(err, &was, was.code, "%.200s (see 'wherry help %s')", was.msg, chosen->words);
 }
 
 /* How many of the arguments are the command's own, and not of the program that it runs. */
@@ -294,7 +189,7 @@ static bool mentions_json(int argc, char *const *argv)
     return false;
 }
 
-static int run_command(struct cli *cli, const struct chosen *chosen, int argc, char **argv,
+static int run_command(struct cli *cli, const struct command_path *chosen, int argc, char **argv,
                        struct err *err)
 {
     const struct command *command = chosen->command;
@@ -327,12 +222,12 @@ static int run_command(struct cli *cli, const struct chosen *chosen, int argc, c
     if (rv >= 0 && cli->help)
         print_help(cli, chosen);
     else if (rv >= 0)
-        rv = check_words(command, chosen->path, words, argv, err);
+        rv = check_words(cli->program, chosen, words, argv, err);
     if (rv >= 0 && !cli->help && unset.code < 0)
         rv = err_set_from(err, &unset, unset.code, "%s", unset.msg);
     if (rv >= 0 && !cli->help && command->linux_only && !system_is_linux())
         rv = err_set(err, ERR_UNSUPPORTED, "'wherry %s' requires Linux: run it on a node",
-                     chosen->path);
+                     chosen->words);
     cli->command = command;
     if (rv >= 0 && !cli->help)
         rv = command->run(cli, options, words, argv, err);
@@ -356,12 +251,12 @@ static int run_program(struct cli *cli, int argc, char **argv, struct err *err)
     if (words < 0)
         return words;
     if (words > 0)
-        return command_unknown(cli->program->commands, "", words, argv, err);
+        return command_unknown(cli->program, &(struct command_path){0}, words, argv, err);
     if (cli->version) {
         printf("wherry %s\n", cli->program->version);
         return 0;
     }
-    print_help(cli, &(struct chosen){0});
+    print_help(cli, &(struct command_path){0});
     cli->exit_status = cli->help ? 0 : 2;
     return 0;
 }
@@ -369,7 +264,7 @@ static int run_program(struct cli *cli, int argc, char **argv, struct err *err)
 int cli_main(const struct program *program, int argc, char **argv)
 {
     struct cli cli = {.program = program};
-    struct chosen chosen;
+    struct command_path chosen;
     struct err err = {0};
     argc = argc > 0 ? argc - 1 : 0;
     argv++;

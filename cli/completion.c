@@ -29,15 +29,13 @@ static void put_words(const struct command *command, struct buf *out)
 /* True when @noun has a list of its names ("node ls -q"), and @command takes some of them. */
 static bool takes_of(const struct command *noun, const struct command *command)
 {
-    static const char *const makes[] = {"ls",   "create", "add", "load",
-                                        "pull", "login",  "set", "run"};
+    static const char *const makes[] = {"ls",  "create", "add",  "load",    "pull",   "login",
+                                        "set", "run",    "join", "connect", "upload", "build"};
     for (size_t i = 0; i < ARRAY_SIZE(makes); i++)
         if (strcmp(command->name, makes[i]) == 0)
             return false;
-    for (const struct command *const *sub = noun->subcommands; sub && *sub; sub++)
-        if (strcmp((*sub)->name, "ls") == 0)
-            return (*sub)->quiet && command->words_max != 0;
-    return false;
+    const struct command *ls = command_find(noun->subcommands, "ls");
+    return ls && ls->quiet && command->words_max != 0;
 }
 
 /* The commands whose output, with -q, are words that may follow, with commas; "stacks" is one of
@@ -57,7 +55,7 @@ static void put_sources(const struct command *command, const struct command *nou
                    volumes ? "volume ls" : "");
     } else if (noun && takes_of(noun, command))
         buf_printf(out, "%.*sls", (int)(strrchr(path, ' ') + 1 - path), path);
-    if (noun || command->words_max == 0)
+    if ((noun && command_find(noun->subcommands, "ls")) || command->words_max == 0)
         return;
     for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
         if (!strstr(usage, words[i].word))
@@ -134,7 +132,7 @@ static void write_bash(const struct command *const *commands, struct buf *out)
     for (const struct command *const *c = commands; *c; c++)
         put_case(*c, NULL, (*c)->name, out);
     buf_puts(out, "    esac\n"
-                  "    [[ $typed == help ]] && words+=\" $commands topics");
+                  "    [[ $typed == help ]] && words+=\" $commands topics all");
     for (const struct topic *t = topics; t->name; t++)
         buf_printf(out, " %s", t->name);
     buf_puts(out, "\"\n"

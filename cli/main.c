@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* wherry - the table of commands. Each is described and carried out in a file of its own. */
+/* wherry - the commands (command_table.c), with the daemon behind those that need it. */
 #include "base/err.h"
 #include "base/mem.h"
 #include "cli/common/cli.h"
@@ -11,16 +11,6 @@
 #include "node/uninstall.h"
 #include "node/volume/copies.h"
 #include "runtime/database/sqlite_helper.h"
-
-#define X(name) &command_##name,
-static const struct command *const commands[] = {COMMANDS(X) NULL};
-#undef X
-
-#define HEADING(text) {.heading = (text)},
-#define X(name)       {.command = &command_##name},
-static const struct help_line help[] = {COMMAND_GROUPS(HEADING, X){0}};
-#undef X
-#undef HEADING
 
 static int run_daemon(const struct daemon_options *options, struct err *err)
 {
@@ -83,8 +73,9 @@ int main(int argc, char **argv)
     if (argc == 2 && str_equal(argv[0], SQLITE_HELPER))
         sqlite_helper_main(argv[1]);
     return cli_main(&(struct program){.version = WHERRY_VERSION,
-                                      .commands = commands,
-                                      .help = help,
+                                      .commands = all_commands,
+                                      .help = command_overview,
+                                      .old_spellings = old_spellings,
                                       .run_daemon = run_daemon,
                                       .recover = recover,
                                       .check_host = hostcheck,

@@ -43,22 +43,25 @@ static void put_text(const char *text, struct buf *out)
     }
 }
 
-/* The help of a command and of those below it, as it is printed. */
-static void put_command(const struct command *command, const char *path, struct buf *out)
+/* The help of a command and of those below it, as it is printed. @successor may be NULL. */
+static void put_command(const struct command *command, const char *path, const char *successor,
+                        struct buf *out)
 {
     cleanup_buf struct buf help = BUF_INIT;
     if (!command->summary)
         return;
-    command_describe(command, path, &help);
+    command_describe(command, path, successor, &help);
     buf_puts(out, ".SS wherry ");
     put_text(path, out);
     buf_puts(out, "\n.nf\n");
     put_text(help.data, out);
     buf_puts(out, ".fi\n");
+    if (successor && command->bare_is_old)
+        return;
     for (const struct command *const *sub = command->subcommands; sub && *sub; sub++) {
-        cleanup_buf struct buf longer = BUF_INIT;
-        buf_printf(&longer, "%s %s", path, (*sub)->name);
-        put_command(*sub, longer.data, out);
+        cleanup_free char *longer = str_printf("%s %s", path, (*sub)->name);
+        cleanup_free char *now = successor ? str_printf("%s %s", successor, (*sub)->name) : NULL;
+        put_command(*sub, longer, now, out);
     }
 }
 
@@ -93,10 +96,13 @@ void manual_write(const struct program *program, struct buf *out)
     buf_puts(out, ".fi\n"
                   ".SH COMMANDS\n");
     for (const struct command *const *c = program->commands; *c; c++)
-        put_command(*c, (*c)->name, out);
+        put_command(*c, (*c)->name, NULL, out);
     buf_puts(out, ".SH TOPICS\n");
     for (const struct topic *t = topics; t->name; t++)
         put_topic(t, out);
+    buf_puts(out, ".SH OLD SPELLINGS\n");
+    for (const struct old_spelling *old = program->old_spellings; old && old->words; old++)
+        put_command(old->command, old->words, old->successor, out);
     buf_puts(out, ".SH SEE ALSO\n"
                   "The guide and the reference in the package's documentation directory.\n");
 }

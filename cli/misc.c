@@ -29,21 +29,15 @@ const struct command command_version = {
 static int describe_command(const struct program *program, int words_n, char **words,
                             struct buf *out, struct err *err)
 {
-    cleanup_buf struct buf path = BUF_INIT;
-    const struct command *const *commands = program->commands;
-    const struct command *command = NULL;
+    struct command_path path = {0};
     for (int i = 0; i < words_n; i++) {
-        command = commands ? command_find(commands, words[i]) : NULL;
-        if (!command && !commands)
-            return err_set(err, ERR_INVALID, "'%s' has no subcommands", path.data);
-        if (!command)
-            return command_unknown(commands, path.data ? path.data : "", words_n - i, words + i,
-                                   err);
-        buf_printf(&path, "%s%s", path.len ? " " : "", command->name);
-        commands = command->subcommands;
+        if (!command_path_next(program, &path))
+            return err_set(err, ERR_INVALID, "'%s' has no subcommands", path.words);
+        if (!command_path_enter(program, &path, words[i]))
+            return command_unknown(program, &path, words_n - i, words + i, err);
     }
-    if (command)
-        command_describe(command, path.data, out);
+    if (path.command)
+        command_describe(path.command, path.words, path.successor, out);
     else
         program_describe(program, out);
     return 0;
@@ -60,6 +54,8 @@ static int run_help(struct cli *cli, const void *options, int words_n, char **wo
         topic_describe(topic, &out);
     else if (words_n == 1 && strcmp(words[0], "topics") == 0)
         topics_list(&out);
+    else if (words_n == 1 && strcmp(words[0], "all") == 0)
+        program_list_all(cli->program, &out);
     else
         rv = describe_command(cli->program, words_n, words, &out, err);
     if (rv == 0)
@@ -69,9 +65,10 @@ static int run_help(struct cli *cli, const void *options, int words_n, char **wo
 
 const struct command command_help = {
     .name = "help",
-    .usage = "[COMMAND | TOPIC | topics]",
+    .usage = "[COMMAND | TOPIC | topics | all]",
     .summary = "show help on a command or a topic",
-    .examples = "  wherry help topics\n"
+    .examples = "  wherry help all\n"
+                "  wherry help topics\n"
                 "  wherry help networking\n"
                 "  wherry help deploy\n"
                 "  wherry help volume snapshot create\n",

@@ -136,16 +136,17 @@ static int take_section(struct reader *r, char *name, size_t column, struct err 
     name[len - 1] = '\0';
     for (char *word = strtok(name + 1, blanks); word && n < WORDS_MAX; word = strtok(NULL, blanks))
         words[n++] = word;
-    const struct command *const *commands = r->cli->program->commands;
-    r->section = NULL;
-    for (int i = 0; i < n; i++) {
-        r->section = commands ? command_find(commands, words[i]) : NULL;
-        if (!r->section && commands) {
-            command_unknown(commands, i ? words[i - 1] : "", n - i, words + i, &reason);
+    const struct program *program = r->cli->program;
+    struct command_path path = {0};
+    bool known = true;
+    for (int i = 0; i < n && known; i++) {
+        known = command_path_enter(program, &path, words[i]);
+        if (!known && command_path_next(program, &path)) {
+            command_unknown(program, &path, n - i, words + i, &reason);
             return wrong(r, column, reason.msg, err);
         }
-        commands = r->section ? r->section->subcommands : NULL;
     }
+    r->section = known ? path.command : NULL;
     if (!r->section || !r->section->run)
         return wrong(r, column, "unknown command", err);
     if (r->section->local)

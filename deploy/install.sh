@@ -104,13 +104,13 @@ install() {
     if systemctl --quiet is-active wherry; then
         echo "Next: run 'systemctl restart wherry'. Containers keep running during the restart."
     else
-        echo "Next: run 'systemctl enable --now wherry', then 'wherry init' or 'wherry join'."
+        echo "Next: run 'systemctl enable --now wherry', then 'wherry cluster init' or 'wherry node join'."
     fi
 }
 
 uninstall() {
     if live && systemctl --quiet is-active wherry; then
-        echo "install.sh: the daemon is still running: first run 'wherry leave', 'systemctl disable --now wherry' and 'wherry uninstall'" >&2
+        echo "install.sh: the daemon is still running: first run 'wherry node leave', 'systemctl disable --now wherry' and 'wherry machine uninstall'" >&2
         exit 1
     fi
     rm -rf "$lib" "$unit" "$sysusers" "$networkd" "$settings" "$DESTDIR$PREFIX/bin/wherry" "$share/doc/wherry" "$share/wherry" \

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 #   make install [DESTDIR=…] [PREFIX=/usr/local]    programs, unit, completion, manual page, documents
-#   make uninstall                                  … away again; 'wherry uninstall' first
+#   make uninstall                                  … away again; 'wherry machine uninstall' first
 #   make deb                                        build/wherry_VERSION_ARCH.deb, for this release of Debian
 #   make deb-client                                 build/wherry-client_VERSION_ARCH.deb, without the daemon's service, for any release
 #   make deb-vm                                     build/wherry-vm_VERSION_amd64.deb, for "runtime: vm"

@@ -470,7 +470,8 @@ static int open_parts(struct daemon *d, struct err *err)
     parts_start(d, STAGE_MACHINE);
     if (!identity_is_member(d->identity)) {
         restore_clean(d);
-        log_info("node", "%s is not part of a cluster yet: run 'wherry init' or 'wherry join'",
+        log_info("node",
+                 "%s is not part of a cluster yet: run 'wherry cluster init' or 'wherry node join'",
                  d->name);
         address_watch_start(d);
         announcer_refresh(d);

@@ -44,7 +44,8 @@ static void describe(const struct daemon *d, char *out, size_t size)
         return;
     }
     if (!d->waiters || !d->consensus) {
-        str_fill(out, size, "Not in a cluster yet: run 'wherry init' or 'wherry join'");
+        str_fill(out, size,
+                 "Not in a cluster yet: run 'wherry cluster init' or 'wherry node join'");
         return;
     }
     int64_t id = consensus_leader(d->consensus);

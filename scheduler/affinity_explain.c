@@ -92,12 +92,12 @@ static void advise(const struct tenant *tenant, const struct verdict *v, const c
     } else if (v->refusal == REFUSED_PATH_DATA && written_file_is_name(v->path)) {
         buf_printf(out,
                    "it changed a project file on %s: make that node available, or give up the "
-                   "changes with 'wherry path forget %.100s'",
+                   "changes with 'wherry volume path forget %.100s'",
                    v->data_node, v->path);
     } else if (v->refusal == REFUSED_PATH_DATA) {
         buf_printf(out,
                    "the data in %.100s is on %s: make that node available, or copy the data and "
-                   "run 'wherry path set-home %.100s NODE'",
+                   "run 'wherry volume path set-home %.100s NODE'",
                    v->path, v->data_node, v->path);
     } else {
         buf_puts(out, "it stays with ");

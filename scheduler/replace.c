@@ -151,7 +151,7 @@ bool replace_is_put_off(struct planner *planner, const struct service *service,
     const bool leaves =
         cause == REPLACE_MOVE && lookup_node(&planner->lookup, task->node_id, &place);
     snprintf(unplaced->waits_for, sizeof(unplaced->waits_for),
-             "its running task to finish%s%.64s; 'wherry kill' ends that",
+             "its running task to finish%s%.64s; 'wherry service kill' ends that",
              leaves ? " before it leaves " : "",
              leaves ? str_or_empty(planner->view->nodes[place].name) : "");
     return true;
@@ -177,8 +177,8 @@ static bool awaits_work(struct slots *slots, const struct slot *slot, enum repla
     if (!migration)
         return false;
     snprintf(waits_for, sizeof(waits_for),
-             "the migration %.63s.%.63s to finish; 'wherry kill' ends that", migration->stack,
-             migration->name);
+             "the migration %.63s.%.63s to finish; 'wherry service kill' ends that",
+             migration->stack, migration->name);
     slots_note_wait(slots, slot, waits_for);
     return true;
 }

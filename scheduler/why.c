@@ -105,7 +105,7 @@ static void say_memory(const struct spec *spec, const struct node_ledger *page, 
     if (needs.memory_bytes <= page->memory_left) {
         buf_printf(out,
                    "%" PRId64 " MiB of memory and swap together unreserved, %" PRId64
-                   " MiB requested: add swap with 'wherry node --swap'",
+                   " MiB requested: add swap with 'wherry node run --swap'",
                    at_least_zero(ledger_memory_and_swap_left(page)) / MIB,
                    mib_up(needs.memory_bytes + needs.swap_bytes));
         return;
@@ -136,7 +136,7 @@ static void say(const struct view *view, const struct demand *demand,
                        str_or_empty(page->node->arch), str_or_empty(demand->spec->platform));
         break;
     case REFUSED_DRBD:
-        buf_puts(out, "lacks DRBD, which its volume needs: run 'wherry check-host' there");
+        buf_puts(out, "lacks DRBD, which its volume needs: run 'wherry machine check' there");
         break;
     case REFUSED_RUNTIME:
         say_runtime(demand->spec, page->node, out);

@@ -27,7 +27,7 @@ enum replication_lack replication_check_cluster(struct store *store, struct err 
     }
     if (able < REPLICATION_COPIES) {
         err_set(err, ERR_INVALID,
-                "two copies require two nodes with DRBD, but %s: run 'wherry check-host' on the "
+                "two copies require two nodes with DRBD, but %s: run 'wherry machine check' on the "
                 "nodes to see what is missing",
                 able ? "only one has it" : "none has it");
         return REPLICATION_LACKS_DRBD;
@@ -101,7 +101,7 @@ static int check_home(struct store *store, const struct volume *volume, struct e
     if (store_get(store, TABLE_NODE, volume->home_node_id, &home) < 0 || node_can_replicate(&home))
         return 0;
     return err_set(err, ERR_INVALID,
-                   "its node %s has no DRBD: run 'wherry check-host' there, or move the volume",
+                   "its node %s has no DRBD: run 'wherry machine check' there, or move the volume",
                    home.name);
 }
 

@@ -147,7 +147,7 @@ check-computed:
 	@status=0; for target in $(COMPUTED); do tests/cpu_time.py $$target $(MAKE) $$target || status=1; done; exit $$status
 
 check-layers:
-	@tests/layers.sh && tests/message_matching.sh && tests/container_text.sh && tests/negated_pipes.sh && tests/docs.sh && echo "ok     layers, no message matching, no unmasked text, no negated pipes, links between pages" && { [ -z "$$WHERRY_COUNTS" ] || echo "1 0 0" >>"$$WHERRY_COUNTS"; }
+	@tests/layers.sh && tests/message_matching.sh && tests/container_text.sh && tests/negated_pipes.sh && tests/old_spellings.sh && tests/docs.sh && echo "ok     layers, no message matching, no unmasked text, no negated pipes, no old spellings, links between pages" && { [ -z "$$WHERRY_COUNTS" ] || echo "1 0 0" >>"$$WHERRY_COUNTS"; }
 
 check-symbols: all
 	@tests/layers.sh $(call obj,$(FETCH) $(FETCH_SHARED)) && \

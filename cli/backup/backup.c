@@ -189,11 +189,11 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
     return 0;
 }
 
-static const struct command backup_inspect = {
+const struct command command_backup_inspect = {
     .name = "inspect",
     .usage = "FILE",
     .summary = "verify a backup and show its contents (no daemon needed)",
-    .examples = "  wherry backup inspect cluster.backup\n",
+    .examples = "  wherry cluster backup inspect cluster.backup\n",
     .words_min = 1,
     .words_max = 1,
     .json = true,
@@ -201,22 +201,51 @@ static const struct command backup_inspect = {
     .run = run_inspect,
 };
 
+static const struct command state_save = {
+    .name = "save",
+    .usage = "[--force] FILE|-",
+    .summary = "write the cluster state to a file",
+    .details = "Write a consistent snapshot of the cluster state to FILE, or with - to standard\n"
+               "output. It has every acknowledged change, but no volume data and not the\n"
+               "cluster's keys. Use 'wherry cluster restore' to create a new cluster from it.",
+    .examples = "  wherry cluster backup save cluster.backup\n"
+                "  wherry cluster backup save - | ssh vault 'cat > cluster.backup'\n",
+    .options =
+        (const struct arg_option[]){
+            ARG_OPTION(struct backup_options, ARG_FLAG, force, 'f', "force", NULL,
+                       "overwrite FILE if it exists"),
+            ARG_END,
+        },
+    .options_size = sizeof(struct backup_options),
+    .words_min = 1,
+    .words_max = 1,
+    .json = true,
+    .run = run_backup,
+};
+
+const struct command command_cluster_backup = {
+    .name = "backup",
+    .usage = "",
+    .summary = "save the cluster state, without any volume data, to files",
+    .details = "These files have the stacks and settings, but no data. To back up everything,\n"
+               "use 'wherry backup'.",
+    .subcommands = (const struct command *const[]){&state_save, &command_backup_inspect,
+                                                   &command_backup_schedule, NULL},
+};
+
 const struct command command_backup = {
     .name = "backup",
     .usage = "[--force] FILE|-",
-    .summary = "back up the cluster off site, or its state to a file",
-    .details =
-        "To back up everything, including volumes, secrets and images, set an off-site\n"
-        "target with 'wherry backup target set'.\n\n"
-        "With FILE, write a consistent snapshot of the cluster state to it, or with - to\n"
-        "standard output. It has every acknowledged change, but no volume data and not the\n"
-        "cluster's keys. Use 'wherry restore' to create a new cluster from it, and --verify\n"
-        "to check FILE. Write ./now for a file that is named like a subcommand. Nodes also\n"
-        "keep such backups on their own disks: see 'wherry backup schedule'.",
+    .summary = "back up the whole cluster off site, and restore stacks",
+    .details = "Off-site backups have the cluster state, volumes, secrets and images. To turn\n"
+               "them on, or to change their schedule, use 'wherry backup target set'. To get a\n"
+               "volume back, use 'wherry volume restore', and for a lost cluster 'wherry\n"
+               "cluster restore'.\n\n"
+               "Any other word is taken as a file, as by 'wherry cluster backup save'.",
     .examples = "  wherry backup target set s3:https://s3.example.com/backups\n"
-                "  wherry backup cluster.backup\n"
-                "  wherry backup - | ssh vault 'cat > cluster.backup'\n"
-                "  wherry backup --verify cluster.backup\n",
+                "  wherry backup now\n"
+                "  wherry backup restore shop\n",
+    .bare_is_old = true,
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct backup_options, ARG_FLAG, force, 'f', "force", NULL,
@@ -231,9 +260,9 @@ const struct command command_backup = {
     .json = true,
     .run = run_backup,
     .subcommands =
-        (const struct command *const[]){
-            &command_backup_target, &command_backup_now, &command_backup_verify,
-            &command_backup_prune, &command_backup_files, &command_backup_get,
-            &command_backup_restore, &command_backup_restores, &command_backup_cancel,
-            &backup_inspect, &command_backup_ls, &command_backup_schedule, NULL},
+        (const struct command *const[]){&command_backup_target, &command_backup_now,
+                                        &command_backup_verify, &command_backup_prune,
+                                        &command_backup_files, &command_backup_get,
+                                        &command_backup_restore, &command_backup_restores,
+                                        &command_backup_cancel, &command_backup_ls, NULL},
 };

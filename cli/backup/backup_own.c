@@ -195,17 +195,19 @@ static int run_schedule(struct cli *cli, const void *options, int words_n, char 
 const struct command command_backup_schedule = {
     .name = "schedule",
     .usage = "[--zone ZONE] [--keep N] [--folder FOLDER] [SCHEDULE|off]",
-    .summary = "show or set the schedule for automatic backups",
+    .summary = "show or set when nodes save the state to their own disks",
     .details = "On this schedule, every node except witnesses writes the cluster state to its\n"
                "own disk and removes its oldest backups. By default it does so daily and keeps\n"
                "the last 7 in backups/ in its data directory. A node that was off catches up\n"
                "when it starts. A backup is skipped if the state has not changed.\n\n"
+               "These backups have no volume data. To schedule the off-site backups, which do,\n"
+               "use 'wherry backup target set --schedule'.\n\n"
                "SCHEDULE is a crontab(5) expression, @hourly, @daily, @weekly, @monthly or\n"
                "\"@every 90m\". Settings that you omit stay unchanged.",
-    .examples = "  wherry backup schedule\n"
-                "  wherry backup schedule --zone Europe/Berlin --keep 14 \"30 3 * * *\"\n"
-                "  wherry backup schedule --folder /mnt/nas/wherry\n"
-                "  wherry backup schedule off\n",
+    .examples = "  wherry cluster backup schedule\n"
+                "  wherry cluster backup schedule --zone Europe/Berlin --keep 14 \"30 3 * * *\"\n"
+                "  wherry cluster backup schedule --folder /mnt/nas/wherry\n"
+                "  wherry cluster backup schedule off\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct schedule_options, ARG_TEXT, zone, 0, "zone", "ZONE",

@@ -39,7 +39,7 @@ int cluster_restore_check_unused(const struct cluster_restore_options *o,
         return err_set(err, ERR_INVALID,
                        "%s takes an off-site backup target, not a file; to restore a backup file, "
                        "install Wherry on the first machine, copy the file there, run 'wherry "
-                       "restore %.40s', and add the other machines",
+                       "cluster restore %.40s', and add the other machines",
                        url_option, path_name(o->url));
     return given && !o->url ? err_set(err, ERR_INVALID, "%s requires %s URL", given, url_option)
                             : 0;
@@ -371,7 +371,7 @@ static void print_services(const struct watch *w)
     }
     if (count_down(w, false) > 0 || !is_restored(w))
         printf("The cluster keeps trying. See 'wherry why', and watch it again with 'wherry "
-               "restore --start'.\n");
+               "cluster restore --start'.\n");
     else if (stopped > 0)
         printf("All services are running, except %" PRId64 " that %s stopped.\n", stopped,
                stopped == 1 ? "is" : "are");

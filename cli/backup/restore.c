@@ -42,7 +42,8 @@ static void print_homes(const struct restore_reply *r)
     if (r->homes_away)
         printf("  %" PRId64
                " volume%s waiting for the node with the data to join under its old name\n"
-               "    (see 'wherry backup inspect', or use --forget-homes to start them empty)\n",
+               "    (see 'wherry cluster backup inspect', or use --forget-homes to start them "
+               "empty)\n",
                r->homes_away, plural(r->homes_away));
     if (r->homes_forgot)
         printf("  %" PRId64 " volume%s starting empty\n", r->homes_forgot, plural(r->homes_forgot));
@@ -59,8 +60,8 @@ static void print_result(const struct restore_reply *r, bool dry_run, bool has_s
            r->services, plural(r->services));
     print_homes(r);
     for (size_t i = 0; i < r->logins_n; i++)
-        printf("  the login for registry %s is lost with the old cluster key; run 'wherry registry "
-               "login %s'\n",
+        printf("  the login for registry %s is lost with the old cluster key; run 'wherry image "
+               "registry login %s'\n",
                r->logins[i], r->logins[i]);
     printf("  not restored: %" PRId64 " node%s, %" PRId64 " task%s (rescheduled), %" PRId64
            " token%s\n",
@@ -138,9 +139,10 @@ static void print_next_steps(const struct cluster_restore_info *info)
         join_text_print(info->address, NULL, info->join_token);
     }
     if (*str_or_empty(info->cluster) && info->held)
-        printf("\nNothing runs yet. Once all nodes have joined, restore the data and start the\n"
+        printf("\n"
+               "Nothing runs yet. Once all nodes have joined, restore the data and start the\n"
                "services with:\n\n"
-               "  wherry restore --start\n");
+               "  wherry cluster restore --start\n");
 }
 
 static int create_from_target(struct cli *cli, const struct restore_options *o,
@@ -209,22 +211,21 @@ const struct command command_restore = {
     .name = "restore",
     .usage = "[OPTIONS] FILE|- | --from URL --key-file KEY | --start | --status",
     .summary = "create a new cluster from a backup, with this machine as its first node",
-    .details =
-        "Create a new cluster with the stacks, services, networks, volumes and settings\n"
-        "in a backup. The daemon's machine, which must not be in a cluster, becomes the\n"
-        "first node. The new cluster has its own CA and keys, so you must join the other\n"
-        "nodes and create tokens again.\n\n"
-        "Volumes whose home node had this node's name are expected on this machine. Other\n"
-        "volumes wait until a node with the name of their home node joins. A backup has\n"
-        "no volume contents: tasks wait until their data is back.\n\n"
-        "With --from, restore an off-site backup instead, which also has the volumes,\n"
-        "secrets, images and certificates. Nothing runs until you have joined the other\n"
-        "nodes and run 'wherry restore --start'. 'wherry machine add --restore' does all of\n"
-        "that in one command. Data that a node still has is used unless its backup is\n"
-        "newer, or you choose a time with --at.",
-    .examples = "  wherry restore --dry-run cluster.backup\n"
-                "  wherry restore cluster.backup\n"
-                "  wherry restore --from s3:https://HOST/BUCKET --key-file KEY --start\n",
+    .details = "Create a new cluster with the stacks, services, networks, volumes and settings\n"
+               "in a backup. The daemon's machine, which must not be in a cluster, becomes the\n"
+               "first node. The new cluster has its own CA and keys, so you must join the other\n"
+               "nodes and create tokens again.\n\n"
+               "Volumes whose home node had this node's name are expected on this machine. Other\n"
+               "volumes wait until a node with the name of their home node joins. A backup has\n"
+               "no volume contents: tasks wait until their data is back.\n\n"
+               "With --from, restore an off-site backup instead, which also has the volumes,\n"
+               "secrets, images and certificates. Nothing runs until you have joined the other\n"
+               "nodes and run 'wherry cluster restore --start'. 'wherry machine add --restore'\n"
+               "does all of that in one command. Data that a node still has is used unless its\n"
+               "backup is newer, or you choose a time with --at.",
+    .examples = "  wherry cluster restore --dry-run cluster.backup\n"
+                "  wherry cluster restore cluster.backup\n"
+                "  wherry cluster restore --from s3:https://HOST/BUCKET --key-file KEY --start\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct restore_options, ARG_FLAG, dry_run, 0, "dry-run", NULL,

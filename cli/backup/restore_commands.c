@@ -29,7 +29,7 @@ static int run_stack(struct cli *cli, const void *options, int words_n, char **w
     if (!name_is_valid(words[0]))
         return err_set(err, ERR_INVALID,
                        "invalid stack name '%.60s'; to restore a cluster from a file, run 'wherry "
-                       "restore FILE'",
+                       "cluster restore FILE'",
                        words[0]);
     if (backup_time_parse(o->at, clock_wall_ms(), &request.backup, err) < 0)
         return err->code;

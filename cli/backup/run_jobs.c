@@ -317,9 +317,10 @@ static int run_jobs(struct cli *cli, const struct run_options *o,
     if (rv < 0 && !o->target && request->names_n == 0 &&
         (rv == ERR_UNSUPPORTED || err->reason == REASON_NO_SUCH_TARGET)) {
         struct err cause = *err;
-        return err_set_from(err, &cause, rv,
-                            "%s; to write the state to a file, run 'wherry backup ./%s'", cause.msg,
-                            cli->command->name);
+        return err_set_from(
+            err, &cause, rv,
+            "%s; to write the state to a file, run 'wherry cluster backup save ./%s'", cause.msg,
+            cli->command->name);
     }
     for (size_t i = 0; i < list.targets_n && rv == 0; i++) {
         request->target = list.targets[i].name;
@@ -390,7 +391,7 @@ static int run_verify(struct cli *cli, const void *options, int words_n, char **
     if (words_n > 0)
         return err_set(err, ERR_INVALID,
                        "unexpected argument '%.60s': use --target for one target, or 'wherry "
-                       "backup --verify' for a file",
+                       "cluster backup inspect' for a file",
                        words[0]);
     return run_jobs(cli, o, &request, err);
 }

@@ -7,8 +7,9 @@
 
 int target_list_too_old(struct err *err)
 {
-    return err_set(err, ERR_UNSUPPORTED,
-                   "off-site backups require version 0.10 on all nodes: run 'wherry upgrade'");
+    return err_set(
+        err, ERR_UNSUPPORTED,
+        "off-site backups require version 0.10 on all nodes: run 'wherry machine upgrade'");
 }
 
 int target_list_no_such(const char *name, struct err *err)

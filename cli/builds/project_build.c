@@ -237,7 +237,7 @@ static int decide(struct run *run, struct unit *u, struct err *err)
         report(run, u, false, "using the last build");
     } else if (!optional) {
         return err_set(err, ERR_NOTFOUND,
-                       "%s has not been built; run 'wherry build', or omit --no-build",
+                       "%s has not been built; run 'wherry image build', or omit --no-build",
                        u->build->order.image);
     }
     return 0;

@@ -62,7 +62,7 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
         printf("CA %s, valid until %s\n", info.ca, date(info.until_ms, until));
         if (*str_or_empty(info.before))
             printf("It replaces CA %s, which is still used by %" PRId64 " token%s.\n"
-                   "Run 'wherry ca rotate --finish' to complete the rotation.\n",
+                   "Run 'wherry cluster ca rotate --finish' to complete the rotation.\n",
                    info.before, info.tokens_before, plural(info.tokens_before));
         printf("\n");
         print_members(&info);
@@ -75,7 +75,7 @@ static const struct command ca_inspect = {
     .name = "inspect",
     .usage = "[--json]",
     .summary = "show the cluster CA and when node certificates expire",
-    .examples = "  wherry ca inspect\n",
+    .examples = "  wherry cluster ca inspect\n",
     .json = true,
     .run = run_inspect,
 };
@@ -116,7 +116,7 @@ static int wait_for_members(struct cli *cli, struct err *err)
         if (clock_boot_ms() >= deadline)
             return err_set(err, ERR_TIMEOUT,
                            "the new CA was created, but some running nodes have no certificate "
-                           "from it yet; see 'wherry ca inspect'");
+                           "from it yet; see 'wherry cluster ca inspect'");
         rest();
     }
 }
@@ -130,7 +130,7 @@ static int begin(struct cli *cli, struct err *err)
     printf("Created a new CA and issued new certificates to all running nodes. Existing\n"
            "tokens keep working, and new tokens use the new CA.\n\n"
            "Once you have replaced all tokens in use, remove the old CA:\n\n"
-           "  wherry ca rotate --finish\n");
+           "  wherry cluster ca rotate --finish\n");
     return 0;
 }
 
@@ -182,9 +182,9 @@ static const struct command ca_rotate = {
     .details = "Create a new CA. Nodes immediately get certificates from it, and also present a\n"
                "certificate in which the old CA cross-signs the new one, so tokens and contexts\n"
                "for either CA work. --finish removes the old CA and the tokens that use it.",
-    .examples = "  wherry ca rotate\n"
-                "  wherry ca inspect\n"
-                "  wherry ca rotate --finish\n",
+    .examples = "  wherry cluster ca rotate\n"
+                "  wherry cluster ca inspect\n"
+                "  wherry cluster ca rotate --finish\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct rotate_options, ARG_FLAG, finish, 0, "finish", NULL,
@@ -201,7 +201,7 @@ const struct command command_ca = {
     .name = "ca",
     .usage = "COMMAND",
     .summary = "show or rotate the cluster CA",
-    .examples = "  wherry ca inspect\n"
-                "  wherry ca rotate\n",
+    .examples = "  wherry cluster ca inspect\n"
+                "  wherry cluster ca rotate\n",
     .subcommands = (const struct command *const[]){&ca_inspect, &ca_rotate, NULL},
 };

@@ -47,14 +47,14 @@ static int run_check_host(struct cli *cli, const void *options, int words_n, cha
 }
 
 const struct command command_check_host = {
-    .name = "check-host",
+    .name = "check",
     .usage = "[--data DIR] [--json]",
     .summary = "check whether this machine meets the requirements for a node",
     .details = "Check the kernel, cgroups, network, OCI runtimes, disk, clock, host name,\n"
                "address, ports and firewall. Run a test container, and try the optional\n"
                "programs that are installed. Each problem comes with a fix, and nothing is\n"
                "left behind. The exit status is 1 if a requirement is not met.",
-    .examples = "  sudo wherry check-host\n",
+    .examples = "  sudo wherry machine check\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct check_options, ARG_TEXT, data_dir, 0, "data", "DIR",

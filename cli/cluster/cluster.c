@@ -52,8 +52,8 @@ const struct command command_init = {
     .summary = "create a new cluster with this machine as its first node",
     .details = "Create a new cluster with the daemon's machine as its first node, and print the\n"
                "command that joins other nodes to it.",
-    .examples = "  wherry init\n"
-                "  wherry init --pool 10.64.0.0/12\n",
+    .examples = "  wherry cluster init\n"
+                "  wherry cluster init --pool 10.64.0.0/12\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct init_options, ARG_TEXT, pool, 0, "pool", "PREFIX",
@@ -86,7 +86,7 @@ static int explain_join(const char *address, struct err *err)
         err_set_from(err, &was, was.code,
                      "%.150s (port 7401 is for the CLI; nodes join on port 7400)", was.msg);
     else if (*address && was.reason == REASON_CONNECTION_REFUSED)
-        err_set_from(err, &was, was.code, "%.150s; is 'wherry node' running there%s?", was.msg,
+        err_set_from(err, &was, was.code, "%.150s; is 'wherry node run' running there%s?", was.msg,
                      other ? " on that port (the default is 7400)"
                      : six ? ", in version 0.10.0 or newer and with IPv6"
                            : "");
@@ -121,7 +121,7 @@ static void warn_of_silence(const char *address)
     cli_warn("this node has no contact with the leader yet: see 'wherry status'");
     if (*address)
         cli_warn("if %s leads through NAT, restart the daemon of that node with '--advertise' and "
-                 "its public IP address, and then run 'wherry connect %s' here",
+                 "its public IP address, and then run 'wherry node connect %s' here",
                  address, address);
 }
 
@@ -158,12 +158,12 @@ static int read_words(const struct join_options *o, int words_n, char **words,
     if (words_n > 1)
         return err_set(err, ERR_INVALID,
                        "unexpected argument '%.20s': pass the token with --token, as in wherry "
-                       "join %.60s --token TOKEN",
+                       "node join %.60s --token TOKEN",
                        words[1], is_token(words[0]) ? "ADDRESS" : words[0]);
     if (!**ret_token)
         return err_set(err, ERR_INVALID,
-                       "a join token is required: run 'wherry token' on any node, then wherry join "
-                       "%.60s%sTOKEN",
+                       "a join token is required: run 'wherry token' on any node, then wherry node "
+                       "join %.60s%sTOKEN",
                        *ret_address, **ret_address ? " --token " : "");
     return 0;
 }
@@ -196,9 +196,9 @@ const struct command command_join = {
                "node in it. Without one, a node on the same link is found by multicast DNS. Run\n"
                "'wherry token' on a node to print the full command. If TOKEN is -, it is read\n"
                "from standard input.",
-    .examples = "  wherry join wherry1-j-…\n"
-                "  wherry join 10.0.0.1:7400 --token wherry1-j-…\n"
-                "  wherry join --replace 10.0.0.1 --token - < token\n",
+    .examples = "  wherry node join wherry1-j-…\n"
+                "  wherry node join 10.0.0.1:7400 --token wherry1-j-…\n"
+                "  wherry node join --replace 10.0.0.1 --token - < token\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct join_options, ARG_TEXT, token, 0, "token", "TOKEN",

@@ -195,7 +195,7 @@ static const struct command cluster_set = {
                "  sleep_reservation=PERCENT\n"
                "                    how much of their CPU and memory reservations services with\n"
                "                    sleep count at when they are placed (default 20%)\n\n"
-               "To configure automatic backups, see 'wherry backup schedule'.",
+               "To configure automatic backups, see 'wherry cluster backup schedule'.",
     .examples = "  wherry cluster set spread=zone\n"
                 "  wherry cluster set rebalance=off\n"
                 "  wherry cluster set --isolate token:deployer --isolate stack:shop\n",
@@ -214,6 +214,10 @@ static const struct command cluster_set = {
 const struct command command_cluster = {
     .name = "cluster",
     .usage = "",
-    .summary = "show or change cluster settings",
-    .subcommands = (const struct command *const[]){&cluster_inspect, &cluster_set, NULL},
+    .summary = "manage settings, alerts, quotas and keys, and restore a lost cluster",
+    .subcommands =
+        (const struct command *const[]){
+            &cluster_inspect, &cluster_set, &command_events, &command_usage, &command_notify,
+            &command_quota, &command_init, &command_cluster_backup, &command_restore,
+            &command_recover, &command_ca, &command_key, &command_lock, &command_support, NULL},
 };

@@ -31,8 +31,8 @@ const struct command command_connect = {
                "node's key. The two then share their addresses with each other and with every\n"
                "node they can reach. You only need this when no node has a working address for\n"
                "any other.",
-    .examples = "  wherry connect 10.1.0.2\n"
-                "  wherry connect 10.1.0.2 10.1.0.3:7400\n",
+    .examples = "  wherry node connect 10.1.0.2\n"
+                "  wherry node connect 10.1.0.2 10.1.0.3:7400\n",
     .words_min = 1,
     .words_max = ADDRESSES_MAX,
     .run = run_connect,

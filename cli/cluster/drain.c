@@ -227,9 +227,10 @@ static int turn(struct draining *d, bool *ret_looked, struct err *err)
     if (d->left == 0 && look_at_slots(d, err) < 0)
         return on_call_failed(d, err);
     if (d->left > 0 && is_canceled(d))
-        return err_set(err, ERR_CONFLICT,
-                       "the drain of %s was canceled, and it still has tasks; see 'wherry events'",
-                       d->node);
+        return err_set(
+            err, ERR_CONFLICT,
+            "the drain of %s was canceled, and it still has tasks; see 'wherry cluster events'",
+            d->node);
     explain_waits(d);
     show(d);
     *ret_looked = true;

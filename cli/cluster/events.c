@@ -237,9 +237,9 @@ const struct command command_events = {
                "and the git commit if one was deployed.\n\n"
                "With -f, follow new events from all nodes; each is shown once. TIME is 10m\n"
                "(ago), 2026-11-27T10:00 or a Unix timestamp. --json prints one object per line.",
-    .examples = "  wherry events shop\n"
-                "  wherry events -f --filter kind=task --filter kind=node\n"
-                "  wherry events --since 1h --json | jq -r .text\n",
+    .examples = "  wherry cluster events shop\n"
+                "  wherry cluster events -f --filter kind=task --filter kind=node\n"
+                "  wherry cluster events --since 1h --json | jq -r .text\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct events_options, ARG_FLAG, follow, 'f', "follow", NULL,

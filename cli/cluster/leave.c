@@ -98,7 +98,7 @@ static int run_leave(struct cli *cli, const void *options, int words_n, char **w
     }
     if (rv == 0)
         printf("This machine left cluster %s. Its named volumes and images were kept. Run 'wherry "
-               "join' to rejoin.\n",
+               "node join' to rejoin.\n",
                s.cluster);
     record_release(&status_reply_type, &s);
     return rv;
@@ -113,7 +113,7 @@ const struct command command_leave = {
                "running and can join a cluster again. You must run this on the node itself.\n\n"
                "Asks for confirmation if the remaining cluster could not survive the loss of\n"
                "another node.",
-    .examples = "  wherry leave\n",
+    .examples = "  wherry node leave\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct leave_options, ARG_FLAG, yes, 'y', "yes", NULL,

@@ -28,8 +28,8 @@ static void print_key(const struct cli *cli, const struct lock_reply *reply, con
     printf("%s\n\n    %s\n\n", before, reply->unlock_key);
     printf("Store this key outside the cluster, for example in a password manager. Without\n"
            "it, once all nodes have restarted, the cluster cannot decrypt its secrets, add\n"
-           "nodes or renew certificates. 'wherry lock key' shows the key as long as one node\n"
-           "is unlocked.\n");
+           "nodes or renew certificates. 'wherry cluster lock key' shows the key as long as\n"
+           "one node is unlocked.\n");
 }
 
 static int set_lock(struct cli *cli, const char *to, const char *before, struct err *err)
@@ -50,10 +50,11 @@ static int run_lock_on(struct cli *cli, const void *options, int words_n, char *
     (void)options;
     (void)words_n;
     (void)words;
-    return set_lock(cli, "on",
-                    "The cluster is locked. After a node restarts, run 'wherry unlock' on it and\n"
-                    "enter this unlock key:",
-                    err);
+    return set_lock(
+        cli, "on",
+        "The cluster is locked. After a node restarts, run 'wherry node unlock' on it and\n"
+        "enter this unlock key:",
+        err);
 }
 
 static int run_lock_rotate(struct cli *cli, const void *options, int words_n, char **words,
@@ -99,7 +100,7 @@ static const struct command lock_on = {
     .name = "on",
     .usage = "[-q]",
     .summary = "remove the cluster key from all disks and print the unlock key",
-    .examples = "  wherry lock on\n",
+    .examples = "  wherry cluster lock on\n",
     .quiet = true,
     .run = run_lock_on,
 };
@@ -108,7 +109,7 @@ static const struct command lock_off = {
     .name = "off",
     .usage = "",
     .summary = "store the cluster key on the nodes' disks again",
-    .examples = "  wherry lock off\n",
+    .examples = "  wherry cluster lock off\n",
     .run = run_lock_off,
 };
 
@@ -116,7 +117,7 @@ static const struct command lock_rotate = {
     .name = "rotate",
     .usage = "[-q]",
     .summary = "replace the unlock key; the old one stops working",
-    .examples = "  wherry lock rotate\n",
+    .examples = "  wherry cluster lock rotate\n",
     .quiet = true,
     .run = run_lock_rotate,
 };
@@ -125,7 +126,7 @@ static const struct command lock_key = {
     .name = "key",
     .usage = "",
     .summary = "show the unlock key (the node must be unlocked)",
-    .examples = "  wherry lock key\n",
+    .examples = "  wherry cluster lock key\n",
     .run = run_lock_key,
 };
 
@@ -135,9 +136,9 @@ const struct command command_lock = {
     .summary = "require an unlock key when a node restarts",
     .details = "While the lock is on, no node stores the cluster key on disk, so a stolen disk\n"
                "reveals neither the CA key nor any secret. A restarted node still votes and runs\n"
-               "its tasks, but cannot decrypt anything until you run 'wherry unlock' on it.",
-    .examples = "  wherry lock on\n"
-                "  wherry lock key\n",
+               "its tasks, but cannot decrypt anything until you run 'wherry node unlock' on it.",
+    .examples = "  wherry cluster lock on\n"
+                "  wherry cluster lock key\n",
     .subcommands =
         (const struct command *const[]){&lock_on, &lock_off, &lock_rotate, &lock_key, NULL},
 };
@@ -177,9 +178,9 @@ const struct command command_unlock = {
     .details = "Unlock a node that restarted while the cluster is locked. On a terminal, prompt\n"
                "for the unlock key without echoing it. Otherwise read it from the first line of\n"
                "standard input or FILE.",
-    .examples = "  wherry unlock\n"
-                "  wherry unlock --key-file /media/stick/wherry\n"
-                "  pass wherry/unlock | wherry unlock\n",
+    .examples = "  wherry node unlock\n"
+                "  wherry node unlock --key-file /media/stick/wherry\n"
+                "  pass wherry/unlock | wherry node unlock\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct unlock_options, ARG_TEXT, key_file, 0, "key-file", "FILE",
@@ -214,7 +215,7 @@ static const struct command key_rotate = {
                "key. Do this after you remove a node, or if the key has leaked along with a disk\n"
                "or backup. A majority of the nodes that hold the key must be up. The unlock key\n"
                "does not change. Each node also replaces its WireGuard key.",
-    .examples = "  wherry key rotate\n",
+    .examples = "  wherry cluster key rotate\n",
     .run = run_key_rotate,
 };
 
@@ -222,6 +223,6 @@ const struct command command_key = {
     .name = "key",
     .usage = "COMMAND",
     .summary = "manage the key that encrypts secret data in the cluster state",
-    .examples = "  wherry key rotate\n",
+    .examples = "  wherry cluster key rotate\n",
     .subcommands = (const struct command *const[]){&key_rotate, NULL},
 };

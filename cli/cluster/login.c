@@ -41,7 +41,7 @@ static int edit_login(struct contexts *contexts, void *arg, struct err *err)
     if (old && !str_equal(old->cluster, l->context.cluster))
         return err_set(err, ERR_EXISTS,
                        "context '%.63s' belongs to another cluster: choose another name with "
-                       "--name, or run 'wherry logout %.63s' first",
+                       "--name, or run 'wherry context rm %.63s' first",
                        old->name, old->name);
     if (contexts_put(contexts, &l->context, err) < 0)
         return err->code;
@@ -201,8 +201,6 @@ const struct command command_logout = {
     .name = "logout",
     .usage = "[CONTEXT]",
     .summary = "remove a context and its saved token",
-    .examples = "  wherry logout\n"
-                "  wherry logout home\n",
     .words_max = 1,
     .local = true,
     .run = run_logout,

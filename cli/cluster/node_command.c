@@ -195,81 +195,97 @@ static int run_node(struct cli *cli, const void *options, int words_n, char **wo
     return check_daemon_options(o, err) < 0 ? err->code : cli->program->run_daemon(o, err);
 }
 
-const struct command command_node = {
-    .name = "node",
-    .usage = "[--name NAME] [--data DIR] [--run DIR] [--address IP[:PORT]] [--label K=V]...",
-    .summary = "run the daemon, or list, drain and remove nodes",
-    .details = "Without a command, run the daemon in the foreground, as root, logging to stderr.\n"
-               "SIGTERM stops the daemon and leaves containers running.",
-    .examples = "  wherry node\n"
-                "  wherry node --name n1 --address 10.0.0.1 --label zone=a\n"
-                "  wherry node --swap 8g\n"
-                "  wherry node --witness\n"
-                "  wherry node ls\n",
-    .options =
-        (const struct arg_option[]){
-            ARG_OPTION(struct daemon_options, ARG_TEXT, name, 0, "name", "NAME",
-                       "node name (default: the host name)"),
-            ARG_OPTION(struct daemon_options, ARG_TEXT, data_dir, 0, "data", "DIR",
-                       "directory for persistent data (default /var/lib/wherry)"),
-            ARG_OPTION(struct daemon_options, ARG_TEXT, run_dir, 0, "run", "DIR",
-                       "directory for runtime state and the socket (default /run/wherry)"),
-            ARG_OPTION(struct daemon_options, ARG_TEXT, address, 0, "address", "IP[:PORT]",
-                       "address to listen on for other nodes, or an IPv4 and an IPv6 one separated "
-                       "by a comma; 'ipv4' or 'ipv6' finds one (default: those of the default "
-                       "routes, port 7400)"),
-            ARG_OPTION(struct daemon_options, ARG_TEXT, advertise, 0, "advertise", "IP[:PORT]",
-                       "address to advertise to other nodes, if different (behind NAT); one for "
-                       "each family"),
-            ARG_OPTION(struct daemon_options, ARG_FLAG, no_discovery, 0, "no-discovery", NULL,
-                       "do not use multicast DNS to find nodes or to be found"),
-            ARG_OPTION(struct daemon_options, ARG_TEXTS, labels, 0, "label", "KEY=VALUE",
-                       "set a node label for placement constraints (repeatable)"),
-            ARG_OPTION(struct daemon_options, ARG_TEXTS, resources, 0, "resource", "NAME=COUNT",
-                       "offer a countable resource, such as gpu=2 (repeatable)"),
-            ARG_OPTION(struct daemon_options, ARG_TEXT, swap, 0, "swap", "SIZE",
-                       "create a swap file in the data directory and turn it on, for sleeping "
-                       "tasks; 'off' removes it"),
-            ARG_OPTION(struct daemon_options, ARG_FLAG, witness, 0, "witness", NULL,
-                       "run as a witness, which votes but runs no tasks"),
-            ARG_OPTION(struct daemon_options, ARG_TEXTS, oci_runtimes, 0, "oci-runtime",
-                       "NAME[=PATH]",
-                       "add an OCI runtime (with a path) or set the default (without); otherwise "
-                       "crun or runc, whichever works first (repeatable)"),
-            ARG_OPTION(struct daemon_options, ARG_TEXT, seccomp_profile, 0, "seccomp-profile",
-                       "FILE", "default seccomp profile, in Docker's format (default: built in)"),
-            ARG_OPTION(struct daemon_options, ARG_TEXTS, cdi_dirs, 0, "cdi-spec-dir", "DIR",
-                       "directory with CDI files (repeatable; default /etc/cdi and /var/run/cdi)"),
-            ARG_OPTION(
-                struct daemon_options, ARG_TEXT, http, 0, "http", "ADDRESS:PORT",
-                "address for the HTTP API and metrics, unix:PATH or off (default 127.0.0.1:7480)"),
-            ARG_OPTION(struct daemon_options, ARG_TEXTS, http_names, 0, "http-name", "NAME",
-                       "additional host name or address of the HTTP API (repeatable)"),
-            ARG_OPTION(struct daemon_options, ARG_TEXT, http_cert, 0, "http-cert", "FILE",
-                       "TLS certificate chain for the HTTP API (PEM); reloaded when it changes"),
-            ARG_OPTION(struct daemon_options, ARG_TEXT, http_key, 0, "http-key", "FILE",
-                       "private key for that certificate (default: in the same file)"),
-            ARG_OPTION(struct daemon_options, ARG_TEXT, cgroup_parent, 0, "cgroup-parent", "GROUP",
-                       "parent cgroup for all of Wherry's cgroups (default /wherry)"),
-            ARG_OPTION(struct daemon_options, ARG_TEXT, log_format, 0, "log-format", "text|json",
-                       "log format: text, or json with one object per line (default text)"),
-            ARG_OPTION(struct daemon_options, ARG_TEXT, docker_tls, 0, "docker-tls", "ADDRESS:PORT",
-                       "serve the Docker API over TLS at this address (see 'wherry docker cert')"),
-            ARG_OPTION(struct daemon_options, ARG_TEXTS, plain_http, 0, "plain-http", "HOST[:PORT]",
-                       "use plain HTTP for this registry (repeatable)"),
-            ARG_OPTION(struct daemon_options, ARG_DURATION, drain_ms, 0, "drain-on-stop",
-                       "DURATION",
-                       "on SIGTERM, first move tasks to other nodes, waiting up to this long"),
-            ARG_OPTION(struct daemon_options, ARG_DURATION, certificate_ms, 0,
-                       "certificate-lifetime", "DURATION", NULL),
-            ARG_OPTION(struct daemon_options, ARG_NUMBER, snapshot_entries, 0, "snapshot-entries",
-                       "N", NULL),
-            ARG_END,
-        },
+static const struct arg_option daemon_options[] = {
+    ARG_OPTION(struct daemon_options, ARG_TEXT, name, 0, "name", "NAME",
+               "node name (default: the host name)"),
+    ARG_OPTION(struct daemon_options, ARG_TEXT, data_dir, 0, "data", "DIR",
+               "directory for persistent data (default /var/lib/wherry)"),
+    ARG_OPTION(struct daemon_options, ARG_TEXT, run_dir, 0, "run", "DIR",
+               "directory for runtime state and the socket (default /run/wherry)"),
+    ARG_OPTION(struct daemon_options, ARG_TEXT, address, 0, "address", "IP[:PORT]",
+               "address to listen on for other nodes, or an IPv4 and an IPv6 one separated "
+               "by a comma; 'ipv4' or 'ipv6' finds one (default: those of the default "
+               "routes, port 7400)"),
+    ARG_OPTION(struct daemon_options, ARG_TEXT, advertise, 0, "advertise", "IP[:PORT]",
+               "address to advertise to other nodes, if different (behind NAT); one for "
+               "each family"),
+    ARG_OPTION(struct daemon_options, ARG_FLAG, no_discovery, 0, "no-discovery", NULL,
+               "do not use multicast DNS to find nodes or to be found"),
+    ARG_OPTION(struct daemon_options, ARG_TEXTS, labels, 0, "label", "KEY=VALUE",
+               "set a node label for placement constraints (repeatable)"),
+    ARG_OPTION(struct daemon_options, ARG_TEXTS, resources, 0, "resource", "NAME=COUNT",
+               "offer a countable resource, such as gpu=2 (repeatable)"),
+    ARG_OPTION(struct daemon_options, ARG_TEXT, swap, 0, "swap", "SIZE",
+               "create a swap file in the data directory and turn it on, for sleeping "
+               "tasks; 'off' removes it"),
+    ARG_OPTION(struct daemon_options, ARG_FLAG, witness, 0, "witness", NULL,
+               "run as a witness, which votes but runs no tasks"),
+    ARG_OPTION(struct daemon_options, ARG_TEXTS, oci_runtimes, 0, "oci-runtime", "NAME[=PATH]",
+               "add an OCI runtime (with a path) or set the default (without); otherwise "
+               "crun or runc, whichever works first (repeatable)"),
+    ARG_OPTION(struct daemon_options, ARG_TEXT, seccomp_profile, 0, "seccomp-profile", "FILE",
+               "default seccomp profile, in Docker's format (default: built in)"),
+    ARG_OPTION(struct daemon_options, ARG_TEXTS, cdi_dirs, 0, "cdi-spec-dir", "DIR",
+               "directory with CDI files (repeatable; default /etc/cdi and /var/run/cdi)"),
+    ARG_OPTION(struct daemon_options, ARG_TEXT, http, 0, "http", "ADDRESS:PORT",
+               "address for the HTTP API and metrics, unix:PATH or off (default 127.0.0.1:7480)"),
+    ARG_OPTION(struct daemon_options, ARG_TEXTS, http_names, 0, "http-name", "NAME",
+               "additional host name or address of the HTTP API (repeatable)"),
+    ARG_OPTION(struct daemon_options, ARG_TEXT, http_cert, 0, "http-cert", "FILE",
+               "TLS certificate chain for the HTTP API (PEM); reloaded when it changes"),
+    ARG_OPTION(struct daemon_options, ARG_TEXT, http_key, 0, "http-key", "FILE",
+               "private key for that certificate (default: in the same file)"),
+    ARG_OPTION(struct daemon_options, ARG_TEXT, cgroup_parent, 0, "cgroup-parent", "GROUP",
+               "parent cgroup for all of Wherry's cgroups (default /wherry)"),
+    ARG_OPTION(struct daemon_options, ARG_TEXT, log_format, 0, "log-format", "text|json",
+               "log format: text, or json with one object per line (default text)"),
+    ARG_OPTION(struct daemon_options, ARG_TEXT, docker_tls, 0, "docker-tls", "ADDRESS:PORT",
+               "serve the Docker API over TLS at this address (see 'wherry docker cert')"),
+    ARG_OPTION(struct daemon_options, ARG_TEXTS, plain_http, 0, "plain-http", "HOST[:PORT]",
+               "use plain HTTP for this registry (repeatable)"),
+    ARG_OPTION(struct daemon_options, ARG_DURATION, drain_ms, 0, "drain-on-stop", "DURATION",
+               "on SIGTERM, first move tasks to other nodes, waiting up to this long"),
+    ARG_OPTION(struct daemon_options, ARG_DURATION, certificate_ms, 0, "certificate-lifetime",
+               "DURATION", NULL),
+    ARG_OPTION(struct daemon_options, ARG_NUMBER, snapshot_entries, 0, "snapshot-entries", "N",
+               NULL),
+    ARG_END,
+};
+
+#define DAEMON_USAGE "[--name NAME] [--data DIR] [--run DIR] [--address IP[:PORT]] [--label K=V]..."
+
+static const struct command node_run_command = {
+    .name = "run",
+    .usage = DAEMON_USAGE,
+    .summary = "run the daemon of this node",
+    .details = "Run the daemon in the foreground, as root, logging to stderr. SIGTERM stops the\n"
+               "daemon and leaves containers running.",
+    .examples = "  wherry node run --name n1 --address 10.0.0.1 --label zone=a\n"
+                "  wherry node run --swap 8g\n"
+                "  wherry node run --witness\n",
+    .options = daemon_options,
     .options_size = sizeof(struct daemon_options),
     .local = true,
     .run = run_node,
-    .subcommands = (const struct command *const[]){&node_ls, &node_inspect, &node_label_command,
-                                                   &node_drain, &node_pause, &node_activate,
-                                                   &node_rm, &node_repair, &node_discover, NULL},
+};
+
+const struct command command_node = {
+    .name = "node",
+    .usage = DAEMON_USAGE,
+    .summary = "list, label, drain and remove nodes",
+    .details = "A node is a machine in the cluster. To remove one that still works, use\n"
+               "'wherry machine rm'. For one that is lost, use 'wherry node rm'.\n\n"
+               "Without a command, this starts the daemon, as 'wherry node run' does.",
+    .examples = "  wherry node ls\n"
+                "  wherry node drain n2\n",
+    .bare_is_old = true,
+    .options = daemon_options,
+    .options_size = sizeof(struct daemon_options),
+    .local = true,
+    .run = run_node,
+    .subcommands =
+        (const struct command *const[]){&node_ls, &node_inspect, &node_label_command, &node_drain,
+                                        &node_pause, &node_activate, &node_rm, &node_repair,
+                                        &node_discover, &node_run_command, &command_join,
+                                        &command_leave, &command_connect, &command_unlock, NULL},
 };

@@ -29,7 +29,8 @@ static void print_machines(const struct discover_reply *reply)
     cleanup_buf struct buf out = BUF_INIT;
     struct table table;
     if (reply->machines_n == 0) {
-        puts("No machine is waiting to join. A machine is listed if 'wherry node' runs on it, it\n"
+        puts("No machine is waiting to join. A machine is listed if 'wherry node run' runs on it, "
+             "it\n"
              "shares a link with a node, and firewalls on both allow 5353/udp.");
         return;
     }
@@ -38,9 +39,12 @@ static void print_machines(const struct discover_reply *reply)
         add_machine(&table, &reply->machines[i]);
     table_print(&table, &out);
     table_release(&table);
-    printf("%s\nTo add one, get a token with 'wherry token -q' and run 'wherry join TOKEN' there.\n"
-           "Or add it over ssh:\n\n  wherry machine add root@%s\n",
-           out.data, reply->machines[0].address);
+    printf(
+        "%s\n"
+        "To add one, get a token with 'wherry token -q' and run 'wherry node join TOKEN' there.\n"
+        "Or add it over ssh:\n\n"
+        "  wherry machine add root@%s\n",
+        out.data, reply->machines[0].address);
 }
 
 static int run_discover(struct cli *cli, const void *options, int words_n, char **words,

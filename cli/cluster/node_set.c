@@ -164,8 +164,8 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
     if (held)
         printf("The node had the cluster key and the CA key. Unless its disk is secure or wiped,\n"
                "rotate both:\n\n"
-               "  wherry key rotate\n"
-               "  wherry ca rotate\n");
+               "  wherry cluster key rotate\n"
+               "  wherry cluster ca rotate\n");
     return 0;
 }
 
@@ -174,8 +174,8 @@ const struct command node_rm = {
     .usage = "[--force] [--yes] NODE",
     .summary = "remove a node permanently and reschedule its tasks",
     .details = "Remove a node permanently and start its tasks on other nodes. The machine can\n"
-               "only return as a new node: delete its data directory (--data), then run\n"
-               "'wherry join'. To remove a node gracefully, run 'wherry leave' on it instead.\n\n"
+               "only return as a new node: delete its data directory (--data), then run 'wherry\n"
+               "node join'. To remove a node gracefully, run 'wherry node leave' on it instead.\n\n"
                "Asks for confirmation if the remaining cluster could not survive the loss of\n"
                "another node.",
     .examples = "  wherry node rm n3\n",

@@ -122,8 +122,8 @@ static int run_add(struct cli *cli, const void *options, int words_n, char **wor
     r.name = str_copy(o->name ? o->name : notifier_kind_names[r.kind]);
     if (cli_call(cli, "notify.add", &r, &(struct empty){0}, err) < 0)
         return err->code;
-    printf("Added notifier %s (%s). Run 'wherry notify test %s' to send a test message.\n", r.name,
-           notifier_kind_names[r.kind], r.name);
+    printf("Added notifier %s (%s). Run 'wherry cluster notify test %s' to send a test message.\n",
+           r.name, notifier_kind_names[r.kind], r.name);
     if (o->quiet)
         printf("Quiet hours: %s (%s).\n", o->quiet, r.rules.time_zone);
     return 0;
@@ -141,13 +141,14 @@ static const struct command notify_add = {
                "Email with a password requires TLS. smtp:// uses STARTTLS; smtps:// and port 465\n"
                "use TLS from the start. A path, as in smtp://HOST/n1.example.com, is the name\n"
                "that a node greets the server with.",
-    .examples = "  wherry notify add https://ntfy.sh/TOPIC\n"
-                "  wherry notify add --kind gotify --secret-stdin https://push.example.com\n"
-                "  wherry notify add --stack shop https://hooks.slack.com/services/KEY\n"
-                "  wherry notify add --quiet-hours 22-7 https://discord.com/api/webhooks/ID/KEY\n"
-                "  wherry notify add --to '!ROOM' --secret-stdin https://matrix.example.com\n"
-                "  wherry notify add --to CHAT https://api.telegram.org/botTOKEN\n"
-                "  wherry notify add --to ops@example.com -u USER smtp://mail.example.com:587\n",
+    .examples =
+        "  wherry cluster notify add https://ntfy.sh/TOPIC\n"
+        "  wherry cluster notify add --kind gotify --secret-stdin https://push.example.com\n"
+        "  wherry cluster notify add --stack shop https://hooks.slack.com/services/KEY\n"
+        "  wherry cluster notify add --quiet-hours 22-7 https://discord.com/api/webhooks/ID/KEY\n"
+        "  wherry cluster notify add --to '!ROOM' --secret-stdin https://matrix.example.com\n"
+        "  wherry cluster notify add --to CHAT https://api.telegram.org/botTOKEN\n"
+        "  wherry cluster notify add --to ops@example.com -u USER smtp://mail.example.com:587\n",
     .options =
         (const struct arg_option[]){
             OPTION(ARG_TEXT, name, 0, "name", "NAME", "name of the notifier (default: its kind)"),
@@ -232,7 +233,7 @@ static const struct command notify_ls = {
     .name = "ls",
     .usage = "[--json] [-q] [--stale]",
     .summary = "list notifiers with their open problems and last delivery status",
-    .examples = "  wherry notify ls\n",
+    .examples = "  wherry cluster notify ls\n",
     .json = true,
     .quiet = true,
     .stale = true,
@@ -249,7 +250,7 @@ static int run_test(struct cli *cli, const void *options, int words_n, char **wo
     int n = words_n ? words_n : (int)all.notifiers_n;
     if (n == 0)
         return err_set(err, ERR_NOTFOUND,
-                       "no notifiers are configured; run 'wherry notify add URL'");
+                       "no notifiers are configured; run 'wherry cluster notify add URL'");
     for (int i = 0; i < n; i++) {
         struct name_request request = {.name = words_n ? words[i] : all.notifiers[i].name};
         if (cli_call(cli, "notify.test", &request, &(struct empty){0}, err) == 0) {
@@ -267,7 +268,7 @@ static const struct command notify_test = {
     .name = "test",
     .usage = "[NAME...]",
     .summary = "send a test message to some or all notifiers",
-    .examples = "  wherry notify test\n",
+    .examples = "  wherry cluster notify test\n",
     .words_max = -1,
     .run = run_test,
 };
@@ -288,7 +289,7 @@ static const struct command notify_rm = {
     .name = "rm",
     .usage = "NAME...",
     .summary = "remove notifiers",
-    .examples = "  wherry notify rm ntfy\n",
+    .examples = "  wherry cluster notify rm ntfy\n",
     .words_min = 1,
     .words_max = -1,
     .run = run_rm,
@@ -298,8 +299,8 @@ const struct command command_notify = {
     .name = "notify",
     .usage = "COMMAND",
     .summary = "get notified when problems occur and are resolved",
-    .examples = "  wherry notify add https://ntfy.sh/TOPIC\n"
-                "  wherry notify test\n",
+    .examples = "  wherry cluster notify add https://ntfy.sh/TOPIC\n"
+                "  wherry cluster notify test\n",
     .subcommands =
         (const struct command *const[]){&notify_add, &notify_ls, &notify_test, &notify_rm, NULL},
 };

@@ -136,8 +136,8 @@ static const struct command quota_ls = {
     .summary = "list quotas and what counts against them",
     .details = "List quotas. Memory, CPUs and tasks are shown as what the services declare,\n"
                "and the limit. A token that is limited to stacks sees only their quotas.",
-    .examples = "  wherry quota ls\n"
-                "  wherry quota ls --nodes\n",
+    .examples = "  wherry cluster quota ls\n"
+                "  wherry cluster quota ls --nodes\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct list_options, ARG_FLAG, nodes, 0, "nodes", NULL,
@@ -230,8 +230,8 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
     struct empty reply;
     if (words_n == first || strchr(set.name, '='))
         return err_set(err, ERR_INVALID,
-                       "expected a stack or --token, and limits, as in 'wherry quota set shop "
-                       "memory=2g'");
+                       "expected a stack or --token, and limits, as in 'wherry cluster quota set "
+                       "shop memory=2g'");
     if (o->token && words_n > 1 && !strchr(words[0], '='))
         return err_set(err, ERR_INVALID,
                        "expected either a stack or --token, which here names the token to limit; "
@@ -256,9 +256,9 @@ static const struct command quota_set = {
                "A stack that a limited token can deploy also has a share of networks (32),\n"
                "volumes (100), secrets (4m, with configs), ports (200), hosts (40) and services\n"
                "(200). Name one of these as a limit to change it.",
-    .examples = "  wherry quota set shop memory=2g cpus=1 disk=10g tasks=10\n"
-                "  wherry quota set --token alice memory=4g\n"
-                "  wherry quota set shop cpus=none\n",
+    .examples = "  wherry cluster quota set shop memory=2g cpus=1 disk=10g tasks=10\n"
+                "  wherry cluster quota set --token alice memory=4g\n"
+                "  wherry cluster quota set shop cpus=none\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct quota_options, ARG_TEXT, token, 0, "token", "TOKEN",
@@ -298,8 +298,8 @@ static const struct command quota_rm = {
     .usage = "STACK... | --token TOKEN",
     .summary = "remove quotas",
     .details = "Remove quotas. Running tasks are freed from their limits without a restart.",
-    .examples = "  wherry quota rm shop\n"
-                "  wherry quota rm --token alice\n",
+    .examples = "  wherry cluster quota rm shop\n"
+                "  wherry cluster quota rm --token alice\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct quota_options, ARG_TEXT, token, 0, "token", "TOKEN",
@@ -315,7 +315,7 @@ const struct command command_quota = {
     .name = "quota",
     .usage = "COMMAND",
     .summary = "limit what stacks may use",
-    .examples = "  wherry quota set shop memory=2g cpus=1 tasks=10\n"
-                "  wherry quota ls\n",
+    .examples = "  wherry cluster quota set shop memory=2g cpus=1 tasks=10\n"
+                "  wherry cluster quota ls\n",
     .subcommands = (const struct command *const[]){&quota_set, &quota_ls, &quota_rm, NULL},
 };

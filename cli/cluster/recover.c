@@ -69,8 +69,9 @@ static void print_risk(const struct recover_report *r)
                r->committed + 1, r->index);
     else
         printf("all entries on this node are committed.\n");
-    printf("Run 'wherry recover --show' on the other surviving nodes and compare. Recover\n"
-           "the node whose last log entry has the highest term, then the highest index.\n");
+    printf("Run 'wherry cluster recover --show' on the other surviving nodes and compare.\n"
+           "Recover the node whose last log entry has the highest term, then the highest\n"
+           "index.\n");
 }
 
 static int check_sense(const struct recover_report *r, struct err *err)
@@ -138,7 +139,8 @@ static int run_recover(struct cli *cli, const void *options, int words_n, char *
                        "recover does not work remotely: run it on the node itself with the daemon "
                        "stopped; --data sets the data directory");
     if (geteuid() != 0)
-        return err_set(err, ERR_DENIED, "this command requires root: run 'sudo wherry recover'");
+        return err_set(err, ERR_DENIED,
+                       "this command requires root: run 'sudo wherry cluster recover'");
     if (cli->program->recover(data_dir, false, &report, err) < 0)
         return err->code;
     if (cli->json && o->show)
@@ -170,8 +172,8 @@ const struct command command_recover = {
                "can neither disrupt the cluster nor continue on their own, and they fetch new\n"
                "logs from this node. Recover only one node: the one with the longest log\n"
                "(compare them with --show).",
-    .examples = "  wherry recover --show\n"
-                "  wherry recover --data /var/lib/wherry --yes\n",
+    .examples = "  wherry cluster recover --show\n"
+                "  wherry cluster recover --data /var/lib/wherry --yes\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct recover_options, ARG_TEXT, data_dir, 0, "data", "DIR",

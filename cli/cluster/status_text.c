@@ -241,8 +241,9 @@ static void put_facts(const struct status_reply *s, const struct health_reply *h
     add_source(s, &table);
     if (str_equal(s->lock, "on") || str_equal(s->lock, "locked")) {
         table_add(&table, "lock");
-        table_add(&table,
-                  str_equal(s->lock, "on") ? "on" : "locked since startup; run 'wherry unlock'");
+        table_add(&table, str_equal(s->lock, "on")
+                              ? "on"
+                              : "locked since startup; run 'wherry node unlock'");
     }
     table_print(&table, out);
     table_release(&table);
@@ -299,8 +300,8 @@ void status_text(const struct status_reply *s, const struct health_reply *h, int
                  size_t width, struct buf *out)
 {
     if (!*str_or_empty(s->cluster))
-        buf_puts(out, "This machine is not in a cluster. Run 'wherry init' to create one, or "
-                      "'wherry join' to join one.\n\n");
+        buf_puts(out, "This machine is not in a cluster. Run 'wherry cluster init' to create one, "
+                      "or 'wherry node join' to join one.\n\n");
     else
         put_findings(h, width, out);
     put_facts(s, h, now_ms, out);

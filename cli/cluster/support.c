@@ -277,7 +277,7 @@ const struct command command_support = {
                "journal.\n\n"
                "The archive contains no environment variable values, secrets, keys or passwords.\n"
                "It does contain names, images, labels and commands, so review it before sharing.",
-    .examples = "  wherry support\n",
+    .examples = "  wherry cluster support\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct support_options, ARG_FLAG, force, 'f', "force", NULL,

@@ -18,8 +18,8 @@ static int run_uninstall(struct cli *cli, const void *options, int words_n, char
     (void)words;
     cleanup_free char *warning = str_printf(
         "This deletes all containers and images on this machine, %s.\n"
-        "If it is still in a cluster, run 'wherry leave' first, or run 'wherry node rm NAME' on "
-        "another node afterwards.",
+        "If it is still in a cluster, run 'wherry node leave' first, or run 'wherry node rm NAME' "
+        "on another node afterwards.",
         o->keep_volumes
             ? "and its copy of the cluster state; volumes and state backups are kept"
             : "its volumes, its copy of the cluster state, and the backups in its data directory");
@@ -44,8 +44,8 @@ const struct command command_uninstall = {
                "its copy of the cluster state, and the backups in its data directory.\n\n"
                "The daemon must be stopped, but need not have shut down cleanly. The binaries\n"
                "are kept: remove them the same way you installed them.",
-    .examples = "  wherry leave && systemctl stop wherry && wherry uninstall\n"
-                "  wherry uninstall --keep-volumes\n",
+    .examples = "  wherry node leave && systemctl stop wherry && wherry machine uninstall\n"
+                "  wherry machine uninstall --keep-volumes\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct uninstall_options, ARG_FLAG, yes, 'y', "yes", NULL,

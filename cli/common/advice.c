@@ -249,9 +249,10 @@ void advice_add(struct cli *cli, struct err *err)
         const char *next;
     } nexts[] = {
         {REASON_NO_SUCH_IMAGE, " (see 'wherry image ls')"},
-        {REASON_REVISION_IS_CURRENT, " (see 'wherry history' for other revisions)"},
+        {REASON_REVISION_IS_CURRENT, " (see 'wherry service history' for other revisions)"},
         {REASON_UNKNOWN_METHOD, "; it runs an older release, so upgrade it first"},
-        {REASON_LAST_NODE, "; to delete the cluster, stop the daemon and run 'wherry uninstall'"},
+        {REASON_LAST_NODE,
+         "; to delete the cluster, stop the daemon and run 'wherry machine uninstall'"},
     };
     add_valid_name(err);
     if (err->code == ERR_NOTFOUND && err->reason == REASON_NO_SUCH_IMAGE && err->prefix_len == 0 &&

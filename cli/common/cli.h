@@ -3,10 +3,10 @@
  * cli - what every command works with: the words and options it was given, the member it calls, and
  * how it prints.
  *
- * main.c holds the table of commands and calls cli_main(). A command is described by one struct
- * command, from which dispatch, the help texts and the shells' completion follow. Its run function
- * returns 0, or a code with *err, which ends the program with "wherry: MESSAGE" and that code's
- * exit status; a command whose result is no error and yet no success sets cli->exit_status.
+ * command_table.c lists the commands, and main.c calls cli_main(). A command is described by one
+ * struct command, from which dispatch, the help texts and the shells' completion follow. Its run
+ * function returns 0, or a code with *err, which ends the program with "wherry: MESSAGE" and that
+ * code's exit status; a command whose result is no error and yet no success sets cli->exit_status.
  *
  * Results go to stdout, warnings and errors to stderr. One thread unless a function says otherwise.
  */
@@ -70,22 +70,31 @@ struct command {
     bool stale;                               /* knows --stale */
     bool filter;                              /* knows --filter: cli->filters (filter.h) */
     bool local;                               /* calls no member */
+    bool bare_is_old;                         /* without a subcommand, it is an old spelling */
     bool linux_only;                          /* is refused on other systems */
     command_run_cb run;                       /* NULL: only subcommands */
     const struct command *const *subcommands; /* NULL-terminated, or NULL */
 };
 
-/* A line of 'wherry help': one of the two. */
+/* A line of 'wherry --help'. */
 struct help_line {
-    const char *heading;
+    const char *commands; /* "ls, ps, logs" */
+    const char *text;
+};
+
+/* A spelling that a release has had. It keeps working, but only its own help shows it. */
+struct old_spelling {
+    const char *words;     /* "check-host" */
+    const char *successor; /* "machine check" */
     const struct command *command;
 };
 
 /* What main.c knows and the rest must not include. */
 struct program {
     const char *version;
-    const struct command *const *commands; /* NULL-terminated */
-    const struct help_line *help;          /* ends with an empty one */
+    const struct command *const *commands;    /* NULL-terminated */
+    const struct help_line *help;             /* ends with an empty one */
+    const struct old_spelling *old_spellings; /* likewise; may be NULL */
     int (*run_daemon)(const struct daemon_options *options, struct err *err);
     /* What a member whose daemon is stopped has; with @act make it the only voter first. */
     int (*recover)(const char *data_dir, bool act, struct recover_report *ret, struct err *err);
@@ -125,10 +134,31 @@ struct cli {
 /* Find the command in @argv, read its options, run it. Returns the exit status. */
 int cli_main(const struct program *program, int argc, char **argv);
 
-/* --- commands (command.c) -------------------------------------------------------------------- */
+/* --- commands (command.c, command_path.c and help.c) -------------------------------------------
+ */
 
 /* The command of that name ("list" is "ls", "remove" is "rm"), or NULL. */
 const struct command *command_find(const struct command *const *commands, const char *name);
+
+/* The words that lead to a command. A zeroed one stands for the program itself. */
+struct command_path {
+    const struct command *command;
+    char words[64];     /* as they were typed: "node ls" */
+    char successor[64]; /* what to type instead of an old spelling; otherwise empty */
+};
+
+/* Return the commands that may follow @path, or NULL if there are none. */
+const struct command *const *command_path_next(const struct program *program,
+                                               const struct command_path *path);
+
+/* Extend @path by @word, which may be an old spelling. Returns false, and leaves @path as it is, if
+ * there is no such command. */
+bool command_path_enter(const struct program *program, struct command_path *path, const char *word);
+
+/* Return ERR_INVALID with a suggestion for words[0], which cannot follow @path. The @n words are
+ * that one and those after it. */
+int command_unknown(const struct program *program, const struct command_path *path, int n,
+                    char *const *words, struct err *err);
 
 enum {
     COMMAND_TABLES = 6,
@@ -137,16 +167,16 @@ enum {
 /* The tables of options that @command knows, its own first; NULL where it lacks some. */
 void command_tables(const struct command *command, const struct arg_option *ret[COMMAND_TABLES]);
 
-/* Append the help of @command, which is called @path ("node ls"). */
-void command_describe(const struct command *command, const char *path, struct buf *out);
+/* Append the help of @command, which is called @path ("node ls"). If that is an old spelling,
+ * @successor is the new one; otherwise it is NULL or empty. */
+void command_describe(const struct command *command, const char *path, const char *successor,
+                      struct buf *out);
 
-/* Append the help of the whole program. */
+/* Append the overview of the program, which fits one screen. */
 void program_describe(const struct program *program, struct buf *out);
 
-/* ERR_INVALID for words[0], which is none of @commands, with a suggestion. @path is "" or "node",
- * the @n words are that one and what follows it. */
-int command_unknown(const struct command *const *commands, const char *path, int n,
-                    char *const *words, struct err *err);
+/* Append a line for every command, global option and topic. */
+void program_list_all(const struct program *program, struct buf *out);
 
 /* Options that stand before or after every command. */
 extern const struct arg_option global_options[];

@@ -1,47 +1,31 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * commands - all commands, under the headings and in the order of the help.
+ * commands - the table of commands, and the commands that it or a noun in another directory lists.
  */
 #ifndef WHERRY_CLI_COMMON_COMMANDS_H
 #define WHERRY_CLI_COMMON_COMMANDS_H
 
-struct command;
+#include "cli/common/cli.h"
 
-/* clang-format off */
-#define COMMAND_GROUPS(HEADING, X) \
-    HEADING("Deploy") \
-    X(deploy) X(plan) X(build) X(push) X(rm) \
-    X(git) X(import) X(convert) \
-    HEADING("Inspect and troubleshoot") \
-    X(status) X(ls) X(ps) X(why) X(usage) X(logs) \
-    X(events) X(inspect) X(history) X(ui) X(notify) \
-    HEADING("Manage services") \
-    X(scale) X(stop) X(start) X(restart) X(kill) \
-    X(move) X(rollout) X(rollback) X(promote) X(job) \
-    HEADING("Work with containers") \
-    X(run) X(exec) X(attach) X(port_forward) X(container) \
-    X(docker) \
-    HEADING("Manage resources") \
-    X(image) X(registry) X(volume) X(config) X(secret) \
-    X(network) X(ingress) X(egress) X(dns) X(path) \
-    HEADING("Set up nodes") \
-    X(machine) X(node) X(init) X(join) X(connect) \
-    X(leave) X(upgrade) X(bundle) X(os) X(check_host) X(uninstall) \
-    HEADING("Access and security") \
-    X(login) X(logout) X(context) X(token) X(quota) \
-    X(ca) X(key) X(lock) X(unlock) \
-    HEADING("Maintain the cluster") \
-    X(cluster) X(backup) X(restore) X(recover) X(support) \
-    HEADING("Other commands") \
-    X(version) X(completion) X(manual) X(help) X(pasted) X(git_job) \
-    X(release_copies) X(debug)
-/* clang-format on */
+/* These are the three tables of struct program (cli/command_table.c). */
+extern const struct command *const all_commands[];
+extern const struct help_line command_overview[];
+extern const struct old_spelling old_spellings[];
 
-#define COMMAND_IGNORE(x)
-#define COMMANDS(X) COMMAND_GROUPS(COMMAND_IGNORE, X)
-
-#define X(name) extern const struct command command_##name;
-COMMANDS(X)
-#undef X
+extern const struct command command_attach, command_backup, command_backup_inspect, command_build,
+    command_bundle, command_ca, command_check_host, command_cluster, command_cluster_backup,
+    command_completion, command_config, command_connect, command_container, command_context,
+    command_convert, command_debug, command_deploy, command_dns, command_docker, command_egress,
+    command_events, command_exec, command_git, command_git_job, command_help, command_history,
+    command_image, command_import, command_ingress, command_init, command_inspect, command_job,
+    command_join, command_key, command_kill, command_leave, command_lock, command_login,
+    command_logout, command_logs, command_ls, command_machine, command_manual, command_move,
+    command_network, command_node, command_notify, command_os, command_pasted, command_path,
+    command_plan, command_port_forward, command_promote, command_ps, command_push, command_quota,
+    command_recover, command_registry, command_release_copies, command_restart, command_restore,
+    command_rm, command_rollback, command_rollout, command_run, command_scale, command_secret,
+    command_start, command_status, command_stop, command_support, command_token, command_ui,
+    command_uninstall, command_unlock, command_upgrade, command_usage, command_version,
+    command_volume, command_why;
 
 #endif

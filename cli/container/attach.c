@@ -61,8 +61,8 @@ const struct command command_attach = {
                "to detach. The task keeps running if you detach or stop this command. Several\n"
                "clients can be attached at once. When the container exits, this command exits\n"
                "with the same status.",
-    .examples = "  wherry attach shop.console\n"
-                "  echo reload | wherry attach shop.game.1\n",
+    .examples = "  wherry service attach shop.console\n"
+                "  echo reload | wherry service attach shop.game.1\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct attach_options, ARG_FLAG, no_stdin, 0, "no-stdin", NULL,

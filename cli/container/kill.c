@@ -54,8 +54,8 @@ const struct command command_kill = {
     .summary = "send a signal to running tasks",
     .details = "Send SIGKILL, or the given signal, to the main process of each running task, on\n"
                "any node. Tasks that exit are restarted according to their restart policy.",
-    .examples = "  wherry kill -s HUP shop.web\n"
-                "  wherry kill shop.web.2\n",
+    .examples = "  wherry service kill -s HUP shop.web\n"
+                "  wherry service kill shop.web.2\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct kill_options, ARG_TEXT, signal, 's', "signal", "SIGNAL",

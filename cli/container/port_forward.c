@@ -334,8 +334,8 @@ const struct command command_port_forward = {
                "LOCAL defaults to PORT; ':80' picks a free local port and prints it. If the task\n"
                "is replaced or moved, new connections go to its replacement. Requires permission\n"
                "to run commands in the container. Press ctrl-c to stop.",
-    .examples = "  wherry port-forward shop.db 5432\n"
-                "  wherry port-forward web.2 8080:80 9090:9090\n",
+    .examples = "  wherry service port-forward shop.db 5432\n"
+                "  wherry service port-forward web.2 8080:80 9090:9090\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct forward_options, ARG_TEXTS, addresses, 0, "address", "ADDRESS",

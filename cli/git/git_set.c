@@ -261,7 +261,7 @@ static int run_webhook(struct cli *cli, const void *options, int words_n, char *
         printf("Add a webhook for push events to the repository:\n\n"
                "  URL:     https://NODE:PORT%s\n"
                "  Secret:  %s\n\n"
-               "NODE:PORT is the HTTP API of any node (see 'wherry node --http').\n"
+               "NODE:PORT is the HTTP API of any node (see 'wherry node run --http').\n"
                "The secret is not shown again.\n",
                str_or_empty(reply.webhook_path), str_or_empty(reply.webhook_secret));
     return 0;

@@ -227,7 +227,7 @@ const struct command command_promote = {
     .details = "Send all requests to SERVICE and none to the other services that share its web\n"
                "address. They keep running, so you can undo this immediately by promoting one of\n"
                "them. To make it permanent, change the Compose file before the next deploy.",
-    .examples = "  wherry promote shop-next\n",
+    .examples = "  wherry ingress promote shop-next\n",
     .words_min = 1,
     .words_max = 1,
     .run = run_promote,
@@ -245,5 +245,5 @@ const struct command command_ingress = {
         (const struct command *const[]){&ingress_ls, &ingress_log_command, &ingress_set_command,
                                         &ingress_pause, &ingress_resume, &ingress_weight,
                                         &ingress_check, &ingress_address, &ingress_renew,
-                                        &ingress_ca, &ingress_key, NULL},
+                                        &ingress_ca, &ingress_key, &command_promote, NULL},
 };

@@ -136,8 +136,8 @@ const struct command ingress_key = {
     .usage = "[--rotate] [--json]",
     .summary = "print the key that decrypts the certificates in backups",
     .details = "Print the site key, which encrypts the private keys of all sites. Store it\n"
-               "separately from your backups. With it, 'wherry restore --site-key' restores\n"
-               "every certificate. The key changes only when you use --rotate.",
+               "separately from your backups. With it, 'wherry cluster restore --site-key'\n"
+               "restores every certificate. The key changes only when you use --rotate.",
     .examples = "  wherry ingress key > site.key\n",
     .options =
         (const struct arg_option[]){

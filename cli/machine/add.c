@@ -186,7 +186,7 @@ static const struct command machine_add = {
             OPTION(ARG_TEXT, enroll.address_pool, 0, "pool", "PREFIX",
                    "container address range for a new cluster (default 10.192.0.0/10)"),
             OPTION(ARG_TEXT, bundle, 0, "bundle", "FILE",
-                   "install and deploy offline from a 'wherry bundle' file"),
+                   "install and deploy offline from a 'wherry machine bundle' file"),
             OPTION(ARG_TEXT, since, 0, "since", "FILE", BUNDLE_SINCE_HELP),
             ENROLL_OPTIONS,
             OPTION(ARG_TEXT, restore.url, 0, "restore", "URL",
@@ -203,9 +203,11 @@ static const struct command machine_add = {
 const struct command command_machine = {
     .name = "machine",
     .usage = "COMMAND",
-    .summary = "create a cluster and add or remove machines over ssh",
+    .summary = "install, upgrade and remove Wherry on machines",
     .examples = "  wherry machine add root@192.0.2.1 root@192.0.2.2 root@192.0.2.3\n"
                 "  wherry machine export >cluster.yaml\n",
-    .subcommands = (const struct command *const[]){&machine_add, &machine_rm, &machine_apply,
-                                                   &machine_export, NULL},
+    .subcommands =
+        (const struct command *const[]){&machine_add, &machine_rm, &machine_apply, &machine_export,
+                                        &command_upgrade, &command_check_host, &command_uninstall,
+                                        &command_bundle, &command_os, NULL},
 };

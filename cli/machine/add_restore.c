@@ -48,7 +48,7 @@ static int ask(struct machine *m, const char *const *step, struct cluster_restor
     json_t *root = json_loads(str_or_empty(out.data), 0, NULL);
     const json_t *info = json_array_get(root, 0);
     int rv = info ? record_from_json_value(&cluster_restore_info_type, info, ret, err)
-                  : err_set(err, ERR_CORRUPT, "unexpected output from 'wherry restore'");
+                  : err_set(err, ERR_CORRUPT, "unexpected output from 'wherry cluster restore'");
     json_decref(root);
     return rv;
 }
@@ -112,7 +112,7 @@ static int choose_context(struct cluster_access *a, const char *cluster, struct 
     if (named && !str_equal(named->cluster, cluster))
         rv = err_set(err, ERR_EXISTS,
                      "context %.40s belongs to cluster %.8s: choose a new name with --context, or "
-                     "run 'wherry logout %.40s' if that cluster is lost",
+                     "run 'wherry context rm %.40s' if that cluster is lost",
                      named->name, named->cluster, named->name);
     for (size_t i = 0; i < contexts.n && !a->context; i++)
         if (str_equal(contexts.items[i].cluster, cluster))
@@ -162,6 +162,6 @@ int add_restore(struct fleet *fleet, struct cluster_access *a, const struct enro
     if (!fleet_failure(fleet))
         return cluster_restore_start(a->cli, o->fleet.timeout_ms, NULL, err);
     cli_warn("no service starts until all machines have joined: run the same command again, or "
-             "'wherry restore --start' to go on without them");
+             "'wherry cluster restore --start' to go on without them");
     return 0;
 }

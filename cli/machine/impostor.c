@@ -60,7 +60,7 @@ int impostor_check(struct machine *m, struct cluster_access *a, enum impostor *r
         if (!*m->facts.kind && has_address(m, node))
             return err_set(err, ERR_UNSUPPORTED,
                            "this is node %s, but Wherry is not installed in /usr or /usr/local "
-                           "there; manage it by hand, for example with 'wherry leave' on it",
+                           "there; manage it by hand, for example with 'wherry node leave' on it",
                            node->name);
         machine_say(m, "checking whether it is a copy");
         sleep(SETTLE_S);

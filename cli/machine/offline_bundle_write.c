@@ -337,9 +337,9 @@ const struct command command_bundle = {
                "packages it needs on this release of Debian or Ubuntu, and a stack with its\n"
                "images, mounted files, variables and secrets. Images that are not in an --images\n"
                "archive are pulled or built by the cluster that you are logged in to.",
-    .examples = "  wherry bundle -o shop.bundle compose.yaml\n"
-                "  wherry bundle --images shop.tar --cluster cluster.yaml\n"
-                "  wherry bundle --since shop.bundle -o update.bundle\n",
+    .examples = "  wherry machine bundle -o shop.bundle compose.yaml\n"
+                "  wherry machine bundle --images shop.tar --cluster cluster.yaml\n"
+                "  wherry machine bundle --since shop.bundle -o update.bundle\n",
     .options =
         (const struct arg_option[]){
             OPTION(ARG_TEXT, output, 'o', "output", "FILE", "output file (default: STACK.bundle)"),

@@ -64,7 +64,8 @@ int os_reboot_await_trial(struct machine *m, struct os_slots *slots, struct err 
         struct err rebooting;
         machine_say(m, "waiting for the trial of %s to end", slots->running.version);
         if (clock_boot_ms() > end_ms)
-            return err_set(err, ERR_TIMEOUT, "%.63s is still on trial: see 'wherry os status'",
+            return err_set(err, ERR_TIMEOUT,
+                           "%.63s is still on trial: see 'wherry machine os status'",
                            slots->running.version);
         sleep(POLL_SECONDS);
         os_slots_read(m, slots, &rebooting);

@@ -48,8 +48,8 @@ int os_update_refuse_file(const char *path, struct err *err)
     if (!str_equal(name, "disk.img") && !str_equal(name, "root.erofs"))
         return 0;
     return err_set(err, ERR_INVALID,
-                   "an update of the OS image is the whole directory that 'wherry os build' wrote: "
-                   "use --from %.*s",
+                   "an update of the OS image is the whole directory that 'wherry machine os "
+                   "build' wrote: use --from %.*s",
                    slash ? (int)(name - path) : 1, slash ? path : ".");
 }
 
@@ -92,11 +92,12 @@ int os_update_open(const char *directory, struct os_update *ret, struct err *err
     cleanup_buf struct buf manifest = BUF_INIT;
     struct os_update u = {.directory = directory, .offer.kind = "image"};
     if (file_read(path, MANIFEST_MAX, &manifest, err) < 0)
-        return err_wrap(err, "this is not an update from 'wherry os build'");
+        return err_wrap(err, "this is not an update from 'wherry machine os build'");
     const int64_t format = number(&manifest, "FORMAT");
     if (format == 0)
-        return err_set(err, ERR_INVALID,
-                       "this is not an update from 'wherry os build': its manifest has no FORMAT");
+        return err_set(
+            err, ERR_INVALID,
+            "this is not an update from 'wherry machine os build': its manifest has no FORMAT");
     if (format != FORMAT)
         return err_set(err, ERR_UNSUPPORTED,
                        "the update has format %" PRId64

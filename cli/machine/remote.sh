@@ -178,7 +178,7 @@ lacking() { # lacking PROGRAM[=PACKAGE]...: the packages of those that are missi
 provide() { # provide PROGRAM[=PACKAGE]...: those that are missing
     missing=$(lacking "$@")
     [ "$missing" ] || return 0
-    ! os_image || fail "the OS image does not include $missing: add it with 'wherry os build --from'"
+    ! os_image || fail "the OS image does not include $missing: add it with 'wherry machine os build --from'"
     # shellcheck disable=SC2086
     if has apt-get; then
         missing=$(echo $missing | tr ' ' ,)
@@ -459,7 +459,7 @@ step_start() { # SECONDS OPTIONS
     if systemd; then
         quietly systemctl enable wherry
     else
-        note "systemd is not running: set up 'wherry node' to start at boot, with the options in $settings"
+        note "systemd is not running: set up 'wherry node run' to start at boot, with the options in $settings"
     fi
     stop
     start "$1"

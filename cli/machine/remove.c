@@ -210,7 +210,7 @@ static int wipe(struct machine *m, void *arg, struct err *err)
                    m->host);
         if (!r->all)
             buf_puts(&m->notes, "its disk still contains the cluster's keys; unless it is wiped, "
-                                "run 'wherry key rotate' and 'wherry ca rotate'\n");
+                                "run 'wherry cluster key rotate' and 'wherry cluster ca rotate'\n");
     }
     machine_say(m, m->connected ? "removed" : "removed from the cluster only");
     return 0;

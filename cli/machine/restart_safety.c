@@ -69,7 +69,7 @@ static int unlock(struct machine *m, struct err *err)
 {
     if (!m->unlock_key || ssh_step(m, LIST("unlock", m->unlock_key), err) == 0)
         return 0;
-    return err_wrap(err, "the node is locked until you run 'wherry unlock' on it");
+    return err_wrap(err, "the node is locked until you run 'wherry node unlock' on it");
 }
 
 int restart_safety_note(struct cli *cli, struct service_list_reply *ret, struct err *err)

@@ -46,9 +46,10 @@ static int skip_other_kind(struct machine *m, void *arg, struct err *err)
     const bool image = os_slots_present(m);
     if (image == (u->os.directory != NULL))
         return 0;
-    const char *why = image ? "runs the OS image: upgrade it with 'wherry os build -o os/' and "
-                              "'wherry upgrade --from os/'"
-                            : "does not run the OS image: upgrade it with a plain 'wherry upgrade'";
+    const char *why =
+        image ? "runs the OS image: upgrade it with 'wherry machine os build -o os/' and 'wherry "
+                "machine upgrade --from os/'"
+              : "does not run the OS image: upgrade it with a plain 'wherry machine upgrade'";
     bool any_fits = false;
     for (size_t i = 0; i < m->fleet->n; i++)
         any_fits |= os_slots_present(m->fleet->machines[i]) != image;
@@ -116,7 +117,7 @@ static int check_node(struct machine *m, void *arg, struct err *err)
 {
     (void)arg;
     if (requirements_check(m, CHECK_NODE, false, NULL, err) < 0)
-        buf_printf(&m->notes, "cannot run check-host: %s\n", err->msg);
+        buf_printf(&m->notes, "cannot run 'wherry machine check': %s\n", err->msg);
     return 0;
 }
 
@@ -349,17 +350,17 @@ const struct command command_upgrade = {
                "the daemons one at a time. Containers keep running. A service's only replica is\n"
                "moved to another node first, unless it or its image has a volume.\n\n"
                "The packages that the new version needs are installed first, as by 'wherry\n"
-               "machine add'. At the end each node runs 'wherry check-host'. What fails in\n"
+               "machine add'. At the end each node runs 'wherry machine check'. What fails in\n"
                "these two steps is reported, but does not fail the upgrade.\n\n"
                "If a daemon fails to start or a healthy service becomes unhealthy, all nodes are\n"
                "rolled back. Each node keeps a backup of the previous state in\n" BACKUP ".\n\n"
-               "If SOURCE is a directory from 'wherry os build', upgrade the nodes that run the\n"
-               "OS image instead. Each is drained and rebooted, and returns to its previous\n"
-               "system by itself if it does not become healthy.",
-    .examples = "  wherry upgrade\n"
-                "  wherry upgrade --from wherry_0.11.0_amd64.deb\n"
-                "  wherry upgrade --from os/\n"
-                "  wherry upgrade --from https://example.com/wherry.tar.xz --sha256 HEX\n",
+               "If SOURCE is a directory from 'wherry machine os build', upgrade the nodes that\n"
+               "run the OS image instead. Each is drained and rebooted, and returns to its\n"
+               "previous system by itself if it does not become healthy.",
+    .examples = "  wherry machine upgrade\n"
+                "  wherry machine upgrade --from wherry_0.11.0_amd64.deb\n"
+                "  wherry machine upgrade --from os/\n"
+                "  wherry machine upgrade --from https://example.com/wherry.tar.xz --sha256 HEX\n",
     .options =
         (const struct arg_option[]){
             PROGRAMS_OPTIONS(struct upgrade_options),

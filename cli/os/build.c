@@ -147,8 +147,8 @@ static int print_result(struct cli *cli, const struct build_options *o, struct e
         cli_print_json_one(cli, &os_build_result_type, &r);
     else
         printf("Built OS image %s, with a root of %s.\n\n"
-               "  For a new node:     wherry os seed %s --name NAME\n"
-               "  For existing ones:  wherry upgrade --from %s\n",
+               "  For a new node:     wherry machine os seed %s --name NAME\n"
+               "  For existing ones:  wherry machine upgrade --from %s\n",
                r.version, units_size(r.root_bytes, size), r.disk, o->output);
     return 0;
 }
@@ -196,14 +196,14 @@ const struct command os_build = {
     .usage = "-o DIR [--from IMAGE] [OPTIONS]",
     .summary = "build a disk image, and the same system as an update",
     .details = "Install the current packages of Debian 13 and Wherry into a read-only root. DIR\n"
-               "gets disk.img for new nodes, the files that 'wherry upgrade --from DIR' sends to\n"
-               "existing ones, and the list of packages. This requires root and takes a few\n"
-               "minutes. Build again regularly to get Debian's security fixes.\n\n"
+               "gets disk.img for new nodes, the files that 'wherry machine upgrade --from DIR'\n"
+               "sends to existing ones, and the list of packages. This requires root and takes a\n"
+               "few minutes. Build again regularly to get Debian's security fixes.\n\n"
                "To add drivers or tools, pass --from a Dockerfile that begins with\n"
-               "'FROM wherry-os', or an image that was built on 'wherry os base'.",
-    .examples = "  sudo wherry os build -o os/\n"
-                "  sudo wherry os build -o os/ --from ./Dockerfile\n"
-                "  sudo wherry os build -o os/ --from registry.example.com/edge-os:3\n",
+               "'FROM wherry-os', or an image that was built on 'wherry machine os base'.",
+    .examples = "  sudo wherry machine os build -o os/\n"
+                "  sudo wherry machine os build -o os/ --from ./Dockerfile\n"
+                "  sudo wherry machine os build -o os/ --from registry.example.com/edge-os:3\n",
     .options =
         (const struct arg_option[]){
             OPTION(output, 'o', "output", "DIR", "write the image to this directory"),
@@ -233,10 +233,10 @@ const struct command os_base = {
     .name = "base",
     .usage = "-o FILE [--cache DIR]",
     .summary = "export the image's Debian system, to build on it with other tools",
-    .details = "Write the root file system, without Wherry, as a tar archive for 'docker import'.\n"
-               "Build your own image on it, and pass that to 'wherry os build --from'. You do not\n"
-               "need this if you pass --from a Dockerfile.",
-    .examples = "  sudo wherry os base -o base.tar\n",
+    .details = "Write the root file system, without Wherry, as a tar archive for 'docker\n"
+               "import'. Build your own image on it, and pass that to 'wherry machine os build\n"
+               "--from'. You do not need this if you pass --from a Dockerfile.",
+    .examples = "  sudo wherry machine os base -o base.tar\n",
     .options =
         (const struct arg_option[]){
             OPTION(output, 'o', "output", "FILE", "write the archive to this file"),

@@ -9,9 +9,9 @@ const struct command command_os = {
     .summary = "build and manage an operating system image for nodes",
     .details = "The image is a read-only Debian with everything that a node needs. A machine that\n"
                "boots it joins the cluster by itself. To update such nodes, run\n"
-               "'wherry upgrade --from DIR'.",
-    .examples = "  sudo wherry os build -o os/\n"
-                "  wherry os seed os/disk.img --name attic\n",
+               "'wherry machine upgrade --from DIR'.",
+    .examples = "  sudo wherry machine os build -o os/\n"
+                "  wherry machine os seed os/disk.img --name attic\n",
     .subcommands =
         (const struct command *const[]){
             &os_build,

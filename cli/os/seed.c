@@ -203,9 +203,10 @@ static int check_disk(const char *disk, const char *output, struct err *err)
     if (*disk && file_exists(inside))
         return err_set(err, ERR_INVALID, "%.100s is a directory: specify %.110s", disk, inside);
     if (stat(disk, &from) < 0 || !S_ISREG(from.st_mode))
-        return err_set(err, ERR_NOTFOUND,
-                       "no such disk image: %.100s; 'wherry os build -o os/' creates os/disk.img",
-                       disk);
+        return err_set(
+            err, ERR_NOTFOUND,
+            "no such disk image: %.100s; 'wherry machine os build -o os/' creates os/disk.img",
+            disk);
     if (stat(output, &to) == 0 && from.st_dev == to.st_dev && from.st_ino == to.st_ino)
         return err_set(err, ERR_INVALID,
                        "the output must be another file, so that the image stays reusable");
@@ -292,11 +293,11 @@ const struct command os_seed = {
                "boots the copy joins that cluster. DISK itself does not change.\n\n"
                "With --nocloud, write only the settings, as the small volume NAME-cidata.img for\n"
                "a virtual machine that boots an unchanged copy of the disk image.",
-    .examples = "  wherry os seed os/disk.img --name attic\n"
-                "  wherry os seed os/disk.img --name first --init\n"
-                "  wherry os seed os/disk.img --name shed --address 192.0.2.7/24 \\\n"
+    .examples = "  wherry machine os seed os/disk.img --name attic\n"
+                "  wherry machine os seed os/disk.img --name first --init\n"
+                "  wherry machine os seed os/disk.img --name shed --address 192.0.2.7/24 \\\n"
                 "    --gateway 192.0.2.1 --dns 192.0.2.1\n"
-                "  wherry os seed --nocloud --name vm1\n",
+                "  wherry machine os seed --nocloud --name vm1\n",
     .options =
         (const struct arg_option[]){
             OPTION(ARG_TEXT, name, 0, "name", "NAME", "name of the node"),

@@ -180,8 +180,8 @@ const struct command os_status = {
     .details = "Show what is in both slots of each node, and why its last update failed, if it\n"
                "did. The nodes are asked over ssh. Without NODE, a node that runs the image\n"
                "shows its own slots, and any other machine shows those of all such nodes.",
-    .examples = "  wherry os status\n"
-                "  wherry os status attic --json\n",
+    .examples = "  wherry machine os status\n"
+                "  wherry machine os status attic --json\n",
     .options = (const struct arg_option[]){FLEET_OPTIONS(struct os_options), ARG_END},
     .options_size = sizeof(struct os_options),
     .words_max = -1,
@@ -196,13 +196,14 @@ static int roll_back_here(const struct os_options *o, int trial_seconds, struct 
     cleanup_of(os_slots) struct os_slots slots = {0};
     cleanup_free char *seconds = str_printf("%d", trial_seconds);
     if (!file_exists(SLOT_TOOL))
-        return err_set(err, ERR_INVALID,
-                       "this machine does not run the OS image: use 'wherry os rollback NODE'");
+        return err_set(
+            err, ERR_INVALID,
+            "this machine does not run the OS image: use 'wherry machine os rollback NODE'");
     if (read_here(&slots, err) < 0 || run_here(LIST(SLOT_TOOL, "check-rollback"), NULL, err) < 0)
         return err->code;
     cleanup_free char *warning =
         str_printf("This reboots the machine from %s into %s, and its tasks stop.\n"
-                   "To drain it first, run 'wherry os rollback %s' on another machine.",
+                   "To drain it first, run 'wherry machine os rollback %s' on another machine.",
                    slots.running.version, slots.other.version, slots.node);
     if ((!o->yes && confirm(warning, "roll back", err) < 0) ||
         run_here(LIST(SLOT_TOOL, "rollback", seconds), NULL, err) < 0)
@@ -300,7 +301,7 @@ const struct command os_rollback = {
                "runs now. Without NODE, reboot this machine, which is not drained first.\n\n"
                "A rollback is refused if the other slot is empty or damaged, or if its Wherry is\n"
                "too old for the cluster's feature level.",
-    .examples = "  wherry os rollback attic\n",
+    .examples = "  wherry machine os rollback attic\n",
     .options =
         (const struct arg_option[]){
             OPTION(ARG_FLAG, yes, 'y', "yes", NULL, "do not prompt for confirmation"),

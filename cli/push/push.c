@@ -136,19 +136,19 @@ static int run(struct cli *cli, const void *options, int words_n, char **words, 
 }
 
 const struct command command_push = {
-    .name = "push",
+    .name = "upload",
     .usage = "[-f FILE] [--name NAME] [--json] [-q] IMAGE",
-    .summary = "push an image from Docker or Podman to the cluster",
+    .summary = "upload an image from Docker or Podman to the cluster",
     .details = "Only layers that no node has are sent. For a layer that changed since the last\n"
-               "push, only the changes are sent. The command returns once two nodes have stored\n"
+               "upload, only the changes are sent. The command returns once two nodes have stored\n"
                "the image.\n\n"
                "Compose files can then use the image, and no other registry is queried for that\n"
-               "tag. After you push a tag again, run 'wherry deploy --pull' to update the\n"
+               "tag. After you upload a tag again, run 'wherry deploy --pull' to update the\n"
                "services that use it.\n\n"
                "The image is temporarily unpacked in $TMPDIR (default /var/tmp). To push an\n"
                "image from a node to another registry, use 'wherry image push'.",
-    .examples = "  wherry push shop:2\n"
-                "  wherry push --file shop.tar shop:2\n",
+    .examples = "  wherry image upload shop:2\n"
+                "  wherry image upload --file shop.tar shop:2\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct push_options, ARG_TEXT, file, 'f', "file", "FILE",

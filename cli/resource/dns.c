@@ -30,9 +30,9 @@ static const struct command dns_add = {
                "SRV or MX, and VALUE is written as in a zone file. If several records have the\n"
                "same name and type, all are returned. A name that starts with '*.' matches all\n"
                "names below it. Service names take precedence.",
-    .examples = "  wherry dns add printer.lan A 192.168.1.20\n"
-                "  wherry dns add db.example CNAME db.shop\n"
-                "  wherry dns add example.org MX 10 mail.example.org\n",
+    .examples = "  wherry network dns add printer.lan A 192.168.1.20\n"
+                "  wherry network dns add db.example CNAME db.shop\n"
+                "  wherry network dns add example.org MX 10 mail.example.org\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct dns_options, ARG_DURATION, ttl_ms, 0, "ttl", "DURATION",
@@ -63,8 +63,8 @@ static const struct command dns_rm = {
     .summary = "remove DNS records",
     .details = "Remove the records for a name: all of them, those of one type, or the one with\n"
                "the given value.",
-    .examples = "  wherry dns rm printer.lan\n"
-                "  wherry dns rm example.org MX 10 mail.example.org\n",
+    .examples = "  wherry network dns rm printer.lan\n"
+                "  wherry network dns rm example.org MX 10 mail.example.org\n",
     .words_min = 1,
     .words_max = -1,
     .run = run_rm,
@@ -106,7 +106,7 @@ static const struct command dns_ls = {
     .name = "ls",
     .usage = "[--filter KEY=VALUE] [--json] [-q]",
     .summary = "list custom DNS records",
-    .examples = "  wherry dns ls\n",
+    .examples = "  wherry network dns ls\n",
     .json = true,
     .filter = true,
     .quiet = true,
@@ -119,7 +119,7 @@ const struct command command_dns = {
     .summary = "manage custom DNS records",
     .details = "Nodes answer containers' DNS queries for the names of services, tasks and nodes,\n"
                "and for the records that you add here.",
-    .examples = "  wherry dns add printer.lan A 192.168.1.20\n"
-                "  wherry dns ls\n",
+    .examples = "  wherry network dns add printer.lan A 192.168.1.20\n"
+                "  wherry network dns ls\n",
     .subcommands = (const struct command *const[]){&dns_add, &dns_ls, &dns_rm, NULL},
 };

@@ -68,8 +68,8 @@ static const struct command egress_ls = {
     .name = "ls",
     .usage = "[--json] [--stale] [STACK]",
     .summary = "list the egress rules of admins and of Compose files",
-    .examples = "  wherry egress ls\n"
-                "  wherry egress ls shop --json\n",
+    .examples = "  wherry network egress ls\n"
+                "  wherry network egress ls shop --json\n",
     .words_max = 1,
     .json = true,
     .stale = true,
@@ -127,8 +127,8 @@ static const struct command egress_set = {
                "applies at once, and a Compose file can only narrow it.\n\n"
                "An ENTRY is a host name, *.DOMAIN, an address, a subnet, internet or any, with\n"
                "an optional :PORT or :FIRST-LAST, and /udp. The entry none allows nothing.",
-    .examples = "  wherry egress set --role deployer internet\n"
-                "  wherry egress set shop api.example.com:443 10.0.5.0/24\n",
+    .examples = "  wherry network egress set --role deployer internet\n"
+                "  wherry network egress set shop api.example.com:443 10.0.5.0/24\n",
     .options = egress_options,
     .options_size = sizeof(struct egress_options),
     .words_min = 1,
@@ -154,7 +154,7 @@ static const struct command egress_rm = {
     .name = "rm",
     .usage = "(STACK | --role deployer)",
     .summary = "remove an admin's egress rule",
-    .examples = "  wherry egress rm shop\n",
+    .examples = "  wherry network egress rm shop\n",
     .options = egress_options,
     .options_size = sizeof(struct egress_options),
     .words_max = 1,
@@ -169,7 +169,7 @@ const struct command command_egress = {
                "the service's Compose file:\n\n"
                "  x-wherry: {egress: [api.example.com:443, 10.0.5.0/24]}\n\n"
                "'wherry why' shows what was blocked.",
-    .examples = "  wherry egress set shop internet\n"
-                "  wherry egress ls\n",
+    .examples = "  wherry network egress set shop internet\n"
+                "  wherry network egress ls\n",
     .subcommands = (const struct command *const[]){&egress_ls, &egress_set, &egress_rm, NULL},
 };

@@ -70,7 +70,7 @@ static const struct command path_ls = {
     .name = "ls",
     .usage = "[--json] [-q]",
     .summary = "list host paths, their homes and the nodes that have them",
-    .examples = "  wherry path ls\n",
+    .examples = "  wherry volume path ls\n",
     .json = true,
     .quiet = true,
     .run = run_ls,
@@ -128,7 +128,7 @@ static const struct command path_set_home = {
     .details = "Make NODE the home of PATH and of the paths inside it. No files are copied: stop\n"
                "the services that mount it, copy the files yourself, run this command, and start\n"
                "the services again. If the old home is down, its services need not be stopped.",
-    .examples = "  wherry path set-home /srv/downloads n2\n",
+    .examples = "  wherry volume path set-home /srv/downloads n2\n",
     .words_min = 2,
     .words_max = 2,
     .run = run_home,
@@ -142,8 +142,8 @@ static const struct command path_forget = {
                "it, and no longer wait for a node that is down. They still prefer a node where it\n"
                "has data. No files are deleted.\n\n"
                "For a project file that a program has changed, PATH is STACK:FILE.",
-    .examples = "  wherry path forget /srv/downloads\n"
-                "  wherry path forget shop:./conf.json\n",
+    .examples = "  wherry volume path forget /srv/downloads\n"
+                "  wherry volume path forget shop:./conf.json\n",
     .words_min = 1,
     .words_max = 1,
     .run = run_home,
@@ -155,7 +155,7 @@ const struct command command_path = {
     .summary = "manage the host paths that services mount",
     .details = "A task runs only on a node that has its host paths and devices. The node where it\n"
                "may have written to a path is that path's home, and the task stays there.",
-    .examples = "  wherry path ls\n"
-                "  wherry path set-home /srv/downloads n2\n",
+    .examples = "  wherry volume path ls\n"
+                "  wherry volume path set-home /srv/downloads n2\n",
     .subcommands = (const struct command *const[]){&path_forget, &path_ls, &path_set_home, NULL},
 };

@@ -340,8 +340,8 @@ static const struct command image_rm = {
 const struct command command_image = {
     .name = "image",
     .usage = "",
-    .summary = "manage the images on a node",
-    .details = "These commands act on one node: the connected node, or the one given with\n"
+    .summary = "build, upload and manage images, and log in to registries",
+    .details = "Most of these commands act on one node: the connected one, or that given with\n"
                "--node. Nodes copy images from each other, so an image that a service needs must\n"
                "be on at least one node or in a registry that the nodes can reach.",
     .examples = "  wherry image load app.tar\n",
@@ -349,5 +349,6 @@ const struct command command_image = {
         (const struct command *const[]){&image_load, &image_pull, &image_push, &image_ls,
                                         &command_image_inspect, &command_image_history, &image_tag,
                                         &image_rm, &command_image_save, &command_image_prune,
-                                        &command_image_check, &command_image_outdated, NULL},
+                                        &command_image_check, &command_image_outdated,
+                                        &command_build, &command_push, &command_registry, NULL},
 };

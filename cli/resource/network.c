@@ -374,15 +374,15 @@ static const struct command network_status = {
 const struct command command_network = {
     .name = "network",
     .usage = "",
-    .summary = "manage networks and show connectivity between nodes",
+    .summary = "manage networks, DNS records and egress rules",
     .details = "Each stack has a network 'STACK_default', plus those declared in its Compose\n"
                "file. Within the cluster, a container can reach only containers that share a\n"
                "network with it.",
     .examples = "  wherry network ls\n"
                 "  wherry network create proxy\n"
                 "  wherry network status\n",
-    .subcommands =
-        (const struct command *const[]){&network_ls, &network_inspect, &network_create, &network_rm,
-                                        &network_status, &command_network_check,
-                                        &command_network_encrypt, NULL},
+    .subcommands = (const struct command *const[]){&network_ls, &network_inspect, &network_create,
+                                                   &network_rm, &network_status,
+                                                   &command_network_check, &command_network_encrypt,
+                                                   &command_dns, &command_egress, NULL},
 };

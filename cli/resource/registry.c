@@ -83,9 +83,9 @@ static const struct command registry_login = {
                "docker.io) in the cluster state. The password is encrypted with the cluster key.\n"
                "The connected node first verifies the credentials with the registry. All nodes\n"
                "then use them to pull and push.",
-    .examples = "  wherry registry login registry.example:5000\n"
-                "  wherry registry login -u ci --password-stdin ghcr.io <token.txt\n"
-                "  wherry registry login -u ann\n",
+    .examples = "  wherry image registry login registry.example:5000\n"
+                "  wherry image registry login -u ci --password-stdin ghcr.io <token.txt\n"
+                "  wherry image registry login -u ann\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct registry_options, ARG_TEXT, user, 'u', "username", "USER",
@@ -123,7 +123,7 @@ static const struct command registry_logout = {
                "nodes. Images that were already pulled are kept. The password may remain in\n"
                "backups and in the Raft log for a while; if that matters, also revoke it at the\n"
                "registry.",
-    .examples = "  wherry registry logout registry.example:5000\n",
+    .examples = "  wherry image registry logout registry.example:5000\n",
     .words_max = 1,
     .run = run_logout,
 };
@@ -142,7 +142,7 @@ static int check_set(const struct registry_options *o, struct err *err)
     if (o->mirrors.n == 0 && !o->no_mirrors && !o->plain_http && !o->tls && !o->ca && !o->no_ca)
         return err_set(err, ERR_INVALID,
                        "nothing to set: use --mirror, --plain-http, --ca or an option that resets "
-                       "them (see 'wherry help registry set')");
+                       "them (see 'wherry help image registry set')");
     return 0;
 }
 
@@ -176,9 +176,9 @@ static const struct command registry_set = {
     .summary = "configure access to a registry: mirrors, CA, plain HTTP",
     .details = "Configure how all nodes access the registry HOST. Only the settings that you\n"
                "specify are changed.",
-    .examples = "  wherry registry set --mirror https://mirror.example docker.io\n"
-                "  wherry registry set --ca ca.pem registry.example:5000\n"
-                "  wherry registry set --plain-http 192.168.1.5:5000\n",
+    .examples = "  wherry image registry set --mirror https://mirror.example docker.io\n"
+                "  wherry image registry set --ca ca.pem registry.example:5000\n"
+                "  wherry image registry set --plain-http 192.168.1.5:5000\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct registry_options, ARG_TEXTS, mirrors, 0, "mirror", "URL",
@@ -250,7 +250,7 @@ static const struct command registry_ls = {
     .name = "ls",
     .usage = "[--filter KEY=VALUE] [--json] [-q] [--stale]",
     .summary = "list registry settings, without passwords",
-    .examples = "  wherry registry ls\n",
+    .examples = "  wherry image registry ls\n",
     .json = true,
     .filter = true,
     .quiet = true,
@@ -276,7 +276,7 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
         cli_print_json_one(cli, &registry_info_type, found);
     else
         err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REGISTRY, name,
-                       "no settings for registry '%.80s' (see 'wherry registry ls')", name);
+                       "no settings for registry '%.80s' (see 'wherry image registry ls')", name);
     record_release(&registry_list_reply_type, &reply);
     return found ? 0 : err->code;
 }
@@ -285,7 +285,7 @@ static const struct command registry_inspect = {
     .name = "inspect",
     .usage = "[--stale] HOST",
     .summary = "show a registry's settings as JSON, without the password",
-    .examples = "  wherry registry inspect docker.io\n",
+    .examples = "  wherry image registry inspect docker.io\n",
     .words_min = 1,
     .words_max = 1,
     .json = true,
@@ -311,7 +311,7 @@ static const struct command registry_rm = {
     .name = "rm",
     .usage = "HOST...",
     .summary = "remove all settings for registries, including credentials",
-    .examples = "  wherry registry rm registry.example:5000\n",
+    .examples = "  wherry image registry rm registry.example:5000\n",
     .words_min = 1,
     .words_max = -1,
     .run = run_rm,
@@ -321,9 +321,9 @@ const struct command command_registry = {
     .name = "registry",
     .usage = "COMMAND",
     .summary = "manage registry logins, mirrors and CAs for all nodes",
-    .examples = "  wherry registry login -u ann registry.example:5000\n"
-                "  wherry registry set --mirror https://mirror.example docker.io\n"
-                "  wherry registry ls\n",
+    .examples = "  wherry image registry login -u ann registry.example:5000\n"
+                "  wherry image registry set --mirror https://mirror.example docker.io\n"
+                "  wherry image registry ls\n",
     .subcommands =
         (const struct command *const[]){&registry_login, &registry_logout, &registry_set,
                                         &registry_ls, &registry_inspect, &registry_rm, NULL},

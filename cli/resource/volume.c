@@ -441,5 +441,5 @@ const struct command command_volume = {
             &command_volume_backup, &command_volume_restore, &command_volume_move,
             &command_volume_cancel, &command_volume_old, &command_volume_promote,
             &command_volume_snapshot, &command_volume_recover, &command_volume_renew,
-            &command_volume_start_empty, NULL},
+            &command_volume_start_empty, &command_path, NULL},
 };

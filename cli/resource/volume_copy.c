@@ -140,21 +140,21 @@ static int run_backup(struct cli *cli, const void *options, int words_n, char **
                "node that has the volume (default: its home)")
 
 const struct command command_volume_backup = {
-    .name = "backup",
+    .name = "export",
     .usage = "[--node NAME] [--snapshot NAME] [--force] VOLUME FILE|-",
-    .summary = "back up a volume to a tar archive",
+    .summary = "write a volume to a tar archive",
     .details = "Write the contents of a volume to a tar archive, including owners, modes, links\n"
                "and extended attributes. Files that are in use may change while they are read.\n"
                "For a consistent backup, use --snapshot, stop the service first with\n"
                "'wherry stop', or use the application's own dump tool. The archive is kept only\n"
                "if it is complete and its checksum matches.",
-    .examples = "  wherry volume backup --node n2 shop_data data.tar\n"
-                "  wherry volume backup shop_data - | zstd >data.tar.zst\n",
+    .examples = "  wherry volume export --node n2 shop_data data.tar\n"
+                "  wherry volume export shop_data - | zstd >data.tar.zst\n",
     .options = (const struct arg_option[]){ARG_OPTION(struct copy_options, ARG_FLAG, force, 'f',
                                                       "force", NULL, "overwrite an existing file"),
                                            ARG_OPTION(struct copy_options, ARG_TEXT, snapshot, 0,
                                                       "snapshot", "NAME",
-                                                      "back up this snapshot of the volume"),
+                                                      "export this snapshot of the volume"),
                                            COPY_NODE, ARG_END},
     .options_size = sizeof(struct copy_options),
     .words_min = 2,

@@ -51,7 +51,8 @@ int volume_move_legacy(struct cli *cli, char *name, char *to, bool force, int64_
     if (rv < 0)
         return rv;
     if (*str_or_empty(volume.slot))
-        return err_set(err, ERR_INVALID, "this volume moves with its task: run 'wherry move %s %s'",
+        return err_set(err, ERR_INVALID,
+                       "this volume moves with its task: run 'wherry service move %s %s'",
                        volume.slot, to);
     if (str_equal(volume.node, to))
         return err_set(err, ERR_INVALID, "volume %s is already on %s", name, to);

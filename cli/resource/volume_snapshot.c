@@ -195,7 +195,7 @@ const struct command command_volume_snapshot = {
     .summary = "manage volume snapshots",
     .details = "A snapshot shares its blocks with the volume, so creating one is instant. It is\n"
                "stored on the same disk; to protect it from a disk failure, use\n"
-               "'wherry volume backup --snapshot'.",
+               "'wherry volume export --snapshot'.",
     .examples = "  wherry volume snapshot create shop_data\n",
     .subcommands = (const struct command *const[]){&snapshot_create, &snapshot_ls, &snapshot_rm,
                                                    &snapshot_restore, NULL},

@@ -22,7 +22,7 @@ static int run_build(struct cli *cli, const void *options, int words_n, char **w
     if (words_n > 0 && (*words[0] == '.' || strchr(words[0], '/')))
         return err_set(err, ERR_INVALID,
                        "this command builds the services of a Compose file: add 'build: %.60s' to "
-                       "a service, then run 'wherry build'",
+                       "a service, then run 'wherry image build'",
                        words[0]);
     builds.build = true;
     builds.services = words;
@@ -47,9 +47,9 @@ const struct command command_build = {
                "otherwise the node with the build cache or the most memory. The next\n"
                "'wherry deploy' runs the new images. It also builds automatically when a source\n"
                "has changed.",
-    .examples = "  wherry build\n"
-                "  wherry build --pull web\n"
-                "  wherry build --no-cache --node n2 && wherry deploy\n",
+    .examples = "  wherry image build\n"
+                "  wherry image build --pull web\n"
+                "  wherry image build --no-cache --node n2 && wherry deploy\n",
     .options =
         (const struct arg_option[]){
             PROJECT_OPTIONS(struct options),

@@ -66,7 +66,7 @@ static int add_word(struct cli *cli, const char *word, const char *action, struc
     if (slot) /* the others of its service would go with it */
         return err_set(err, ERR_INVALID,
                        "%.130s is a task, but this command applies to a whole service, such as "
-                       "%.*s; use 'wherry kill' to stop one task",
+                       "%.*s; use 'wherry service kill' to stop one task",
                        name, (int)(slot - name), name);
     if (cli_brief(cli, "service.list", &(struct filter_request){.name = name}, &reply, err) < 0)
         return err->code;
@@ -235,7 +235,7 @@ static void warn_of_mix(const char *name, enum rollback_fit fit)
         break;
     case ROLLBACK_OTHER_DEPLOY:
         cli_warn("the result is mixed: %s was rolled back separately, so it is at an earlier "
-                 "deploy than the rest; see 'wherry history %s'",
+                 "deploy than the rest; see 'wherry service history %s'",
                  name, name);
         break;
     case ROLLBACK_STAYS_PAUSED:
@@ -360,8 +360,9 @@ static int run_rollback(struct cli *cli, const void *options, int words_n, char 
     struct empty reply;
     int64_t revision = 0;
     if (words_n > 1 && !compose_number(words[1], 1, INT64_MAX, &revision))
-        return err_set(err, ERR_INVALID, "invalid revision number '%.40s'; see 'wherry history %s'",
-                       words[1], words[0]);
+        return err_set(err, ERR_INVALID,
+                       "invalid revision number '%.40s'; see 'wherry service history %s'", words[1],
+                       words[0]);
     struct rollbacks all = {0};
     const struct rollback_options *o = options;
     int rv = choose_rollback(cli, words[0], revision, &all, err);
@@ -434,9 +435,9 @@ static const struct command rollout_pause = {
     .name = "pause",
     .usage = "SERVICE...",
     .summary = "pause a rollout",
-    .details = "No more tasks are replaced until you run 'wherry rollout resume'. A task on a\n"
-               "lost node is still replaced, by one of the revision that it ran.",
-    .examples = "  wherry rollout pause app.web\n",
+    .details = "No more tasks are replaced until you run 'wherry service rollout resume'. A task\n"
+               "on a lost node is still replaced, by one of the revision that it ran.",
+    .examples = "  wherry service rollout pause app.web\n",
     .words_min = 1,
     .words_max = -1,
     .run = run_pause,
@@ -448,7 +449,7 @@ static const struct command rollout_resume = {
     .summary = "resume a paused rollout",
     .details = "Resume a rollout that was paused manually or automatically. If the cause has\n"
                "not been fixed, the rollout pauses again.",
-    .examples = "  wherry rollout resume app.web\n",
+    .examples = "  wherry service rollout resume app.web\n",
     .options = hand_options,
     .options_size = sizeof(struct hand_options),
     .words_min = 1,
@@ -460,6 +461,6 @@ const struct command command_rollout = {
     .name = "rollout",
     .usage = "",
     .summary = "pause and resume service rollouts",
-    .examples = "  wherry rollout pause app.web\n",
+    .examples = "  wherry service rollout pause app.web\n",
     .subcommands = (const struct command *const[]){&rollout_pause, &rollout_resume, NULL},
 };

@@ -96,8 +96,8 @@ const struct command command_history = {
                "it was deployed from. An earlier revision is unfinished if its rollout had\n"
                "failed, or had not ended when it was replaced. With REVISION, print that\n"
                "revision as JSON.",
-    .examples = "  wherry history app.web\n"
-                "  wherry history app.web 3\n",
+    .examples = "  wherry service history app.web\n"
+                "  wherry service history app.web 3\n",
     .words_min = 1,
     .words_max = 2,
     .json = true,

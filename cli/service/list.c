@@ -331,9 +331,9 @@ const struct command command_inspect = {
     .name = "inspect",
     .usage = "[--stale] STACK | SERVICE | TASK",
     .summary = "show details of a stack's services, a service or a task as JSON",
-    .examples = "  wherry inspect app\n"
-                "  wherry inspect app.web\n"
-                "  wherry inspect app.web.2\n",
+    .examples = "  wherry service inspect app\n"
+                "  wherry service inspect app.web\n"
+                "  wherry service inspect app.web.2\n",
     .words_min = 1,
     .words_max = 1,
     .json = true,

@@ -66,8 +66,8 @@ static int look(struct moving *m, const struct task_list_reply *tasks, bool *ret
                 !str_equal(next->health, "starting") && !str_equal(next->health, "unhealthy");
     if (*ret_done && str_equal(next->node, m->from))
         return err_set(err, ERR_FAILED,
-                       "%s could not move, and runs on %s again; see 'wherry events'", m->name,
-                       m->from);
+                       "%s could not move, and runs on %s again; see 'wherry cluster events'",
+                       m->name, m->from);
     if (held && task_is_getting_data(held) && !str_equal(held->message, m->copying)) {
         free(m->copying);
         m->copying = str_copy(held->message);
@@ -194,7 +194,7 @@ const struct command command_move = {
                "serving. Without NODE, the scheduler picks a node. If the task does not fit,\n"
                "it stays where it is and the reason is shown. Anonymous and per-replica volumes\n"
                "are copied while the task runs, and it stops first for the last changes.",
-    .examples = "  wherry move app.web.2 n3\n",
+    .examples = "  wherry service move app.web.2 n3\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct move_options, ARG_FLAG, detach, 'd', "detach", NULL, "do not wait"),

@@ -249,7 +249,7 @@ static int say_failed(struct waiting *w, const struct look *look, const struct t
         if (w->rollouts[i].replaced)
             return err_set(err, ERR_CONFLICT,
                            "a later deploy replaced this one before %.80s was ready; see 'wherry "
-                           "history %.80s'",
+                           "service history %.80s'",
                            w->rollouts[i].name, w->rollouts[i].name);
     for (size_t i = 0; i < w->request->names_n; i++) {
         const struct rollout *r = &w->rollouts[i];
@@ -259,8 +259,8 @@ static int say_failed(struct waiting *w, const struct look *look, const struct t
     }
     if (back == tally->failed)
         return err_set(err, ERR_FAILED,
-                       "%zu of %zu services failed and were rolled back; see 'wherry history' and "
-                       "'wherry why'",
+                       "%zu of %zu services failed and were rolled back; see 'wherry service "
+                       "history' and 'wherry why'",
                        back, w->request->names_n);
     return err_set(err, ERR_FAILED,
                    "%zu of %zu services failed. %s stays in effect and continues where possible; "
@@ -334,10 +334,10 @@ static int wait_turn(struct waiting *w, bool *ret_done, struct err *err)
         warn_of_problems(w, &look);
     rv = tally.failed > 0 ? say_failed(w, &look, &tally, err) : 0;
     if (tally.is_back)
-        rv = err_set(
-            err, ERR_CONFLICT,
-            "%.200s was deployed again while it was being removed; see 'wherry events %.200s'",
-            w->request->filter, w->request->filter);
+        rv = err_set(err, ERR_CONFLICT,
+                     "%.200s was deployed again while it was being removed; see 'wherry cluster "
+                     "events %.200s'",
+                     w->request->filter, w->request->filter);
     look_release(&look);
     return rv;
 }

@@ -90,8 +90,8 @@ const struct command command_usage = {
     .details = "Show what each stack uses on all nodes together, and its quota after a slash.\n"
                "CPU is measured while the command runs. Traffic is that of the current tasks,\n"
                "each since it was created. Nodes that do not answer are named in a warning.",
-    .examples = "  wherry usage\n"
-                "  wherry usage --json shop\n",
+    .examples = "  wherry cluster usage\n"
+                "  wherry cluster usage --json shop\n",
     .words_max = 1,
     .json = true,
     .stale = true,

@@ -70,7 +70,8 @@ int token_read(char **ret, struct err *err)
         secret_free(typed);
         return 0;
     }
-    return err_set(err, ERR_INVALID,
-                   "no token given: on a node, run 'wherry token' for a join token or 'wherry "
-                   "token create' for an API token; for a registry, use 'wherry registry login'");
+    return err_set(
+        err, ERR_INVALID,
+        "no token given: on a node, run 'wherry token' for a join token or 'wherry token create' "
+        "for an API token; for a registry, use 'wherry image registry login'");
 }

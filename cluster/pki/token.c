@@ -48,8 +48,9 @@ int token_make(const struct identity *identity, enum token_kind kind, char **ret
 {
     const char *ca_pem = identity_ca_cert(identity);
     if (*ca_pem == '\0')
-        return err_set(err, ERR_NOTFOUND,
-                       "this node has no cluster CA; run 'wherry init' to create a cluster");
+        return err_set(
+            err, ERR_NOTFOUND,
+            "this node has no cluster CA; run 'wherry cluster init' to create a cluster");
     X509 *ca;
     if (cert_from_pem(ca_pem, &ca, err) < 0)
         return err_wrap(err, "ca.crt");

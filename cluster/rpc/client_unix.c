@@ -28,7 +28,7 @@ static int explain(int errnum, const char *path, struct err *err)
         return err_set(
             err, ERR_UNAVAILABLE,
             "cannot connect to the daemon at %s; on a laptop, run 'wherry login' or create "
-            "a cluster with 'wherry machine add'; on a node, start it with 'wherry node' "
+            "a cluster with 'wherry machine add'; on a node, start it with 'wherry node run' "
             "or 'systemctl start wherry'",
             path);
     if (errnum == EACCES || errnum == EPERM)

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The client without the daemon. It has the commands of cli/main.c, but for those that only a
- * daemon starts. */
+/* The client without the daemon. It has all commands but those that only a daemon starts. */
 #include "base/base.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
@@ -12,16 +11,6 @@ enum {
     FILES_WANTED =
         10240, /* macOS allows 256 at first, and port-forward needs one for each connection */
 };
-
-#define X(name) &command_##name,
-static const struct command *const commands[] = {COMMANDS(X) NULL};
-#undef X
-
-#define HEADING(text) {.heading = (text)},
-#define X(name)       {.command = &command_##name},
-static const struct help_line help[] = {COMMAND_GROUPS(HEADING, X){0}};
-#undef X
-#undef HEADING
 
 /* Hidden, and without a use here. */
 const struct command command_pasted = {.name = "pasted", .usage = ""};
@@ -42,8 +31,9 @@ int main(int argc, char **argv)
         setrlimit(RLIMIT_NOFILE, &files);
     }
     return cli_main(&(struct program){.version = WHERRY_VERSION,
-                                      .commands = commands,
-                                      .help = help,
+                                      .commands = all_commands,
+                                      .help = command_overview,
+                                      .old_spellings = old_spellings,
                                       .run_daemon = run_daemon},
                     argc, argv);
 }

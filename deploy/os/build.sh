@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# build.sh WORK OUT CACHE BINARIES IMAGE TAG KERNEL-OPTIONS: 'wherry os build'. Options that were not given are empty.
+# build.sh WORK OUT CACHE BINARIES IMAGE TAG KERNEL-OPTIONS: 'wherry machine os build'. Options that were not given are empty.
 work=$1 out=$(realpath -m -- "$2") cache=$3 binaries=$4 image=$5 tag=$6 options=$7
 # shellcheck source=common.sh
 . "$(dirname "$0")/common.sh"
@@ -13,7 +13,7 @@ if [ ! -d "$out" ]; then
     hand_over "$out"
 fi
 if [ -e "$out/disk.img" ] && [ "$(sfdisk -d "$out/disk.img" 2>/dev/null | grep -c start=)" != 2 ]; then
-    fail "$out/disk.img has been booted or is not from 'wherry os build', and may hold data: move it away first"
+    fail "$out/disk.img has been booted or is not from 'wherry machine os build', and may hold data: move it away first"
 fi
 require_space "$work" 2500 " (set TMPDIR to use another directory)"
 require_space "$out" 700 ""

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=sh
 # What the scripts of a build share. They run as root in a private mount namespace, and $work is a scratch
-# directory that 'wherry os build' removes.
+# directory that 'wherry machine os build' removes.
 set -eu
 umask 022
 export LC_ALL=C
@@ -10,7 +10,7 @@ kit=$(dirname "$0")
 
 progress() { printf '==> %s\n' "$*" >&2; }
 
-fail() { # 'wherry os build' prints the reason
+fail() { # 'wherry machine os build' prints the reason
     printf '%s' "$*" >"${work:?}/reason"
     exit 1
 }

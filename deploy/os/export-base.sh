@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# export-base.sh WORK FILE CACHE: 'wherry os base'.
+# export-base.sh WORK FILE CACHE: 'wherry machine os base'.
 work=$1 file=$2
 # shellcheck source=common.sh
 . "$(dirname "$0")/common.sh"

@@ -63,7 +63,7 @@ fi
 
 mounted=$(store mount "$container")
 [ -f "$mounted/usr/lib/wherry-os/base-built" ] ||
-    fail "$image is not built on Wherry's base: begin its Dockerfile with 'FROM wherry-os' (see 'wherry help os base')"
+    fail "$image is not built on Wherry's base: begin its Dockerfile with 'FROM wherry-os' (see 'wherry help machine os base')"
 for package in $(sed 's/#.*//' "$kit/packages" | xargs); do
     # shellcheck disable=SC2016
     [ "$(inside "$mounted" dpkg-query -Wf '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] ||

@@ -24,12 +24,12 @@ refuse() {
     exit 1
 }
 ln -s "$(realpath -- "$disk")" "$work/disk"
-mtype -i "$work/disk@@1M" ::/a/manifest >/dev/null 2>&1 || refuse "is not a disk image from 'wherry os build'"
+mtype -i "$work/disk@@1M" ::/a/manifest >/dev/null 2>&1 || refuse "is not a disk image from 'wherry machine os build'"
 end=$(sfdisk -d "$work/disk" 2>/dev/null | sed -n 's/.*start= *\([0-9]*\), size= *\([0-9]*\).*/\1+\2/p')
-[ "$(echo "$end" | wc -l)" -le 2 ] || refuse "has been booted already: use the disk.img of 'wherry os build'"
+[ "$(echo "$end" | wc -l)" -le 2 ] || refuse "has been booted already: use the disk.img of 'wherry machine os build'"
 end=$(echo "$end" | sed -n 2p)
 [ "$(stat -Lc %s "$work/disk")" -gt $(((${end:-1 << 50}) * 512)) ] || refuse "is truncated: copy or build it again"
-! mtype -i "$work/disk@@1M" ::/wherry.conf >/dev/null 2>&1 || refuse "is seeded already: use the disk.img of 'wherry os build'"
+! mtype -i "$work/disk@@1M" ::/wherry.conf >/dev/null 2>&1 || refuse "is seeded already: use the disk.img of 'wherry machine os build'"
 
 cp --reflink=auto --sparse=always "$work/disk" "$file"
 sh "$(dirname "$0")/root/usr/lib/wherry-os/new-uuids" "$file"

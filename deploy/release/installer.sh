@@ -214,7 +214,7 @@ main() {
     if [ "$archive" ]; then install_archive; else install_packages; fi
     echo "Wherry $version is installed."
     [ -d /run/systemd/system ] || echo "systemd is not running: use your service manager to start or restart 'wherry node'."
-    [ "$installed" ] || echo "Next: 'sudo wherry check-host', then 'sudo wherry init' or 'sudo wherry join'."
+    [ "$installed" ] || echo "Next: 'sudo wherry machine check', then 'sudo wherry cluster init' or 'sudo wherry node join'."
 }
 
 { main "$@" </dev/null; }

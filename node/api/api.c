@@ -295,8 +295,8 @@ void api_dispatch(struct api_call *c, const struct call *call)
     }
     if (!(c->verb->flags & VERB_ANYTIME) && !d->waiters) {
         api_fail_with(c, ERR_UNAVAILABLE,
-                      "this node is not part of a cluster: run 'wherry init' to create one, or "
-                      "'wherry join ADDRESS --token T' to join one");
+                      "this node is not part of a cluster: run 'wherry cluster init' to create "
+                      "one, or 'wherry node join ADDRESS --token T' to join one");
         return;
     }
     if (!(c->verb->flags & VERB_ANYTIME) && d->removed) {

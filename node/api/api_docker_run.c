@@ -238,8 +238,8 @@ void docker_run_act(struct api_call *c, const struct change_solo_act *change)
     struct err err = {0};
     if (!d->waiters) {
         api_fail_with(c, ERR_INVALID,
-                      "networks and published ports require a cluster: run 'wherry init', or use "
-                      "--network host");
+                      "networks and published ports require a cluster: run 'wherry cluster init', "
+                      "or use --network host");
         return;
     }
     store_get(d->store, TABLE_SERVICE, change->service_id, &s);

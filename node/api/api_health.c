@@ -178,7 +178,7 @@ static void judge_dns(const struct daemon *d, struct health_reply *reply)
 {
     if (dns_listen_error(d->dns))
         diagnose_add(reply, REASON_DNS_UNAVAILABLE, FINDING_BROKEN, "member", d->name,
-                     "free that port; 'wherry check-host' on that node names what holds it",
+                     "free that port; 'wherry machine check' on that node names what holds it",
                      "its containers cannot resolve names: listen on " NETWORK_GATEWAY ":%d: %s",
                      NETWORK_DNS_PORT, dns_listen_error(d->dns));
 }

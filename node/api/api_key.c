@@ -73,7 +73,7 @@ void api_lock_key(struct api_call *c, const void *request)
     }
     if (!cluster.keys.locked)
         err_set(&err, ERR_NOTFOUND,
-                "the lock is off: run 'wherry lock on' to create an unlock key");
+                "the lock is off: run 'wherry cluster lock on' to create an unlock key");
     else if (keys_current(d->trust->keys, &key, &err) == 0)
         seal_open(key, "unlock key", "", &cluster.keys.unlock, &text, &err);
     record_release(&cluster_type, &cluster);

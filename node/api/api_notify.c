@@ -89,7 +89,7 @@ void api_notify_test(struct api_call *c, const void *request)
     cleanup_of(notifier) struct notifier row = {0};
     if (store_find(c->daemon->store, TABLE_NOTIFIER, str_or_empty(r->name), &row) < 0)
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_NOTIFIER, r->name,
-                        "no such notifier (see 'wherry notify ls')");
+                        "no such notifier (see 'wherry cluster notify ls')");
     else
         delivery_send(c->daemon, &(struct delivery_request){&row, &(struct notice){0},
                                                             .cb = on_tested, .arg = c});

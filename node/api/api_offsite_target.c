@@ -379,8 +379,9 @@ static int check_level(struct store *store, struct err *err)
 {
     if (store_level(store) >= OFFSITE_LEVEL)
         return 0;
-    return err_set(err, ERR_UNSUPPORTED,
-                   "off-site backups require version 0.10 on all nodes: run 'wherry upgrade'");
+    return err_set(
+        err, ERR_UNSUPPORTED,
+        "off-site backups require version 0.10 on all nodes: run 'wherry machine upgrade'");
 }
 
 static int read_request(struct setting *s, const struct offsite_set_request *r, struct err *err)
@@ -392,8 +393,9 @@ static int read_request(struct setting *s, const struct offsite_set_request *r, 
         return err->code;
     if (str_starts(str_or_empty(r->access.url), "rest:") &&
         store_level(d->store) < OFFSITE_APPEND_LEVEL)
-        return err_set(err, ERR_UNSUPPORTED,
-                       "a REST server requires version 0.11 on all nodes: run 'wherry upgrade'");
+        return err_set(
+            err, ERR_UNSUPPORTED,
+            "a REST server requires version 0.11 on all nodes: run 'wherry machine upgrade'");
     if (!name_is_valid(s->reply.name))
         return err_set(err, ERR_INVALID,
                        "invalid name '%.64s': use lowercase letters, digits and '-'",

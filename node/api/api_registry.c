@@ -223,7 +223,7 @@ void api_registry_remove(struct api_call *c, const void *request)
     struct registry registry;
     if (store_find(c->daemon->store, TABLE_REGISTRY, str_or_empty(r->name), &registry) < 0) {
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_REGISTRY, str_or_empty(r->name),
-                        "no settings for registry '%.80s' (see 'wherry registry ls')",
+                        "no settings for registry '%.80s' (see 'wherry image registry ls')",
                         str_or_empty(r->name));
         return;
     }

@@ -269,11 +269,11 @@ static int64_t find_path_home(struct api_call *c, const char *key)
     if (store_find(c->daemon->store, TABLE_NODE, row.homes[0].node, &home) == 0 &&
         home.status == NODE_UP)
         return home.id;
-    api_fail_with(c, ERR_CONFLICT,
-                  "the path's home is %.50s, which %s: to go on without the data, run 'wherry path "
-                  "forget %s'",
-                  row.homes[0].node, home.id ? "is down" : "was removed",
-                  strlen(key) <= 90 ? key : "PATH");
+    api_fail_with(
+        c, ERR_CONFLICT,
+        "the path's home is %.50s, which %s: to go on without the data, run 'wherry volume path "
+        "forget %s'",
+        row.homes[0].node, home.id ? "is down" : "was removed", strlen(key) <= 90 ? key : "PATH");
     return -1;
 }
 

@@ -84,7 +84,7 @@ static int get_node(struct daemon *d, const char *name, struct node *ret, struct
 {
     if (store_level(d->store) < TRANSFER_LEVEL)
         return err_set_reason(err, ERR_UNSUPPORTED, REASON_UNKNOWN_METHOD, NULL,
-                              "this needs all nodes to be upgraded (see 'wherry upgrade')");
+                              "this needs all nodes to be upgraded (see 'wherry machine upgrade')");
     if (store_find(d->store, TABLE_NODE, name, ret) < 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, name,
                               "no such node: %.80s (see 'wherry node ls')", name);
@@ -141,8 +141,8 @@ static int add_named(struct beginning *b, const char *name, struct change_volume
     cleanup_of(slot_data) struct slot_data slot = {0};
     if (slot_volume_is_name(name) && offsite_restore_find_slot(store, name, &slot) == 0)
         return err_set(&b->err, ERR_INVALID,
-                       "this volume moves with its task: run 'wherry move %s %s'", slot.name,
-                       b->to.name);
+                       "this volume moves with its task: run 'wherry service move %s %s'",
+                       slot.name, b->to.name);
     if (store_find(store, TABLE_VOLUME, name, &volume) == 0 || !add_volumes_of(store, name, named))
         LIST_ADD(named->volumes) = str_copy(name);
     return 0;

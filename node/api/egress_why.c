@@ -49,8 +49,8 @@ static char *advice_for(const struct subject *subject, enum egress_layer layer, 
     if (layer == EGRESS_OWN)
         return str_printf("to allow it, add %s to x-wherry.egress and deploy", entry);
     const bool of_stack = str_starts(subject->policy, EGRESS_FOR_STACK);
-    return str_printf("to allow it, an admin must add %s with 'wherry egress set %s%s'", entry,
-                      of_stack ? "" : "--role ", strchr(subject->policy, ':') + 1);
+    return str_printf("to allow it, an admin must add %s with 'wherry network egress set %s%s'",
+                      entry, of_stack ? "" : "--role ", strchr(subject->policy, ':') + 1);
 }
 
 static void add_item(struct survey *s, size_t at, enum egress_layer layer, const char *what,

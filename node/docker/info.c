@@ -150,7 +150,7 @@ static void info(struct docker_request *q)
 /* The state has only the hashes of tokens. Clients print this text in their place. */
 static void swarm(struct docker_request *q)
 {
-    static const char advice[] = "(none: see 'wherry token --help' and 'wherry join --help')";
+    static const char advice[] = "(none: see 'wherry token --help' and 'wherry node join --help')";
     json_t *json = cluster_json(q->daemon);
     swarm_put(json, "JoinTokens", json_pack("{ss ss}", "Worker", advice, "Manager", advice));
     docker_answer(q, 200, json);
@@ -158,9 +158,9 @@ static void swarm(struct docker_request *q)
 
 static void membership(struct docker_request *q)
 {
-    static const char *const commands[][2] = {{"init", "init"},     {"join", "join"},
-                                              {"leave", "leave"},   {"update", "cluster set"},
-                                              {"unlock", "unlock"}, {"unlockkey", "lock"}};
+    static const char *const commands[][2] = {
+        {"init", "cluster init"},  {"join", "node join"},     {"leave", "node leave"},
+        {"update", "cluster set"}, {"unlock", "node unlock"}, {"unlockkey", "cluster lock"}};
     if (q->daemon->waiters && (str_equal(q->name, "init") || str_equal(q->name, "join"))) {
         docker_refuse(q, 503,
                       "This node is already part of a swarm: it belongs to a Wherry cluster");

@@ -302,7 +302,7 @@ static void check_name(struct host_checks *checks)
         hostcheck_say(checks, "name", ok, REASON_OK, "%s", name);
     else
         hostcheck_say(checks, "name", warning, REASON_INVALID_NODE_NAME,
-                      "'%.100s' is not a valid node name: use 'wherry node --name NAME'", name);
+                      "'%.100s' is not a valid node name: use 'wherry node run --name NAME'", name);
 }
 
 static void check_own_address(struct host_checks *checks)
@@ -342,7 +342,7 @@ static void check_address(struct host_checks *checks)
             continue;
         hostcheck_say(checks, "addresses of containers", warning, REASON_ADDRESS_POOL_OVERLAP,
                       "%s has address %s, which is inside " HOSTCHECK_POOL
-                      ": create the cluster with 'wherry init --pool RANGE'",
+                      ": create the cluster with 'wherry cluster init --pool RANGE'",
                       a->ifa_name, inet_ntop(AF_INET, &four, text, sizeof(text)));
     }
     freeifaddrs(list);

@@ -285,8 +285,8 @@ static int check_may_join(struct daemon *d, const char *address, const char *tok
     if (identity_is_member(d->identity))
         return err_set(
             err, ERR_EXISTS,
-            "this node is already part of cluster %.8s: run 'wherry leave' first; if that fails, "
-            "run 'wherry node rm' on another node, then stop this daemon and delete %.80s",
+            "this node is already part of cluster %.8s: run 'wherry node leave' first; if that "
+            "fails, run 'wherry node rm' on another node, then stop this daemon and delete %.80s",
             identity_cluster(d->identity), d->data_dir);
     if (d->join->joining)
         return err_set(err, ERR_BUSY, "this node is already joining a cluster");

@@ -55,7 +55,7 @@ static void give_up(struct search *s)
     else
         err_set(&err, ERR_NOTFOUND,
                 "no node of this token's cluster answered on %s%s: check that the token has not "
-                "expired and that firewalls allow %d/udp, or run 'wherry join ADDRESS --token "
+                "expired and that firewalls allow %d/udp, or run 'wherry node join ADDRESS --token "
                 "TOKEN'",
                 s->link, s->saw_others ? " (another cluster did)" : "", MDNS_PORT);
     finish(s, &err, NULL, 0);
@@ -148,6 +148,6 @@ void join_nearby(struct daemon *d, const unsigned char ca_hash[32], const void *
         return;
     }
     const struct err why = err;
-    err_set(&err, why.code, "%.150s: run 'wherry join ADDRESS --token TOKEN'", why.msg);
+    err_set(&err, why.code, "%.150s: run 'wherry node join ADDRESS --token TOKEN'", why.msg);
     finish(s, &err, NULL, 0);
 }

@@ -141,7 +141,7 @@ int leave_check(const struct daemon *d, struct err *err)
     if (store_count(d->store, TABLE_NODE) < 2)
         return err_set(err, ERR_INVALID,
                        "the last node cannot leave the cluster; to delete the cluster, remove its "
-                       "stacks, stop the daemon and run 'wherry uninstall'");
+                       "stacks, stop the daemon and run 'wherry machine uninstall'");
     return 0;
 }
 

@@ -159,10 +159,10 @@ int repair_begin(struct daemon *d, struct err *err)
     if (peers_load(dir, &peers, &none) < 0 || peers.members_n == 0) {
         record_release(&peers_type, &peers);
         struct err why = *err;
-        return err_set_from(
-            err, &why, why.code,
-            "%.150s; no other node has a copy: run 'wherry restore FILE' to restore from a backup",
-            why.msg);
+        return err_set_from(err, &why, why.code,
+                            "%.150s; no other node has a copy: run 'wherry cluster restore FILE' "
+                            "to restore from a backup",
+                            why.msg);
     }
     struct repair *r = mem_alloc(1, sizeof(*r));
     r->daemon = d;

@@ -143,7 +143,7 @@ static int check_services(const struct trial *t, size_t group, struct err *err)
                 t->plan.unplaced[k].refused[REFUSED_DRBD] > 0)
                 return err_set(err, ERR_INVALID,
                                "the nodes that can run %.40s.%.40s lack DRBD or disk space: run "
-                               "'wherry check-host' there",
+                               "'wherry machine check' there",
                                t->view.services[i].stack, t->view.services[i].name);
     return 0;
 }
@@ -253,10 +253,11 @@ static int check_quota(const struct trial *t, const char *stack, struct err *err
     quota_cover_get(t->after, stack, &cover);
     for (size_t i = 0; i < cover.quotas_n; i++)
         if (cover.quotas[i].limits.disk_bytes > 0 && bytes > cover.quotas[i].limits.disk_bytes)
-            return err_set(err, ERR_NOSPACE,
-                           "min-size reserves %" PRId64 " MiB for both copies, which is over the "
-                           "disk quota: see 'wherry quota ls'",
-                           bytes / MIB);
+            return err_set(
+                err, ERR_NOSPACE,
+                "min-size reserves %" PRId64
+                " MiB for both copies, which is over the disk quota: see 'wherry cluster quota ls'",
+                bytes / MIB);
     return 0;
 }
 

@@ -60,10 +60,10 @@ static void say_path(const struct data_index *index, const struct host_path *row
     }
     if (host_path_shared_identity(row) == 0 && is_on(here, row->path, node, out))
         buf_printf(out,
-                   "The data in %s is on %s: its tasks would wait until you run 'wherry path "
-                   "%sforget'.\n",
+                   "The data in %s is on %s: its tasks would wait until you run 'wherry volume "
+                   "path %sforget'.\n",
                    row->path, node->name,
-                   written_file_is_name(row->path) ? "" : "set-home' or 'wherry path ");
+                   written_file_is_name(row->path) ? "" : "set-home' or 'wherry volume path ");
 }
 
 static void say_slot(struct store *store, const struct data_index *index,
@@ -227,7 +227,7 @@ void impact_of_shape(struct daemon *d, struct buf *out)
         buf_puts(out,
                  "Only one of the two nodes is a voter; the other keeps a copy of the state. If "
                  "the voter is lost, the cluster cannot accept changes. Add a third node or a "
-                 "witness ('wherry node --witness') to survive the loss of any one node.\n");
+                 "witness ('wherry node run --witness') to survive the loss of any one node.\n");
     else if (now.losable == 0 && now.voters > 1)
         buf_puts(out, "If one more voter is lost, the cluster cannot accept changes.\n");
     standings_release(&s);

@@ -330,11 +330,11 @@ static int refuse(const char *service, const char *image, const struct err *why,
     if (why->code == ERR_NOTFOUND)
         return err_set_reason(err, why->code, REASON_NO_SUCH_IMAGE, image,
                               "service %.40s: the registry has no image %.130s; if it is private, "
-                              "run 'wherry registry login %.40s'",
+                              "run 'wherry image registry login %.40s'",
                               str_or_empty(service), image, registry);
     return err_set_from(
         err, why, why->code,
-        "service %.40s: %.110s; if it is private, run 'wherry registry login %.40s'",
+        "service %.40s: %.110s; if it is private, run 'wherry image registry login %.40s'",
         str_or_empty(service), why->msg, registry);
 }
 

@@ -48,7 +48,7 @@ static const char *lack_of(const struct plan_facts *facts, const struct node *no
     if (node->witness || node_can_replicate(node))
         return NULL;
     if (!survey)
-        return "run 'wherry check-host' there";
+        return "run 'wherry machine check' there";
     return *str_or_empty(survey->no_copies) ? survey->no_copies : "restart the daemon";
 }
 

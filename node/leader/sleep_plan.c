@@ -57,7 +57,7 @@ static void say_no_swap(const struct tally *t, struct buf *out)
     if (one && t->reason)
         buf_printf(out, " cannot swap it out, because %s (use mode: stop)", t->reason);
     else
-        buf_printf(out, " %s no %sswap (use 'wherry node --swap', or mode: stop)",
+        buf_printf(out, " %s no %sswap (use 'wherry node run --swap', or mode: stop)",
                    one ? "has" : "have", t->reason ? "usable " : "");
 }
 

@@ -286,7 +286,7 @@ static void check_image(const struct subject *s)
     cleanup_free char *what = str_printf("the image %s", s->spec->image);
     if (s->spec->pull_policy == PULL_NEVER) {
         add_only(s, holder, what);
-        phrases_add(&s->risks->advice, "run 'wherry push' for", "%s", s->spec->image);
+        phrases_add(&s->risks->advice, "run 'wherry image upload' for", "%s", s->spec->image);
     } else {
         phrases_add(&s->risks->limits, "as long as another node can pull", "%s", s->spec->image);
     }

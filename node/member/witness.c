@@ -26,7 +26,7 @@ int witness_open(struct daemon *d, struct err *err)
             return err_set(
                 err, ERR_INVALID,
                 "this node joined its cluster as a full node and cannot become a witness: start it "
-                "without --witness, run 'wherry leave', and join again");
+                "without --witness, run 'wherry node leave', and join again");
         if (!d->options.witness && was)
             log_info("node", "this node joined as a witness and remains one");
         d->witness = was;

@@ -154,7 +154,7 @@ int notification_check_address(enum notifier_kind kind, const struct notify_addr
     if (host == path || strlen(url) > URL_MAX || !is_one_word(url))
         return err_set(err, ERR_INVALID,
                        "the URL must start with %ss://HOST or %s://HOST and contain no spaces (see "
-                       "'wherry help notify add' for examples)",
+                       "'wherry help cluster notify add' for examples)",
                        scheme, scheme);
     if (*str_or_empty(a->ca) && !strstr(a->ca, "-----BEGIN CERTIFICATE-----"))
         return err_set(err, ERR_INVALID, "--ca: the file contains no PEM certificate");

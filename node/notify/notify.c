@@ -135,8 +135,8 @@ static void tell_quorum(struct notify *n, const struct notifier *row, struct wat
         d->name);
     if (missing.len > 0)
         buf_printf(&text, ". It cannot reach %.300s", missing.data);
-    char advice[] =
-        "bring the other nodes back; if they are permanently lost, see 'wherry help recover'";
+    char advice[] = "bring the other nodes back; if they are permanently lost, see 'wherry help "
+                    "cluster recover'";
     struct alert alert = {.level = (char[]){FINDING_BROKEN},
                           .kind = (char[]){"cluster"},
                           .text = text.data,

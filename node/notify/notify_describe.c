@@ -51,8 +51,8 @@ void notify_diagnose(struct daemon *d, struct health_reply *to)
         if (rows[i].address.data.len == 0 ||
             (*str_or_empty(info.problem) && info.state != DELIVERY_FAILED))
             diagnose_add(to, REASON_NOTIFIER_FAILING, FINDING_WARNING, "notifier", info.name,
-                         "see 'wherry notify ls' for the reason", "notifications to %s are failing",
-                         str_or_empty(info.host));
+                         "see 'wherry cluster notify ls' for the reason",
+                         "notifications to %s are failing", str_or_empty(info.host));
     }
     record_free_list(&notifier_type, rows, n);
 }

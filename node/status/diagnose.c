@@ -78,9 +78,10 @@ static void judge_disk(const struct diagnose_self *s, struct health_reply *to)
 static void judge_backup(const struct diagnose_self *s, struct health_reply *to)
 {
     if (*str_or_empty(s->backup))
-        diagnose_add(to, REASON_BACKUP_FAILED, FINDING_WARNING, "member", s->name,
-                     "it will be retried; see 'wherry backup schedule' for the time and location",
-                     "it failed to back up the cluster state: %s", s->backup);
+        diagnose_add(
+            to, REASON_BACKUP_FAILED, FINDING_WARNING, "member", s->name,
+            "it will be retried; see 'wherry cluster backup schedule' for the time and location",
+            "it failed to back up the cluster state: %s", s->backup);
 }
 
 static void judge_keys(const struct diagnose_self *s, struct health_reply *to)
@@ -89,7 +90,7 @@ static void judge_keys(const struct diagnose_self *s, struct health_reply *to)
     int64_t lasts = s->cert_until_ms - s->cert_from_ms;
     if (str_equal(s->key, "locked"))
         diagnose_add(to, REASON_NODE_LOCKED, FINDING_WARNING, "member", s->name,
-                     "run 'wherry unlock' on that node",
+                     "run 'wherry node unlock' on that node",
                      "locked since it started: it cannot decrypt secrets");
     else if (str_equal(s->key, "missing"))
         diagnose_add(
@@ -100,7 +101,7 @@ static void judge_keys(const struct diagnose_self *s, struct health_reply *to)
     if (s->cert_until_ms > 0 && s->now_ms > s->cert_until_ms - lasts / 6)
         diagnose_add(
             to, REASON_NODE_CERTIFICATE_EXPIRING, FINDING_WARNING, "member", s->name,
-            "check its log for the reason; run 'wherry ca inspect' to see the certificates",
+            "check its log for the reason; run 'wherry cluster ca inspect' to see the certificates",
             "its certificate was not renewed and expires on %s", date(s->cert_until_ms, text));
 }
 
@@ -122,8 +123,8 @@ static void judge_way(const struct network_way *way, int64_t now_ms, struct heal
                      "containers on one node cannot reach containers on the other");
     else if (!way->up && tried)
         diagnose_add(to, REASON_PUBLISHED_PORTS_UNREACHABLE, FINDING_BROKEN, "network", pair,
-                     "open 4789/udp in both directions; run 'wherry check-host' on both nodes to "
-                     "check their firewalls",
+                     "open 4789/udp in both directions; run 'wherry machine check' on both nodes "
+                     "to check their firewalls",
                      "published ports on one node do not reach containers on the other");
     else if ((way->up || way->plain) && lost >= LOST_PERCENT && now_ms - way->since_ms > LOSS_MS)
         diagnose_add(to, REASON_PACKET_LOSS, FINDING_WARNING, "network", pair, how,
@@ -188,15 +189,15 @@ static void judge_quorum(const struct diagnose_cluster *c, struct health_reply *
                      "%s has joined and is waiting for the cluster state", c->asked);
     else if (!c->led)
         diagnose_add(to, REASON_NO_LEADER, FINDING_BROKEN, "cluster", "",
-                     "bring the other nodes back; see 'wherry help connect' if addresses changed, "
-                     "or 'wherry help recover' if voters are permanently lost",
+                     "bring the other nodes back; see 'wherry help node connect' if addresses "
+                     "changed, or 'wherry help cluster recover' if voters are permanently lost",
                      "no leader, so no changes are possible; running containers are not affected. "
                      "%s can reach %zu of %zu voters, and a quorum is %zu",
                      c->asked, c->voters_reached, s->voters, s->quorum);
     else if (s->losable == 0 && c->pair)
         diagnose_add(to, REASON_SINGLE_VOTER, FINDING_NOTE, "cluster", "",
-                     "add a third node or a witness ('wherry node --witness') to survive the loss "
-                     "of any one node",
+                     "add a third node or a witness ('wherry node run --witness') to survive the "
+                     "loss of any one node",
                      "only one of the two nodes is a voter, the other keeps a copy of the state: "
                      "if the voter is lost, no changes are possible");
     else if (s->losable == 0 && s->voters > 1 && s->up == s->voters)
@@ -327,13 +328,13 @@ static void judge_authority(const struct diagnose_cluster *c, struct health_repl
     char text[DATE_TEXT];
     if (c->ca_until_ms > 0 && c->now_ms > c->ca_until_ms - 90 * day_ms)
         diagnose_add(to, REASON_CA_EXPIRING, FINDING_WARNING, "cluster", "",
-                     "run 'wherry ca rotate' to create a new one",
+                     "run 'wherry cluster ca rotate' to create a new one",
                      "the cluster's CA certificate expires on %s", date(c->ca_until_ms, text));
     if (c->ca_changing)
-        diagnose_add(
-            to, REASON_CA_ROTATING, FINDING_NOTE, "cluster", "",
-            "run 'wherry ca rotate --finish' once no tokens from before the rotation are in use",
-            "CA rotation in progress: the previous CA is still trusted");
+        diagnose_add(to, REASON_CA_ROTATING, FINDING_NOTE, "cluster", "",
+                     "run 'wherry cluster ca rotate --finish' once no tokens from before the "
+                     "rotation are in use",
+                     "CA rotation in progress: the previous CA is still trusted");
 }
 
 /* Those that were made for long. */

@@ -31,8 +31,8 @@ static void judge_stack(const struct disk_balance *balance, const struct disk_li
     disk_balance_describe(balance, limit, &text);
     const bool stuck = stops >= DISK_STOPS_MAX;
     diagnose_add(reply, REASON_DISK_QUOTA, FINDING_WARNING, "stack", stack,
-                 stuck ? "delete a volume, or raise the quota with 'wherry quota set'"
-                       : "delete files, or raise the quota with 'wherry quota set'",
+                 stuck ? "delete a volume, or raise the quota with 'wherry cluster quota set'"
+                       : "delete files, or raise the quota with 'wherry cluster quota set'",
                  "%s: %s", text.data,
                  stuck ? "its tasks were stopped too often, and none starts until space is freed"
                        : "further writes fail, or stop the task that makes them");

@@ -29,7 +29,7 @@ void diagnose_encryption_node(const char *name, const struct network_status_repl
     /* Under auto, a node that cannot run WireGuard may have been set up for an older release. */
     if (*str_or_empty(net->wireguard_error))
         diagnose_add(to, REASON_WIREGUARD_FAILED, encrypted ? FINDING_BROKEN : FINDING_NOTE,
-                     "network", name, "run 'wherry check-host' on that node",
+                     "network", name, "run 'wherry machine check' on that node",
                      "WireGuard does not work: %s", net->wireguard_error);
     if (*str_or_empty(net->wireguard_firewall)) {
         cleanup_free char *how =

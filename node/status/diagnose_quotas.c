@@ -23,7 +23,7 @@ static int64_t judge_nodes(struct store *store, const struct stack_quota *quota,
         used += grant->used_bytes;
         if (*str_or_empty(grant->error))
             diagnose_add(to, REASON_QUOTA_NOT_ENFORCED, FINDING_WARNING, KIND, title,
-                         "run 'wherry check-host' on that node", "%s cannot enforce it: %s",
+                         "run 'wherry machine check' on that node", "%s cannot enforce it: %s",
                          node.name, grant->error);
         if (grant->forks_refused)
             diagnose_add(to, REASON_QUOTA_REACHED, FINDING_WARNING, KIND, title, raise,
@@ -40,7 +40,7 @@ static void judge(struct store *store, const struct stack_quota *quota, struct h
 {
     cleanup_free char *title = quota_title(quota->kind, quota->name);
     cleanup_free char *raise =
-        str_printf("use less, or raise it with 'wherry quota set %s%s'",
+        str_printf("use less, or raise it with 'wherry cluster quota set %s%s'",
                    quota->kind == QUOTA_TOKEN ? "--token " : "", quota->name);
     const size_t first = to->findings_n;
     const struct quota_amounts declared = quota_demand_for(store, quota, "");

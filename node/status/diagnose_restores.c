@@ -96,7 +96,7 @@ static void judge(const struct subject *s)
                      "the restore waits for %.200s to look for data that survived", awaited);
     else if (row->phase == RESTORE_HELD && row->kind == OFFSITE_STATE)
         diagnose_add(s->to, REASON_RESTORING, FINDING_WARNING, "cluster", "",
-                     "run 'wherry restore --start' once all nodes have joined",
+                     "run 'wherry cluster restore --start' once all nodes have joined",
                      "the restored cluster runs nothing yet");
     else if (row->phase == RESTORE_FAILED && row->origin != ORIGIN_CONVERSION)
         judge_failed(s);

@@ -330,7 +330,7 @@ static bool say_blocked(const struct looked *l, struct health_reply *to)
     if (l->after->waits_for_quota) {
         unplaced_explain(l->after, &text);
         diagnose_add(to, REASON_WAITING_FOR_QUOTA, level_of_outage(l), "service", l->name,
-                     "see 'wherry quota ls'", "%s", text.data);
+                     "see 'wherry cluster quota ls'", "%s", text.data);
         set_condition(l, "waiting", to);
         return true;
     }
@@ -390,8 +390,8 @@ static void say_rollout(const struct looked *l, struct health_reply *to)
     const char *message = str_or_empty(s->rollout_message);
     bool by_hand = strcmp(message, CAUSE_MANUAL) == 0;
     cleanup_free char *advice = str_printf(
-        "run 'wherry rollout resume %s' to continue, or 'wherry rollback %s' to roll back", name,
-        rollback_name(l));
+        "run 'wherry service rollout resume %s' to continue, or 'wherry rollback %s' to roll back",
+        name, rollback_name(l));
     if (is_paused(s)) {
         diagnose_add(to, REASON_ROLLOUT_PAUSED, by_hand ? FINDING_NOTE : FINDING_WARNING, "service",
                      name, advice, "its rollout is paused: %s", message);

@@ -18,7 +18,7 @@ void diagnose_swap(const struct swap_facts *f, struct health_reply *to)
                      "it cannot apply --swap: %s", f->failure);
     if (f->bytes > 0 && f->used_bytes >= f->bytes / 100 * FULL_PERCENT)
         diagnose_add(to, REASON_SWAP_LOW, FINDING_WARNING, "member", f->node,
-                     "add swap with 'wherry node --swap', or move tasks to other nodes",
+                     "add swap with 'wherry node run --swap', or move tasks to other nodes",
                      "its swap is nearly full: %" PRId64 " of %" PRId64
                      " MiB used; tasks that fall asleep may keep their memory",
                      f->used_bytes / MIB, (f->bytes + MIB / 2) / MIB);

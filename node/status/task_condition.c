@@ -220,7 +220,7 @@ char *task_condition_advice(const struct view *view, const struct task *task, in
                           ", or correct the port in 'ports', 'ingress' or 'forward-auth'",
                           task->problem.port);
     if (reason == REASON_OUT_OF_MEMORY && quota_limits_memory(view, task->service_id))
-        return str_printf("if 'wherry usage' shows a full quota, free memory or raise it; "
+        return str_printf("if 'wherry cluster usage' shows a full quota, free memory or raise it; "
                           "otherwise give the service a higher memory limit");
     if (reason == REASON_OUT_OF_MEMORY)
         return str_printf("raise its memory limit, or %s", logs);
@@ -234,7 +234,8 @@ char *task_condition_advice(const struct view *view, const struct task *task, in
     if (reason == REASON_TIMEOUT && reason_parse(task->reason) == REASON_PRE_START_RUNNING)
         return str_printf("%s for what the step waits for", logs);
     if (reason == REASON_PULL_FAILED || reason == REASON_NO_SUCH_IMAGE)
-        return str_copy("check the image's name; a private image needs 'wherry registry login'");
+        return str_copy(
+            "check the image's name; a private image needs 'wherry image registry login'");
     if (reason_is_failed_start(reason))
         return str_copy("check its 'command', 'entrypoint', 'user' and mounts, then deploy again");
     if (task->state == TASK_FAILED && task->run > 0 && task->job_id == 0)

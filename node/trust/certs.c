@@ -309,8 +309,8 @@ static int make_ca(struct daemon *d, const struct cluster *cluster, struct chang
     __attribute__((cleanup(free_key))) char *ca_key = NULL;
     if (*str_or_empty(cluster->ca_old))
         return err_set(err, ERR_EXISTS,
-                       "a CA rotation is already in progress: see 'wherry ca inspect', or run "
-                       "'wherry ca rotate --finish' to complete it");
+                       "a CA rotation is already in progress: see 'wherry cluster ca inspect', or "
+                       "run 'wherry cluster ca rotate --finish' to complete it");
     if (clocks_check(d->member->clocks, err) < 0 || keys_current(d->trust->keys, &key, err) < 0 ||
         keys_open_ca(d->trust->keys, cluster, &old_key, err) < 0 ||
         authority_new(cluster->ca, &ret->ca, &ca_key, err) < 0 ||

@@ -103,7 +103,7 @@ static int seal_registries(struct keychange *c, struct change_key_set *change, s
         if (rv == 0 && (rv = registries_open(now, &rows[i], &password, err)) < 0)
             err_set(err, rv,
                     "cannot decrypt the password for registry %.80s with the cluster key: run "
-                    "'wherry registry logout %.80s' first",
+                    "'wherry image registry logout %.80s' first",
                     rows[i].name, rows[i].name);
         if (rv < 0)
             break;
@@ -238,7 +238,7 @@ static int decide(struct keychange *c, struct err *err)
         return err_set(err, ERR_EXISTS, "the lock is already %s", keys->locked ? "on" : "off");
     if (!keys->locked && c->action == KEYCHANGE_LOCK_ROTATE)
         return err_set(err, ERR_NOTFOUND,
-                       "the lock is off: run 'wherry lock on' to create an unlock key");
+                       "the lock is off: run 'wherry cluster lock on' to create an unlock key");
     c->lock = c->action == KEYCHANGE_LOCK || (keys->locked && c->action != KEYCHANGE_LOCK_OFF);
     if (c->action == KEYCHANGE_LOCK_OFF)
         c->fresh = *now;

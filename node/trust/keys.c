@@ -166,7 +166,7 @@ int keys_current(struct keys *k, const struct seal_key **ret_key, struct err *er
     if (strcmp(state, "locked") == 0)
         return err_set(
             err, ERR_UNAVAILABLE,
-            "%s has been locked since it started: run 'wherry unlock', or use another node",
+            "%s has been locked since it started: run 'wherry node unlock', or use another node",
             d->name);
     return err_set(err, ERR_UNAVAILABLE,
                    "%s does not have the cluster key yet: try again in a moment", d->name);
@@ -386,8 +386,8 @@ static int open_wrap(const struct cluster *cluster, const struct seal_key *unloc
     if (seal_open(unlock, "cluster key", name, &cluster->keys.wrap, &plain, err) < 0 ||
         plain.len != SEAL_KEY_BYTES)
         return err_set(err, ERR_DENIED,
-                       "wrong unlock key: it may have been rotated; run 'wherry lock key' on an "
-                       "unlocked node to see the current one");
+                       "wrong unlock key: it may have been rotated; run 'wherry cluster lock key' "
+                       "on an unlocked node to see the current one");
     ret->generation = cluster->keys.generation;
     memcpy(ret->bytes, plain.data, SEAL_KEY_BYTES);
     return 0;

@@ -20,7 +20,7 @@ int notifier_check_address(const struct notifier *notifier, struct err *err)
         return 0;
     return err_set(
         err, ERR_UNAVAILABLE,
-        "its URL was not restored from the backup: run 'wherry notify add --name %s URL'",
+        "its URL was not restored from the backup: run 'wherry cluster notify add --name %s URL'",
         notifier->name);
 }
 

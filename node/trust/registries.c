@@ -112,7 +112,7 @@ static int describe(const struct registries *r, const struct registry *registry,
     if (registries_open(&r->key, registry, &password, &why) < 0)
         return err_set(err, ERR_UNAVAILABLE,
                        "cannot decrypt the credentials for %.80s with the cluster key; log in "
-                       "again with 'wherry registry login %.80s'",
+                       "again with 'wherry image registry login %.80s'",
                        registry->name, registry->name);
     registries_describe(registry, password.data ? password.data : "", ret_access);
     return 0;

@@ -67,7 +67,7 @@ int build_limit(struct build *b, struct err *err)
     if (rv < 0)
         return rv;
     if (!set_limit(b, "memory", v2 ? "memory.max" : "memory.limit_in_bytes", l->memory_bytes))
-        build_say(b, "warning: this kernel cannot limit memory; see 'wherry check-host'");
+        build_say(b, "warning: this kernel cannot limit memory; see 'wherry machine check'");
     set_limit(b, "memory", v2 ? "memory.swap.max" : "memory.memsw.limit_in_bytes",
               v2 ? 0 : l->memory_bytes);
     set_limit(b, "pids", "pids.max", PIDS_MAX);

@@ -51,7 +51,7 @@ static int check_password(const struct runtime *rt, const struct registry_wish *
     if (!access->password || !is_plain(rt, wish, access) || is_plain(rt, &without, access))
         return 0;
     return err_set(err, ERR_DENIED,
-                   "refusing to send the credentials for %.80s over plain HTTP; run 'wherry "
+                   "refusing to send the credentials for %.80s over plain HTTP; run 'wherry image "
                    "registry set --plain-http %.80s' to allow it",
                    wish->registry, wish->registry);
 }

@@ -57,7 +57,7 @@ static int check_reflinks(const char *dir, struct err *err)
         return 0;
     return err_set(err, ERR_UNSUPPORTED,
                    "the file system of %.100s does not support reflinks: snapshots require XFS or "
-                   "btrfs; 'wherry volume backup' works on any file system",
+                   "btrfs; 'wherry volume export' works on any file system",
                    dir);
 }
 

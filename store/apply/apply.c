@@ -121,7 +121,7 @@ static int call_handler(struct apply *apply, const struct change *change, struct
 {
     if (change->kind != CHANGE_CLUSTER_INIT && !has_cluster(apply->store))
         return err_set(err, ERR_UNAVAILABLE,
-                       "no cluster exists yet; run 'wherry init' to create one");
+                       "no cluster exists yet; run 'wherry cluster init' to create one");
     switch (change->kind) {
 #define X(name, number, noun)                                                                      \
     case CHANGE_##name:                                                                            \

@@ -71,7 +71,7 @@ static int check_others(const struct change_dns_set *change, const struct dns_re
         if (other)
             return err_set_reason(err, ERR_EXISTS, REASON_DNS_RECORD_EXISTS, change->name,
                                   "%s already has a record, and a CNAME cannot coexist with other "
-                                  "records (RFC 1034); run 'wherry dns rm %s' first",
+                                  "records (RFC 1034); run 'wherry network dns rm %s' first",
                                   change->name, change->name);
     }
     return 0;

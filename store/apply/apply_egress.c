@@ -44,7 +44,8 @@ static int remove_policy(struct apply *apply, const struct egress_policy *old, c
                          struct err *err)
 {
     if (!old->id)
-        return err_set(err, ERR_NOTFOUND, "%s has no egress rule (see 'wherry egress ls')", title);
+        return err_set(err, ERR_NOTFOUND, "%s has no egress rule (see 'wherry network egress ls')",
+                       title);
     apply_delete(apply, TABLE_EGRESS_POLICY, old->id);
     apply_event(apply, str_starts(old->name, EGRESS_FOR_STACK) ? "stack" : "token",
                 strchr(old->name, ':') + 1, "egress rule for %s removed", title);

@@ -427,8 +427,8 @@ static int forget_file(struct apply *apply, const struct change_path_home *chang
 {
     cleanup_of(host_path) struct host_path row = load(apply, change->path);
     if (row.id == 0)
-        return err_set(err, ERR_NOTFOUND, "no such project file: %.150s (see 'wherry path ls')",
-                       row.path);
+        return err_set(err, ERR_NOTFOUND,
+                       "no such project file: %.150s (see 'wherry volume path ls')", row.path);
     if (*str_or_empty(change->node))
         return err_set(err, ERR_INVALID,
                        "the changes to %.100s cannot be moved; copy them into the project with "
@@ -458,7 +458,8 @@ int apply_path_home(struct apply *apply, const struct change_path_home *change, 
     if (check_unused(apply, path, node.id, err) < 0)
         return err->code;
     if (set_home(apply, path, &node) == 0)
-        return err_set(err, ERR_NOTFOUND, "no such host path: %.150s (see 'wherry path ls')", path);
+        return err_set(err, ERR_NOTFOUND, "no such host path: %.150s (see 'wherry volume path ls')",
+                       path);
     if (*name)
         apply_event(apply, "volume", path, "now on %s", name);
     else

@@ -114,9 +114,9 @@ static int rotate_ca(struct apply *apply, struct cluster *cluster,
                      const struct change_ca_rotate *change, struct err *err)
 {
     if (*str_or_empty(cluster->ca_old))
-        return err_set(
-            err, ERR_CONFLICT,
-            "a CA rotation is already in progress; complete it with 'wherry ca rotate --finish'");
+        return err_set(err, ERR_CONFLICT,
+                       "a CA rotation is already in progress; complete it with 'wherry cluster ca "
+                       "rotate --finish'");
     if (!is_cert(change->ca) || !is_cert(change->cross) || cluster->keys.generation == 0 ||
         !is_sealed_by(&change->ca_key, cluster->keys.generation))
         return err_set(err, ERR_INVALID,

@@ -123,10 +123,11 @@ int apply_node_remove(struct apply *apply, const struct change_node_remove *chan
         return err_set_reason(err, ERR_INVALID, REASON_LAST_NODE, node.name,
                               "%s is the last node in the cluster", node.name);
     if (node.status == NODE_UP && !change->force)
-        return err_set(err, ERR_INVALID,
-                       "node %s is up; run 'wherry leave' on it, or drain it and stop its daemon "
-                       "first, or remove it with --force; 'wherry machine rm' also uninstalls it",
-                       node.name);
+        return err_set(
+            err, ERR_INVALID,
+            "node %s is up; run 'wherry node leave' on it, or drain it and stop its daemon first, "
+            "or remove it with --force; 'wherry machine rm' also uninstalls it",
+            node.name);
     if (node.status == NODE_DOWN)
         saved_labels_keep(apply, &node);
     take_out(apply, &node, 0);
@@ -193,13 +194,14 @@ static int node_is_new(struct apply *apply, const struct node *node, struct err 
             rv = nodes[i].status == NODE_UP
                      ? err_set_reason(err, ERR_EXISTS, REASON_NODE_EXISTS, node->name,
                                       "a node named %s already exists and is up; choose another "
-                                      "name with 'wherry node --name'",
+                                      "name with 'wherry node run --name'",
                                       node->name)
-                     : err_set_reason(err, ERR_EXISTS, REASON_NODE_EXISTS, node->name,
-                                      "node %s already exists but is down; replace it with 'wherry "
-                                      "join --replace', run 'wherry node rm %s' on a node in the "
-                                      "cluster, or choose another name with 'wherry node --name'",
-                                      node->name, node->name);
+                     : err_set_reason(
+                           err, ERR_EXISTS, REASON_NODE_EXISTS, node->name,
+                           "node %s already exists but is down; replace it with 'wherry node join "
+                           "--replace', run 'wherry node rm %s' on a node in the cluster, or "
+                           "choose another name with 'wherry node run --name'",
+                           node->name, node->name);
         else if (nodes[i].status == NODE_UP && str_equal(nodes[i].address, node->address) &&
                  store_level(apply->store) < SHARED_ADDRESS_LEVEL)
             rv = err_set(err, ERR_EXISTS,

@@ -56,7 +56,7 @@ int apply_notifier_remove(struct apply *apply, const struct change_notifier_remo
     if (store_find(apply->store, TABLE_NOTIFIER, str_or_empty(change->name), &row) < 0)
         return err_set_reason(
             err, ERR_NOTFOUND, REASON_NO_SUCH_NOTIFIER, str_or_empty(change->name),
-            "no such notifier: %.64s (see 'wherry notify ls')", str_or_empty(change->name));
+            "no such notifier: %.64s (see 'wherry cluster notify ls')", str_or_empty(change->name));
     apply_delete(apply, TABLE_NOTIFIER, row.id);
     apply_event(apply, "cluster", row.name, "notifier removed");
     return 0;

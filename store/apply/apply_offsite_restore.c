@@ -227,8 +227,8 @@ static int check_host_path(struct apply *apply, const struct offsite_restore *ro
         return volume_name_check(path, err);
     if (store_find(apply->store, TABLE_HOST_PATH, path, &known) < 0 ||
         host_path_kind(path) != PATH_KIND_DATA)
-        return err_set(err, ERR_NOTFOUND, "no service keeps data at %.130s (see 'wherry path ls')",
-                       path);
+        return err_set(err, ERR_NOTFOUND,
+                       "no service keeps data at %.130s (see 'wherry volume path ls')", path);
     if (node_id != 0 || store_find(apply->store, TABLE_NODE,
                                    str_or_empty(offsite_restore_node_name(row)), &node) < 0)
         return err_set(err, ERR_INVALID, "name a node of the cluster with the path: %.130s@NODE",

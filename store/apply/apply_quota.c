@@ -52,8 +52,9 @@ static int merge_limits(struct quota_amounts *limits, const struct quota_amounts
         merge_shares(limits, given, err) < 0)
         return err->code;
     if (record_equal(&quota_amounts_type, limits, &(struct quota_amounts){0}))
-        return err_set(err, ERR_INVALID,
-                       "a quota needs at least one limit; to remove it, run 'wherry quota rm'");
+        return err_set(
+            err, ERR_INVALID,
+            "a quota needs at least one limit; to remove it, run 'wherry cluster quota rm'");
     return 0;
 }
 
@@ -135,8 +136,8 @@ int quota_follow_token(struct apply *apply, const struct token *token, struct er
         return 0;
     if (token->stacks_n == 0)
         return err_set(err, ERR_INVALID,
-                       "token %s has a quota, so it needs --stack; or first run 'wherry quota rm "
-                       "--token %s'",
+                       "token %s has a quota, so it needs --stack; or first run 'wherry cluster "
+                       "quota rm --token %s'",
                        quota.name, quota.name);
     if (add_token_stacks(apply, &quota, token, err) < 0)
         return err->code;
@@ -182,7 +183,7 @@ int apply_quota_remove(struct apply *apply, const struct change_quota_remove *ch
     const char *name = str_or_empty(change->name);
     if (find(apply, change->kind, name, &quota) < 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_QUOTA, name,
-                              "%s %.64s has no quota (see 'wherry quota ls')",
+                              "%s %.64s has no quota (see 'wherry cluster quota ls')",
                               quota_kind_names[change->kind], name);
     apply_delete(apply, TABLE_STACK_QUOTA, quota.id);
     apply_event(apply, quota_kind_names[quota.kind], quota.name, "quota removed");

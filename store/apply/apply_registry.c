@@ -104,9 +104,10 @@ static int check_place(struct apply *apply, const struct change_registry_set *ch
     if (change->expected_index != 0)
         return changed_meanwhile(change->registry.name, err);
     if (store_count(apply->store, TABLE_REGISTRY) >= REGISTRIES_MAX)
-        return err_set(err, ERR_TOOBIG,
-                       "too many registries (limit %d); see 'wherry registry ls' and remove some",
-                       REGISTRIES_MAX);
+        return err_set(
+            err, ERR_TOOBIG,
+            "too many registries (limit %d); see 'wherry image registry ls' and remove some",
+            REGISTRIES_MAX);
     made->id = apply_next_id(apply);
     made->created_ms = apply->now_ms;
     made->created_index = 0;

@@ -206,7 +206,7 @@ int replication_move(struct apply *apply, struct volume *volume, int64_t node_id
     if (task_node_get(apply, node_id, &node, err) < 0)
         return err->code;
     if (!node_can_replicate(&node))
-        return err_set(err, ERR_INVALID, "node %s has no DRBD: run 'wherry check-host' there",
+        return err_set(err, ERR_INVALID, "node %s has no DRBD: run 'wherry machine check' there",
                        node.name);
     clear_handover_errors(apply, volume->home_node_id);
     free(steal(&r->handover_error));

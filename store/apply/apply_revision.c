@@ -55,10 +55,11 @@ int revision_spec(struct apply *apply, const struct service *service, int64_t re
     sql_int(stmt, 2, revision);
     if (!sql_step(stmt)) {
         cleanup_free char *title = service_title(service);
-        return err_set_reason(
-            err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, title,
-            "service %s.%s: revision %" PRId64 " is not in the history; see 'wherry history %s.%s'",
-            service->stack, service->name, revision, service->stack, service->name);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, title,
+                              "service %s.%s: revision %" PRId64
+                              " is not in the history; see 'wherry service history %s.%s'",
+                              service->stack, service->name, revision, service->stack,
+                              service->name);
     }
     struct revision row;
     row_decode(TABLE_REVISION, stmt, &row);

@@ -65,7 +65,7 @@ static int refuse(const struct quota_gate *gate, const struct stack_quota *quota
     if (quota->id == 0)
         return err_set_reason(err, ERR_DENIED, REASON_QUOTA_EXCEEDED, quota->name,
                               "this would exceed the share of stack %s%s: %s; an admin can raise "
-                              "it with 'wherry quota set'",
+                              "it with 'wherry cluster quota set'",
                               quota->name, is_preview ? " and its previews" : "", excess);
     return err_set_reason(
         err, ERR_DENIED, REASON_QUOTA_EXCEEDED, quota->name,

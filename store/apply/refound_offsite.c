@@ -164,9 +164,8 @@ static void note_access(struct refounding *r, const struct cluster *old)
             "'wherry backup target set' with --ssh-key.\n",
             r->offsite->target.name);
     if (old->keys.locked)
-        buf_puts(&r->notes,
-                 "The cluster is still locked with its old unlock key. If you lost that key, run "
-                 "'wherry lock key' now, before a node restarts.\n");
+        buf_puts(&r->notes, "The cluster is still locked with its old unlock key. If you lost that "
+                            "key, run 'wherry cluster lock key' now, before a node restarts.\n");
 }
 
 int refound_offsite(struct apply *apply, const struct refound *refound, const struct cluster *old,

@@ -17,12 +17,6 @@
 
 /* --- commands --------------------------------------------------------------------------------- */
 
-#define HEADING(text) {.heading = (text)},
-#define X(name)       {.command = &command_##name},
-static const struct help_line help[] = {COMMAND_GROUPS(HEADING, X)};
-#undef X
-#undef HEADING
-
 static void cut(struct buf *text, const char *part)
 {
     char *at = strstr(text->data, part);
@@ -38,26 +32,17 @@ static void print_command(const struct command *command, const char *path, bool 
     const struct arg_option *tables[COMMAND_TABLES];
     if (!command->summary)
         return;
-    command_describe(command, path, &text);
+    command_describe(command, path, NULL, &text);
     command_tables(command, tables);
-    args_describe(tables[COMMAND_TABLES - 1], command->options, &global);
+    args_describe(tables[COMMAND_TABLES - 1], command->bare_is_old ? NULL : command->options,
+                  &global);
     cut(&text, global.data);
     if (str_ends(text.data, "\nOptions:\n") || strstr(text.data, "\nOptions:\n\n"))
         cut(&text, "\nOptions:\n");
-    printf("\n%s wherry %s\n```text\n%s```\n", nested ? "####" : "###", path, text.data);
+    printf("\n%s wherry %s\n```text\n%s```\n", nested ? "###" : "##", path, text.data);
     for (const struct command *const *sub = command->subcommands; sub && *sub; sub++) {
         cleanup_free char *longer = str_printf("%s %s", path, (*sub)->name);
         print_command(*sub, longer, true);
-    }
-}
-
-static void print_group_index(size_t first)
-{
-    printf("| Command | Purpose |\n| --- | --- |\n");
-    for (size_t i = first; i < ARRAY_SIZE(help) && help[i].command; i++) {
-        const struct command *command = help[i].command;
-        if (command->summary)
-            printf("| [`%s`](#wherry-%s) | %s |\n", command->name, command->name, command->summary);
     }
 }
 
@@ -65,15 +50,12 @@ static void print_commands(void)
 {
     cleanup_buf struct buf global = BUF_INIT;
     args_describe(global_options, NULL, &global);
-    printf("```text\n%s```\n", global.data);
-    for (size_t i = 0; i < ARRAY_SIZE(help); i++) {
-        if (help[i].command) {
-            print_command(help[i].command, help[i].command->name, false);
-            continue;
-        }
-        printf("\n## %s\n", help[i].heading);
-        print_group_index(i + 1);
-    }
+    printf("```text\n%s```\n\n| Command | Purpose |\n| --- | --- |\n", global.data);
+    for (const struct command *const *c = all_commands; *c; c++)
+        if ((*c)->summary)
+            printf("| [`%s`](#wherry-%s) | %s |\n", (*c)->name, (*c)->name, (*c)->summary);
+    for (const struct command *const *c = all_commands; *c; c++)
+        print_command(*c, (*c)->name, false);
 }
 
 /* --- APIs ------------------------------------------------------------------------------------- */

@@ -64,7 +64,7 @@ keep
 first=$(segment)
 test_case "its log has a closed segment" [ -n "$first" ]
 size=$(stat -c %s "$first")
-damage "a bit of the log has flipped" "$(basename "$first")" "wherry restore" -- flip "$first" $((size / 2))
+damage "a bit of the log has flipped" "$(basename "$first")" "wherry cluster restore" -- flip "$first" $((size / 2))
 damage "the first bits of the log" "$(basename "$first")" -- flip "$first" 0
 damage "the log is cut short" "$(basename "$first")" -- truncate_half "$first"
 damage "the log is gone" "$raft" -- remove_segments

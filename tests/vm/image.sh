@@ -163,7 +163,7 @@ add_lab() {
     ln -s /run "$root/var/lock"
 }
 
-# Wherry as its archive installs it, and an sshd, so that 'wherry upgrade' works.
+# Wherry as its archive installs it, and an sshd, so that 'wherry machine upgrade' works.
 add_installation() {
     local program
     mkdir "$work/programs"

@@ -183,7 +183,7 @@ static void check_role(struct reader *r, const struct yaml *at, const char *role
     else if (manager == negated)
         compose_warn(r, at,
                      "is ignored: nodes have no manager or worker role; label them (wherry node "
-                     "--label) and use node.labels.KEY");
+                     "label) and use node.labels.KEY");
     else
         compose_warn(r, at, "matches every node: all Wherry nodes are managers");
 }

@@ -44,7 +44,7 @@ static void read_aliases(struct reader *r, const struct yaml *value, void *objec
         }
         if (strchr(text, '*'))
             compose_warn(r, value->items[i],
-                         "aliases do not support wildcards; use 'wherry dns add' instead");
+                         "aliases do not support wildcards; use 'wherry network dns add' instead");
         else
             compose_check_name(r, value->items[i], text);
         compose_strings_add(&attachment->aliases, &attachment->aliases_n, text);

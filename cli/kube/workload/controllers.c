@@ -73,8 +73,8 @@ static void translate_deployment(struct workload *w)
         workload_put_seconds(k, w->pod->service, "x-wherry.rollout-deadline", NULL, deadline);
     if (kube_bool(k, w->spec, "paused", false))
         kube_error(k, kube_get(k, w->spec, "paused"),
-                   "a deploy would roll out the changes anyway; remove this field, and use "
-                   "'wherry rollout pause' to hold a rollout");
+                   "a deploy would roll out the changes anyway; remove this field, and use 'wherry "
+                   "service rollout pause' to hold a rollout");
 }
 
 /* The rollingUpdate of a StatefulSet or DaemonSet, or NULL. */
@@ -115,7 +115,7 @@ static void translate_stateful_set(struct workload *w)
                 read_share(k, rolling, "maxUnavailable", "1", w->pod->replicas, false));
     if (kube_int(k, rolling, "partition", 0, INT32_MAX, 0) > 0)
         kube_error(k, kube_get(k, rolling, "partition"),
-                   "a deploy would update all replicas; remove this field, and use 'wherry "
+                   "a deploy would update all replicas; remove this field, and use 'wherry service "
                    "rollout pause' to hold a rollout");
     const struct yaml *retention = kube_map(k, w->spec, "persistentVolumeClaimRetentionPolicy");
     workload_no_effect_unless(k, retention, "whenDeleted", "Retain");

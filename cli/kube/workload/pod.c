@@ -222,8 +222,9 @@ static void check_pull_secrets(struct workload *w)
     if (kube_is_empty(secrets) || w->all->told_of_login)
         return;
     w->all->told_of_login = true;
-    kube_warn(w->k, secrets,
-              "is ignored: if an image is private, run 'wherry registry login REGISTRY' once");
+    kube_warn(
+        w->k, secrets,
+        "is ignored: if an image is private, run 'wherry image registry login REGISTRY' once");
 }
 
 static void order_sidecars(struct workload *w)

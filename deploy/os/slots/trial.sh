@@ -45,7 +45,7 @@ first_problem() { # prints nothing if all is well
     elif [ "$(field SSHD "$before")" ] && ! has_sshd; then
         echo "sshd did not run"
     elif [ "$(field CONTAINERS "$before")" ] && ! can_run_containers; then
-        echo "'wherry check-host' failed"
+        echo "'wherry machine check' failed"
     fi
 }
 

@@ -123,7 +123,7 @@ static void commit_found(struct docker_request *q)
     if (r.config && !whole)
         return docker_refuse(q, 501,
                              "changing EXPOSE, VOLUME, HEALTHCHECK, STOPSIGNAL or ONBUILD requires "
-                             "version 0.10 on all nodes: run 'wherry upgrade'");
+                             "version 0.10 on all nodes: run 'wherry machine upgrade'");
     str_fill(c->transfer.node, sizeof(c->transfer.node), r.node);
     docker_container_job(q, "container.commit", &r, committed);
 }

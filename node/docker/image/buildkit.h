@@ -12,7 +12,7 @@
 struct docker_request;
 
 #define DOCKER_NO_BUILDKIT                                                                         \
-    "BuildKit is not supported: build with DOCKER_BUILDKIT=0, or use 'wherry build'"
+    "BuildKit is not supported: build with DOCKER_BUILDKIT=0, or use 'wherry image build'"
 
 /* The handler of POST /grpc. */
 void docker_refuse_grpc(struct docker_request *q);

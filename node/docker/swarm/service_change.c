@@ -108,7 +108,7 @@ static void check_login(struct docker_request *q, const char *image, json_t *war
     if (!*str_or_empty(row.username))
         json_array_append_new(warnings,
                               json_sprintf("the client's credentials are not stored; for private "
-                                           "images, run 'wherry registry login %s' once",
+                                           "images, run 'wherry image registry login %s' once",
                                            ref.registry));
 }
 

@@ -49,7 +49,7 @@ static int on_registry(void *arg, const char *registry, struct registry_access *
 static int adapt_advice(struct err *err)
 {
     static const char *const advice[][2] = {
-        {"run 'wherry registry login", "give the pod an imagePullSecret for it"},
+        {"run 'wherry image registry login", "give the pod an imagePullSecret for it"},
         {"add its CA with", "put its CA into --registry-certs-dir as HOST/ca.crt"},
         {"use --plain-http", "use --insecure-registry"},
     };

@@ -374,7 +374,7 @@ static int transfer_err(struct exchange *x, CURLcode rc, struct err *err)
         return err_set(err, ERR_UNAVAILABLE, "cannot resolve %.100s", host);
     if (rc == CURLE_PEER_FAILED_VERIFICATION)
         return err_set(err, ERR_FAILED,
-                       "%.70s has an untrusted certificate (%.90s); add its CA with 'wherry "
+                       "%.70s has an untrusted certificate (%.90s); add its CA with 'wherry image "
                        "registry set --ca FILE HOST'",
                        host, why);
     if (rc == CURLE_SSL_CONNECT_ERROR && strstr(why, "wrong version number"))

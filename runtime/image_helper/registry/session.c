@@ -274,9 +274,10 @@ static int meet(struct session *s, struct http *http, const char *sent, struct h
         return fetch_token(s, http, answer, err);
     }
     if (!has_password(s))
-        return err_set(err, ERR_DENIED,
-                       "registry %.60s requires authentication; run 'wherry registry login %.60s'",
-                       registry, registry);
+        return err_set(
+            err, ERR_DENIED,
+            "registry %.60s requires authentication; run 'wherry image registry login %.60s'",
+            registry, registry);
     if (sent && str_starts(sent, "Basic "))
         return err_set(err, ERR_DENIED, "registry %.60s rejected the credentials%s%.100s", registry,
                        answer->words[0] ? ": " : "", answer->words);

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Four real applications are deployed on a node of the previous release. They keep their content through
-# 'wherry upgrade', the first reboot and the first update.
+# 'wherry machine upgrade', the first reboot and the first update.
 # shellcheck disable=SC2317
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"

@@ -122,7 +122,7 @@ host_up 3
 host_up 4
 test_case "clusters that ran side by side need a choice" says "${real:0:8}.*--cluster ID" restore 3
 restore 3 --cluster "${real:0:8}" --keep-tokens >"$LAB_RUN/summary" 2>&1
-test_case "the chosen cluster is restored, and the next step is named" grep 'wherry restore --start' "$LAB_RUN/summary"
+test_case "the chosen cluster is restored, and the next step is named" grep 'wherry cluster restore --start' "$LAB_RUN/summary"
 test_case "status says that it waits for that" unwell 'restore --start' 3
 test_case "a second node joins" w 4 join "$PREFIX.3" --token "$(grep -oP -- '--token \K\S+' "$LAB_RUN/summary")"
 test_case "with --keep-tokens, an old token works on the new nodes" wait_for 20 "the token" prints app as_ci 4

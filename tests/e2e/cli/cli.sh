@@ -138,7 +138,7 @@ test_case "help of a command that calls a member" offers_a_member ls
 test_case "help of one that calls none" not offers_a_member recover
 completes() { "$WHERRY" completion bash | grep -F "'$1') words=" | grep -q -e --host; }
 test_case "completion of a command that calls a member" completes ls
-test_case "completion of one that calls none" not completes recover
+test_case "completion of one that calls none" not completes "cluster recover"
 test_case "much in other stacks" fill_state 1
 test_case "is listed whole" [ "$(w 1 ls --json | jq '[.[].spec.environment[]?] | length')" -ge 50 ]
 test_case "and from another machine" remote_list

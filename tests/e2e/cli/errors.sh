@@ -103,7 +103,7 @@ Compose by name                  | a# wherry docker compose up               | 2
 Docker by name                   | a# wherry docker ps                       | 2 | did you mean 'wherry ps'?
 Swarm's services                 | a# wherry service ls                      | 2 | did you mean 'wherry ls'?
 Swarm's stacks                   | a# wherry stack deploy -c x.yaml app      | 2 | did you mean 'wherry deploy -f FILE STACK'?
-Swarm's beginning                | a# wherry swarm init                      | 2 | did you mean 'wherry init'?
+Swarm's beginning                | a# wherry swarm init                      | 2 | did you mean 'wherry cluster init'?
 Swarm's drain                    | a# wherry node update --availability drain n1 | 2 | 'wherry node drain'
 Kubernetes' list                 | a# wherry get pods                        | 2 | did you mean 'wherry ps'?
 Kubernetes by name               | a# wherry kubectl get nodes               | 2 | did you mean 'wherry node ls'?
@@ -163,7 +163,7 @@ ip -n "$LAB-lan" link del p1 2>/dev/null
 host_up 1
 host_up 2
 mistakes 4 <<'TABLE'
-no cluster yet                   | a# wherry ls                              | 7 | run 'wherry init' to create one
+no cluster yet                   | a# wherry ls                              | 7 | run 'wherry cluster init' to create one
 no root                          | user$ wherry ls                           | 6 | permission denied; run as root or as a user in the wherry group
 leaving no cluster               | a# wherry leave                           | 3 | this node is not part of a cluster
 TABLE
@@ -195,7 +195,7 @@ join without a token             | b# wherry join $PREFIX.1                  | 2
 TABLE
 mistakes 4 <<'TABLE'
 init twice                       | a# wherry init                            | 4 | is already part of cluster*to add another node, get a join token with 'wherry token'
-join from within                 | a# wherry join $PREFIX.2 --token $join    | 4 | is already part of cluster*run 'wherry leave' first
+join from within                 | a# wherry join $PREFIX.2 --token $join    | 4 | is already part of cluster*run 'wherry node leave' first
 login with a token for joining   | laptop$ wherry login $PREFIX.1 --token $join | 6 | a join token, not an API token*'wherry token create'
 login with an expired token      | laptop$ wherry login $PREFIX.1 --token $gone | 6 | was revoked; ask an admin to create one with 'wherry token create'
 a viewer who changes something   | laptop$ wherry scale app.web=2            | 6 | requires the deployer role, but the token has the viewer role
@@ -231,7 +231,7 @@ no filter                        | a# wherry ps --filter colour=red          | 2
 a volume that is not there       | a# wherry volume rm data                  | 3 | no such volume: data on n1 (see 'wherry volume ls')
 an image that is not there       | a# wherry image rm nginx                  | 3 | is not on this node (see 'wherry image ls')
 a registry that is not there     | a# wherry deploy -f registry.yaml registry --timeout 5s | 8 | 127.0.0.1:5999: Connection refused
-an image that it has not         | a# wherry deploy -f tag.yaml tag          | 3 | has no image */shop:1; if it is private, run 'wherry registry login
+an image that it has not         | a# wherry deploy -f tag.yaml tag          | 3 | has no image */shop:1; if it is private, run 'wherry image registry login
 a program that the image has not | a# wherry deploy -f program.yaml program  | 1 | executable file `slep` not found
 a constraint nobody meets        | a# wherry deploy -f moon.yaml moon --timeout 5s | 8 | the only node is not suitable: it does not meet the constraints*run 'wherry why'
 more memory than there is        | a# wherry deploy -f memory.yaml memory --timeout 5s | 8 | the only node is not suitable: it has insufficient memory
@@ -267,7 +267,7 @@ mistakes 4 <<'TABLE'
 a volume of another member       | a# wherry volume rm --node n1 home_data   | 3 | no such volume: home_data on n1: it is on n2; add --node n2
 an image of another member       | a# wherry image inspect alone:1           | 3 | is not on this node: it is on n2; add --node n2
 exec into what is stopped        | a# wherry exec home.db sh                 | 3 | home.db has no running tasks: it is stopped
-a member that is up removed      | a# wherry node rm n2                      | 2 | node n2 is up; run 'wherry leave' on it, or drain it and stop its daemon first, or remove it with --force
+a member that is up removed      | a# wherry node rm n2                      | 2 | node n2 is up; run 'wherry node leave' on it, or drain it and stop its daemon first, or remove it with --force
 the only copy of a volume        | a# wherry node rm --force n2              | 12 | home_data
 TABLE
 test_case "garbage on the socket does no harm" garbage

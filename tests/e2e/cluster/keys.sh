@@ -51,6 +51,6 @@ test_case "without the file it starts" rm "$(identity 4)/cluster.key"
 daemon_start 4
 test_case "and gets the key from the others" wait_for 30 "the key" cmp "$(identity 1)/cluster.key" "$(identity 4)/cluster.key"
 
-test_case "who removes a member is told to change the keys" grep -q 'wherry key rotate' <(w 1 node rm n4 --force --yes)
+test_case "who removes a member is told to change the keys" grep -q 'wherry cluster key rotate' <(w 1 node rm n4 --force --yes)
 
 finish

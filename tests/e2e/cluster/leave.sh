@@ -80,7 +80,7 @@ token=$(w "$l" token -q)
 down() { w "$l" node ls --json | jq -e '.[] | select(.name == "n'"$d"'") | .status == "down"'; }
 test_case "its disk was wiped: its name is taken" says "n$d already exists.*--name" w "$d" join "$PREFIX.$l" --token "$token"
 wait_for 20 "down" down
-test_case "it says which command helps" says "wherry join --replace" w "$d" join "$PREFIX.$l" --token "$token"
+test_case "it says which command helps" says "wherry node join --replace" w "$d" join "$PREFIX.$l" --token "$token"
 test_case "it takes the place of the dead one" w "$d" join --replace "$PREFIX.$l" --token "$token"
 test_case "three members are up" wait_for 20 "three" members_up "$l" 3
 test_case "of one name each" names_are "$l" "n1 n2 n3"

@@ -30,7 +30,7 @@ shows() { # shows PATTERN COMMAND...
 machine() {
     is "n2 active 2" d info -f '{{.Name}} {{.Swarm.LocalNodeState}} {{.Swarm.Nodes}}' &&
         is "n1 n2" d node ls --format '{{.Hostname}}' && shows 'Hostname:.*n2' d node inspect --pretty self &&
-        says 'already part of a swarm' d swarm init && says "wherry leave" d swarm leave
+        says 'already part of a swarm' d swarm init && says "wherry node leave" d swarm leave
 }
 test_case "info and nodes describe the cluster" machine
 

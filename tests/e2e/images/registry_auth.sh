@@ -31,7 +31,7 @@ tls=registry.test:5443 tokens=tokens.test:5444 stub=stub.test:5446 plain=127.0.0
 # --- TLS and passwords ---
 refuses "an unknown CA is not trusted" "has an untrusted certificate" login $tls
 access $tls ca "$ca"
-refuses "a registry that wants credentials says so" "wherry registry login" login $tls
+refuses "a registry that wants credentials says so" "wherry image registry login" login $tls
 credentials $tls u wrong
 refuses "a wrong password is refused" "did not accept the credentials" login $tls
 refuses "by a pull as well" "did not accept the credentials" pull $tls/team/app:1
@@ -81,7 +81,7 @@ is "with credentials to the registry" "$(grep -c '/v2/away/.* auth' "$dir/5450.l
 is "and none to the other host" "$(grep -c '/v2/good/.* -' "$dir/5450.log") \
 $(grep -c '/v2/good/.* auth' "$dir/5450.log")" "$(grep -c '/v2/good/' "$dir/5450.log") 0"
 forget
-refuses "another registry may want a login of its own" "wherry registry login localhost:5450" \
+refuses "another registry may want a login of its own" "wherry image registry login localhost:5450" \
     pull $plain/toprivate/app:1
 credentials localhost:5450 u pass
 succeeds "which it gets" pull $plain/toprivate/app:1

@@ -88,7 +88,7 @@ file=$(app 1 2)
 test_case "a certificate that nobody vouches for is not trusted" says 'certificate|TLS|SSL' login 1 "$password"
 test_case "its CA is made known" w 1 registry set --ca "$dir/ca.pem" "$registry"
 test_case "without a login a deploy is refused and says what to do" \
-    says "wherry registry login $registry" w 2 deploy -f "$file"
+    says "wherry image registry login $registry" w 2 deploy -f "$file"
 test_case "nothing of it was made" [ "$(w 2 ls --json | jq length)" = 0 ]
 test_case "a wrong password is not kept" says 'denied|not accept|credentials|unauthorized|authentication' login 1 wrong
 test_case "nobody is logged in" [ "$(w 2 registry ls --json | jq -r '.[0].login')" = none ]
@@ -134,8 +134,8 @@ daemon_start 3
 locked() { [ "$(w 3 status --json | jq -r '.[0].lock')" = locked ]; }
 test_case "a member starts again and is locked" wait_for 20 "it is locked" locked
 caught_up 3
-test_case "it cannot log in and says what to do" says 'wherry unlock' w 3 image pull "$registry/team/app:1"
-test_case "it keeps no login for others either" says 'wherry unlock' login 3 "$password"
+test_case "it cannot log in and says what to do" says 'wherry node unlock' w 3 image pull "$registry/team/app:1"
+test_case "it keeps no login for others either" says 'wherry node unlock' login 3 "$password"
 test_case "unlocked" eval 'w 3 unlock <<<"$unlock"'
 test_case "it can" w 3 image pull "$registry/team/app:1"
 test_case "still on no disk" nobody_has_it_in_plain
@@ -152,7 +152,7 @@ caught_up 3
 test_case "for all members" says 'registry login|denied|authentication|unauthorized' w 3 image pull "$registry/team/app:3"
 test_case "twice it does not" says 'not logged in' w 1 registry logout "$registry"
 push 4 4 >/dev/null
-test_case "a new image is refused with what to do" says 'wherry registry login' w 1 deploy -f "$(app 4 3)"
+test_case "a new image is refused with what to do" says 'wherry image registry login' w 1 deploy -f "$(app 4 3)"
 test_case "what is deployed runs on" bits_are "3 3 3"
 test_case "all of it is forgotten" w 1 registry rm "$registry"
 test_case "nothing is left" [ "$(w 3 registry ls --json | jq length)" = 0 ]

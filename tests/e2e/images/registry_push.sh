@@ -45,7 +45,7 @@ is "with its digest, too" "$(drive ls | grep schema2)" "$plain/team/schema2:1 $s
 # --- pushed by us, pulled by skopeo ---
 drive tag $plain/team/redis:1 $private/other/redis:2 >/dev/null
 credentials $private
-refuses "a push needs credentials" "wherry registry login" push $private/other/redis:2
+refuses "a push needs credentials" "wherry image registry login" push $private/other/redis:2
 credentials $private u pass
 succeeds "an image is pushed over TLS with a password" push $private/other/redis:2
 is "it has the same digest there" \

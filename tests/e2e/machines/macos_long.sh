@@ -68,7 +68,7 @@ me "wherry exec shop.web sh -c 'mkdir /one /two; echo upper >/two/Makefile; echo
 test_case "a directory can be copied twice" shop 'wherry container cp shop.web:/one . && wherry container cp shop.web:/one .'
 test_case "names that differ only in case are refused" says 'makefile would overwrite a file' shop 'wherry container cp shop.web:/two .'
 test_case "and the first file is kept" prints upper shop 'cat two/Makefile'
-test_case "a backup is written to a disk without links" shop 'wherry volume backup db_dir.data data.tar && tar -tf data.tar | grep seed'
+test_case "a backup is written to a disk without links" shop 'wherry volume export db_dir.data data.tar && tar -tf data.tar | grep seed'
 test_case "a bundle is sealed and verified without sha256sum" \
     me 'wherry bundle -f db.yaml --no-packages --from release -o all.bundle && wherry upgrade --bundle all.bundle --dry-run'
 opens() { me 'wherry ui --tunnel >/dev/null & until [ -s opened ] || ! kill -0 $!; do :; done; kill $!; cat opened'; }

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# 'wherry os seed' and the refusals of 'wherry os build', without booting. tests/vm/os/image.sh boots the result.
+# 'wherry machine os seed' and the refusals of 'wherry machine os build', without booting. tests/vm/os/image.sh boots the result.
 # shellcheck disable=SC2317,SC2016
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# 'wherry upgrade --from os/' and 'wherry os rollback' in a cluster of several nodes. The reboots are simulated;
+# 'wherry machine upgrade --from os/' and 'wherry machine os rollback' in a cluster of several nodes. The reboots are simulated;
 # tests/vm/os/update.sh has real ones, of one node.
 # shellcheck disable=SC2317,SC2016
 # shellcheck source=tests/e2e/lib.sh

@@ -64,7 +64,7 @@ test_case "without a daemon, the client names 'machine add'" says "wherry machin
 manual() { # the page has a section for each command of the help
     local command
     gzip -dc "$root/x/usr/share/man/man1/wherry.1.gz" >"$root/wherry.1" || return 1
-    for command in $("$WHERRY" help | awk '/^Options:/ {exit} /^  / {print $1}'); do
+    for command in $("$WHERRY" help all | awk '/^Options:/ {exit} /^  / {print $1}' | uniq); do
         grep -qx "\.SS wherry ${command//-/\\\\-}" "$root/wherry.1" || { echo "none for $command"; return 1; }
     done
     grep -qx '\.SS wherry volume snapshot restore' "$root/wherry.1"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# 'wherry upgrade' from release 0.9.0, with daemons that start so slowly that their nodes count as
+# 'wherry machine upgrade' from release 0.9.0, with daemons that start so slowly that their nodes count as
 # down. That release would fail their tasks over without their data.
 # shellcheck disable=SC2317,SC2016
 # shellcheck source=tests/e2e/lib.sh

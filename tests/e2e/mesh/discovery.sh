@@ -35,7 +35,7 @@ test_case "machines that wait are listed, of both families" wait_for 10 list wai
 test_case "a deployer may not list them" says "requires? .*admin" \
     in_host 9 "$WHERRY" -H "$PREFIX.1" --token "$(w 1 token create -q --role deployer)" node discover
 test_case "--no-discovery opens no socket" listens_is 5 0
-test_case "... and a join then needs an address" says "discovery is turned off.*wherry join ADDRESS" w 5 join "$token"
+test_case "... and a join then needs an address" says "discovery is turned off.*wherry node join ADDRESS" w 5 join "$token"
 
 shares_port() { [ "$(echo ping | in_host 9 socat -t 0.3 - "UDP:$PREFIX.1:5353")" = ping ]; }
 test_case "another responder on the node keeps its unicast packets" wait_for 10 echo shares_port

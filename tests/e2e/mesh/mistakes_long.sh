@@ -33,7 +33,7 @@ open_port tcp
 # The server's own packets would open the way in, as they do at home.
 in_host rs nft 'table ip closed { chain through { type filter hook forward priority 0; udp dport 7400 drop; }; }'
 test_case "a join to a server without --advertise says what to do" \
-    has_text "--advertise.*wherry connect $PREFIX.1" join_server 2
+    has_text "--advertise.*wherry node connect $PREFIX.1" join_server 2
 
 follows_advice() {
     daemon_stop 1 && daemon_start 1 --address "$HOME_PREFIX.10" --advertise "$PREFIX.1" &&

@@ -29,7 +29,7 @@ test_case "and the lookup" why_says shop.web "DNS lookups? of secret.other.test"
 w 1 egress set shop internet >/dev/null
 test_case "an admin's rule narrows the service's" soon blocked shop.web $lan 5432
 test_case "what both allow stays reachable" reaches shop.web api.example.test 443
-test_case "why says who can allow it" why_says shop.web "an admin must add $lan:5432 with 'wherry egress set shop'"
+test_case "why says who can allow it" why_says shop.web "an admin must add $lan:5432 with 'wherry network egress set shop'"
 w 1 egress rm shop >/dev/null
 test_case "without it the service's own rule is left" soon reaches shop.web $lan 5432
 finish_sealed

@@ -122,7 +122,7 @@ limited() { # limited STACK SERVICE-KEYS: a stack under a memory quota
 }
 other hungry.site 'out of memory .the quota of stack hungry.* -> .*full quota'
 step 'w 1 quota set hungry memory=32m; limited hungry "$(sh "sleep 12; exec dd if=/dev/zero of=/dev/null bs=100M count=1")"'
-other 'stack large' 'declare memory 64 MiB .quota 32 MiB.* -> .*wherry quota set large'
+other 'stack large' 'declare memory 64 MiB .quota 32 MiB.* -> .*wherry cluster quota set large'
 step 'limited large "mem_limit: 64m, $(sh "exec sleep 100000")"'
 other n1 'container crasher is failing: exited with code 7.* -> .*wherry container logs'
 step 'w 1 container run -d --name crasher --restart always demo/busybox:1 sh -c "sleep 12; exit 7"'

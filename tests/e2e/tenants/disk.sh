@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# 'wherry usage', and a disk quota on file systems without project quotas. Each node has a small disk
+# 'wherry cluster usage', and a disk quota on file systems without project quotas. Each node has a small disk
 # of its own. disk_long.sh has the rarer cases, and tests/vm/tenants_disk.sh the kernel's quotas.
 # shellcheck disable=SC2016,SC2154 # scripts that run in containers; the variables of lib.sh
 # shellcheck source=tests/fault/lib.sh

@@ -60,7 +60,7 @@ test_case "a drain warns that the writer will stop" says "app.writer.1 would sto
 test_case "a drain does not warn of a directory that is still empty" \
     has_but_lacks "app.writer.1 would stop" "db.a.1" w 1 node drain -d n2 </dev/null
 w 1 node drain --yes -d n2 >/dev/null
-test_case "the writer waits, and status says what to do" soon "wherry path set-home" w 1 status
+test_case "the writer waits, and status says what to do" soon "wherry volume path set-home" w 1 status
 test_case "the waiting task starts when its path appears" soon '^n1$' nodes late
 cp -a "$LAB_DATA/disk2/." "$LAB_DATA/disk1"
 test_case "the copy is listed, and the home stays" soon "$srv/dl +n2 +n1,n2" w 1 path ls
@@ -123,7 +123,7 @@ is_marked() { rm -f "$LAB_RUN/backup" && w 1 backup "$LAB_RUN/backup" && grep -q
 wait_for 30 "the mark" is_marked
 host_kill 2
 soon '^n2 down' w 1 node ls --format '{name} {status}'
-test_case "start-empty names path forget if the home is down" says "n2, which is down.*wherry path forget" w 1 volume start-empty "$srv/rows"
+test_case "start-empty names path forget if the home is down" says "n2, which is down.*wherry volume path forget" w 1 volume start-empty "$srv/rows"
 w 1 node rm --yes n2 >/dev/null
 test_case "start-empty takes the path of a removed node's volume" prints "had on n2" w 1 volume start-empty "$srv/two"
 finish

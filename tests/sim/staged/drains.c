@@ -92,7 +92,8 @@ STAGED_RUN(a_drain_says_how_to_end_a_job_that_it_waits_for)
     const int node = start_job(100000, "") + 1;
     expect(
         lines(succeeds(N1, "node drain --dry-run n%d", node), "app.job.1 .*once it has finished"));
-    expect(lines(exits(8, N1, "node drain --timeout 5s n%d", node), "app.job.1 .*'wherry kill'"));
+    expect(lines(exits(8, N1, "node drain --timeout 5s n%d", node),
+                 "app.job.1 .*'wherry service kill'"));
     succeeds(N1, "kill app.job");
     succeeds(N1, "node drain n%d", node);
     expect(starts == 1);
@@ -146,11 +147,13 @@ STAGED_RUN(a_drain_and_the_status_say_how_to_end_an_endless_one_off_command)
     const int node = next_running("job", NULL)->machine + 1;
     struct user_command *drain = wherry_start(N1, "node drain n%d", node);
     pass_time(5000);
-    expect(lines(succeeds(N1, "status"), "endless .*before it leaves n%d; 'wherry kill'", node));
+    expect(lines(succeeds(N1, "status"), "endless .*before it leaves n%d; 'wherry service kill'",
+                 node));
     succeeds(N1, "kill endless");
     const struct user_command *drained = wherry_await(drain);
     expect(drained->status == 0);
-    expect(lines(drained->output, "endless.* before it leaves n%d; 'wherry kill'", node) == 1);
+    expect(lines(drained->output, "endless.* before it leaves n%d; 'wherry service kill'", node) ==
+           1);
 }
 
 /* An upgrade asks this before it moves a task off a node. */

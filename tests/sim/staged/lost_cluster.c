@@ -182,7 +182,7 @@ STAGED_RUN(a_cluster_restore_from_a_file_waits_for_the_node_with_an_anonymous_vo
     succeeds(N1, "backup /server/state");
     lose_nodes(0);
     expect(lines(wherry(N1, "machine add --restore /server/state root@10.0.0.2")->output,
-                 "not a file.*'wherry restore state'"));
+                 "not a file.*'wherry cluster restore state'"));
     succeeds(N1, "restore /server/state");
     within(90, lines(wherry(N1, "status")->output, "on n2, which has not joined yet"));
     admit_node(N2, N1);

@@ -199,7 +199,7 @@ static void kill_for_newer_deploy(const char *kind)
 {
     begin_second_release(kind);
     write_stack(3, kind, "", "");
-    expect(lines(exits(8, N1, "deploy --timeout 3s -f app/compose.yaml"), "'wherry kill'"));
+    expect(lines(exits(8, N1, "deploy --timeout 3s -f app/compose.yaml"), "'wherry service kill'"));
     succeeds(N1, "kill app.migrate");
     within(60, serves_release(3));
     expect(migrations[2] == 1 && migrations[3] == 1);

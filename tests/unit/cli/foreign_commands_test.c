@@ -12,17 +12,10 @@
 
 #include <cmocka.h>
 
-static const struct command *const commands[] = {
-#define X(name) &command_##name,
-    COMMANDS(X)
-#undef X
-        NULL,
-};
-
 /* The command of the words at @text, up to what is none of its subcommands; NULL: there is none. */
 static const struct command *command_at(const char *text, bool whole)
 {
-    const struct command *const *among = commands;
+    const struct command *const *among = all_commands;
     const struct command *found = NULL;
     while (among) {
         cleanup_free char *word = str_printf("%.*s", (int)strcspn(text, " '"), text);
@@ -69,12 +62,12 @@ static void words_of_other_tools_are_known(void **state)
     (void)state;
     static const char *const cases[][2] = {
         {"leader", "'wherry node ls'"},
-        {"discover", "'wherry join ADDRESS"},
-        {"migrate", "'wherry move'"},
+        {"discover", "'wherry node join ADDRESS"},
+        {"migrate", "'wherry service move'"},
         {"label", "wherry node label"},
         {"node promote", "based on the number of nodes"},
         {"health", "'wherry status'"},
-        {"snapshot", "'wherry backup'"},
+        {"snapshot", "'wherry backup now'"},
         {"gc", "'wherry image prune'"},
         {"top pods", "'wherry container stats'"},
     };

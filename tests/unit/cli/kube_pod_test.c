@@ -235,7 +235,7 @@ static void what_differs_is_said(void **state)
              "Always}],",
              ""),
          "does not start before the other containers"},
-        {POD("imagePullSecrets: [{name: s}],", ""), "wherry registry login"},
+        {POD("imagePullSecrets: [{name: s}],", ""), "wherry image registry login"},
         {POD("tolerations: [{operator: Exists}],", ""), "tolerations"},
         {CONTAINER("lifecycle: {preStop: {httpGet: {port: 80}}}"), "a hook can only run a command"},
         {READY("httpGet: {port: 80, host: other}"), "the pod's own address"},

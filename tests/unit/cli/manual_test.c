@@ -31,8 +31,7 @@ static const struct command above = {.name = "above",
                                      .subcommands = subcommands};
 static const struct command hidden = {.name = "hidden", .usage = "", .run = run};
 static const struct command *const commands[] = {&above, &hidden, NULL};
-static const struct help_line help[] = {
-    {.heading = "Some group"}, {.command = &above}, {.command = &hidden}, {0}};
+static const struct help_line help[] = {{"above", "hold one"}, {0}};
 
 static void has(const char *page, const char *text)
 {
@@ -46,7 +45,7 @@ static void commands_have_sections(void **state)
     (void)state;
     manual_write(&(struct program){.version = "1.2", .commands = commands, .help = help}, &out);
     has(out.data, ".TH WHERRY 1 \"\" \"wherry 1.2\"");
-    has(out.data, "\nSome group:\n  above ");
+    has(out.data, "\n  above ");
     has(out.data, "\n.SS wherry above\n");
     has(out.data, "\n.SS wherry above below\n");
     assert_null(strstr(out.data, "hidden"));

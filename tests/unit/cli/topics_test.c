@@ -34,14 +34,9 @@ static void each_is_a_screen(void **state)
 /* 'wherry help NAME' shows one thing. */
 static void none_is_a_command(void **state)
 {
-    static const struct command *const commands[] = {
-#define X(name) &command_##name,
-        COMMANDS(X)
-#undef X
-            NULL};
     (void)state;
     for (const struct topic *t = topics; t->name; t++)
-        if (command_find(commands, t->name))
+        if (command_find(all_commands, t->name))
             fail_msg("%s is a command", t->name);
 }
 

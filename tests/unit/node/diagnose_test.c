@@ -92,19 +92,20 @@ static void test_member(void **state)
     self.backup = "there is no folder /nas";
     self.network = "port 80 is held by nginx (pid 7)";
     diagnose_member(&self, &reply);
-    assert_found(&reply, "warning",
-                 "warning member n1: it failed to back up the cluster state: there is no folder "
-                 "/nas -> it will be retried; see 'wherry backup schedule' for the time and "
-                 "location\n"
-                 "warning member n1: its certificate was not renewed and expires on 2026-09-26 ->"
-                 " check its log for the reason; run 'wherry ca inspect' to see the "
-                 "certificates\n"
-                 "warning member n1: its disk is full: 12 MiB free in /var/lib/wherry, 40 MiB "
-                 "needed; it accepts no changes until space is freed -> free disk space on that "
-                 "node\n"
-                 "warning member n1: locked since it started: it cannot decrypt secrets -> run "
-                 "'wherry unlock' on that node\n"
-                 "warning network n1: port 80 is held by nginx (pid 7)\n");
+    assert_found(
+        &reply, "warning",
+        "warning member n1: it failed to back up the cluster state: there is no folder "
+        "/nas -> it will be retried; see 'wherry cluster backup schedule' for the time and "
+        "location\n"
+        "warning member n1: its certificate was not renewed and expires on 2026-09-26 ->"
+        " check its log for the reason; run 'wherry cluster ca inspect' to see the "
+        "certificates\n"
+        "warning member n1: its disk is full: 12 MiB free in /var/lib/wherry, 40 MiB "
+        "needed; it accepts no changes until space is freed -> free disk space on that "
+        "node\n"
+        "warning member n1: locked since it started: it cannot decrypt secrets -> run "
+        "'wherry node unlock' on that node\n"
+        "warning network n1: port 80 is held by nginx (pid 7)\n");
 
     self = (struct diagnose_self){.name = "n1", .outside = "this disk is a copy"};
     diagnose_member(&self, &reply);
@@ -134,17 +135,18 @@ static void test_ways(void **state)
     reply.members[reply.members_n++] =
         (struct health_member){.name = str_copy("n4"), .firewall = str_copy("ufw allow 7400/tcp")};
     diagnose_ports(&reply);
-    assert_found(&reply, "broken",
-                 "broken network n1, n2: containers on one node cannot reach containers on the "
-                 "other -> make sure 4789/udp is open; see 'wherry network status' for all "
-                 "paths\n"
-                 "broken network n1, n5: published ports on one node do not reach containers on "
-                 "the other -> open 4789/udp in both directions; run 'wherry check-host' on both "
-                 "nodes to check their firewalls\n"
-                 "warning member n4: other nodes cannot connect to it, so it may be cut off when "
-                 "they restart -> run on that node: ufw allow 7400/tcp\n"
-                 "warning network n2, n3: 12% packet loss between them -> make sure 4789/udp is "
-                 "open; see 'wherry network status' for all paths\n");
+    assert_found(
+        &reply, "broken",
+        "broken network n1, n2: containers on one node cannot reach containers on the "
+        "other -> make sure 4789/udp is open; see 'wherry network status' for all "
+        "paths\n"
+        "broken network n1, n5: published ports on one node do not reach containers on "
+        "the other -> open 4789/udp in both directions; run 'wherry machine check' on both "
+        "nodes to check their firewalls\n"
+        "warning member n4: other nodes cannot connect to it, so it may be cut off when "
+        "they restart -> run on that node: ufw allow 7400/tcp\n"
+        "warning network n2, n3: 12% packet loss between them -> make sure 4789/udp is "
+        "open; see 'wherry network status' for all paths\n");
 }
 
 /* --- the cluster ------------------------------------------------------------------------------ */
@@ -239,7 +241,7 @@ static void test_no_leader(void **state)
     assert_found(&reply, "broken",
                  "broken cluster : no leader, so no changes are possible; running containers are "
                  "not affected. n1 can reach 1 of 3 voters, and a quorum is 2 -> bring the other "
-                 "nodes back; see 'wherry help connect' if addresses changed, or 'wherry help "
+                 "nodes back; see 'wherry help node connect' if addresses changed, or 'wherry help "
                  "recover' if voters are permanently lost\n"
                  "warning member n2: it does not respond to n1: it cannot be reached -> check "
                  "its daemon, and that 7400/tcp is open between the nodes\n");
@@ -274,18 +276,19 @@ static void test_credentials(void **state)
     f.c.ca_changing = true;
     f.members[2].version = "0.7.0";
     diagnose_cluster(&f.c, &reply);
-    assert_found(&reply, "warning",
-                 "warning cluster : the cluster's CA certificate expires on 2026-10-01 -> run "
-                 "'wherry ca rotate' to create a new one\n"
-                 "note cluster : CA rotation in progress: the previous CA is still trusted -> run"
-                 " 'wherry ca rotate --finish' once no tokens from before the rotation are in "
-                 "use\n"
-                 "note cluster : n1 has version 0.8.0, n3 has 0.7.0 -> upgrade the other nodes: "
-                 "new features are enabled once all nodes are upgraded\n"
-                 "note token 5: it expires on 2026-09-24 -> run 'wherry token create' to create a"
-                 " new one\n"
-                 "note token ci: it expires on 2026-09-24 -> run 'wherry token create' to create "
-                 "a new one\n");
+    assert_found(
+        &reply, "warning",
+        "warning cluster : the cluster's CA certificate expires on 2026-10-01 -> run "
+        "'wherry cluster ca rotate' to create a new one\n"
+        "note cluster : CA rotation in progress: the previous CA is still trusted -> run"
+        " 'wherry cluster ca rotate --finish' once no tokens from before the rotation are in "
+        "use\n"
+        "note cluster : n1 has version 0.8.0, n3 has 0.7.0 -> upgrade the other nodes: "
+        "new features are enabled once all nodes are upgraded\n"
+        "note token 5: it expires on 2026-09-24 -> run 'wherry token create' to create a"
+        " new one\n"
+        "note token ci: it expires on 2026-09-24 -> run 'wherry token create' to create "
+        "a new one\n");
 }
 
 /* --- services --------------------------------------------------------------------------------- */
@@ -393,19 +396,20 @@ static void test_services(void **state)
     diagnose_all(&view, plan, "app", &reply);
     assert_int_equal(reply.services_wanted, 6);
     assert_int_equal(reply.services_well, 2); /* "stuck" has all its tasks */
-    assert_found(&reply, "broken",
-                 "broken service app.waits: no tasks running: its volume app_data is on n2, which"
-                 " is down -> it resumes when n2 is back; if it is permanently lost, run "
-                 "'wherry node rm n2' and restore the volume from a backup\n"
-                 "warning service app.fails: 1 of 2 tasks running: app.fails.2 on n1 is failing: "
-                 "exited with 3 (tried 5 times) -> see 'wherry logs app.fails.2'\n"
-                 "warning service app.job: its last run failed: it took too long -> see 'wherry "
-                 "logs app.job', and run it again with 'wherry job run app.job'\n"
-                 "warning service app.stuck: its rollout is paused: app.stuck.1 failed -> run "
-                 "'wherry rollout resume app.stuck' to continue, or 'wherry rollback app.stuck' "
-                 "to roll back\n"
-                 "note service app.off: stopped manually -> run 'wherry start app.off'\n"
-                 "note service app.starts: starting\n");
+    assert_found(
+        &reply, "broken",
+        "broken service app.waits: no tasks running: its volume app_data is on n2, which"
+        " is down -> it resumes when n2 is back; if it is permanently lost, run "
+        "'wherry node rm n2' and restore the volume from a backup\n"
+        "warning service app.fails: 1 of 2 tasks running: app.fails.2 on n1 is failing: "
+        "exited with 3 (tried 5 times) -> see 'wherry logs app.fails.2'\n"
+        "warning service app.job: its last run failed: it took too long -> see 'wherry "
+        "logs app.job', and run it again with 'wherry job run app.job'\n"
+        "warning service app.stuck: its rollout is paused: app.stuck.1 failed -> run "
+        "'wherry service rollout resume app.stuck' to continue, or 'wherry rollback app.stuck' "
+        "to roll back\n"
+        "note service app.off: stopped manually -> run 'wherry start app.off'\n"
+        "note service app.starts: starting\n");
 
     diagnose_all(&view, plan, "none", &reply);
     assert_int_equal(reply.services_wanted, 0);

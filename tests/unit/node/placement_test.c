@@ -174,7 +174,7 @@ static void tasks_wait_for_their_data_while_its_node_drains_and_say_what_to_do(v
     assert_on("writer", "");
     assert_on("reader", "");
     assert_why("writer", "the data in " DL " is on n1: make that node available, or copy the data "
-                         "and run 'wherry path set-home " DL " NODE'");
+                         "and run 'wherry volume path set-home " DL " NODE'");
     set_availability(1, AVAILABLE_ACTIVE);
     assert_on("writer", "1");
     assert_on("reader", "1");

@@ -154,7 +154,7 @@ static void a_locked_member_says_so(void **state)
     set_key(f, &key, 0, true);
     login(f, &key, "r.example", "s3cret");
     registries_on_change(f->daemon.trust->registries);
-    asks_in_vain(f, "r.example", "'wherry unlock'");
+    asks_in_vain(f, "r.example", "'wherry node unlock'");
 }
 
 /* One password in the place of another's, or changed on the way, opens nothing. */
@@ -171,7 +171,7 @@ static void a_password_is_for_its_registry(void **state)
     must(f->world, CHANGE_REGISTRY_SET, &change);
     bytes_set(&change.registry.password.data, NULL, 0);
     keys_on_change(f->daemon.trust->keys);
-    asks_in_vain(f, "evil.example", "log in again with 'wherry registry login evil.example'");
+    asks_in_vain(f, "evil.example", "log in again with 'wherry image registry login evil.example'");
 }
 
 /* Nothing of the plain text is in the state. */

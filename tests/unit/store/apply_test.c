@@ -8,7 +8,7 @@
 static void test_nothing_before_init(void **state)
 {
     struct change_stack_remove removal = {.name = "app"};
-    refused(*state, CHANGE_STACK_REMOVE, &removal, ERR_UNAVAILABLE, "wherry init");
+    refused(*state, CHANGE_STACK_REMOVE, &removal, ERR_UNAVAILABLE, "wherry cluster init");
 }
 
 static void test_init_once(void **state)
@@ -207,7 +207,7 @@ static void test_a_machine_takes_the_place_of_a_dead_one(void **state)
     struct change_node_status down = {.node_id = 2, .status = NODE_DOWN};
     must(w, CHANGE_NODE_STATUS, &down);
     add.replace = false;
-    refused(w, CHANGE_NODE_ADD, &add, ERR_EXISTS, "wherry join --replace");
+    refused(w, CHANGE_NODE_ADD, &add, ERR_EXISTS, "wherry node join --replace");
     add.replace = true;
     add.node.address = ""; /* it is refused for another reason: the dead one stays */
     refused(w, CHANGE_NODE_ADD, &add, ERR_INVALID, "no address");

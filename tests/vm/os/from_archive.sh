@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# An OS image from an OCI archive that another tool built on 'wherry os base', with Wherry from its package. Nothing boots.
+# An OS image from an OCI archive that another tool built on 'wherry machine os base', with Wherry from its package. Nothing boots.
 # shellcheck disable=SC2317,SC2016
 # shellcheck source=lib.sh
 . "$(dirname "$0")/lib.sh"

@@ -6,7 +6,7 @@
 #
 #   . "$(dirname "$0")/lib.sh"
 #   os_begin NAME HOSTS              a lab with HOSTS ordinary nodes, and a laptop that is logged in to their cluster
-#   os_build DIRECTORY [OPTION...]   'wherry os build', with Debian's packages from $OS_CACHE
+#   os_build DIRECTORY [OPTION...]   'wherry machine os build', with Debian's packages from $OS_CACHE
 #   os_image                         sets $os to an image of these binaries: $OS_IMAGE, or else a new one
 #   guest_boot N DISK [OPTION...]    power on, with more options for QEMU. By DHCP it gets $(guest_address N)
 #                                    GUEST_DISK names another device for the disk, such as ide-hd

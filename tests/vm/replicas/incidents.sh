@@ -31,7 +31,7 @@ upgrades() {
     prints 'upgraded to' w 3 upgrade --minimal -F "$LAB_RUN/ssh_config" -u root --timeout 5m n1 n2 && settles &&
         [ "$(started_at)" = "$before" ]
 }
-test_case "'wherry upgrade' does not restart the database" upgrades
+test_case "'wherry machine upgrade' does not restart the database" upgrades
 
 # --- memory and space -----------------------------------------------------------------------------
 

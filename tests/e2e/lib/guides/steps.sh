@@ -40,7 +40,7 @@ cluster() {
     local machine token
     [ $# -gt 0 ] || set -- a b c
     for machine; do daemon "$machine" || return 1; done
-    run "$1" 'wherry init' && token=$(run "$1" 'wherry token -q') || return 1
+    run "$1" 'wherry cluster init' && token=$(run "$1" 'wherry token -q') || return 1
     for machine in "${@:2}"; do run "$machine" "wherry join $PREFIX.${host[$1]} --token $token" || return 1; done
     run laptop "wherry login $PREFIX.${host[$1]} --name home --token $(run "$1" 'wherry token create -q laptop')" &&
         wait_for 30 "all nodes" members_are "$@" && use_hub || return 1
