@@ -21,6 +21,7 @@
 #include "node/auth/egress_rights.h"
 #include "node/auth/isolation.h"
 #include "node/auth/name_rights.h"
+#include "node/auth/privilege.h"
 #include "node/auth/shared_access.h"
 #include "node/auth/stack_access.h"
 #include "node/common/daemon.h"
@@ -152,6 +153,10 @@ static int isolate(struct deploying *w, struct err *err)
     cleanup_free char *unjoined = joined_namespaces_leave_out(store_of(w), caller, r);
     add_warning(w, left_out);
     add_warning(w, unjoined);
+    for (size_t i = 0; i < r->services_n && caller_is_deployer(caller); i++) {
+        cleanup_free char *text = privilege_leave_out(&r->services[i].spec, r->services[i].name);
+        add_warning(w, text);
+    }
     default_network_add(store_of(w), r);
     if (isolation_apply(store_of(w), caller, r, err) < 0 ||
         network_container_resolve(store_of(w), caller, r, err) < 0)

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/container/device_request.h"
 #include "base/container/option_forms.h"
+#include "runtime/bundle/apparmor.h"
 #include "runtime/bundle/mount_target.h"
 #include "store/pre_start.h"
 
@@ -67,6 +68,8 @@ static int check_container(const struct spec *spec, const char *service, bool is
         {str_equal(o->runtime, NVIDIA_RUNTIME), "runtime: nvidia"},
         {o->device_rules_n > 0, "device_cgroup_rules:"},
         {*str_or_empty(o->seccomp) != '\0', "a custom seccomp profile"},
+        /* Not other profiles: deployers own services to which release 0.10.0 let them give one. */
+        {str_equal(o->apparmor, APPARMOR_UNCONFINED), "apparmor=unconfined"},
         {o->network_host, "network_mode: host"},
         {str_equal(o->pid, "host"), "pid: host"},
         {str_equal(o->ipc, "host"), "ipc: host"},
@@ -97,4 +100,24 @@ int privilege_check(const struct spec *spec, const char *service, struct err *er
         rv = check_container(&step, service, true, err);
     }
     return rv;
+}
+
+/* Any profile of a node may allow more than the default does. */
+static bool drop_profile(char **profile)
+{
+    if (!*str_or_empty(*profile) || apparmor_is_default(*profile))
+        return false;
+    free(steal(profile));
+    return true;
+}
+
+char *privilege_leave_out(struct spec *spec, const char *service)
+{
+    bool dropped = drop_profile(&spec->options.apparmor);
+    for (size_t i = 0; i < spec->pre_start_n; i++)
+        dropped |= drop_profile(&spec->pre_start[i].apparmor);
+    return dropped ? str_printf("%s: 'apparmor' in security_opt is ignored: replacing the default "
+                                "profile requires the admin role",
+                                str_or_empty(service))
+                   : NULL;
 }

@@ -16,4 +16,9 @@ struct err;
 /* ERR_DENIED, naming the key and @service, when @spec asks for what only an admin may deploy. */
 int privilege_check(const struct spec *spec, const char *service, struct err *err);
 
+/* Take out of a deployer's @spec what only an admin may choose, but release 0.10.0 accepted from
+ * anybody: an AppArmor profile other than the default. Return a warning that names @service, which
+ * the caller frees, or NULL if nothing changed. */
+char *privilege_leave_out(struct spec *spec, const char *service);
+
 #endif

@@ -74,6 +74,11 @@ static bool needs_more(const struct container_spec *spec, const struct apparmor_
     return may_mount || sees_others || mounts_kernel_files(spec);
 }
 
+bool apparmor_is_default(const char *name)
+{
+    return str_equal(name, APPARMOR_DEFAULT) || str_equal(name, DOCKER_DEFAULT);
+}
+
 const char *apparmor_choose(const struct container_spec *spec, const struct apparmor_host *host)
 {
     const char *named = str_or_empty(spec->options.apparmor);

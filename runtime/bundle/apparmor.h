@@ -20,6 +20,9 @@ struct runtime;
 #define APPARMOR_DEFAULT    "wherry-default"
 #define APPARMOR_UNCONFINED "unconfined"
 
+/* Return true if the profile @name is the default of Wherry or of Docker. Pure. */
+bool apparmor_is_default(const char *name);
+
 /* What the choice of a profile depends on, besides the container. */
 struct apparmor_host {
     bool enabled;

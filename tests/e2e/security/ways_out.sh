@@ -157,6 +157,13 @@ plan_warns() {
     cli plan --adopt -f "$(compose shop <<<"services: {p: {$idle, privileged: true}}")" shop 2>&1 | grep "would be refused.*privileged"
 }
 test_case "plan tells a deployer that the deploy would be refused" plan_warns
+loses_profile() {
+    local role=scoped
+    by_cli "$1" 2>&1 | grep "'apparmor' in security_opt is ignored" && has_but_lacks busybox unconfined w 1 inspect --json shop.open &&
+        as admin "" by_cli "$1" && w 1 inspect --json shop.open | grep unconfined
+}
+test_case "a deployer keeps the default AppArmor profile, and is warned" \
+    loses_profile "services: {open: {$idle, security_opt: [apparmor=unconfined]}}"
 
 # --- running containers -----------------------------------------------------------------------------
 

@@ -10,6 +10,7 @@
 
 #include "base/base.h"
 #include "cluster/api/api.h"
+#include "node/auth/privilege.h"
 #include "node/auth/rights.h"
 #include "node/auth/shared_access.h"
 
@@ -33,6 +34,7 @@ static const struct way_out ways_out[] = {
     {"options.runtime", OPTIONS("'runtime': 'nvidia'"), "runtime: nvidia"},
     {"options.device_rules", OPTIONS("'device_rules': ['c 1:3 r']"), "device_cgroup_rules"},
     {"options.seccomp", OPTIONS("'seccomp': 'unconfined'"), "seccomp"},
+    {"options.apparmor", OPTIONS("'apparmor': 'unconfined'"), "apparmor"},
     {"options.network_host", OPTIONS("'network_host': true"), "network_mode: host"},
     {"options.pid", OPTIONS("'pid': 'host'"), "pid: host"},
     {"options.ipc", OPTIONS("'ipc': 'host'"), "ipc: host"},
@@ -55,6 +57,7 @@ static const struct way_out ways_out[] = {
     {"pre_start.privileged", STEP("'privileged': true"), "privileged: true"},
     {"pre_start.cap_add", STEP("'separate': true, 'cap_add': ['SYS_ADMIN']"), "cap_add"},
     {"pre_start.seccomp", STEP("'seccomp': 'unconfined'"), "seccomp"},
+    {"pre_start.apparmor", STEP("'apparmor': 'unconfined'"), "apparmor"},
     {"mount.step",
      "{'pre_start': [{'command': ['x']}], "
      "'mounts': [{'kind': 'bind', 'source': '/srv', 'target': '/x', 'step': 1}]}",
@@ -161,14 +164,14 @@ static const struct {
     {"service_name", "name answer cname"},         /* dns_egress.c judges a cname by its target */
     {"backup_spec", "schedule dump restore stop"}, /* commands run as with exec */
     {"options", "group_add domainname extra_hosts dns dns_search dns_opt tmpfs shm_bytes cap_drop "
-                "no_new_privileges apparmor sysctls ulimits init stdin_open tty userns "
+                "no_new_privileges sysctls ulimits init stdin_open tty userns "
                 "memswap_bytes swappiness_set reserved_bytes cpuset cpu_shares blkio logging "
                 "storage_bytes unset_env"},
     {"mount", "read_only propagation create_source subpath no_copy digest per_replica"},
     {"content", "uid gid mode variable format"},
     {"spec", "pre_start scratch"},
     {"pre_start", "name image_digest entrypoint entrypoint_set command environment user "
-                  "working_dir per_replica separate cap_drop group_add no_new_privileges apparmor "
+                  "working_dir per_replica separate cap_drop group_add no_new_privileges "
                   "read_only cpu_milli memory_bytes"},
     {"scratch", "name subpath read_only memory size_bytes gid step"},
     {"mount", "uid gid mode"}, /* only through a mount that can write anyway */
@@ -692,6 +695,38 @@ static void a_rollback_brings_no_privileged_sidecar_back(void **state)
 #undef POD
 }
 
+static void a_deployers_apparmor_profile_is_left_out_unless_it_is_the_default(void **state)
+{
+    static const struct {
+        const char *json, *left;
+    } specs[] = {
+        {OPTIONS("'apparmor': 'unconfined'"), "{}"},
+        {OPTIONS("'apparmor': 'crun'"), "{}"},
+        {STEP("'apparmor': 'unconfined'"), STEP("'apparmor': ''")},
+        {OPTIONS("'apparmor': 'docker-default'"), NULL},
+        {OPTIONS("'apparmor': 'wherry-default'"), NULL},
+        {"{}", NULL},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(specs); i++) {
+        cleanup_of(spec) struct spec spec = {0}, left = {0};
+        parse_spec(specs[i].json, &spec);
+        parse_spec(specs[i].left ?: specs[i].json, &left);
+        cleanup_free char *warning = privilege_leave_out(&spec, "new");
+        assert_int_equal(warning != NULL, specs[i].left != NULL);
+        assert_true(record_equal(&spec_type, &spec, &left));
+        assert_int_equal(may_deploy(*state, &scoped, "shop", &spec, NULL), 0);
+    }
+}
+
+static void a_deployer_keeps_a_service_that_release_0_10_0_stored_with_a_profile(void **state)
+{
+    struct world *w = *state;
+    struct err err;
+    deploy_json(w, SERVICE("shop", "target", "'options': {'apparmor': 'web'}"));
+    assert_int_equal(enter(w, &scoped, &err), 0);
+    assert_int_equal(replace_with_rollback(w, &scoped, &err), 0);
+}
+
 /* --- host names ------------------------------------------------------------------------------- */
 
 #define SITE(host)                                                                                 \
@@ -781,6 +816,8 @@ int main(void)
         TEST(a_privileged_sidecar_guards_the_service_whose_network_it_joins),
         TEST(a_service_in_the_pid_namespace_of_another_guards_that),
         TEST(a_rollback_brings_no_privileged_sidecar_back),
+        TEST(a_deployers_apparmor_profile_is_left_out_unless_it_is_the_default),
+        TEST(a_deployer_keeps_a_service_that_release_0_10_0_stored_with_a_profile),
         TEST(a_scoped_token_cannot_ask_another_stacks_service),
         TEST(a_privileged_site_guards_its_auth_service),
         TEST(a_scoped_token_cannot_overlap_another_stacks_host_names),
