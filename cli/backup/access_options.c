@@ -39,6 +39,13 @@ static int read_line(const char *option, const char *path, char **ret, struct er
     return 0;
 }
 
+int access_options_read_ca(const char *option, const char *path, size_t max, char **ret,
+                           struct err *err)
+{
+    return read_lines(option, path, max, "BEGIN CERTIFICATE", "a certificate in PEM format", ret,
+                      err);
+}
+
 static const char *first_of_s3(const struct access_options *o)
 {
     if (o->s3_key_id)
@@ -135,10 +142,8 @@ static int read_files(const struct access_options *o, struct offsite_access *acc
         return err_set(err, ERR_INVALID, "only one option can read from standard input");
     if (read_line("--key-file", o->key_file, &access->recovery_key, err) < 0 ||
         read_line("--s3-secret-file", o->s3_secret_file, &access->secret_access_key, err) < 0 ||
-        read_lines("--s3-ca", o->s3_ca, OFFSITE_ACCESS_MAX, "BEGIN CERTIFICATE",
-                   "a certificate in PEM format", &access->ca, err) < 0 ||
-        read_lines("--rest-ca", o->rest_ca, OFFSITE_ACCESS_MAX, "BEGIN CERTIFICATE",
-                   "a certificate in PEM format", &access->ca, err) < 0 ||
+        access_options_read_ca("--s3-ca", o->s3_ca, OFFSITE_ACCESS_MAX, &access->ca, err) < 0 ||
+        access_options_read_ca("--rest-ca", o->rest_ca, OFFSITE_ACCESS_MAX, &access->ca, err) < 0 ||
         read_lines("--ssh-key", o->sftp_key, OFFSITE_ACCESS_MAX, "PRIVATE KEY", "a private key",
                    &access->ssh_key, err) < 0 ||
         read_lines("--known-hosts", o->sftp_known_hosts, KNOWN_HOSTS_MAX, NULL, NULL,

@@ -49,6 +49,11 @@ const char *access_options_given(const struct access_options *options);
 /* ERR_INVALID for a bad @url, or an option of another protocol. Reads no file. */
 int access_options_check(const struct access_options *options, const char *url, struct err *err);
 
+/* Read at most @max bytes of certificates from @path into *@ret, which the caller frees. With @path
+ * NULL, nothing is read. A file without a certificate is ERR_INVALID. Errors name @option. */
+int access_options_read_ca(const char *option, const char *path, size_t max, char **ret,
+                           struct err *err);
+
 /* Fill @ret with @url and what the options say; what they leave out is "". The environment counts
  * only for an S3 or REST @url. With @url NULL, nothing is checked against a protocol. ERR_INVALID
  * for a bad URL, an unusable file, or an option of another protocol. The caller wipes @ret. */

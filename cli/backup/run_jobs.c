@@ -5,7 +5,6 @@
 #include "base/list.h"
 #include "base/plural.h"
 #include "base/reason.h"
-#include "base/text_file.h"
 #include "cli/backup/access_options.h"
 #include "cli/backup/backup_commands.h"
 #include "cli/backup/local_prune.h"
@@ -458,8 +457,8 @@ static int prune_from_here(struct cli *cli, struct run_options o,
         target_list_require(cli, o.target, &list, err) < 0)
         return err->code;
     cleanup_free char *ca = NULL;
-    if (o.ca_file && text_file_read_trimmed(o.ca_file, CA_FILE_MAX, &ca, err) < 0)
-        return err_wrap(err, "--ca");
+    if (access_options_read_ca("--ca", o.ca_file, CA_FILE_MAX, &ca, err) < 0)
+        return err->code;
     const struct local_prune prune = {
         .access = &access, .ca = ca, .keep_within_ms = days * 24 * 3600 * 1000};
     const struct offsite_target_info *target = local_prune_find_target(&prune, &list, err);

@@ -67,6 +67,7 @@ dir=$LAB_DATA/rest/repo
 try_target REST "$dir" "${rest[@]}"
 test_case "the laptop's restic gets a CA that was saved as UTF-16" \
     prints 'deleted 0 of 0' prune --repo "${rest[2]}" --ca <(iconv -t UTF-16 "$LAB_RUN/rest.crt")
+test_case "an empty CA is refused by name" says 'ca: /dev/null is empty' prune --repo "${rest[2]}" --ca /dev/null
 
 refuses_without_locks() { says 'locks/' use "s3:http://$PREFIX.205:9000/backups/strict" && [ ! -e "$(offsite_dir s3 strict)" ]; }
 test_case "S3: a key that cannot remove locks is refused before anything is written" refuses_without_locks
