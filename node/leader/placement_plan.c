@@ -118,7 +118,8 @@ static void describe_path(const struct subject *s, const struct path_use *use)
     add(s->reply, "path", s->title, s->nodes.data, detail);
     if (present + hung == 0 && missing > 0 && !use->create)
         LIST_ADD(s->reply->warnings) =
-            str_printf("%s needs %s, which no available node has: it will not start until one does",
+            str_printf("%s needs %s, which no available node has: it will not start until you "
+                       "create or mount it on one",
                        s->title, use->path);
     warn_of_split(s, use, row, data > 0);
     warn_of_os_image(s, use);

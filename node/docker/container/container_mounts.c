@@ -172,7 +172,9 @@ static int read_mount(struct daemon *d, const json_t *given, struct spec *spec, 
                       (*docker_string(options, "DriverConfig.Name") &&
                        !str_equal(docker_string(options, "DriverConfig.Name"), "local"));
     if (!bind && has_driver && !*m->source)
-        return err_set(err, ERR_INVALID, "with --rm, a volume that has options needs a name");
+        return err_set(err, ERR_INVALID,
+                       "with --rm, a volume that has options needs a name: add source=NAME to "
+                       "--mount, or leave out --rm");
     if (!bind && *m->source && (has_driver || json_object_size(docker_get(options, "Labels")) > 0))
         json_object_set(volumes, m->source, options);
     return 0;

@@ -46,6 +46,8 @@ test_case "top shows the elapsed time" grep -E ' [0-9]{2}:[0-9]{2}$' <(d top "$i
 test_case "--rm takes a tmpfs volume without a name" \
     d run --rm --network none --mount type=volume,dst=/t,volume-opt=type=tmpfs,volume-opt=device=tmpfs,volume-opt=o=size=1m \
     demo/busybox:1 grep ' /t tmpfs rw,nosuid,nodev,relatime,size=1024k' /proc/mounts
+test_case "and says what to do for other options" says 'add source=NAME' \
+    d run --rm --network none --mount type=volume,dst=/t,volume-opt=size=1g demo/busybox:1 true
 test_case "a copy of a task is refused" says "x-wherry" d create -l com.docker.swarm.task.id=1 demo/busybox:1 true
 test_case "Watchtower is told to skip tasks" is "$id" d ps -q -f label=com.centurylinklabs.watchtower.enable=false
 test_case "a plan warns of Watchtower" grep "Watchtower cannot" <(w 1 plan -f "$(compose up <<<'services: {up: {image: nickfedor/watchtower, pull_policy: never}}')" 2>&1)

@@ -606,7 +606,7 @@ static void the_plan_shows_paths_homes_and_ties_and_warns_of_a_split(void **stat
         "apart app.c n2 from app.a: both use " DL "\n",
         "app.c runs on n2, where " DL " is empty",
         "the replicas of app.d run on n1,n2, and each node has its own /srv/logs",
-        "app.e needs " MEDIA ", which no available node has"};
+        "app.e needs " MEDIA ", which no available node has: it will not start until you create"};
     struct change_stack_deploy deploy = deploy_change("app", services, ARRAY_SIZE(services));
     cleanup_of(plan_reply) struct plan_reply reply = {0};
     cleanup_buf struct buf text = BUF_INIT;
