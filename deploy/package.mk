@@ -11,6 +11,7 @@
 #   sudo make release [URL=…] [KEY=…]               build/download: all of these for Debian 12 and 13, with install.sh,
 #                                                   checksums and an apt repository (deploy/release/publish.sh).
 #                                                   With zig on PATH, or ZIG=…, also the client for macOS
+#   make release-sources                            adds the sources of the libraries under the GPL and LGPL to it
 #   make release-tag, release-sign, release-attach    the other steps of a release on GitHub (deploy/release/github.sh)
 #
 # The tarball and the client package take the packages of "make deps-static".
@@ -26,7 +27,7 @@ STAGE = build/stage-$(ARCH)
 ARCHIVE = wherry-$(VERSION)-linux-$(ARCH)
 DOWNLOAD = build/download
 
-.PHONY: install uninstall deb deb-client deb-vm tarball release release-tag release-sign release-attach
+.PHONY: install uninstall deb deb-client deb-vm tarball release release-sources release-tag release-sign release-attach
 
 TEST_PACKAGES += gh libarchive-tools ruby
 
@@ -91,6 +92,9 @@ tarball: static
 release: as-root
 	$(call install,debootstrap debian-archive-keyring git gpg gpg-agent jq xz-utils $(PAGE_PACKAGES))
 	@deploy/release/build.sh $(VERSION) $(DOWNLOAD)
+
+release-sources:
+	@deploy/release/sources.sh $(VERSION) $(DOWNLOAD)
 
 release-tag release-sign release-attach: release-%:
 	@deploy/release/github.sh $* $(VERSION) $(DOWNLOAD)

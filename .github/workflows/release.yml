@@ -38,6 +38,8 @@ jobs:
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           make release ZIG=zig
+      - name: Fetch the sources of the libraries
+        run: make release-sources
       - uses: actions/upload-artifact@v4
         with:
           name: download

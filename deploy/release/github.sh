@@ -46,6 +46,8 @@ attach() {
     url=$(sed -n "s/^from='\(.*\)'$/\1/p" "$directory/install.sh")
     [[ $url == */releases/download/"$TAG" ]] || fail "install.sh would download from '$url': set URL to that of the release's files"
     [ -e "$directory/wherry.rb" ] || fail "$directory has no client for macOS: run 'make release' with zig on PATH"
+    grep -q " wherry-$version-library-sources.tar$" "$directory/SHA256SUMS" ||
+        fail "$directory has no signed sources of its libraries: run 'make release-sources', then 'make release-sign'"
     files=(SHA256SUMS{,.asc} InRelease Packages)
     while read -r _ file; do files+=("$file"); done <"$directory/SHA256SUMS"
     cat >"$work/notes" <<TEXT

@@ -104,6 +104,10 @@ test_case "an installer for another address is not attached" says 'install.sh wo
 mv "$site"/*darwin* "$LAB_DATA" && step sign
 test_case "nor is a release without the Mac client" says 'no client for macOS' attach
 mv "$LAB_DATA"/*darwin* "$site"
+step sign
+test_case "or without the sources of its libraries" says 'no signed sources of its libraries' attach
+tar -cf "$site/wherry-$version-library-sources.tar" -T /dev/null
+test_case "or with sources that came after the signature" says 'no signed sources of its libraries' attach
 test_case "make release-sign" target release-sign
 test_case "apt is to follow the latest release" grep -x "apt_url='$APT_URL'" "$site/install.sh"
 echo >>"$site/wherry.rb"
