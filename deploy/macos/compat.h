@@ -29,28 +29,54 @@
  * writing while it starts a child. */
 extern pthread_rwlock_t compat_descriptors;
 
+/* Create a pipe in @ends. @flags may have O_CLOEXEC and O_NONBLOCK, and others are ignored. Return
+ * 0, or -1 with errno set. */
 int compat_pipe2(int ends[2], int flags);
+
+/* Create a socket. @type may include SOCK_CLOEXEC and SOCK_NONBLOCK. Return its descriptor, or -1
+ * with errno set. */
 int compat_socket(int domain, int type, int protocol);
+
+/* Create two connected sockets in @ends. @type may include SOCK_CLOEXEC and SOCK_NONBLOCK. Return
+ * 0, or -1 with errno set. */
 int compat_socketpair(int domain, int type, int protocol, int ends[2]);
-/* @fd must be non-blocking, because no child can start while this runs. */
+
+/* Accept a connection, and return its descriptor, or -1 with errno set. Only @flags decide whether
+ * it is close-on-exec and non-blocking. @fd must be non-blocking, because no child can start while
+ * this runs. */
 int compat_accept4(int fd, struct sockaddr *address, socklen_t *len, int flags);
 
-/* Only RENAME_NOREPLACE is known. */
+/* Rename a file, and return 0, or -1 with errno set. With RENAME_NOREPLACE in @flags, it fails with
+ * EEXIST if @to exists. That check is atomic only where @from can get a hard link. Other flags are
+ * ignored. */
 int compat_renameat2(int from_dir, const char *from, int to_dir, const char *to, unsigned flags);
 
-/* Unlike fsync() on macOS, this also empties the disk's own cache. */
+/* Write the changes of @fd to its disk. Unlike fsync() on macOS, this also empties the disk's own
+ * cache, if the file system can. Return 0, or -1 with errno set. */
 int compat_fsync(int fd);
 
-/* Without @attr the thread gets a stack of 8 MiB, where macOS would give it 512 KiB. */
+/* Start a thread, and return 0 or an error number. Without @attr the thread gets a stack of 8 MiB,
+ * where macOS would give it 512 KiB. */
 int compat_pthread_create(pthread_t *thread, const pthread_attr_t *attr, void *(*run)(void *arg),
                           void *arg);
 
-/* Numbers with leading zeros are compared by their value too, which glibc does not. */
+/* Compare as strcmp() does, but compare runs of digits by their value. Unlike in glibc, that also
+ * holds for numbers with leading zeros. */
 int compat_strverscmp(const char *a, const char *b);
 
+/* Fill all of @data with random bytes from the kernel, and ignore @flags. Return @len, or -1 with
+ * errno set. */
 ssize_t compat_getrandom(void *data, size_t len, unsigned flags);
+
+/* Set @len bytes at @data to zero, even if nothing reads them afterwards. */
 void compat_explicit_bzero(void *data, size_t len);
+
+/* Resize @p to @n items of @size bytes, as realloc() does. If that product overflows, return NULL
+ * with errno set to ENOMEM, and leave @p as it is. */
 void *compat_reallocarray(void *p, size_t n, size_t size);
+
+/* Return the address of the last byte @c among the @len bytes at @data, or NULL if there is none.
+ */
 void *compat_memrchr(const void *data, int c, size_t len);
 
 #ifndef COMPAT_KEEP_NAMES

@@ -37,17 +37,29 @@ typedef void (*sighandler_t)(int number);
 #define le32toh OSSwapLittleToHostInt32
 #define le64toh OSSwapLittleToHostInt64
 
-/* zig lacks the header of these. */
+/* The next three are functions of macOS whose header zig lacks. The macros after them give them the
+ * parameters that they have on Linux. */
+
+/* Read the extended attribute @name of @fd into @value, and return its length, or -1 with errno
+ * set. If @value is NULL, only the length is returned. @position is 0 but for a resource fork. */
 ssize_t fgetxattr(int fd, const char *name, void *value, size_t size, uint32_t position,
                   int options);
+
+/* Set the extended attribute @name of @fd to the @size bytes at @value. Return 0, or -1 with errno
+ * set. The flags in @options have other values than on Linux. */
 int fsetxattr(int fd, const char *name, const void *value, size_t size, uint32_t position,
               int options);
+
+/* Write the names of the extended attributes of @fd to @names, each with a NUL at its end. Return
+ * their total length, or -1 with errno set. If @names is NULL, only the length is returned. */
 ssize_t flistxattr(int fd, char *names, size_t size, int options);
+
 #define fgetxattr(fd, name, value, size)        fgetxattr(fd, name, value, size, 0, 0)
 #define fsetxattr(fd, name, value, size, flags) fsetxattr(fd, name, value, size, 0, flags)
 #define flistxattr(fd, names, size)             flistxattr(fd, names, size, 0)
 
-/* statx() tells only the time of birth. A mount always has a device number of its own here. */
+/* No file is reported as the root of a mount, since a mount always has a device number of its own
+ * here. */
 #define AT_EMPTY_PATH         0
 #define AT_STATX_DONT_SYNC    0
 #define STATX_BTIME           1
@@ -57,6 +69,8 @@ struct statx {
     struct timespec stx_btime;
 };
 
+/* Put the time of birth of @name in @dir into @ret, whose stx_mask becomes @mask, and whose
+ * stx_attributes become 0. Return 0, or -1 with errno set, as fstatat() does. */
 static inline int statx(int dir, const char *name, int flags, unsigned mask, struct statx *ret)
 {
     struct stat st = {0};
