@@ -42,6 +42,7 @@ a read-only disk|mount -o remount,ro /mnt; data=/mnt/data|Read-only file system
 a full disk|mount -o remount,size=300k /mnt; data=/mnt/data|space
 its data on overlayfs|cd /mnt; mkdir l u w m; mount -t overlay -o lowerdir=l,upperdir=u,workdir=w none m; data=/mnt/m|put the data directory on ext4
 read-only cgroups|for m in $(findmnt -nlo TARGET -t cgroup,cgroup2); do mount -o remount,bind,ro "$m"; done|create cgroup .*Read-only
+an unmounted memory cgroup|mount -t tmpfs none /sys/fs/cgroup; cd /sys/fs/cgroup; mkdir cpu memory pids; touch {cpu,pids}/cgroup.procs|the memory controller is missing
 read-only sysctls|mount --bind -o ro /proc/sys /proc/sys|/proc/sys/net.*Read-only.*must be writable
 a link to nowhere for its data|ln -s gone /mnt/data; data=/mnt/data|is not a directory, nor a link to one
 no right to set up networks|before='setpriv --bounding-set -net_admin'|set up the loopback device

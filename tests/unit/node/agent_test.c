@@ -171,8 +171,8 @@ static bool draining;
 const struct gate *const *gates_list(void)
 {
     static const struct gate *const gates[] = {
-        &docker_run_gate, &stopped_gate, &turn_gate,  &init_gate, &sleep_gate,
-        &partner_gate,    &depends_gate, &lease_gate, &hold_gate, NULL};
+        &docker_run_gate, &stopped_gate, &turn_gate, &init_gate, &sleep_gate, &partner_gate,
+        &depends_gate,    &lease_gate,   &hold_gate, &once_gate, NULL};
     return gates;
 }
 
@@ -886,6 +886,55 @@ static void a_task_may_end_while_its_run_does(void **state)
     play_end(p);
 }
 
+/* The cluster has stored the last report. */
+static void row_catches_up(struct play *p)
+{
+    cleanup_of(task) struct task copy = {0};
+    record_copy(&task_type, &p->agent->task, &copy);
+    copy.state = said.state;
+    free(copy.reason);
+    copy.reason = str_copy(reason_name(p->agent->reason));
+    agent_set_task(p->agent, &copy);
+    agent_step(p->agent);
+}
+
+/* Return a task whose wait for its lease has just ended. */
+static struct play *play_end_of_wait(enum service_mode mode, bool row_shows_wait)
+{
+    struct play *p = play_new((struct spec){.mode = mode, .single = true, .lease_ms = 9000});
+    agent_step(p->agent);
+    ends(p, FETCH, 0);
+    ends(p, CREATE, 0);
+    network(p, true);
+    assert_int_equal(p->agent->reason, REASON_WAITING_FOR_LEASE);
+    if (row_shows_wait)
+        row_catches_up(p);
+    lease_from = boot_ms;
+    lease_gate_on_lease(p->agent);
+    return p;
+}
+
+static void work_that_runs_once_starts_only_when_its_row_no_longer_waits(void **state)
+{
+    (void)state;
+    struct play *p = play_end_of_wait(MODE_REPLICATED_JOB, true);
+    pass_ms(p, 1000);
+    assert_int_equal(job, NO_JOB);
+    assert_string_equal(said_message, "ready to start");
+    row_catches_up(p);
+    assert_int_equal(job, START);
+    play_end(p);
+
+    p = play_end_of_wait(MODE_REPLICATED_JOB, false); /* the report of its wait is on its way */
+    assert_int_equal(job, NO_JOB);
+    assert_string_equal(said_message, "ready to start");
+    play_end(p);
+
+    p = play_end_of_wait(MODE_REPLICATED, true); /* other work does not wait for its row */
+    assert_int_equal(job, START);
+    play_end(p);
+}
+
 static void a_single_one_runs_on_a_lease_only(void **state)
 {
     (void)state;
@@ -1440,6 +1489,7 @@ int main(void)
         cmocka_unit_test(a_held_task_that_is_not_needed_goes),
         cmocka_unit_test(another_content_of_its_files_is_put_in_place),
         cmocka_unit_test(other_limits_reach_the_container_that_runs),
+        cmocka_unit_test(work_that_runs_once_starts_only_when_its_row_no_longer_waits),
         cmocka_unit_test(a_single_one_runs_on_a_lease_only),
         cmocka_unit_test(an_adopted_one_has_the_lease_its_shim_knows),
         cmocka_unit_test(a_lease_is_renewed_during_a_boot),
