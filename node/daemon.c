@@ -34,6 +34,7 @@
 #include "node/describe.h"
 #include "node/discovery/announcer.h"
 #include "node/disk/copy.h"
+#include "node/disk/data_dir.h"
 #include "node/docker/docker.h"
 #include "node/images/blobs.h"
 #include "node/ingress/floating_ip.h"
@@ -448,7 +449,7 @@ static int resume_member(struct daemon *d, struct err *err)
 
 static int open_parts(struct daemon *d, struct err *err)
 {
-    if (daemon_parse_options(d, err) < 0 || file_mkdirs(d->data_dir, 0710, err) < 0 ||
+    if (daemon_parse_options(d, err) < 0 || data_dir_claim(d->data_dir, err) < 0 ||
         file_mkdirs(d->run_dir, 0755, err) < 0)
         return err->code;
     cleanup_free char *identity_dir = str_printf("%s/identity", d->data_dir);

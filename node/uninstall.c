@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
+#include "node/disk/data_dir.h"
 #include "node/ingress/haproxy.h"
 #include "node/task/docker_socket.h"
 #include "runtime/bundle/apparmor.h"
@@ -21,7 +22,6 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <fnmatch.h>
 #include <mntent.h>
 #include <sys/mount.h>
 #include <sys/socket.h>
@@ -96,43 +96,6 @@ static void remove_containers_and_replicas(struct undoing *u, struct runtime *rt
         replica_guard_stop();
 }
 
-/* What daemons of all releases create in the data directory. It may be a disk that holds other
- * things too. */
-static bool is_wherrys(const char *name)
-{
-    static const char *const patterns[] = {"backups",
-                                           "builds",
-                                           "containers",
-                                           "docker-link",
-                                           "files",
-                                           "http.crt",
-                                           "identity",
-                                           "identity.left",
-                                           "images",
-                                           "lock",
-                                           "no-quorum-told.*",
-                                           "raft",
-                                           "raft.damaged-*",
-                                           "raft.restored",
-                                           "reserve",
-                                           "restic",
-                                           "spare",
-                                           "standalone",
-                                           "stopped",
-                                           "storage",
-                                           "swap",
-                                           "trash",
-                                           "upload",
-                                           "vm",
-                                           "volumes",
-                                           ".wherry-*",
-                                           "*.tmp.[0-9]*.[0-9]*"};
-    for (size_t i = 0; i < ARRAY_SIZE(patterns); i++)
-        if (fnmatch(patterns[i], name, 0) == 0)
-            return true;
-    return false;
-}
-
 static bool is_below(const char *path, const char *folder)
 {
     size_t len = strlen(folder);
@@ -145,7 +108,7 @@ static bool is_wherrys_mount(const struct undoing *u, const char *path)
         return is_below(path, u->run_dir);
     const char *rest = path + strlen(u->data_dir) + 1;
     cleanup_free char *name = str_printf("%.*s", (int)strcspn(rest, "/"), rest);
-    return is_wherrys(name) || is_below(path, u->run_dir);
+    return data_dir_uses(name) || is_below(path, u->run_dir);
 }
 
 /* Unmount what is mounted below our folders, the last first: volumes, layers, files in memory. */
@@ -173,13 +136,6 @@ static void unmount_all(struct undoing *u)
     free(points);
 }
 
-/* The volumes, deployed files (programs may have written to them), and the backups that say what
- * belongs to them. */
-static bool goes_with_volumes(const char *name)
-{
-    return str_equal(name, "volumes") || str_equal(name, "files") || str_equal(name, "backups");
-}
-
 static void remove_data(struct undoing *u)
 {
     DIR *dir = opendir(u->data_dir);
@@ -187,9 +143,9 @@ static void remove_data(struct undoing *u)
         const char *name = e->d_name;
         struct err err;
         if (str_equal(name, ".") || str_equal(name, "..") || str_equal(name, "lost+found") ||
-            (u->options->keep_volumes && goes_with_volumes(name)))
+            (u->options->keep_volumes && data_dir_goes_with_volumes(name)))
             continue;
-        if (!is_wherrys(name))
+        if (!data_dir_uses(name))
             log_warn("uninstall", "keeping %s/%s, which Wherry did not create", u->data_dir, name);
         else if (file_remove_at(dirfd(dir), name, &err) < 0)
             note(u, &err);
@@ -218,7 +174,7 @@ static int check_folder(const char *data_dir, struct err *err)
     cleanup_free char *identity = str_printf("%s/identity", data_dir);
     struct stat st;
     if (stat(identity, &st) == 0)
-        return 0;
+        return data_dir_check(data_dir, err);
     return err_set(err, ERR_NOTFOUND,
                    "%s is not a Wherry data directory: it has no 'identity'; specify the correct "
                    "one with --data",

@@ -17,7 +17,7 @@ struct err;
 struct uninstall_options {
     const char *data_dir, *run_dir; /* NULL: the default ones */
     const char *cgroup_parent;      /* as the daemon had it; NULL: the default one */
-    bool keep_volumes;              /* data_dir/volumes and /backups stay */
+    bool keep_volumes;              /* what goes with the volumes stays (data_dir.h) */
 };
 
 /* Do it, in the calling thread's network namespace. ERR_BUSY, and nothing was done, while a daemon

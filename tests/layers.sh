@@ -67,7 +67,7 @@ node/mesh            | the WireGuard tunnels to other nodes, direct or relayed  
 node/images          | images: garbage collection, and transfers between nodes   | node/call node/peers node/common
 node/trust           | certificates, keys, registry passwords and secret contents | node/member node/peers node/common
 node/member          | membership, liveness, voters, and proposing changes       | node/disk node/peers node/auth node/common
-node/disk            | this node's raft log: quarantine, recovery, cloned disks  | node/peers node/common
+node/disk            | the data directory; its raft log's quarantine and recovery| node/peers node/common
 node/call            | a call that is being answered, here or by another node    | node/peers node/auth node/common
 node/peers           | the addresses of other nodes, and calls to them           | node/common
 node/auth            | who may do what                                           |

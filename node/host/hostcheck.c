@@ -7,6 +7,7 @@
 #include "base/netip.h"
 #include "base/reason.h"
 #include "base/user_namespace.h"
+#include "node/disk/data_dir.h"
 #include "node/host/host_trial.h"
 #include "node/member/clock_judge.h"
 #include "node/node.h"
@@ -264,12 +265,15 @@ static void check_disk(struct host_checks *checks, const char *data_dir)
     cleanup_free char *path = hostcheck_existing_part(data_dir);
     struct statvfs disk = {0};
     struct stat st;
+    struct err err;
     statvfs(path, &disk);
     unsigned long mb = (unsigned long)(disk.f_bavail * disk.f_frsize >> 20);
     if (lstat(data_dir, &st) == 0 && (stat(data_dir, &st) < 0 || !S_ISDIR(st.st_mode)))
         hostcheck_say(checks, "disk", failed, REASON_CHECK_FAILED,
                       "%s is not a directory, nor a link to one: remove it, or mount its disk",
                       data_dir);
+    else if (data_dir_check(data_dir, &err) < 0)
+        hostcheck_say(checks, "disk", failed, REASON_CHECK_FAILED, "%s", err.msg);
     else if (mb < DISK_WARN_MB)
         hostcheck_say(checks, "disk", warning, REASON_DISK_LOW,
                       "only %lu MiB free in %s: images and logs need several GiB", mb, path);

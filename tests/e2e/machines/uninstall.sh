@@ -71,17 +71,28 @@ test_case "no control groups" gone
 echo precious >"$LAB_DATA/2/volumes/kept/file" 2>/dev/null || echo precious >"$(w 2 volume inspect kept | jq -r '.[0].path')/file"
 dirs=$(host_cgroup_dirs 2 | sort -r)
 mkdir -p "$LAB_DATA/2/backups" && echo state >"$LAB_DATA/2/backups/state.backup"
-mkdir "$LAB_DATA/2/photos" && mount -t tmpfs photos "$LAB_DATA/2/photos" && echo mine | tee "$LAB_DATA/2/"{photos/1,notes} >/dev/null
+mkdir "$LAB_DATA/2/photos" && mount -t tmpfs photos "$LAB_DATA/2/photos" && echo mine | tee "$LAB_DATA/2/"{photos/1,notes.tmp.1.2} >/dev/null
 daemon_stop 2
 test_case "uninstall but for volumes" uninstall 2 --keep-volumes
 test_case "the network is as it was there too" same_network 2
 test_case "volumes are there" bash -c "grep -rq precious $LAB_DATA/2/volumes"
 test_case "backups too" grep -q state "$LAB_DATA/2/backups/state.backup"
-test_case "so is what Wherry did not create" [ "$(cat "$LAB_DATA/2/"{photos/1,notes} | xargs)" = "mine mine" ]
-test_case "and nothing else" [ "$(ls -A "$LAB_DATA/2" | xargs)" = "backups notes photos volumes" ]
+test_case "so is what Wherry did not create" [ "$(cat "$LAB_DATA/2/"{photos/1,notes.tmp.1.2} | xargs)" = "mine mine" ]
+test_case "and nothing else" [ "$(ls -A "$LAB_DATA/2" | xargs)" = "backups lock notes.tmp.1.2 photos volumes" ]
 umount "$LAB_DATA/2/photos"
 test_case "no control groups there either" gone
 test_case "a second time says so" says "not a Wherry data directory" uninstall 2
+test_case "a daemon starts on what was kept" daemon_start 2
+daemon_stop 2
+
+# A directory in which the user had Wherry's names first.
+mine=$LAB_DATA/mine
+mkdir -p "$mine/"{identity,images,volumes} && mount -t tmpfs volumes "$mine/volumes" && echo mine | tee "$mine/"{images,volumes}/1 >/dev/null
+test_case "a daemon refuses a directory with the user's images, but not for a disk with volumes" \
+    says 'other data .*\(images\)' in_host 1 timeout 20 "$WHERRY" node --data "$mine" --run "$LAB_RUN/mine"
+test_case "uninstall refuses it too" says 'other data' in_host 1 "$WHERRY" uninstall --data "$mine" --run "$LAB_RUN/mine" --yes
+test_case "the user's images are still there" grep -q mine "$mine/images/1"
+umount "$mine/volumes"
 
 # A data disk of its own, and a link to one.
 disk=$LAB_DATA/disk
