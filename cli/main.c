@@ -5,6 +5,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/common/swap_options.h"
+#include "cli/machine/daemon_paths.h"
 #include "node/disk/recover.h"
 #include "node/host/hostcheck.h"
 #include "node/node.h"
@@ -55,7 +56,10 @@ static int run_daemon(const struct daemon_options *options, struct err *err)
 
 static int recover(const char *data_dir, bool act, struct recover_report *ret, struct err *err)
 {
-    return act ? recover_act(data_dir, ret, err) : recover_look(data_dir, ret, err);
+    cleanup_daemon_paths struct daemon_paths paths = {0};
+    if (daemon_paths_find(data_dir, &paths, err) < 0)
+        return err->code;
+    return act ? recover_act(paths.data_dir, ret, err) : recover_look(paths.data_dir, ret, err);
 }
 
 static int uninstall_machine(const char *data_dir, const char *run_dir, const char *cgroup_parent,

@@ -130,7 +130,6 @@ static int run_recover(struct cli *cli, const void *options, int words_n, char *
                        struct err *err)
 {
     const struct recover_options *o = options;
-    const char *data_dir = o->data_dir ? o->data_dir : "/var/lib/wherry";
     struct recover_report report;
     (void)words_n;
     (void)words;
@@ -139,9 +138,8 @@ static int run_recover(struct cli *cli, const void *options, int words_n, char *
                        "recover does not work remotely: run it on the node itself with the daemon "
                        "stopped; --data sets the data directory");
     if (geteuid() != 0)
-        return err_set(err, ERR_DENIED,
-                       "this command requires root: run 'sudo wherry cluster recover'");
-    if (cli->program->recover(data_dir, false, &report, err) < 0)
+        return err_set(err, ERR_DENIED, "this command requires root: run 'sudo wherry recover'");
+    if (cli->program->recover(o->data_dir, false, &report, err) < 0)
         return err->code;
     if (cli->json && o->show)
         cli_print_json_one(cli, &recover_report_type, &report);
@@ -155,7 +153,7 @@ static int run_recover(struct cli *cli, const void *options, int words_n, char *
         if (rv == 0 && !o->yes)
             rv = confirm(&report, err);
         if (rv == 0)
-            rv = act(cli, data_dir, err);
+            rv = act(cli, o->data_dir, err);
     }
     record_release(&recover_report_type, &report);
     return rv;
@@ -176,8 +174,9 @@ const struct command command_recover = {
                 "  wherry cluster recover --data /var/lib/wherry --yes\n",
     .options =
         (const struct arg_option[]){
-            ARG_OPTION(struct recover_options, ARG_TEXT, data_dir, 0, "data", "DIR",
-                       "data directory of the daemon (default /var/lib/wherry)"),
+            ARG_OPTION(
+                struct recover_options, ARG_TEXT, data_dir, 0, "data", "DIR",
+                "data directory (default: the one in /etc/default/wherry, or /var/lib/wherry)"),
             ARG_OPTION(struct recover_options, ARG_FLAG, show, 0, "show", NULL,
                        "only show this node's log and state"),
             ARG_OPTION(struct recover_options, ARG_FLAG, yes, 'y', "yes", NULL,

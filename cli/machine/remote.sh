@@ -21,7 +21,7 @@ systemd() { [ -d /run/systemd/system ]; }
 option() { # option NAME DEFAULT: its value among the daemon's
     value=$2 previous=
     for word in $options; do
-        case $previous=$word in "$1"=*) value=$word ;; *="$1"=*) value=${word#*=} ;; esac
+        case $word in "$1"=*) value=${word#*=} ;; *) [ "$previous" != "$1" ] || value=$word ;; esac
         previous=$word
     done
     printf '%s\n' "$value"
@@ -53,7 +53,7 @@ END
 
 look() {
     options=$(read_settings value)
-    data=$(option --data /var/lib/wherry) run=$(option --run /run/wherry)
+    data=$(option --data /var/lib/wherry) run=$(option --run /run/wherry) cgroup=$(option --cgroup-parent '')
     kind= prefix=/usr/local
     if os_image; then
         kind=image prefix=/usr
@@ -299,6 +299,8 @@ step_probe() {
     echo "free=$({ free_mb "$data"; free_mb $state; free_mb $prefix/lib; } | sort -n | head -n 1)"
 }
 
+step_paths() { printf '%s\n' "data=$data" "run=$run" "cgroup-parent=$cgroup"; }
+
 step_volumes() { # the first few
     {
         find "$data/volumes/" -mindepth 1 -maxdepth 1 ! -name '.*'
@@ -520,9 +522,8 @@ step_remove() { # [--keep-volumes]; install.sh is on standard input
     is_ours
     os_image || ! systemd || systemctl disable wherry >/dev/null 2>&1 || true
     stop
-    group=$(option --cgroup-parent '')
     [ ! "$kind" ] || [ ! -e "$data/identity" ] ||
-        quietly "$wherry" uninstall --yes --data "$data" --run "$run" ${group:+--cgroup-parent "$group"} "$@"
+        quietly "$wherry" uninstall --yes --data "$data" --run "$run" ${cgroup:+--cgroup-parent "$cgroup"} "$@"
     case $kind in
     package) quietly dpkg --purge wherry-vm wherry ;;
     archive) PREFIX=$prefix sh -c "$installer" install.sh uninstall ;;

@@ -61,11 +61,11 @@ bool script_drop_greeting(struct buf *stream)
     return at != NULL;
 }
 
-int script_local(const char *const *step, struct buf *out, struct err *err)
+static int run_here(const char *script, const char *const *step, struct buf *out, struct err *err)
 {
     cleanup_subprocess struct subprocess child = {0};
     cleanup_buf struct buf notes = BUF_INIT;
-    prepare("", local_sh, step, &child.input);
+    prepare("", script, step, &child.input);
     child.argv = LIST("/bin/sh");
     if (subprocess_run(&child, err) < 0 || script_outcome(&child, &notes, err) < 0)
         return err->code;
@@ -74,6 +74,16 @@ int script_local(const char *const *step, struct buf *out, struct err *err)
     if (out)
         buf_puts(out, str_or_empty(child.out.data));
     return 0;
+}
+
+int script_local(const char *const *step, struct buf *out, struct err *err)
+{
+    return run_here(local_sh, step, out, err);
+}
+
+int script_here(const char *const *step, struct buf *out, struct err *err)
+{
+    return run_here(remote_sh, step, out, err);
 }
 
 int script_outcome(const struct subprocess *child, struct buf *notes, struct err *err)

@@ -25,6 +25,9 @@ bool script_drop_greeting(struct buf *stream);
 /* Run @step of local.sh and print its notes. @out, which may be NULL, gets its result. */
 int script_local(const char *const *step, struct buf *out, struct err *err);
 
+/* Do the same for @step of remote.sh, on this machine. */
+int script_here(const char *const *step, struct buf *out, struct err *err);
+
 /* What a step came to: 0, or ERR_FAILED with its reason. Its notes are added to @notes, a line
  * each. */
 int script_outcome(const struct subprocess *child, struct buf *notes, struct err *err);

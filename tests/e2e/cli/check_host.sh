@@ -59,6 +59,13 @@ a restic that is a script|script 'echo restic 0.16.0'; replace /mnt/script resti
 an HAProxy that refuses its configuration|script 'echo "[ALERT] : no Lua"; exit 1'; replace /mnt/script haproxy|HAProxy .*no Lua
 MACHINES
 
+configured() {
+    in_host 1 unshare -m sh -ec 'mount -t tmpfs none /etc/default
+        echo "WHERRY_NODE_OPTIONS=--data /etc/default/wherry" >/etc/default/wherry
+        exec "$0" check-host' "$WHERRY"
+}
+test_case "it checks the directory in the daemon's options" says "disk +/etc/default/wherry is not a directory" configured
+
 like_a_pi() { # like_a_pi FILE...: without the memory controller, and with these in /boot
     in_host 1 unshare -m bash -ec 'mount -t tmpfs none /sys/fs/cgroup
         echo cpu pids >/sys/fs/cgroup/cgroup.controllers

@@ -60,7 +60,16 @@ daemon_kill 1
 groups=$(host_cgroup_dirs 1 | wc -l)
 test_case "its containers have groups" [ "$groups" -gt 3 ]
 dirs=$(host_cgroup_dirs 1 | sort -r)
-test_case "uninstall" uninstall 1
+configured() { # configured OPTIONS ARGUMENT...: wherry, on a machine whose daemon has these options
+    in_host 1 unshare -m --propagation slave sh -ec 'for dir in /etc/default /var/lib/wherry; do [ ! -e $dir ] || mount -t tmpfs none $dir; done
+        printf "%s\n" "NO_PROXY = a b" "WHERRY_NODE_OPTIONS=\"$1\"" >/etc/default/wherry
+        shift
+        exec "$0" "$@"' "$WHERRY" "$@"
+}
+test_case "recover finds the daemon's directory in its options" grep n1 <(configured "--data $LAB_DATA/1" recover --show)
+test_case "a path in quotes is not guessed at" says 'specify its directory with --data' configured "--data '$LAB_DATA/1 b'" uninstall --yes
+test_case "--data goes before the options" says "other is not a Wherry" configured "--data $LAB_DATA/1" uninstall --yes --data "$LAB_DATA/other"
+test_case "uninstall finds the directories in the options" configured "--name n1 --data=$LAB_DATA/1 --run $LAB_RUN/1" uninstall --yes
 test_case "the network is as it was" same_network 1
 test_case "no folders" no_folders 1
 test_case "no mounts" no_mounts 1

@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
+#include "cli/machine/daemon_paths.h"
 #include "cli/text/table.h"
 
 struct check_options {
@@ -14,12 +15,15 @@ static int run_check_host(struct cli *cli, const void *options, int words_n, cha
 {
     const struct check_options *o = options;
     cleanup_buf struct buf out = BUF_INIT;
+    cleanup_daemon_paths struct daemon_paths paths = {0};
     struct host_checks checks;
     struct table table;
     size_t failed = 0, warnings = 0;
     (void)words_n;
     (void)words;
-    cli->program->check_host(o->data_dir, &checks);
+    if (daemon_paths_find(o->data_dir, &paths, err) < 0)
+        return err->code;
+    cli->program->check_host(paths.data_dir, &checks);
     table_init(&table, (const char *[]){"RESULT", "WHAT", "", NULL});
     for (size_t i = 0; i < checks.checks_n; i++) {
         const struct host_check *c = &checks.checks[i];
@@ -57,8 +61,9 @@ const struct command command_check_host = {
     .examples = "  sudo wherry machine check\n",
     .options =
         (const struct arg_option[]){
-            ARG_OPTION(struct check_options, ARG_TEXT, data_dir, 0, "data", "DIR",
-                       "data directory of the daemon (default /var/lib/wherry)"),
+            ARG_OPTION(
+                struct check_options, ARG_TEXT, data_dir, 0, "data", "DIR",
+                "data directory (default: the one in /etc/default/wherry, or /var/lib/wherry)"),
             ARG_END,
         },
     .options_size = sizeof(struct check_options),
