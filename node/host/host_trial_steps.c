@@ -150,9 +150,15 @@ int host_trial_container(struct runtime *rt, struct err *err)
 
 /* --- optional parts --------------------------------------------------------------------------- */
 
+int host_trial_tun(struct err *err)
+{
+    cleanup_close int fd = open("/dev/net/tun", O_RDWR | O_CLOEXEC);
+    return fd < 0 ? err_errno(err, errno, "cannot open /dev/net/tun") : 0;
+}
+
 static bool has_builder(void)
 {
-    return !builder_lacks();
+    return !builder_lacks() && host_trial_tun(NULL) == 0;
 }
 
 static void ignore_line(void *arg, const char *line)
@@ -224,7 +230,8 @@ static int try_haproxy(struct runtime *rt, struct err *err)
 
 static bool has_wireguard(void)
 {
-    return wireguard_support() != WIREGUARD_NONE;
+    const enum wireguard_kind kind = wireguard_support();
+    return kind == WIREGUARD_KERNEL || (kind == WIREGUARD_USERSPACE && host_trial_tun(NULL) == 0);
 }
 
 static int try_wireguard(struct runtime *rt, struct err *err)
@@ -269,13 +276,13 @@ const struct host_trial_part host_trial_parts[] = {
     {"AppArmor", "containers get the profile " APPARMOR_DEFAULT,
      "until then, containers run without a profile", apparmor_is_enabled, try_apparmor},
     {"build", "buildah built an image in its sandbox",
-     "builds need user namespaces, /dev/net/tun and a file system that overlayfs can use",
-     has_builder, try_build},
+     "builds need user namespaces and a file system that overlayfs can use", has_builder,
+     try_build},
     {"backups", NULL, "off-site backups need restic as one program, not a script or a snap",
      has_restic, try_restic},
     {"HAProxy", "it serves Wherry's configuration", "sites need an HAProxy with TLS and Lua",
      haproxy_is_installed, try_haproxy},
-    {"encryption", NULL, "encryption needs the kernel's module, or wireguard-go with /dev/net/tun",
+    {"encryption", NULL, "encryption needs the kernel's module, or a wireguard-go that works",
      has_wireguard, try_wireguard},
     {"XFS", "mkfs.xfs takes Wherry's options",
      "volumes with two copies need xfsprogs 5.10 or newer", has_mkfs, try_mkfs},

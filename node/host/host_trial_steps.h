@@ -23,6 +23,9 @@ extern const struct host_trial_part host_trial_parts[];
  * @netns, the container of that namespace is connected to it. */
 int host_trial_connect(const char *netns, struct err *err);
 
+/* Fail if the TUN device cannot be opened. The parts that need it are then not tried. */
+int host_trial_tun(struct err *err);
+
 /* Import an image and run a container of it. This comes before the optional parts. */
 int host_trial_container(struct runtime *rt, struct err *err);
 

@@ -9,8 +9,10 @@
 #include "base/user_namespace.h"
 #include "node/disk/data_dir.h"
 #include "node/host/host_trial.h"
+#include "node/host/host_trial_steps.h"
 #include "node/member/clock_judge.h"
 #include "node/node.h"
+#include "runtime/builder/builder.h"
 #include "runtime/common/tool_version.h"
 #include "runtime/net/firewall/iptables_legacy.h"
 #include "runtime/net/firewall/other_firewalls.h"
@@ -20,6 +22,7 @@
 #include "runtime/net/netlink.h"
 #include "runtime/net/netname.h"
 #include "runtime/net/network.h"
+#include "runtime/net/wireguard/userspace.h"
 #include "runtime/net/wireguard/wireguard.h"
 #include "runtime/replica/drbd.h"
 #include "runtime/restic/restic.h"
@@ -212,6 +215,25 @@ static void check_drbd(struct host_checks *checks)
                       err.msg);
 }
 
+static void check_tun(struct host_checks *checks)
+{
+    struct err err;
+    if (host_trial_tun(&err) == 0)
+        return;
+    const bool builds = !builder_lacks();
+    const bool encrypts = wireguard_support() != WIREGUARD_KERNEL && wg_userspace_installed();
+    if (builds || encrypts)
+        hostcheck_say(checks, "TUN device", warning, REASON_TRIAL_FAILED, "%s; %s it: %s", err.msg,
+                      !encrypts ? "builds need"
+                      : builds  ? "builds and wireguard-go need"
+                                : "wireguard-go needs",
+                      user_namespace_is_nested()
+                          ? "pass the device in from the host"
+                          : "run 'modprobe tun', or in a container, pass the device in");
+    if (encrypts)
+        hostcheck_say(checks, "encryption", ok, REASON_OK, "not available without the TUN device");
+}
+
 /* Optional too. */
 static void check_wireguard(struct host_checks *checks)
 {
@@ -222,7 +244,7 @@ static void check_wireguard(struct host_checks *checks)
             "behind NAT use wireguard-go, which is slower",
         [WIREGUARD_NONE] = "not available: install the kernel's wireguard module, or wireguard-go"};
     const struct in_addr firsts[] = {netname_mesh_address(0), netname_relay_address(0)};
-    if (!hostcheck_has(checks, "encryption")) /* its trial has failed */
+    if (!hostcheck_has(checks, "encryption")) /* it is known not to work */
         hostcheck_say(checks, "encryption", ok, REASON_OK, "%s", texts[wireguard_support()]);
     for (size_t i = 0; i < ARRAY_SIZE(firsts); i++) {
         const struct network_prefix range = {.address = netip_from4(firsts[i]),
@@ -468,6 +490,7 @@ void hostcheck(const char *data_dir, struct host_checks *ret)
     if (!has_failed(ret)) /* it would only repeat that */
         host_trial(data_dir ? data_dir : NODE_DATA_DIR, ret);
     check_tools(ret);
+    check_tun(ret);
     check_wireguard(ret);
     check_drbd(ret);
     check_restic(ret);

@@ -47,6 +47,11 @@ static const char *find_program(void)
     return NULL;
 }
 
+bool wg_userspace_installed(void)
+{
+    return find_program() != NULL;
+}
+
 bool wg_userspace_available(void)
 {
     return find_program() && file_exists(TUN_DEVICE);

@@ -16,6 +16,9 @@
 
 struct err;
 
+/* True when wireguard-go is installed. */
+bool wg_userspace_installed(void);
+
 /* True when wireguard-go is installed and the kernel offers TUN devices. */
 bool wg_userspace_available(void);
 

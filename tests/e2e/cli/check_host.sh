@@ -54,10 +54,12 @@ MACHINES
 while IFS='|' read -r what commands cause; do
     test_case "it warns of $what" grep -E "^warning +$cause" <(broken "$commands" </dev/null)
 done <<'MACHINES'
-builds without a TUN device|mount -t tmpfs none /dev/net|build .*/dev/net/tun
 a restic that is a script|script 'echo restic 0.16.0'; replace /mnt/script restic|backups .*not a script
 an HAProxy that refuses its configuration|script 'echo "[ALERT] : no Lua"; exit 1'; replace /mnt/script haproxy|HAProxy .*no Lua
 MACHINES
+WHERRY_WIREGUARD=userspace broken 'mount -t tmpfs none /dev/net' >"$LAB_RUN/no-tun" </dev/null
+test_case "a missing TUN device is named with its fix" grep -E '^warning +TUN device .*builds and wireguard-go need it: .*pass the device in' "$LAB_RUN/no-tun"
+test_case "no other line blames a program for it" is "$(grep -cE '/dev/net/tun|slirp4netns|wireguard-go' "$LAB_RUN/no-tun")" 1
 
 configured() {
     in_host 1 unshare -m sh -ec 'mount -t tmpfs none /etc/default
