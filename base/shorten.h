@@ -9,7 +9,7 @@
 #include <stddef.h>
 
 /* Copy @s into @dst of @size bytes, 16 at least, with " ... " for what does not fit. Characters of
- * UTF-8 stay whole. @s is no part of @dst. */
+ * UTF-8 stay whole, and so do words that are not very long. @s is no part of @dst. */
 void str_shorten(char *dst, size_t size, const char *s);
 
 #endif

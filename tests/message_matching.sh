@@ -14,6 +14,7 @@ cli/service/rollout.c                 | ": "              | the separator of a l
 cli/service/rollout.c                 | why_of            | whether a line has changed
 store/model.c                         | CAUSE_            | a stored value, which is never reworded
 node/leader/pins.c                    | err->msg          | an image's name, and the separator of err_wrap()
+node/task/secret_mask.c               | " ... "           | the gap that str_shorten() leaves
 node/status/diagnose.c                | "cut off"         | a role: a JSON value
 node/ui/app/screens/plan.jsx          | compose\.yaml     | a position, as FILE:LINE
 node/ui/app/screens/plan.jsx          | detail.split      | a list of field names

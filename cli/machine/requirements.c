@@ -93,12 +93,15 @@ int requirements_check(struct machine *m, enum check_occasion occasion, bool ope
         const bool failed = str_equal(result, "failed");
         const bool closed = reason == REASON_FIREWALL_BLOCKS_NODES;
         const enum check_outcome outcome = judge_check(m, occasion, reason, failed);
-        if (outcome == CHECK_FATAL && rv == 0)
-            rv = err_set(err, ERR_FAILED, "%s%s",
-                         reason == REASON_TRIAL_FAILED ? "Wherry was installed, but cannot run a "
-                                                       : "",
-                         text);
-        else if (outcome != CHECK_IGNORED && !(closed && opens_firewall))
+        bool is_told = false;
+        if (outcome == CHECK_FATAL && rv == 0) {
+            const char *before =
+                reason == REASON_TRIAL_FAILED ? "Wherry was installed, but cannot run a " : "";
+            rv = err_set(err, ERR_FAILED, "%s%s", before, text);
+            /* A longer one loses its middle, which may be the cause. */
+            is_told = strlen(before) + strlen(text) < sizeof(err->msg);
+        }
+        if (!is_told && outcome != CHECK_IGNORED && !(closed && opens_firewall))
             buf_printf(&m->notes, "%s%s%s\n", failed ? "failed check: " : "", text,
                        closed ? " (or use --open-firewall)" : "");
     }

@@ -238,7 +238,9 @@ void secret_mask_error(const struct secret_mask *mask, struct err *err)
 {
     struct secret_mask known = *mask;
     known.hides_all = false;
-    secret_mask_text(&known, err->msg, strlen(err->msg) + 1 >= sizeof(err->msg));
+    /* One that was shortened may have lost its end before, and need not fill the buffer. */
+    secret_mask_text(&known, err->msg,
+                     strlen(err->msg) + 1 >= sizeof(err->msg) || strstr(err->msg, " ... "));
 }
 
 /* --- commands and processes ------------------------------------------------------------------- */

@@ -61,9 +61,12 @@ test_case "a partial failure is not summed up as a success" says 'Finished with 
 test_case "the others are a cluster, one through sudo, and the laptop is logged in" wait_for 10 members members_are a b
 on 3 umount /usr/local
 before=$(daemons 1 2)
-break_runtimes() { for program in crun runc; do script "$1" /usr/local/sbin/$program 'echo needs a newer kernel; exit 1'; done; }
+break_runtimes() { for program in crun runc; do script "$1" /usr/local/sbin/$program 'echo needs a newer kernel, and says so at such length that an error has no room for all of it; exit 1'; done; }
 break_runtimes 3
-test_case "add stops if no container runs" says 'installed, but cannot run a container: .*needs a newer kernel' laptop machine add "$c"
+laptop machine add "$c" >"$home/refused" 2>&1
+test_case "add fails if no container runs" [ $? = 1 ]
+test_case "its error says so" grep 'installed, but cannot run a container: ' "$home/refused"
+test_case "a cause that is too long for the error is printed in full" grep 'failed check: container: .*needs a newer kernel' "$home/refused"
 test_case "that machine does not join" members_are a b
 on 3 rm /usr/local/sbin/{crun,runc}
 script 3 /usr/local/bin/buildah 'echo "buildah version 1.23.1 (image-spec 1.0.1, runtime-spec 1.0.2-dev)"'

@@ -110,13 +110,16 @@ static void test_long_messages_lose_their_middle(void **state)
     assert_string_equal(text, "as long as it may b");
     str_shorten(text, sizeof(text), "pull the image: there is no room");
     assert_string_equal(text, "pull ... is no room");
+    /* No half words. */
+    str_shorten(text, sizeof(text), "an image is missing entirely");
+    assert_string_equal(text, "an ... entirely");
     /* No half characters. */
     str_shorten(text, sizeof(text), "aaa\u00fcbbbbbbbbbbbbbbbb\u00fcccccccccc");
     assert_string_equal(text, "aaa ... ccccccccc");
     err_set(&err, ERR_NOSPACE, "there is no room for images left at %0150d", 7);
     err_wrap(&err, "registry example.com");
     assert_int_equal(err_wrap(&err, "pull %0100d", 7), ERR_NOSPACE);
-    assert_int_equal(strlen(err.msg), sizeof(err.msg) - 1);
+    assert_in_range(strlen(err.msg), sizeof(err.msg) - 8, sizeof(err.msg) - 1);
     assert_true(str_starts(err.msg, "pull 000"));
     assert_non_null(strstr(err.msg, " ... "));
     assert_true(str_ends(err.msg, "0007"));

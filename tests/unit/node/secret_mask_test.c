@@ -43,6 +43,12 @@ static void a_cut_leaves_no_part_of_a_secret(void **state)
     assert_masked("hunter@2", "hunt, hunte", true, "hunt, *****");
     assert_masked("hunter@2", "pw hunter%4", true, "pw ********");
     assert_masked("hunter@2", "pw hunte", false, "pw hunte");
+    struct secret_mask *mask = secret_mask_of("hunter@2", 8);
+    struct err err;
+    err_set(&err, ERR_FAILED, "%070d %0200d %0140d pw hunte", 1, 2, 3);
+    secret_mask_error(mask, &err);
+    secret_mask_free(mask);
+    assert_true(str_ends(err.msg, " pw *****"));
 }
 
 static bool take(struct secret_line *line, const char *text)
