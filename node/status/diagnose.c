@@ -310,17 +310,21 @@ static void judge_releases(const struct diagnose_cluster *c, struct health_reply
 /* Volumes whose node was removed, or has not joined since a restore. */
 static void judge_restored(const struct diagnose_cluster *c, struct health_reply *to)
 {
-    for (size_t i = 0; i < c->volumes_n; i++)
-        if (*str_or_empty(c->volumes[i].home_name) &&
-            !replication_has_data(&c->volumes[i].replication) &&
-            c->volumes[i].replication.phase != REPLICATION_UNDECIDED)
-            diagnose_add(to, REASON_VOLUME_UNAVAILABLE, FINDING_WARNING, "volume",
-                         c->volumes[i].name,
-                         "join that node to the cluster, run 'wherry volume restore', or give the "
-                         "data up with 'wherry volume start-empty'",
-                         "its data is on %s, which has not joined since it was removed or the "
-                         "cluster was restored",
-                         c->volumes[i].home_name);
+    for (size_t i = 0; i < c->volumes_n; i++) {
+        const struct volume *v = &c->volumes[i];
+        if (!*str_or_empty(v->home_name) || replication_has_data(&v->replication) ||
+            v->replication.phase == REPLICATION_UNDECIDED)
+            continue;
+        /* The state does not tell whether the machine was wiped. */
+        cleanup_free char *advice =
+            str_printf("if the data is gone, as after 'wherry machine rm', run 'wherry volume rm "
+                       "%s', or if a service uses it, 'wherry volume restore' or 'wherry volume "
+                       "start-empty'; otherwise join that node again",
+                       v->name);
+        diagnose_add(to, REASON_VOLUME_UNAVAILABLE, FINDING_WARNING, "volume", v->name, advice,
+                     "its data was on %s, which was removed or has not joined since a restore",
+                     v->home_name);
+    }
 }
 
 static void judge_authority(const struct diagnose_cluster *c, struct health_reply *to)

@@ -213,10 +213,10 @@ static void test_cluster(void **state)
                  "warning member n3: down for 12 minutes; it holds volumes a, c, d and 1 "
                  "more -> start its daemon, or run 'wherry node rm n3' if it is "
                  "permanently lost\n"
-                 "warning volume f: its data is on old, which has not joined since it was removed "
-                 "or the cluster was restored ->"
-                 " join that node to the cluster, run 'wherry volume restore', or give the data up "
-                 "with 'wherry volume start-empty'\n"
+                 "warning volume f: its data was on old, which was removed or has not joined since "
+                 "a restore -> if the data is gone, as after 'wherry machine rm', run 'wherry "
+                 "volume rm f', or if a service uses it, 'wherry volume restore' or 'wherry volume "
+                 "start-empty'; otherwise join that node again\n"
                  "note member n2: drained: its tasks are moved to other nodes -> run 'wherry node"
                  " activate n2'\n");
 }
