@@ -138,7 +138,8 @@ static int run_recover(struct cli *cli, const void *options, int words_n, char *
                        "recover does not work remotely: run it on the node itself with the daemon "
                        "stopped; --data sets the data directory");
     if (geteuid() != 0)
-        return err_set(err, ERR_DENIED, "this command requires root: run 'sudo wherry recover'");
+        return err_set(err, ERR_DENIED,
+                       "this command requires root: run 'sudo wherry cluster recover'");
     if (cli->program->recover(o->data_dir, false, &report, err) < 0)
         return err->code;
     if (cli->json && o->show)

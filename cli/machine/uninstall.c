@@ -25,8 +25,8 @@ static int run_uninstall(struct cli *cli, const void *options, int words_n, char
     cleanup_free char *warning = str_printf(
         "This deletes all containers and images on this machine, %s.\n"
         "The data directory is %s. The runtime directory %s is deleted with all its contents.\n"
-        "If it is still in a cluster, run 'wherry leave' first, or run 'wherry node rm NAME' on "
-        "another node afterwards.",
+        "If it is still in a cluster, run 'wherry node leave' first, or run 'wherry node rm NAME' "
+        "on another node afterwards.",
         o->keep_volumes
             ? "and its copy of the cluster state; volumes and state backups are kept"
             : "its volumes, its copy of the cluster state, and the backups in its data directory",
@@ -55,8 +55,8 @@ const struct command command_uninstall = {
                "are kept: remove them the same way you installed them.\n\n"
                "Without --data, the daemon's --data, --run and --cgroup-parent are taken from\n"
                "/etc/default/wherry.",
-    .examples = "  wherry leave && systemctl stop wherry && wherry uninstall\n"
-                "  wherry uninstall --keep-volumes\n",
+    .examples = "  wherry node leave && systemctl stop wherry && wherry machine uninstall\n"
+                "  wherry machine uninstall --keep-volumes\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct uninstall_options, ARG_FLAG, yes, 'y', "yes", NULL,
