@@ -91,28 +91,33 @@ static enum readiness judge_task(const struct agent *a, const struct task *row,
                                                                 : READINESS_COMING;
 }
 
-/* List the tasks that @depends is about. With @if_sleeps, only those of a service with sleep. */
+/* List the tasks that @depends is about, and fill @service if there are any. With @if_sleeps, only
+ * those of a service with sleep are listed. */
 static size_t list_dependency(const struct agent *a, const struct depends_spec *depends,
-                              bool if_sleeps, struct task **ret)
+                              bool if_sleeps, struct service *service, struct task **ret)
 {
     struct store *store = a->daemon->store;
-    cleanup_of(service) struct service service = {0};
     size_t n = 0;
     *ret = NULL;
     if (depends->condition != DEPENDS_COMPLETED &&
-        store_find_service(store, a->task.stack, depends->service, &service) == 0 &&
-        !mode_is_job(service.spec.mode) && (!if_sleeps || service.spec.sleep.after_ms > 0))
-        store_list(store, TABLE_TASK, BY_SERVICE_ID, service.id, ret, &n);
+        store_find_service(store, a->task.stack, depends->service, service) == 0 &&
+        !mode_is_job(service->spec.mode) && (!if_sleeps || service->spec.sleep.after_ms > 0))
+        store_list(store, TABLE_TASK, BY_SERVICE_ID, service->id, ret, &n);
     return n;
 }
 
-/* True if @held, one of the @n @tasks, starts as soon as the task that it replaces has stopped. */
-static bool is_next(const struct task *held, const struct task *tasks, size_t n)
+/* True if the slot of @task, one of the @n @tasks, is between two of them: @task starts once the
+ * one before it has stopped, or it is to end and the scheduler has yet to add the next. */
+static bool is_changing(const struct service *service, const struct task *task,
+                        const struct task *tasks, size_t n)
 {
-    if (held->desired != DESIRED_READY || held->stopped)
+    const bool gets_next = task->desired == DESIRED_END && !service->stopped && !service->removed &&
+                           service->spec.mode == MODE_REPLICATED &&
+                           task->slot <= service->spec.replicas;
+    if ((task->desired != DESIRED_READY && !gets_next) || task->stopped)
         return false;
     for (size_t i = 0; i < n; i++)
-        if (tasks[i].slot == held->slot && tasks[i].desired == DESIRED_RUN)
+        if (tasks[i].slot == task->slot && tasks[i].desired == DESIRED_RUN)
             return false;
     return true;
 }
@@ -120,11 +125,13 @@ static bool is_next(const struct task *held, const struct task *tasks, size_t n)
 static enum readiness judge_dependency(const struct agent *a, const struct depends_spec *depends)
 {
     enum readiness whole = READINESS_ABSENT;
+    cleanup_of(service) struct service service = {0};
     struct task *tasks;
-    const size_t n = list_dependency(a, depends, false, &tasks);
+    const size_t n = list_dependency(a, depends, false, &service, &tasks);
     for (size_t i = 0; i < n; i++) {
-        const enum readiness readiness =
-            is_next(&tasks[i], tasks, n) ? READINESS_COMING : judge_task(a, &tasks[i], depends);
+        const enum readiness readiness = is_changing(&service, &tasks[i], tasks, n)
+                                             ? READINESS_COMING
+                                             : judge_task(a, &tasks[i], depends);
         whole = MAX(whole, readiness);
     }
     record_free_list(&task_type, tasks, n);
@@ -144,8 +151,9 @@ void depends_gate_wake(struct agent *a)
 {
     cleanup_of(needs) struct needs needs = needs_read(a->daemon->store, a->task.stack, &a->spec);
     for (size_t i = 0; i < needs.list_n; i++) {
+        cleanup_of(service) struct service service = {0};
         struct task *tasks;
-        const size_t n = list_dependency(a, &needs.list[i], true, &tasks);
+        const size_t n = list_dependency(a, &needs.list[i], true, &service, &tasks);
         for (size_t k = 0; k < n; k++)
             if (tasks[k].desired == DESIRED_RUN)
                 sleep_status_wake(a->daemon, &tasks[k]);

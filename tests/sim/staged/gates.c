@@ -22,6 +22,7 @@ static void deploy_pair(const char *db_node)
             "  db:\n"
             "    image: db\n"
             "    environment: {SERVICE: db, STARTS_MS: 20000}\n"
+            "    volumes: [/anonymous]\n"
             "    healthcheck: {test: [CMD, check], interval: 1s, start_period: 1m}\n"
             "    deploy: {placement: {constraints: [node.hostname == %s]}}\n"
             "  app:\n"
@@ -40,6 +41,18 @@ STAGED_RUN(after_a_reboot_a_task_waits_for_its_dependency)
     machine_cut_power(N3);
     machine_start(N3);
     within(15, lines(wherry(N1, "ps app.app")->output, "waits for app.db to be healthy"));
+    within(60, serving("app") == 1);
+    expect(early_starts == 0);
+}
+
+/* For a moment, the dependency has only a task that is to end. */
+STAGED_RUN(a_task_keeps_waiting_while_its_dependency_is_replaced)
+{
+    deploy_pair("n3");
+    machine_cut_power(N3);
+    machine_start(N3);
+    within(15, lines(wherry(N1, "ps app.app")->output, "waits for app.db to be healthy"));
+    succeeds(N1, "volume renew app.db.1");
     within(60, serving("app") == 1);
     expect(early_starts == 0);
 }
