@@ -398,7 +398,7 @@ static const char *target_of(const struct picture *p, const struct task *t)
     const struct node *to = t->move_to > 0 ? node_of(p, t->move_to) : NULL;
     if (t->move_to == 0)
         return "";
-    return t->move_to < 0 ? "another member" : to ? str_or_empty(to->name) : "a removed node";
+    return t->move_to < 0 ? "another node" : to ? str_or_empty(to->name) : "a removed node";
 }
 
 /* A task that keeps crashing has no message of its own while it runs. */

@@ -458,9 +458,7 @@ static void check_firewall(struct host_checks *checks)
         hostcheck_say(
             checks, "firewall", warning,
             strstr(port, "nft ") ? REASON_NFTABLES_BLOCKS_NODES : REASON_FIREWALL_BLOCKS_NODES,
-            /* 'machine add' of 0.9.0 matches the first two words. */
-            "other members cannot connect to this node unless a rule already allows them: %s",
-            port);
+            "other nodes cannot connect to this node unless a rule already allows them: %s", port);
     else if (*foreign.mesh_command)
         hostcheck_say(
             checks, "firewall", ok, REASON_OK,

@@ -137,7 +137,7 @@ static void note(struct apply *apply, const struct token *token, int64_t id, con
     char *object = title(token, id);
     const char *role = token->kind == TOKEN_CALL ? token_role_names[token->role]
                        : token->witness          ? "witness"
-                                                 : "member";
+                                                 : "node";
     apply_event(apply, "token", object, "%s (%s, %s)", what, token_kind_names[token->kind], role);
     free(object);
 }

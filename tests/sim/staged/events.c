@@ -126,3 +126,10 @@ STAGED_RUN(events_are_kept_when_all_daemons_are_killed)
     leading_machine(N2);
     expect(str_starts(succeeds(N2, "events --format '{id} {text}'"), before));
 }
+
+STAGED_RUN(events_call_a_node_a_node)
+{
+    form_cluster_of(2);
+    const char *events = succeeds(N1, "cluster events");
+    expect(lines(events, "join, node") && !lines(events, "member"));
+}
