@@ -2,7 +2,9 @@
 /* Which commands there are, how 'wherry --help' presents them, and what they used to be called. */
 #include "cli/backup/backup_own.h"
 #include "cli/common/commands.h"
+#include "cli/resource/volume_abandon.h"
 #include "cli/resource/volume_copy.h"
+#include "cli/resource/volume_slots.h"
 
 static const struct command command_service = {
     .name = "service",
@@ -113,6 +115,7 @@ const struct old_spelling old_spellings[] = {
     {"notify", "cluster notify", &command_notify},
     {"os", "machine os", &command_os},
     {"path", "volume path", &command_path},
+    {"path forget", "volume abandon", &command_path_forget},
     {"port-forward", "service port-forward", &command_port_forward},
     {"promote", "ingress promote", &command_promote},
     {"push", "image upload", &command_push},
@@ -127,5 +130,7 @@ const struct old_spelling old_spellings[] = {
     {"upgrade", "machine upgrade", &command_upgrade},
     {"usage", "cluster usage", &command_usage},
     {"volume backup", "volume export", &command_volume_backup},
+    {"volume recover", "volume old restore", &command_volume_recover},
+    {"volume start-empty", "volume abandon", &command_volume_start_empty},
     {0},
 };

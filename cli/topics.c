@@ -47,11 +47,11 @@ const struct topic topics[] = {
      "its volumes.\n\n"
      "  wherry volume ls                           list the cluster's volumes\n"
      "  wherry volume export shop_data data.tar\n"
-     "  wherry volume restore shop_data data.tar\n"
+     "  wherry volume import shop_data data.tar\n"
      "  wherry volume move shop_data n3            move it with its data\n"
      "  wherry volume snapshot create shop_data    on XFS and btrfs\n"
      "  wherry volume rm shop_data                 delete it permanently\n"
-     "  wherry volume start-empty shop_data        stop waiting for lost data\n\n"
+     "  wherry volume abandon shop_data            stop waiting for lost data\n\n"
      "Shared storage that all nodes can reach, such as NFS (driver_opts:), has no\n"
      "home. A task with a bind mount runs on a node that has the path. A volume with\n"
      "'x-wherry: {copies: 2}' is on two nodes, and its tasks fail over.\n",

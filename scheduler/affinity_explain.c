@@ -92,7 +92,7 @@ static void advise(const struct tenant *tenant, const struct verdict *v, const c
     } else if (v->refusal == REFUSED_PATH_DATA && written_file_is_name(v->path)) {
         buf_printf(out,
                    "it changed a project file on %s: make that node available, or give up the "
-                   "changes with 'wherry volume path forget %.100s'",
+                   "changes with 'wherry volume abandon %.100s'",
                    v->data_node, v->path);
     } else if (v->refusal == REFUSED_PATH_DATA) {
         buf_printf(out,

@@ -10,7 +10,7 @@
  *     no home ──a task is placed──► home ──the node reports data──► home that held data
  *        ▲                           │                                  │
  *        ├──the node reports it empty, and no task there writes to it   │
- *        └───────────────────────────────────── 'wherry volume path forget' ───┘
+ *        └───────────────────────────────────────── 'wherry volume abandon' ───┘
  *
  * A home binds from the start, since a node may fail before it has reported what a task wrote.
  *

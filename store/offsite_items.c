@@ -354,6 +354,6 @@ char *offsite_item_loss(const struct offsite_item *item)
     if (item->node_id == 0)
         return str_printf("its node %s is no longer in the cluster", item->lost_node);
     return str_printf("it started without its data, which is on %s: restore it, or see "
-                      "'wherry volume recover --help'",
+                      "'wherry volume abandon --help'",
                       item->lost_node);
 }

@@ -106,7 +106,7 @@ static int restore_file(struct cli *cli, const struct restore_options *o, char *
     if (strcmp(words[0], "-") != 0) {
         int rv = backup_file_check(words[0], &header, err);
         if (rv == ERR_CORRUPT && strstr(words[0], ".tar"))
-            cli_warn("to restore a volume, run 'wherry volume restore VOLUME %s'", words[0]);
+            cli_warn("to restore a volume, run 'wherry volume import VOLUME %s'", words[0]);
         if (rv < 0)
             return rv;
         record_release(&backup_header_type, &header);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* volume restore, backup restore, backup restores and backup cancel. */
+/* backup restore, backup restores and backup cancel. */
 #include "cli/backup/restore_commands.h"
 #include "base/base.h"
 #include "base/clock.h"
@@ -7,10 +7,23 @@
 #include "cli/common/backup_time.h"
 #include "cli/common/restore_follow.h"
 #include "cli/container/container.h"
+#include "cli/resource/volume_cluster.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 
 /* --- a stack ---------------------------------------------------------------------------------- */
+
+/* Restoring a volume replaces its files, so that is only suggested. Returns err->code. */
+static int suggest_volume(struct cli *cli, const char *name, struct err *err)
+{
+    cleanup_volume_address struct volume_address volume = volume_resolve(cli, NULL, name);
+    const struct err was = *err;
+    if (!volume.known.name)
+        return was.code;
+    return err_set_from(
+        err, &was, was.code,
+        "that is a volume, not a stack: run 'wherry volume restore %.150s --at latest'", name);
+}
 
 static int run_stack(struct cli *cli, const void *options, int words_n, char **words,
                      struct err *err)
@@ -26,18 +39,21 @@ static int run_stack(struct cli *cli, const void *options, int words_n, char **w
                                             .dry_run = o->dry_run};
     const char *name = o->as ? o->as : words[0];
     (void)words_n;
-    if (!name_is_valid(words[0]))
-        return err_set(err, ERR_INVALID,
-                       "invalid stack name '%.60s'; to restore a cluster from a file, run 'wherry "
-                       "cluster restore FILE'",
-                       words[0]);
+    if (!name_is_valid(words[0])) {
+        err_set(err, ERR_INVALID,
+                "invalid stack name '%.60s'; to restore a cluster from a file, run 'wherry "
+                "cluster restore FILE'",
+                words[0]);
+        return *words[0] == '_' ? suggest_volume(cli, words[0], err) : err->code;
+    }
     if (backup_time_parse(o->at, clock_wall_ms(), &request.backup, err) < 0)
         return err->code;
     if (cli_call_within(cli, "offsite.restore_stack", &request, &reply, RESTORE_CALL_MS, err) < 0) {
+        if (err->reason != REASON_NO_SUCH_STACK)
+            return err->code;
         /* Otherwise the message would be replaced by a hint about the stacks that exist now. */
-        if (err->reason == REASON_NO_SUCH_STACK)
-            *err->object = '\0';
-        return err->code;
+        *err->object = '\0';
+        return suggest_volume(cli, words[0], err);
     }
     cleanup_free char *what =
         str_printf("stack %s%s%s", words[0], o->as ? " as " : "", str_or_empty(o->as));
@@ -60,7 +76,8 @@ const struct command command_backup_restore = {
         "With --as, the stack runs beside the original under another name. The copy gets\n"
         "no published ports, sites, fixed addresses, host paths, devices, external volumes\n"
         "or external networks, and no scheduled jobs. The command lists what it left out.\n"
-        "The copy has the same secrets, and can reach the same outside services.",
+        "The copy has the same secrets, and can reach the same outside services.\n\n"
+        "To restore only a volume, use 'wherry volume restore'.",
     .examples = "  wherry backup restore shop\n"
                 "  wherry backup restore shop --as shop-old --at yesterday\n",
     .options = (const struct arg_option[]){RESTORE_OPTION(ARG_TEXT, as, 0, "as", "NAME",
@@ -135,16 +152,17 @@ static int run_cancel(struct cli *cli, const void *options, int words_n, char **
 
 const struct command command_backup_cancel = {
     .name = "cancel",
-    .usage = "[--start-empty] VOLUME|STACK",
-    .summary = "cancel a running backup or restore",
-    .details = "Cancel a restore or a move, as 'wherry volume cancel' does. If there is none,\n"
-               "cancel the running backups and drills of the volume or stack. Such a backup\n"
-               "counts as failed, and runs again at its next scheduled time.",
+    .usage = "VOLUME|STACK",
+    .summary = "cancel a running backup or drill",
+    .details = "Cancel the running backups and drills of a volume or stack. Such a backup counts\n"
+               "as failed, and runs again at its next scheduled time.\n\n"
+               "During a restore or a move, this is the old spelling of 'wherry volume cancel'.",
     .examples = "  wherry backup cancel shop_db\n",
     .options =
-        (const struct arg_option[]){RESTORE_OPTION(ARG_FLAG, start_empty, 0, "start-empty", NULL,
-                                                   "let services start without the data"),
-                                    ARG_END},
+        (const struct arg_option[]){
+            RESTORE_OPTION(ARG_FLAG, start_empty, 0, "start-empty", NULL,
+                           "the old spelling of 'wherry volume abandon --force'"),
+            ARG_END},
     .options_size = sizeof(struct restore_options),
     .words_min = 1,
     .words_max = 1,

@@ -276,7 +276,7 @@ static int check_other_nodes(struct import *im, const char *service, char *volum
         if (!inspected_find(im->docker.containers, "Config/Labels/com.docker.swarm.task.id", id))
             import_remark(im, true,
                           "%s has a task on another node, whose volume %s is not copied: copy it "
-                          "first with 'wherry volume restore'",
+                          "first with 'wherry volume import'",
                           service, volume);
     return 0;
 }

@@ -4,6 +4,7 @@
 #include "base/fileset.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
+#include "cli/resource/volume_abandon.h"
 #include "cli/text/table.h"
 
 static void add_list(struct table *table, char *const *items, size_t n)
@@ -134,7 +135,7 @@ static const struct command path_set_home = {
     .run = run_home,
 };
 
-static const struct command path_forget = {
+const struct command command_path_forget = {
     .name = "forget",
     .usage = "PATH",
     .summary = "forget the home of a host path",
@@ -142,8 +143,8 @@ static const struct command path_forget = {
                "it, and no longer wait for a node that is down. They still prefer a node where it\n"
                "has data. No files are deleted.\n\n"
                "For a project file that a program has changed, PATH is STACK:FILE.",
-    .examples = "  wherry volume path forget /srv/downloads\n"
-                "  wherry volume path forget shop:./conf.json\n",
+    .examples = "  wherry volume abandon /srv/downloads\n"
+                "  wherry volume abandon shop:./conf.json\n",
     .words_min = 1,
     .words_max = 1,
     .run = run_home,
@@ -157,5 +158,5 @@ const struct command command_path = {
                "may have written to a path is that path's home, and the task stays there.",
     .examples = "  wherry volume path ls\n"
                 "  wherry volume path set-home /srv/downloads n2\n",
-    .subcommands = (const struct command *const[]){&path_forget, &path_ls, &path_set_home, NULL},
+    .subcommands = (const struct command *const[]){&path_ls, &path_set_home, NULL},
 };

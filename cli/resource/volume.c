@@ -6,6 +6,7 @@
 #include "cli/common/labels.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/container/container.h"
+#include "cli/resource/volume_abandon.h"
 #include "cli/resource/volume_cluster.h"
 #include "cli/resource/volume_copy.h"
 #include "cli/resource/volume_operation.h"
@@ -430,16 +431,19 @@ static const struct command volume_prune = {
 const struct command command_volume = {
     .name = "volume",
     .usage = "",
-    .summary = "list, create, back up, move and remove volumes",
+    .summary = "list, create, restore, move and remove volumes",
     .details = "A volume is a directory on one node. A service's volume stays on the node where\n"
-               "its first task was scheduled, called its home node. These commands require the\n"
-               "admin role, except for recover and renew.",
+               "its first task was scheduled, called its home node. If its data is lost, use\n"
+               "restore for an off-site backup, import for an archive, or abandon to go on\n"
+               "without it. If its node is lost too, run 'wherry node rm' first.\n\n"
+               "These commands require the admin role, except that deployers can renew, abandon\n"
+               "and bring back the anonymous volumes of a service.",
     .examples = "  wherry volume ls\n",
     .subcommands =
         (const struct command *const[]){
             &volume_ls, &volume_inspect, &volume_create, &volume_rm, &volume_prune,
-            &command_volume_backup, &command_volume_restore, &command_volume_move,
-            &command_volume_cancel, &command_volume_old, &command_volume_promote,
-            &command_volume_snapshot, &command_volume_recover, &command_volume_renew,
-            &command_volume_start_empty, &command_path, NULL},
+            &command_volume_backup, &command_volume_import, &command_volume_restore,
+            &command_volume_abandon, &command_volume_move, &command_volume_cancel,
+            &command_volume_old, &command_volume_promote, &command_volume_snapshot,
+            &command_volume_renew, &command_path, NULL},
 };

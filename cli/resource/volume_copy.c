@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Volumes as archives: volume backup and volume restore. */
+/* Volumes as archives: volume export and volume import. */
 #include "cli/resource/volume_copy.h"
 #include "base/base.h"
 #include "base/digest.h"
@@ -208,7 +208,7 @@ static int check_archive(const char *volume, const char *path, struct err *err)
         return 0;
     if (stat(volume, &st) == 0 && S_ISREG(st.st_mode))
         return err_set(err, missing ? ERR_NOTFOUND : ERR_INVALID,
-                       "%.50s is not an archive; did you mean 'wherry volume restore %.50s %.50s'?",
+                       "%.50s is not an archive; did you mean 'wherry volume import %.50s %.50s'?",
                        path, path, volume);
     return directory ? err_set(err, ERR_INVALID, "%.150s is a directory, not a tar archive", path)
                      : 0;
@@ -242,7 +242,7 @@ int volume_restore_archive(struct cli *cli, const char *on_node, bool force, cha
     if (*str_or_empty(known->slot) && str_equal(known->status, VOLUME_NODE_GONE))
         return err_set_reason(err, ERR_CONFLICT, REASON_VOLUME_UNAVAILABLE, known->name,
                               "this volume was on %.40s, which was removed; run 'wherry volume "
-                              "renew %.80s', and restore again once that task has started",
+                              "abandon %.80s', and restore again once that task has started",
                               known->node, known->slot);
     /* The state is told of it, too. */
     int rv = cli_call(cli, "volume.create", &create, &reply, err);
@@ -261,6 +261,39 @@ int volume_restore_archive(struct cli *cli, const char *on_node, bool force, cha
             known->node, known->node);
     return 0;
 }
+
+static int run_import(struct cli *cli, const void *options, int words_n, char **words,
+                      struct err *err)
+{
+    const struct copy_options *o = options;
+    (void)words_n;
+    return volume_restore_archive(cli, o->node, o->force, words, err);
+}
+
+const struct command command_volume_import = {
+    .name = "import",
+    .usage = "[--node NAME] [--force] VOLUME FILE|-",
+    .summary = "fill a volume from a tar archive",
+    .details = "Extract a tar archive (uncompressed, gzip or zstd) into a volume, with its\n"
+               "owners. The volume is created if it does not exist. If its node is permanently\n"
+               "lost, remove that with 'wherry node rm' first.\n\n"
+               "The volume's services stop only while the files are replaced, and the old files\n"
+               "are kept. Ctrl-C during the upload changes nothing. After that, use 'wherry\n"
+               "volume cancel' to stop the import.",
+    .examples = "  wherry volume import --node n2 shop_data data.tar\n"
+                "  wherry volume import --force shop_data - <data.tar.zst\n",
+    .options =
+        (const struct arg_option[]){ARG_OPTION(struct copy_options, ARG_FLAG, force, 'f', "force",
+                                               NULL, "replace a volume that is not empty"),
+                                    ARG_OPTION(struct copy_options, ARG_TEXT, node, 0, "node",
+                                               "NAME",
+                                               "node that gets the volume (default: its home)"),
+                                    ARG_END},
+    .options_size = sizeof(struct copy_options),
+    .words_min = 2,
+    .words_max = 2,
+    .run = run_import,
+};
 
 /* --- for other commands ----------------------------------------------------------------------- */
 

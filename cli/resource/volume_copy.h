@@ -24,7 +24,7 @@ int volume_restore_archive(struct cli *cli, const char *on_node, bool force, cha
 int volume_copy_through_client(struct cli *cli, const struct volume_info *volume, const char *to,
                                bool force, struct err *err);
 
-extern const struct command command_volume_backup, command_volume_restore, command_volume_snapshot,
-    command_volume_start_empty;
+extern const struct command command_volume_backup, command_volume_import, command_volume_restore,
+    command_volume_snapshot;
 
 #endif

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* volume old: list data that was replaced or left behind, bring it back, or give it up. */
+/* volume old: list data that was replaced or left behind, bring it back, or delete it. */
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/reason.h"
 #include "cli/resource/volume_cluster.h"
 #include "cli/resource/volume_operation.h"
+#include "cli/resource/volume_slots.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 
@@ -93,7 +94,10 @@ static int run_old_restore(struct cli *cli, const void *options, int words_n, ch
 {
     cleanup_of(volume_info) struct volume_info v = {0};
     cleanup_of(restore_list_reply) struct restore_list_reply started = {0};
-    if (find_old(cli, options, words[0], &v, err) < 0)
+    const struct old_options *o = options;
+    if (words_n == 1 && !o->node && volume_slots_is_service(cli, words[0]))
+        return volume_slots_restore(cli, words[0], err);
+    if (find_old(cli, o, words[0], &v, err) < 0)
         return err->code;
     const struct volume_replace_request request = {.node = v.node,
                                                    .volume = words_n > 1 ? words[1] : v.old.volume,
@@ -149,12 +153,17 @@ static const struct command old_ls = {
 
 static const struct command old_restore = {
     .name = "restore",
-    .usage = "[--node NAME] NAME [VOLUME]",
+    .usage = "[--node NAME] NAME [VOLUME] | STACK.SERVICE[.SLOT]",
     .summary = "bring old data back",
     .details = "Copy old data into the volume that it came from, or into VOLUME. The volume's\n"
                "services stop while its files are replaced, and those files become old data.\n"
-               "What a restore with --path has set aside replaces only that path.",
-    .examples = "  wherry volume old restore shop_data.replaced-214\n",
+               "What a restore with --path has set aside replaces only that path.\n\n"
+               "A task that went on without its anonymous or per-replica volumes is replaced by\n"
+               "one that has them, on their node, which must be up. The newer data is kept:\n"
+               "restore the task again to go back to it. For a service, this applies to all\n"
+               "tasks that 'wherry status' reports as having lost their data.",
+    .examples = "  wherry volume old restore shop_data.replaced-214\n"
+                "  wherry volume old restore shop.db\n",
     .options = old_options,
     .options_size = sizeof(struct old_options),
     .words_min = 1,

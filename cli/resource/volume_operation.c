@@ -148,25 +148,21 @@ const struct command command_volume_move = {
 static int run_cancel(struct cli *cli, const void *options, int words_n, char **words,
                       struct err *err)
 {
-    (void)words_n;
-    return restore_cancel(cli, options, words[0], false, err);
+    (void)options, (void)words_n;
+    return restore_cancel(cli, &(struct restore_options){0}, words[0], false, err);
 }
 
 const struct command command_volume_cancel = {
     .name = "cancel",
-    .usage = "[--start-empty] VOLUME|STACK",
+    .usage = "VOLUME|STACK",
     .summary = "cancel a restore, a move or a conversion",
-    .details = "Stop a restore or a move, and put back the files that it has replaced. If the\n"
-               "volume had no data before, its services would start without any, so that requires\n"
-               "--start-empty. One that has failed already is cleared from 'wherry status'.\n\n"
-               "A volume that is being converted to another number of copies keeps those that it\n"
-               "has, until a deploy asks for the change again.",
+    .details =
+        "Stop a restore or a move, and put back the files that it has replaced. One that has\n"
+        "failed already is cleared from 'wherry status'. If the volume has no other data,\n"
+        "its services would start without any, so that takes 'wherry volume abandon'.\n\n"
+        "A volume that is being converted to another number of copies keeps those that it\n"
+        "has, until a deploy asks for the change again.",
     .examples = "  wherry volume cancel shop_db\n",
-    .options =
-        (const struct arg_option[]){RESTORE_OPTION(ARG_FLAG, start_empty, 0, "start-empty", NULL,
-                                                   "let services start without the data"),
-                                    ARG_END},
-    .options_size = sizeof(struct restore_options),
     .words_min = 1,
     .words_max = 1,
     .run = run_cancel,

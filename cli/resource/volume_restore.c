@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* volume restore: from an off-site backup, or from an archive. */
+/* volume restore: from an off-site backup, or in its old spelling from an archive. */
 #include "base/base.h"
 #include "base/clock.h"
 #include "cli/common/restore_follow.h"
@@ -32,9 +32,9 @@ static int run_volume(struct cli *cli, const void *options, int words_n, char **
     if (words_n == 2)
         return restore_archive(cli, o, words, err);
     if (!o->at)
-        return err_set(
-            err, ERR_INVALID,
-            "name an archive, or choose an off-site backup with --at TIME or --at latest");
+        return err_set(err, ERR_INVALID,
+                       "choose an off-site backup with --at TIME or --at latest; for an archive, "
+                       "use 'wherry volume import'");
     if (o->path && o->path[strspn(o->path, "./")] == '\0')
         return err_set(err, ERR_INVALID, "--path must name a file or directory in the volume");
     if (backup_time_parse(o->at, clock_wall_ms(), &request.backup, err) < 0 ||
@@ -47,33 +47,29 @@ static int run_volume(struct cli *cli, const void *options, int words_n, char **
 
 const struct command command_volume_restore = {
     .name = "restore",
-    .usage = "[OPTIONS] VOLUME (--at TIME | FILE|-)",
-    .summary = "restore a volume from an off-site backup or a tar archive",
-    .details = "The files are prepared and verified while the volume's services keep running.\n"
+    .usage = "[OPTIONS] VOLUME --at TIME",
+    .summary = "restore a volume from an off-site backup",
+    .details = "Restore the newest off-site backup that is not later than TIME. The volume is\n"
+               "created if it does not exist.\n\n"
+               "The files are prepared and verified while the volume's services keep running.\n"
                "Those stop only while the files are replaced, and the old files are kept. Ctrl-C\n"
-               "does not stop the restore; 'wherry volume cancel' does. The volume is created if\n"
-               "it does not exist.\n\n"
-               "With --at, restore the newest off-site backup that is not later than TIME. A\n"
-               "database that was backed up with a dump starts empty and loads the dump, while\n"
-               "the other services of its stack and its networks are stopped.\n\n"
-               "With FILE, extract a tar archive (uncompressed, gzip or zstd) with its owners. A\n"
-               "volume that is not empty requires --force. If the volume's node is permanently\n"
-               "lost, remove it with 'wherry node rm' before you restore an archive. Ctrl-C\n"
-               "during the upload changes nothing. Only --node and --force apply to an archive.",
+               "does not stop the restore; 'wherry volume cancel' does. A database that was\n"
+               "backed up with a dump starts empty and loads the dump, while the other services\n"
+               "of its stack and its networks are stopped.\n\n"
+               "With a FILE after VOLUME, this is the old spelling of 'wherry volume import'.",
     .examples = "  wherry volume restore shop_db --at \"2 hours ago\"\n"
                 "  wherry volume restore shop_uploads --at latest --path 2026/logo.png\n"
-                "  wherry volume restore old_uploads --from shop_uploads --at 2026-11-27\n"
-                "  wherry volume restore --node n2 shop_data data.tar\n",
+                "  wherry volume restore old_uploads --from shop_uploads --at 2026-11-27\n",
     .options =
         (const struct arg_option[]){
             RESTORE_OPTIONS,
             RESTORE_OPTION(ARG_TEXT, path, 0, "path", "PATH",
-                           "with --at, restore only this file or directory"),
+                           "restore only this file or directory"),
             RESTORE_OPTION(ARG_TEXT, from, 0, "from", "VOLUME", "use the backups of this volume"),
             RESTORE_OPTION(ARG_TEXT, node, 0, "node", "NAME",
                            "node that gets the volume (default: its home)"),
             RESTORE_OPTION(ARG_FLAG, force, 'f', "force", NULL,
-                           "with FILE, replace a volume that is not empty"),
+                           "only for the old spelling with FILE"),
             ARG_END},
     .options_size = sizeof(struct restore_options),
     .words_min = 1,

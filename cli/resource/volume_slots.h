@@ -7,6 +7,15 @@
 
 #include "cli/common/cli.h"
 
+/* Return true if @name is STACK.SERVICE[.SLOT] of a service that exists. SLOT is not checked. */
+bool volume_slots_is_service(struct cli *cli, const char *name);
+
+/* Call slot.act with @action for the service or task @name. */
+int volume_slots_act(struct cli *cli, const char *action, const char *name, struct err *err);
+
+/* Give the service or task @name its old volumes back, and say so. */
+int volume_slots_restore(struct cli *cli, const char *name, struct err *err);
+
 extern const struct command command_volume_recover;
 extern const struct command command_volume_renew;
 

@@ -3,7 +3,7 @@
 #include "base/base.h"
 #include "cli/common/cli.h"
 #include "cli/container/container.h"
-#include "cli/resource/volume_copy.h"
+#include "cli/resource/volume_abandon.h"
 
 struct start_empty_options {
     const char *node;
@@ -41,8 +41,8 @@ const struct command command_volume_start_empty = {
                "has its current data is refused.\n\n"
                "If a disk is only not mounted, mount it instead. If you have a backup, use\n"
                "'wherry volume restore'.",
-    .examples = "  wherry volume start-empty shop_data\n"
-                "  wherry volume start-empty --node n2 /srv/downloads\n",
+    .examples = "  wherry volume abandon shop_data\n"
+                "  wherry volume abandon --node n2 /srv/downloads\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct start_empty_options, ARG_TEXT, node, 0, "node", "NAME",

@@ -99,7 +99,7 @@ static bool has_new_volume(const struct slot_list_reply *list, const char *title
     return false;
 }
 
-#define KEEP_OR_REMOVE "copy it with 'wherry volume export' and 'restore', or remove it"
+#define KEEP_OR_REMOVE "copy it with 'wherry volume export' and 'import', or remove it"
 
 /* Warn of each existing volume of the service that its tasks will not mount, and append the targets
  * of the others to @paths. A slot remembers all targets that it ever had. */

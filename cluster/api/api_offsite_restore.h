@@ -43,9 +43,10 @@ struct restore_info {
     int64_t failures;
     int64_t created_ms;
     int64_t updated_ms;
-    char *origin;    /* "backup", "move", "archive", "snapshot", "old-data" or "conversion" */
-    char *from_node; /* that has the source, unless that is a backup */
-    int64_t code;    /* the wire number of @error; 0 for a backup */
+    char *origin;       /* "backup", "move", "archive", "snapshot", "old-data" or "conversion" */
+    char *from_node;    /* that has the source, unless that is a backup */
+    int64_t code;       /* the wire number of @error; 0 for a backup */
+    bool no_other_data; /* if it is canceled, tasks start without any */
 } RECORD(restore_info);
 
 /* volume.move */

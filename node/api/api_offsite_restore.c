@@ -67,7 +67,8 @@ void restore_call_describe(struct store *store, const struct offsite_restore *ro
                                  .updated_ms = row->updated_ms,
                                  .origin = str_copy(data_origin_names[row->origin]),
                                  .from_node = steal(&from.name),
-                                 .code = row->code};
+                                 .code = row->code,
+                                 .no_other_data = row->fresh};
 }
 
 static void list_restores(struct api_call *c, bool only_backups)

@@ -130,7 +130,8 @@ static void refuse_recovery(const struct slot_recovery *r, const struct old_slot
 {
     if (r->err.code == ERR_NOTFOUND || r->err.reason == REASON_STORAGE_MISSING)
         api_fail_reason(r->call, ERR_INVALID, REASON_VOLUME_UNAVAILABLE, old->request.volume,
-                        "the old data %s %s; nothing was changed, and --dismiss clears the warning",
+                        "the old data %s %s; nothing was changed, and 'wherry volume abandon' "
+                        "clears the warning",
                         old->is_namesake ? "was on an earlier machine named" : "is no longer on",
                         old->request.node);
     else

@@ -271,8 +271,8 @@ static int64_t find_path_home(struct api_call *c, const char *key)
         return home.id;
     api_fail_with(
         c, ERR_CONFLICT,
-        "the path's home is %.50s, which %s: to go on without the data, run 'wherry volume path "
-        "forget %s'",
+        "the path's home is %.50s, which %s: to go on without the data, run 'wherry volume "
+        "abandon %s'",
         row.homes[0].node, home.id ? "is down" : "was removed", strlen(key) <= 90 ? key : "PATH");
     return -1;
 }

@@ -75,7 +75,7 @@ static void say_slot(struct store *store, const struct data_index *index,
     if (data->lost_ms != 0 && !data->unused && data->previous.targets_n > 0 &&
         is_on(data_index_locate(index, data, &data->previous), data->name, node, out))
         buf_printf(out,
-                   "The data that %s started without is on %s: 'wherry volume recover' could "
+                   "The data that %s started without is on %s: 'wherry volume old restore' could "
                    "no longer bring it back.\n",
                    data->name, node->name);
     if (!slot_data_is_used(data) ||
@@ -102,7 +102,7 @@ static void say_volume(struct store *store, const struct data_index *index,
         buf_printf(out, "The data of volume %s is on %s: %s.\n", volume->name, node->name,
                    volume_waits_for_data(store, volume, node->name)
                        ? "its services would wait until you restore it, or run 'wherry volume "
-                         "start-empty'"
+                         "abandon'"
                        : "the cluster would start with an empty volume");
 }
 
@@ -369,7 +369,7 @@ static void say_stranded_slots(const struct view *view, const struct node *node,
         if (data.on_loss == ON_LOSS_WAIT)
             buf_printf(out,
                        "it would wait for that node, unless you start it empty with 'wherry volume "
-                       "renew %s'.\n",
+                       "abandon %s'.\n",
                        data.list->name);
         else
             buf_puts(out, "it would start on another node without its data.\n");

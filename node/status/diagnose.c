@@ -319,7 +319,7 @@ static void judge_restored(const struct diagnose_cluster *c, struct health_reply
         cleanup_free char *advice =
             str_printf("if the data is gone, as after 'wherry machine rm', run 'wherry volume rm "
                        "%s', or if a service uses it, 'wherry volume restore' or 'wherry volume "
-                       "start-empty'; otherwise join that node again",
+                       "abandon'; otherwise join that node again",
                        v->name);
         diagnose_add(to, REASON_VOLUME_UNAVAILABLE, FINDING_WARNING, "volume", v->name, advice,
                      "its data was on %s, which was removed or has not joined since a restore",

@@ -46,7 +46,7 @@ void diagnose_files(const struct view *view, const struct data_index *index,
         cleanup_free char *name = str_printf("%s.%s", service->stack, service->name);
         cleanup_free char *advice =
             str_printf("run 'wherry restart %s' to go back to %s; if the changes do not matter, "
-                       "run 'wherry volume path forget %s'",
+                       "run 'wherry volume abandon %s'",
                        name, home, file->name);
         diagnose_add(to, REASON_STARTED_WITHOUT_DATA, FINDING_WARNING, "service", name, advice,
                      "%s runs on %s without its changes to %s, which are on %s", name, node,

@@ -56,7 +56,8 @@ static void judge_active(const struct subject *s)
     cleanup_free char *status = offsite_restore_status(s->store, row);
     cleanup_free char *advice =
         row->origin != ORIGIN_CONVERSION || volume_is_converting(s->store, s->about)
-            ? str_printf("'wherry volume cancel %s' gives it up", s->about)
+            ? str_printf("'wherry volume %s %s' gives it up",
+                         row->fresh ? "abandon --force" : "cancel", s->about)
             : str_copy("");
     bool is_stuck =
         is_node_down(s->store, row->node_id) || (s->idle_ms > STUCK_MS && !s->others_work);

@@ -57,14 +57,14 @@ void diagnose_slots(const struct view *view, const struct data_index *index,
     put_place(first, &place, &text);
     if (first->previous.targets_n > 0 && place.namesake)
         buf_printf(&advice,
-                   "only if %s still has that machine's disk, run 'wherry volume recover %s'; ",
+                   "only if %s still has that machine's disk, run 'wherry volume old restore %s'; ",
                    place.node_name, name);
     else if (first->previous.targets_n > 0 && place.node)
-        buf_printf(&advice, "run 'wherry volume recover %s' to go back to the old data; ", name);
+        buf_printf(&advice, "run 'wherry volume old restore %s' to go back to the old data; ",
+                   name);
     else if (first->previous.targets_n > 0)
-        buf_printf(&advice, "join that node and run 'wherry volume recover %s'; ", name);
-    buf_printf(&advice, "if the data does not matter, run 'wherry volume recover --dismiss %s'",
-               name);
+        buf_printf(&advice, "join that node and run 'wherry volume old restore %s'; ", name);
+    buf_printf(&advice, "if the data does not matter, run 'wherry volume abandon %s'", name);
     diagnose_add(to, REASON_STARTED_WITHOUT_DATA, FINDING_WARNING, "service", name, advice.data,
                  "%s", text.data);
 }

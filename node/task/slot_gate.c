@@ -314,8 +314,8 @@ static void on_missing(struct agent *a, const struct slot_copy *current, const s
                                   : str_printf("%s.%s", owner.stack, owner.service);
     err_set_reason(&err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, name,
                    "its data is gone from %.40s (volume %.100s); restore it, or run 'wherry volume "
-                   "renew %.60s'",
-                   current->node, why->object, name);
+                   "%s %.60s'",
+                   current->node, why->object, owner.slot != 0 ? "abandon" : "renew", name);
     agent_on_created(a, &err);
 }
 
@@ -524,7 +524,7 @@ static void wait_for_data(struct agent *a, const struct slot_data *data, const s
     cleanup_free char *text =
         node->id ? str_printf("its data is on %s, which is down", node->name)
                  : str_printf("its data was on %.40s, which %s; restore it, or run 'wherry "
-                              "volume renew %.100s'",
+                              "volume abandon %.100s'",
                               data->current.node,
                               data->awaited ? "has not joined yet" : "was removed", data->name);
     if (is_restored(a, &data->current))

@@ -36,7 +36,7 @@ static int check_changes_kept(const struct task_files *task, const struct files_
     cleanup_free char *name = written_file_name(copy->stack, copy->source);
     return err_set_reason(err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, name,
                           "its changes to %.70s are gone; to start without them, run "
-                          "'wherry volume path forget %.100s'",
+                          "'wherry volume abandon %.100s'",
                           copy->source, name);
 }
 

@@ -83,15 +83,15 @@ static int refuse(const char *key, const char *path, const char *problem, struct
     const char *remedy = *key == '/' ? "mount its disk, put the data back"
                                      : "mount its disk, run 'wherry volume restore'";
     cleanup_free char *text =
-        str_printf("%s has held data but %s: %s, or run 'wherry volume start-empty %s'", path,
-                   problem, remedy, key);
+        str_printf("%s has held data but %s: %s, or run 'wherry volume abandon %s'", path, problem,
+                   remedy, key);
     if (strlen(text) >= MESSAGE_BYTES) {
         char shown[MESSAGE_BYTES];
         size_t rest = strlen(text) - strlen(path) - strlen(key) + strlen("VOLUME");
         str_shorten(shown, MESSAGE_BYTES - rest, path);
         free(text);
-        text = str_printf("%s has held data but %s: %s, or run 'wherry volume start-empty %s'",
-                          shown, problem, remedy, *key == '/' ? "PATH" : "VOLUME");
+        text = str_printf("%s has held data but %s: %s, or run 'wherry volume abandon %s'", shown,
+                          problem, remedy, *key == '/' ? "PATH" : "VOLUME");
     }
     return err_set_reason(err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, key, "%s", text);
 }
@@ -107,7 +107,7 @@ static int check_not_moved(const struct runtime *rt, const struct storage_use *u
     return err_set_reason(err, ERR_CONFLICT, REASON_STORAGE_MISSING, use->key,
                           "its data moved to %.20s after the state was backed up: see 'wherry "
                           "volume old ls' and run 'wherry volume old restore', or keep the older "
-                          "copy with 'wherry volume start-empty %s'",
+                          "copy with 'wherry volume abandon %s'",
                           record.moved_to, strlen(use->key) <= 48 ? use->key : "VOLUME");
 }
 

@@ -77,7 +77,7 @@ int volumes_disk_check(const struct runtime *rt, struct err *err)
         !has_volume_since(path, record.since_ms))
         return err_set_reason(err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, path,
                               "the disk for volumes is not mounted: mount it, or run 'wherry "
-                              "volume start-empty %.120s' on this node",
+                              "volume abandon %.120s' on this node",
                               path);
     if ((rv = directory_probe(rt->data_dir, &outer, err)) < 0)
         return rv;

@@ -393,8 +393,8 @@ static int cancel(struct apply *apply, const struct offsite_restore *given, stru
                        str_or_empty(given->name));
     if (row.fresh && !given->fresh)
         return err_set_reason(err, ERR_CONFLICT, REASON_RESTORING, row.destination,
-                              "%.90s has no other data: restore another backup, or add "
-                              "--start-empty to let its services start without it",
+                              "the volume has no other data: restore another backup, or start "
+                              "without it with 'wherry volume abandon --force %.110s'",
                               row.destination);
     if (row.phase <= RESTORE_FETCHING || row.origin == ORIGIN_MOVE) {
         fail(apply, &row, canceled_by("canceled"));

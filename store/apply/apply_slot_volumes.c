@@ -366,7 +366,7 @@ int apply_slot_act(struct apply *apply, const struct change_slot_act *change, st
     if (change->action == SLOT_RECOVER && change->slot == 0)
         return err_set(err, ERR_NOTFOUND,
                        "%.70s has no lost data; to undo a renewal, name the task, as in 'wherry "
-                       "volume recover %.70s.1'",
+                       "volume old restore %.70s.1'",
                        name, name);
     return err_set(err, ERR_NOTFOUND, "%.150s has no lost data", name);
 }

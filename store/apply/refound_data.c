@@ -373,18 +373,18 @@ static void add_note(struct plan *p, struct name_list *list, const char *before,
 static void write_notes(struct plan *p)
 {
     add_note(p, &p->waiting, "Volumes held data but have no backup, so tasks wait",
-             "Run 'wherry volume restore VOLUME FILE' if you have a copy, or else "
-             "'wherry volume start-empty VOLUME'.");
+             "Run 'wherry volume import VOLUME FILE' if you have a copy, or else "
+             "'wherry volume abandon VOLUME'.");
     add_note(p, &p->waiting_files, "Changed files have no backup, so tasks wait",
-             "To start with the deployed version, run 'wherry volume path forget NAME'.");
+             "To start with the deployed version, run 'wherry volume abandon NAME'.");
     add_note(p, &p->stopped, "Services are stopped because their anonymous volumes have no backup",
              "To start one without that data, run 'wherry start SERVICE'.");
     add_note(p, &p->waiting_slots,
              "Tasks that do not run now have no backup of their volumes, and will wait",
-             "To start one without that data, run 'wherry volume renew TASK'.");
+             "To start one without that data, run 'wherry volume abandon TASK'.");
     add_note(p, &p->lost_paths, "Host paths held data and are not backed up, so tasks wait",
              "Copy the data to a node and run 'wherry volume path set-home PATH NODE', or run "
-             "'wherry volume path forget PATH'.");
+             "'wherry volume abandon PATH'.");
     add_note(p, &p->saved_paths, "Host paths have a backup, and tasks wait for them",
              "Run 'wherry volume restore PATH@NODE --from PATH@OLD-NODE --at latest' and 'wherry "
              "volume path set-home PATH NODE'.");

@@ -53,7 +53,7 @@ static void check_spec(struct workloads *all, const struct yaml *spec, bool boun
     if (!kube_is_empty(data))
         kube_error(k, data,
                    "the volume would start empty; remove this field, and bring the data with "
-                   "'wherry volume restore'");
+                   "'wherry volume import'");
     if (str_equal(kube_text(k, spec, "volumeMode"), "Block"))
         kube_error(k, kube_get(k, spec, "volumeMode"), "raw block volumes are not supported");
     if (!bound)
@@ -161,7 +161,7 @@ static bool mount_bound(struct kube_mount *m, const struct claim *claim, const c
         if (!claim->used)
             kube_error(k, csi ? csi : claim->bound->root,
                        "only hostPath, local and nfs PersistentVolumes are supported; remove this "
-                       "one, and bring its data with 'wherry volume restore'");
+                       "one, and bring its data with 'wherry volume import'");
         return false;
     }
     const char *path = kube_required(k, nfs, csi ? "share" : "path");

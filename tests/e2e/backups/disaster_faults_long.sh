@@ -128,10 +128,10 @@ test_case "a second node joins" w 4 join "$PREFIX.3" --token "$(grep -oP -- '--t
 test_case "with --keep-tokens, an old token works on the new nodes" wait_for 20 "the token" prints app as_ci 4
 test_case "no task has been placed" jq -e "all(.id == 0)" <(w 3 ps --json)
 test_case "a volume without a backup keeps its service waiting" says 'app.late is not running' w 3 restore --start
-test_case "the summary says how to go on" prints 'tasks wait: app_late.*start-empty' w 3 restore --status
+test_case "the summary says how to go on" prints 'tasks wait: app_late.*abandon' w 3 restore --status
 test_case "the other volume has the newest data" prints '^second$' in_app 3 notes 'cat /data/note'
 test_case "replicas are spread over both nodes" prints '^2$' eval "tasks 3 app.pushed | jq 'map(.node) | unique | length'"
-test_case "the lost volume can be given up" w 3 volume start-empty app_late
+test_case "the lost volume can be given up" w 3 volume abandon app_late
 test_case "its service then starts" wait_for 30 "app.late" running_is 3 app.late 1
 
 # --- only the state is lost -----------------------------------------------------------------------

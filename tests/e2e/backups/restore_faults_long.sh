@@ -134,7 +134,7 @@ restores_on_another_node() {
         says 'add --node' w 1 volume restore shop_data --at latest &&
         start_stuck "$other" --node "n$other" && await_restore shop_data '.failures > 0' &&
         await_output 'waits for the restore of shop_data .*last error' w 1 ps shop.web &&
-        says 'start-empty' w 1 backup cancel shop_data && daemon_kill "$other" && daemon_start "$other" &&
+        says 'volume abandon' w 1 backup cancel shop_data && daemon_kill "$other" && daemon_start "$other" &&
         unstick "$other" && await_restore shop_data '.phase == "done"' && has_data one &&
         prints '^\[one\]$' web 'echo $(cat /tmp/starts)'
 }

@@ -113,7 +113,7 @@ a node added as a node           | a# wherry node add root@192.0.2.4         | 2
 a token revoked by that word     | a# wherry token revoke ann                | 2 | did you mean 'wherry token rm'?
 a token without a node           | laptop$ WHERRY_TOKEN=x wherry ls          | 7 | no node to connect to: set WHERRY_HOST
 an ssh address for a node        | laptop$ wherry -H root@$PREFIX.1 ls       | 2 | invalid node address*expected ADDRESS
-a volume's archive as a backup   | a# cp app.yaml d.tar; wherry restore d.tar | 10 | run 'wherry volume restore VOLUME d.tar'
+a volume's archive as a backup   | a# cp app.yaml d.tar; wherry restore d.tar | 10 | run 'wherry volume import VOLUME d.tar'
 a build                          | a# wherry build .                         | 2 | builds the services of a Compose file
 a slip in an option              | a# wherry ls --jsn                        | 2 | did you mean --json?
 … where commands may follow      | a# wherry token --til 5m                  | 2 | did you mean --ttl?
@@ -240,7 +240,7 @@ a plan with too many networks    | a# wherry plan -f networks.yaml many      | 2
 a deploy with too many networks  | a# wherry deploy -f networks.yaml many    | 2 | service many.web: too many networks*33 addresses*limit 32
 a limited token without name:    | laptop$ wherry -H $PREFIX.1 --token $shop deploy -f app.yaml | 6 | named after its directory*stack 'files'; it is limited to shop
 the web UI with a limited token  | laptop$ wherry -H $PREFIX.1 --token $shop ui | 0 | Ask an admin to start the daemon with --http
-a restore with swapped arguments | a# wherry volume restore app.yaml folder  | 2 | did you mean 'wherry volume restore folder app.yaml'?
+a restore with swapped arguments | a# wherry volume restore app.yaml folder  | 2 | did you mean 'wherry volume import folder app.yaml'?
 a restore of a directory         | a# wherry volume restore new folder       | 2 | folder is a directory, not a tar archive
 a backup over a file             | a# wherry backup app.yaml                 | 4 | app.yaml already exists: choose another name, or use --force to overwrite it
 a backup into no folder          | a# wherry backup no/such.backup           | 3 | cannot create no/such.backup: no such directory

@@ -102,11 +102,11 @@ emptied() { # emptied NAME DIRECTORY: the row's data is deleted while it is stop
     w 1 exec "app.$1.1" touch /v/rows && w 1 stop "app.$1" && rm -r "$2" && w 1 start --detach "app.$1"
 }
 mkdir "$LAB_DATA/disk" && touch "$LAB_DATA/disk/rows"
-became no-volume waiting 'app_gone.* has held data.*start-empty' "volumes: [gone:/v], $(on n2)"
+became no-volume waiting 'app_gone.* has held data.*volume abandon' "volumes: [gone:/v], $(on n2)"
 step 'emptied no-volume "$LAB_DATA/2/volumes/app_gone"'
 became no-directory waiting "$LAB_DATA/disk" "volumes: ['$LAB_DATA/disk:/v'], $(on n2)"
 step 'emptied no-directory "$LAB_DATA/disk"'
-became lost-data '' 'started without its data.* on n3.* -> .*wherry volume recover' 'volumes: [/data]'
+became lost-data '' 'started without its data.* on n3.* -> .*wherry volume old restore' 'volumes: [/data]'
 step 'w 1 move app.lost-data.1 n3 2>&1; w 1 exec app.lost-data.1 touch /data/rows'
 became lost-volume waiting 'its volume app_data is on n3, which is down' "volumes: [data:/data], $(on n3)"
 became no-failover waiting 'n3.* -> bring its node back' "x-wherry: {failover: never}, $(on n3)"

@@ -123,7 +123,7 @@ is_marked() { rm -f "$LAB_RUN/backup" && w 1 backup "$LAB_RUN/backup" && grep -q
 wait_for 30 "the mark" is_marked
 host_kill 2
 soon '^n2 down' w 1 node ls --format '{name} {status}'
-test_case "start-empty names path forget if the home is down" says "n2, which is down.*wherry volume path forget" w 1 volume start-empty "$srv/rows"
+test_case "start-empty names abandon if the home is down" says "n2, which is down.*wherry volume abandon" w 1 volume start-empty "$srv/rows"
 w 1 node rm --yes n2 >/dev/null
-test_case "start-empty takes the path of a removed node's volume" prints "had on n2" w 1 volume start-empty "$srv/two"
+test_case "abandon takes the path of a removed node's volume" prints "had on n2" w 1 volume abandon "$srv/two"
 finish

@@ -65,7 +65,7 @@ test_case "after a reboot without the disks, the tasks wait" each service_waits
 test_case "a container of 'docker run' waits too" wait_for 20 "the container" waits docker-run
 test_case "nothing is created on the bare mount point" is "$(ls -A "$disk")" ""
 test_case "a volume that never held anything waits for the disk too" wait_for 20 "its task" service_waits unused
-test_case "status names the path and the way out" unwell "$disk/path has held data but is missing.*wherry volume start-empty $disk/path" 1
+test_case "status names the path and the way out" unwell "$disk/path has held data but is missing.*wherry volume abandon $disk/path" 1
 test_case "why names the path" prints "$volumes/shop_named has held data.*wherry volume restore" w 1 why shop.named
 test_case "volume ls shows the volume as missing" prints '^shop_named +n2 \(home\) +missing' w 1 volume ls
 test_case "a backup of it is refused" says "has held data" w 1 volume backup shop_named "$LAB_RUN/empty.tar"
@@ -108,10 +108,10 @@ test_case "a deployer cannot give data up" says "admin" "$WHERRY" -H "$PREFIX.1"
 test_case "start-empty goes to the home" is "$(w 1 volume start-empty --json shop_named | jq -r '.[0] | "\(.node) \(.path)"')" "n2 $volumes/shop_named"
 test_case "the task then starts empty" wait_for 20 "its task" is_empty named
 path_given_up() {
-    w 1 stop shop.path && rm -r "$disk/path" && w 1 start -d shop.path && w 1 volume start-empty "$disk/path" &&
+    w 1 stop shop.path && rm -r "$disk/path" && w 1 start -d shop.path && w 1 volume abandon "$disk/path" &&
         wait_for 20 "its task" is_empty path && write path
 }
-test_case "start-empty takes a host path, and finds its node" path_given_up
+test_case "abandon takes a host path, and finds its node" path_given_up
 removed_and_deployed() { write named && w 1 rm shop.named && w 1 volume rm shop_named && deploy && is_empty named; }
 test_case "a volume that was removed starts empty without a question" removed_and_deployed
 

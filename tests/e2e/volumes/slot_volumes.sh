@@ -129,7 +129,7 @@ test_case "status is well after the recovery" is_well
 # --- renewal, backups and deleted data ---
 renews() { replaced_by "$db" deploy 1 --renew-anon-volumes && is_fresh "$db"; }
 test_case "--renew-anon-volumes starts from the image" renews
-test_case "recover of a whole service says how to undo a renewal" says "wherry volume recover app.db.1" cli volume recover app.db
+test_case "recover of a whole service says how to undo a renewal" says "wherry volume old restore app.db.1" cli volume recover app.db
 test_case "recover undoes a renewal" survives $db two cli volume recover $db
 
 node=$(node_of $db)

@@ -55,7 +55,7 @@ daemon_stop 2
 wait_for 30 "n2 to count as down" is_down
 test_case "a task with anonymous volumes waits for a daemon that was stopped on purpose" \
     prints 'n2 to come back' cli why app.notes
-test_case "the writer of a file waits for its node" wait_for 15 "the advice" prints 'path forget app:./writer.conf' cli why app.writer
+test_case "the writer of a file waits for its node" wait_for 15 "the advice" prints 'volume abandon app:./writer.conf' cli why app.writer
 for copy in "$LAB_DATA"/2/files/*; do [ ! -e "$copy/data/live.conf" ] || rm -r "$copy"; done
 daemon_start 2
 wait_for 30 "both nodes" members_up 1 2
@@ -63,9 +63,10 @@ test_case "the task with anonymous volumes has its data after the daemon's resta
 
 cli stop app.live >/dev/null && cli start --detach app.live >/dev/null
 test_case "a task whose change is gone from its node waits" wait_for 30 "the finding" unwell 'changes to ./live.conf are gone' 1
-starts_over() { cli path forget app:./live.conf && wait_for 30 "the deployed file" reads live deployed; }
-test_case "path forget starts it with the deployed file" starts_over
+starts_over() { cli volume abandon app:./live.conf && wait_for 30 "the deployed file" reads live deployed; }
+test_case "abandon starts it with the deployed file" starts_over
 
+test_case "abandon refuses a change that is in use" says "add --force" cli volume abandon app:./writer.conf
 moves_when_forgotten() { cli path forget app:./writer.conf && replaced_by app.writer.1 cli move app.writer.1 n1 && reads writer deployed; }
 test_case "path forget lets a running task move" moves_when_forgotten
 has_one_task() { [ "$(cli ps app.writer --json | jq length)" = 1 ]; }

@@ -19,7 +19,7 @@ STAGED_RUN(a_slot_that_started_empty_is_backed_up_once_that_is_accepted)
 
     expect(lines(exits(1, asked, "backup now"), "started without its data, which is on n%d",
                  home + 1));
-    succeeds(asked, "volume recover --dismiss app.db");
+    succeeds(asked, "volume abandon app.db");
     succeeds(asked, "backup now");
 }
 

@@ -173,6 +173,7 @@ static const char *lose_power_with_old_primary(void)
 STAGED_RUN(copies_wait_for_a_user_if_the_primary_is_old_and_the_second_has_crashed)
 {
     const char *rows = lose_power_with_old_primary();
+    expect(lines(exits(5, third, "volume abandon shop_db"), "volume promote shop_db"));
     succeeds(third, "volume promote --accept-loss shop_db n%d", second + 1);
     within(60, serves_on(second));
     expect(str_starts(read_rows(), rows));

@@ -191,7 +191,7 @@ STAGED_RUN(a_cluster_restore_from_a_file_waits_for_the_node_with_an_anonymous_vo
     lose_nodes(ALL_DISKS);
     succeeds(N2, "restore /server/state");
     within(90, lines(wherry(N2, "status")->output, "data is gone from n2"));
-    succeeds(N2, "volume renew app.db.1");
+    succeeds(N2, "volume abandon app.db.1");
     expect(database_machine() == N2);
 }
 
@@ -243,7 +243,7 @@ STAGED_RUN(a_cluster_restore_from_a_file_uses_what_a_move_left_behind_if_asked_t
 {
     restore_from_before_a_move("volumes: [/anonymous]", "node drain n2");
     data_on_lost_disk(N3);
-    succeeds(N1, "volume start-empty %s", volume_name_on(N2, "_app.db*"));
+    succeeds(N1, "volume abandon %s", volume_name_on(N2, "_app.db*"));
     expect(database_machine() == N2);
 }
 

@@ -60,7 +60,7 @@ STAGED_RUN(slot_volumes_with_failover_never_outlast_a_drain_of_their_lost_node)
     isolate(home, true);
     pass_time(15000);
     expect(lines(succeeds(via, "node drain --dry-run n%d", home + 1), "wait .*shop.db.1"));
-    expect(lines(exits(12, via, "node drain n%d", home + 1), "volume renew shop.db.1"));
+    expect(lines(exits(12, via, "node drain n%d", home + 1), "volume abandon shop.db.1"));
     succeeds(via, "node drain -d --yes n%d", home + 1);
     pass_time(15000);
     expect(db_machine() == home);
@@ -79,7 +79,7 @@ STAGED_RUN(slot_volumes_with_failover_never_are_awaited_on_a_drained_node_until_
     pass_time(10000);
     expect(running("shop.db") == 0);
     declare(GIVES_UP);
-    succeeds(via, "volume renew shop.db.1");
+    succeeds(via, "volume abandon shop.db.1");
     within(20, serving("shop.db") == 1);
 }
 
@@ -142,7 +142,7 @@ STAGED_RUN(slot_volumes_are_not_recovered_from_a_new_machine_of_the_same_name)
     const int64_t started_ms = box->started_ms;
     expect(lines(wherry(N1, "status")->output, "earlier machine named n%d", old + 1));
     for (int via = N1; via <= N3; via++) {
-        const struct user_command *recover = wherry(via, "volume recover shop.db");
+        const struct user_command *recover = wherry(via, "volume old restore shop.db");
         expect(recover->status != 0 && lines(recover->output, "earlier machine"));
     }
     pass_time(5000);
@@ -152,7 +152,7 @@ STAGED_RUN(slot_volumes_are_not_recovered_from_a_new_machine_of_the_same_name)
 STAGED_RUN(slot_volumes_are_recovered_from_an_old_disk_that_has_joined_again)
 {
     const int old = lose_and_rejoin(true);
-    succeeds((old + 1) % 3, "volume recover shop.db");
+    succeeds((old + 1) % 3, "volume old restore shop.db");
     within(20, serving("shop.db") == 1 && db_machine() == old);
     pass_time(3000);
     expect(!lines(wherry(N1, "status")->output, "without its data"));
@@ -423,7 +423,7 @@ STAGED_RUN(slot_volumes_stay_missing_after_a_failed_restore_until_they_are_renew
     expect(wherry(home, "volume restore %s /server/data.tar", strrchr(path, '/') + 1)->status != 0);
     pass_time(10000);
     expect(file_exists(path) && running("db") == 0);
-    succeeds(N1, "volume renew app.db.1");
+    succeeds(N1, "volume abandon app.db.1");
     within(20, serving("db") == 1);
 }
 

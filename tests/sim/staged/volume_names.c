@@ -112,12 +112,12 @@ STAGED_RUN(the_name_of_a_slot_volume_never_falls_back_to_the_old_copy)
     for (int removed = 0; removed < 2; removed++) {
         expect(wherry(N2, "volume backup %s /server/old.tar", plain)->status != 0);
         expect(lines(wherry(N2, "volume restore --force %s /server/data.tar", plain)->output,
-                     removed ? "wherry volume renew app.db.1" : "wherry node rm n3"));
+                     removed ? "wherry volume abandon app.db.1" : "wherry node rm n3"));
         expect(file_has(rows_path(N2, only_volume(N2)), "old rows"));
         if (!removed)
             succeeds(N1, "node rm --yes --force n3");
     }
-    succeeds(N1, "volume renew app.db.1");
+    succeeds(N1, "volume abandon app.db.1");
     succeeds(N1, "start app.db");
     succeeds(N1, "volume restore --force %s /server/data.tar", plain);
     expect(backup_has(N2, plain, "new rows"));

@@ -22,7 +22,7 @@ static void deploy_without_disk(void)
                    "volumes: {data: {}}\n");
     exits(1, N1, "deploy -f app/compose.yaml");
     expect(running("db") == 0 && !exists(DATA_DIR "/volumes/app_data"));
-    expect(lines(exits(1, N1, "status"), "is not mounted.*wherry volume start-empty"));
+    expect(lines(exits(1, N1, "status"), "is not mounted.*wherry volume abandon"));
 }
 
 STAGED_RUN(a_new_volume_waits_for_the_disk_for_volumes)
@@ -35,6 +35,6 @@ STAGED_RUN(a_new_volume_waits_for_the_disk_for_volumes)
 STAGED_RUN(a_person_can_give_up_the_disk_for_volumes)
 {
     deploy_without_disk();
-    succeeds(N1, "volume start-empty --node n1 " DATA_DIR "/volumes");
+    succeeds(N1, "volume abandon --node n1 " DATA_DIR "/volumes");
     within(90, serving("db") == 1);
 }

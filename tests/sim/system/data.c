@@ -140,7 +140,8 @@ void data_on_start(const struct box *b, const char *rows)
     struct dataset *d = dataset_of(b);
     str_fill(d->source, sizeof(d->source), b->mount.source);
     if (d->promised && d->left_rows && !*rows && !(guarantees_effects() & FAULT))
-        report("recovers-nothing", d->target, d->service, "starts empty after 'volume recover'");
+        report("recovers-nothing", d->target, d->service,
+               "starts empty after 'volume old restore'");
     /* A node that is cut off may restart a task on its frozen copy, to which nothing is written. */
     const struct copy *copy = mirror_below(b);
     if (copy && copy->device.status.frozen)

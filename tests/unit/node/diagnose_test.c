@@ -216,7 +216,7 @@ static void test_cluster(void **state)
                  "warning volume f: its data was on old, which was removed or has not joined since "
                  "a restore -> if the data is gone, as after 'wherry machine rm', run 'wherry "
                  "volume rm f', or if a service uses it, 'wherry volume restore' or 'wherry volume "
-                 "start-empty'; otherwise join that node again\n"
+                 "abandon'; otherwise join that node again\n"
                  "note member n2: drained: its tasks are moved to other nodes -> run 'wherry node"
                  " activate n2'\n");
 }

@@ -74,7 +74,7 @@ static void assert_waits(const char *problem)
     struct err err = {0};
     assert_int_equal(storage_identity_check(&rt, &use, &err), ERR_UNAVAILABLE);
     assert_int_equal(err.reason, REASON_STORAGE_MISSING);
-    if (!strstr(err.msg, problem) || !strstr(err.msg, "'wherry volume start-empty "))
+    if (!strstr(err.msg, problem) || !strstr(err.msg, "'wherry volume abandon "))
         fail_msg("%s", err.msg);
 }
 
@@ -240,7 +240,7 @@ static void a_long_path_does_not_push_the_way_out_of_the_message(void **state)
     (void)state;
     cleanup_free char *key = str_printf("%s/%0200d", top, 0);
     use = (struct storage_use){.key = key, .marked = true};
-    assert_waits("start-empty PATH'");
+    assert_waits("abandon PATH'");
 }
 
 int main(void)

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * volume_abandon - the command that gives lost data up, and its old spellings.
+ */
+#ifndef WHERRY_CLI_RESOURCE_VOLUME_ABANDON_H
+#define WHERRY_CLI_RESOURCE_VOLUME_ABANDON_H
+
+struct command;
+
+extern const struct command command_volume_abandon, command_volume_start_empty, command_path_forget;
+
+#endif
