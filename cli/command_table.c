@@ -80,7 +80,7 @@ const struct help_line command_overview[] = {
     {"container, image", "manage single containers; build and upload images"},
     {"secret, config", "manage passwords and configuration files"},
     {"network, ingress", "manage networks, DNS and egress; sites and HTTPS"},
-    {"volume", "manage data; restore it, or give it up if it is lost"},
+    {"volume", "manage data; restore or abandon it if a disk has died"},
     {"backup", "back up off site, and restore stacks from there"},
     {"machine, node", "add, upgrade and remove machines; list and drain nodes"},
     {"cluster", "settings, events, alerts, quotas; restore a lost cluster"},

@@ -178,6 +178,9 @@ const struct topic topics[] = {
      "  wherry network status      show connectivity between nodes\n"
      "  wherry machine check       check that this machine can be a node\n"
      "  wherry cluster support     collect all of this into an archive to share\n\n"
+     "If a machine or its disk has died, run 'wherry node rm NODE'. Then get each of\n"
+     "its volumes back with 'wherry volume restore', or go on without it with\n"
+     "'wherry volume abandon'. To undo a deploy, run 'wherry rollback STACK'.\n\n"
      "For the daemon's log, see 'journalctl -u wherry' or its standard error.\n",
      "operate/troubleshooting.md"},
     {0},

@@ -107,10 +107,12 @@ static int run_leave(struct cli *cli, const void *options, int words_n, char **w
 const struct command command_leave = {
     .name = "leave",
     .usage = "[--yes] [--timeout DURATION]",
-    .summary = "remove this node from its cluster",
-    .details = "Remove this node from its cluster. The node moves its tasks to other nodes,\n"
-               "hands over leadership, leaves, and deletes its keys and state. Its daemon keeps\n"
-               "running and can join a cluster again. You must run this on the node itself.\n\n"
+    .summary = "take this node out of its cluster, and keep Wherry installed",
+    .details = "Run this on a node to take it out of its cluster. To also uninstall Wherry, use\n"
+               "'wherry machine rm' instead, and for a dead node 'wherry node rm'.\n\n"
+               "The node moves its tasks to other nodes, hands over leadership, leaves, and\n"
+               "deletes its keys and state. Its daemon keeps running and can join a cluster\n"
+               "again.\n\n"
                "Asks for confirmation if the remaining cluster could not survive the loss of\n"
                "another node.",
     .examples = "  wherry node leave\n",

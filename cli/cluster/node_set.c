@@ -172,10 +172,12 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
 const struct command node_rm = {
     .name = "rm",
     .usage = "[--force] [--yes] NODE",
-    .summary = "remove a node permanently and reschedule its tasks",
-    .details = "Remove a node permanently and start its tasks on other nodes. The machine can\n"
-               "only return as a new node: delete its data directory (--data), then run 'wherry\n"
-               "node join'. To remove a node gracefully, run 'wherry node leave' on it instead.\n\n"
+    .summary = "remove a node that is dead or lost for good",
+    .details = "Use this for a node that will not come back. For a machine that still works, use\n"
+               "'wherry machine rm', or run 'wherry node leave' on it.\n\n"
+               "The node's tasks start on other nodes, and 'wherry status' then says what to do\n"
+               "about its volumes. The machine can only return as a new node: delete its data\n"
+               "directory (--data), then run 'wherry node join'.\n\n"
                "Asks for confirmation if the remaining cluster could not survive the loss of\n"
                "another node.",
     .examples = "  wherry node rm n3\n",

@@ -292,10 +292,13 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
 const struct command machine_rm = {
     .name = "rm",
     .usage = "[--yes] [--keep-volumes] [--force] NODE|HOST...",
-    .summary = "remove machines from the cluster and uninstall Wherry",
-    .details = "Move the machines' tasks to other nodes, remove the machines from the cluster,\n"
-               "and delete Wherry's containers, images, volumes, backups, firewall rules,\n"
-               "settings and binaries from them. Removing all nodes deletes the cluster.",
+    .summary = "retire working machines: drain, remove and wipe them over ssh",
+    .details =
+        "Use this to retire machines that still work. For a dead one, use 'wherry node\n"
+        "rm'. To keep Wherry and the volumes on a machine, run 'wherry node leave' on it.\n\n"
+        "Move the machines' tasks to other nodes, remove the machines from the cluster,\n"
+        "and delete Wherry's containers, images, volumes, backups, firewall rules,\n"
+        "settings and binaries from them. Removing all nodes deletes the cluster.",
     .examples = "  wherry machine rm c\n"
                 "  wherry machine rm --force --yes root@192.0.2.3\n",
     .options =

@@ -47,8 +47,10 @@ static int run_uninstall(struct cli *cli, const void *options, int words_n, char
 const struct command command_uninstall = {
     .name = "uninstall",
     .usage = "[--yes] [--keep-volumes] [--data DIR] [--run DIR] [--cgroup-parent GROUP]",
-    .summary = "remove all Wherry containers and data from this machine",
-    .details = "Delete everything the daemon created on this machine: containers and their\n"
+    .summary = "wipe Wherry's data from this machine, after it has left",
+    .details = "Run this on a machine that has left its cluster or was removed from it. To do\n"
+               "both steps over ssh, use 'wherry machine rm' instead.\n\n"
+               "Delete everything the daemon created on this machine: containers and their\n"
                "cgroups, mounts, network interfaces, routes, firewall rules, images, volumes,\n"
                "its copy of the cluster state, and the backups in its data directory.\n\n"
                "The daemon must be stopped, but need not have shut down cleanly. The binaries\n"
