@@ -136,7 +136,7 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
     int rv = project_call(cli, "stack.plan", &request, &plan, err);
     if (rv == 0) {
         selection_describe(&project, &plan);
-        slot_advice_print(cli, &request, true);
+        slot_advice_print(cli, &request, NULL, true);
     }
     stack_claim_explain(cli, &project, rv);
     project_request_release(&request);
@@ -436,7 +436,8 @@ static int deploy(struct cli *cli, const struct deploy_options *o, struct compos
             puts(reply.notes[i]);
         if (!o->detach)
             rv = wait_deployed(cli, o, &request, &reply, plan.changes, err);
-        slot_advice_print(cli, &request, o->detach);
+        /* Stored warnings replace those of the deploy before. */
+        slot_advice_print(cli, &request, cli->is_stored ? NULL : &plan, o->detach);
         if (rv == 0)
             print_sites(cli, &request, !o->detach);
         record_release(&deploy_reply_type, &reply);

@@ -186,8 +186,21 @@ static void check_renamed(struct cli *cli, const struct deploy_request *request,
     }
 }
 
+/* A plan that could not be had has changes, but no items. */
+static bool is_changed(const struct plan_reply *plan, const char *title)
+{
+    for (size_t i = 0; i < plan->items_n; i++) {
+        const struct plan_item *item = &plan->items[i];
+        if (str_equal(item->object, title) &&
+            (str_equal(item->action, "create") || str_equal(item->action, "update")))
+            return true;
+    }
+    return plan->changes && plan->items_n == 0;
+}
+
 static void advise(struct cli *cli, const struct deploy_request *request, const char *title,
-                   const struct spec *spec, const struct slot_list_reply *list, bool ask_images)
+                   const struct spec *spec, const struct slot_list_reply *list, bool is_news,
+                   bool ask_images)
 {
     cleanup_of(slot_copy) struct slot_copy paths = {0};
     cleanup_buf struct buf text = BUF_INIT;
@@ -205,21 +218,24 @@ static void advise(struct cli *cli, const struct deploy_request *request, const 
         return;
     for (size_t i = 0; i < paths.targets_n; i++)
         buf_printf(&text, "%s%s", i > 0 ? ", " : "", paths.targets[i]);
-    if (text.len > 0 && slot_volumes_on_loss(spec) == ON_LOSS_START_EMPTY)
+    if (is_news && text.len > 0 && slot_volumes_on_loss(spec) == ON_LOSS_START_EMPTY)
         cli_warn(
             "%s keeps %s in an anonymous volume, and starts empty elsewhere if its node is "
             "lost; use a named volume for data that matters, or a tmpfs for data that does not",
             title, text.data);
-    if (text.len > 0 && spec->update.order == ORDER_START_FIRST)
+    if (spec->update.order != ORDER_START_FIRST)
+        return;
+    if (is_news && text.len > 0)
         cli_warn("%s is updated stop-first, because two tasks must not write to %s at once", title,
                  text.data);
-    else if (spec->update.order == ORDER_START_FIRST && spec_writes_storage(spec))
+    else if (text.len == 0 && spec_writes_storage(spec))
         cli_warn("%s has 'order: start-first' and writable storage, so its old and new task both "
                  "write to it during an update; remove 'order' unless the program allows that",
                  title);
 }
 
-void slot_advice_print(struct cli *cli, const struct deploy_request *request, bool ask_images)
+void slot_advice_print(struct cli *cli, const struct deploy_request *request,
+                       const struct plan_reply *plan, bool ask_images)
 {
     cleanup_of(slot_list_reply) struct slot_list_reply list = {0};
     struct err ignored;
@@ -229,7 +245,8 @@ void slot_advice_print(struct cli *cli, const struct deploy_request *request, bo
         const struct deploy_spec *service = &request->services[i];
         cleanup_free char *title = str_printf("%s.%s", request->name, service->name);
         if (!mode_is_job(service->spec.mode))
-            advise(cli, request, title, &service->spec, &list, ask_images);
+            advise(cli, request, title, &service->spec, &list, !plan || is_changed(plan, title),
+                   ask_images);
     }
 }
 

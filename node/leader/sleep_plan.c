@@ -131,7 +131,12 @@ void sleep_plan_note(struct store *store, const char *stack, struct deploy_reply
 {
     cleanup_of(plan_reply) struct plan_reply plan = {0};
     sleep_plan(store, stack, &plan);
-    for (size_t i = 0; i < plan.items_n; i++)
-        LIST_ADD(reply->notes) =
-            str_printf("When %s sleeps, it is %s.", plan.items[i].object, plan.items[i].detail);
+    for (size_t i = 0; i < plan.items_n; i++) {
+        const struct plan_item *item = &plan.items[i];
+        cleanup_of(service) struct service service = {0};
+        store_find(store, TABLE_SERVICE, item->object, &service);
+        if (service.modified_index >= reply->index)
+            LIST_ADD(reply->notes) =
+                str_printf("When %s sleeps, it is %s.", item->object, item->detail);
+    }
 }

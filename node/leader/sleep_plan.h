@@ -15,7 +15,7 @@ struct store;
 /* Add an item with the action "sleep" for each service of @stack in @store that has `sleep`. */
 void sleep_plan(struct store *store, const char *stack, struct plan_reply *reply);
 
-/* Add the same sentences to the notes of @reply. */
+/* Add the same sentences to the notes of @reply, for the services that its deploy has changed. */
 void sleep_plan_note(struct store *store, const char *stack, struct deploy_reply *reply);
 
 #endif
