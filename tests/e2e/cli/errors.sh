@@ -130,7 +130,7 @@ a duration without a unit        | a# wherry deploy --timeout 30             | 2
 a time of day                    | a# wherry logs --since yesterday web      | 2 | a time such as 10m (ago)*not 'yesterday'
 no number                        | a# wherry logs -n all web                 | 2 | option -n requires a number, not 'all'
 a slip in the settings           | a# WHERRY_CONFIG=settings wherry ls       | 2 | settings:2:1: unknown key 'timeot' (did you mean 'timeout'?)
-no daemon                        | a# wherry ls                              | 7 | cannot connect to the daemon*start it with 'wherry node'
+no daemon                        | a# wherry ls                              | 7 | cannot connect to the daemon*start it with 'wherry node run'
 a daemon that is to call one     | a# wherry node -H 192.0.2.1               | 2 | runs the daemon and does not connect to a node
 a daemon without root            | user$ wherry node                         | 6 | must run as root: try 'sudo wherry node'
 the file is not there            | a# wherry deploy -f no/such.yaml          | 3 | no/such.yaml: no such file
@@ -190,7 +190,7 @@ join without a token             | b# wherry join $PREFIX.1                  | 2
 … with a token for calls         | b# wherry join $PREFIX.1 --token $call    | 2 | an API token, not a join token; run 'wherry token' on a cluster node
 … itself                         | b# wherry join $PREFIX.2 --token $join    | 2 | is this node's own address: specify the address of a node in the cluster
 … a URL                          | b# wherry join http://$PREFIX.1:7400 --token $join | 2 | invalid address 'http://*': use 10.
-… at the port of Swarm           | b# wherry join $PREFIX.1:2377 --token $join | 7 | connection refused; is 'wherry node' running there on that port (the default is 7400)?
+… at the port of Swarm           | b# wherry join $PREFIX.1:2377 --token $join | 7 | connection refused; is 'wherry node run' running there on that port (the default is 7400)?
 … at the port for calls          | b# wherry join $PREFIX.1:7401 --token $join | 9 | nodes join on port 7400
 TABLE
 mistakes 4 <<'TABLE'

@@ -75,7 +75,7 @@ YAML
 }
 planned() {
     w 1 plan -f "$(site a 1h 1 10m)" | tee /dev/stderr | grep -E '^sleep +a.web +frozen and swapped out$' &&
-        w 1 plan -f "$(site a 1h 1 10m n2)" | grep -F "only frozen: n2 has no swap (use 'wherry node --swap', or mode: stop)" &&
+        w 1 plan -f "$(site a 1h 1 10m n2)" | grep -F "only frozen: n2 has no swap (use 'wherry node run --swap', or mode: stop)" &&
         w 1 plan -f "$(site a '{after: 1h, mode: stop}' 1 10m)" | grep -E '^sleep +a.web +stopped$' &&
         w 1 deploy -f "$(site a 1h 1 280m n1)" | grep -Fx "When a.web sleeps, it is frozen and swapped out."
 }

@@ -242,7 +242,7 @@ static void test_no_leader(void **state)
                  "broken cluster : no leader, so no changes are possible; running containers are "
                  "not affected. n1 can reach 1 of 3 voters, and a quorum is 2 -> bring the other "
                  "nodes back; see 'wherry help node connect' if addresses changed, or 'wherry help "
-                 "recover' if voters are permanently lost\n"
+                 "cluster recover' if voters are permanently lost\n"
                  "warning member n2: it does not respond to n1: it cannot be reached -> check "
                  "its daemon, and that 7400/tcp is open between the nodes\n");
 

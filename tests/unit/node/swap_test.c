@@ -127,7 +127,7 @@ static void plan_and_deploy_say_what_a_sleeper_gets(void **state)
     assert_planned(w, &web, "stopped");
     web.spec.sleep.mode = SLEEP_FREEZE;
     assert_planned(w, &web,
-                   "only frozen: n1 has no swap (use 'wherry node --swap', or mode: stop)");
+                   "only frozen: n1 has no swap (use 'wherry node run --swap', or mode: stop)");
     report_swap(w, 1, (struct node_swap){.bytes = MIB, .unusable = "it is old"});
     assert_planned(w, &web,
                    "only frozen: n1 cannot swap it out, because it is old (use mode: stop)");
@@ -139,10 +139,11 @@ static void plan_and_deploy_say_what_a_sleeper_gets(void **state)
     deploy_app(w, &web, 1, false);
     sleep_plan_note(w->store, "app", &reply);
     assert_int_equal(reply.notes_n, 1);
-    assert_string_equal(reply.notes[0],
-                        "When app.web sleeps, it is frozen and swapped out where there is swap, "
-                        "else only frozen: n1, n2 have no swap (use 'wherry node --swap', or mode: "
-                        "stop).");
+    assert_string_equal(
+        reply.notes[0],
+        "When app.web sleeps, it is frozen and swapped out where there is swap, "
+        "else only frozen: n1, n2 have no swap (use 'wherry node run --swap', or mode: "
+        "stop).");
 }
 
 int main(void)
