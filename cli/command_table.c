@@ -2,9 +2,14 @@
 /* Which commands there are, how 'wherry --help' presents them, and what they used to be called. */
 #include "cli/backup/backup_own.h"
 #include "cli/common/commands.h"
+#include "cli/machine/cluster_file_apply.h"
+#include "cli/machine/remove.h"
+#include "cli/resource/image_commands.h"
 #include "cli/resource/volume_abandon.h"
 #include "cli/resource/volume_copy.h"
 #include "cli/resource/volume_slots.h"
+
+/* These nouns gather commands from several directories. */
 
 static const struct command command_service = {
     .name = "service",
@@ -17,6 +22,46 @@ static const struct command command_service = {
     .subcommands = (const struct command *const[]){&command_inspect, &command_history,
                                                    &command_kill, &command_move, &command_rollout,
                                                    &command_attach, &command_port_forward, NULL},
+};
+
+static const struct command command_image = {
+    .name = "image",
+    .usage = "",
+    .summary = "build, upload and manage images, and log in to registries",
+    .details = "Most of these commands act on one node: the connected one, or that given with\n"
+               "--node. Nodes copy images from each other, so an image that a service needs must\n"
+               "be on at least one node or in a registry that the nodes can reach.",
+    .examples = "  wherry image load app.tar\n",
+    .subcommands =
+        (const struct command *const[]){
+            &command_image_load, &command_image_pull, &command_image_push, &command_image_ls,
+            &command_image_inspect, &command_image_history, &command_image_tag, &command_image_rm,
+            &command_image_save, &command_image_prune, &command_image_check,
+            &command_image_outdated, &command_build, &command_push, &command_registry, NULL},
+};
+
+static const struct command command_machine = {
+    .name = "machine",
+    .usage = "COMMAND",
+    .summary = "install, upgrade and remove Wherry on machines",
+    .examples = "  wherry machine add root@192.0.2.1 root@192.0.2.2 root@192.0.2.3\n"
+                "  wherry machine export >cluster.yaml\n",
+    .subcommands =
+        (const struct command *const[]){&command_machine_add, &machine_rm, &machine_apply,
+                                        &machine_export, &command_upgrade, &command_check_host,
+                                        &command_uninstall, &command_bundle, &command_os, NULL},
+};
+
+static const struct command command_cluster = {
+    .name = "cluster",
+    .usage = "",
+    .summary = "manage settings, alerts, quotas and keys, and restore a lost cluster",
+    .subcommands =
+        (const struct command *const[]){&command_cluster_inspect, &command_cluster_set,
+                                        &command_events, &command_usage, &command_notify,
+                                        &command_quota, &command_init, &command_cluster_backup,
+                                        &command_restore, &command_recover, &command_ca,
+                                        &command_key, &command_lock, &command_support, NULL},
 };
 
 const struct command *const all_commands[] = {

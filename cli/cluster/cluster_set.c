@@ -22,7 +22,7 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
     return 0;
 }
 
-static const struct command cluster_inspect = {
+const struct command command_cluster_inspect = {
     .name = "inspect",
     .usage = "[--stale]",
     .summary = "show the cluster settings as JSON",
@@ -175,7 +175,7 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
     return 0;
 }
 
-static const struct command cluster_set = {
+const struct command command_cluster_set = {
     .name = "set",
     .usage = "[--isolate RULE]... [SETTING=VALUE...]",
     .summary = "change cluster settings",
@@ -209,15 +209,4 @@ static const struct command cluster_set = {
     .options_size = sizeof(struct set_options),
     .words_max = -1,
     .run = run_set,
-};
-
-const struct command command_cluster = {
-    .name = "cluster",
-    .usage = "",
-    .summary = "manage settings, alerts, quotas and keys, and restore a lost cluster",
-    .subcommands =
-        (const struct command *const[]){
-            &cluster_inspect, &cluster_set, &command_events, &command_usage, &command_notify,
-            &command_quota, &command_init, &command_cluster_backup, &command_restore,
-            &command_recover, &command_ca, &command_key, &command_lock, &command_support, NULL},
 };

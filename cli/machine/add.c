@@ -155,7 +155,7 @@ static int run_add(struct cli *cli, const void *options, int words_n, char **wor
 
 #define OPTION(...) ARG_OPTION(struct add_options, __VA_ARGS__)
 
-static const struct command machine_add = {
+const struct command command_machine_add = {
     .name = "add",
     .usage = "[OPTIONS] [NAME=][USER@]HOST[:PORT]...",
     .summary = "install Wherry on machines and add them to the cluster",
@@ -198,16 +198,4 @@ static const struct command machine_add = {
     .words_max = FLEET_MAX,
     .json = true,
     .run = run_add,
-};
-
-const struct command command_machine = {
-    .name = "machine",
-    .usage = "COMMAND",
-    .summary = "install, upgrade and remove Wherry on machines",
-    .examples = "  wherry machine add root@192.0.2.1 root@192.0.2.2 root@192.0.2.3\n"
-                "  wherry machine export >cluster.yaml\n",
-    .subcommands =
-        (const struct command *const[]){&machine_add, &machine_rm, &machine_apply, &machine_export,
-                                        &command_upgrade, &command_check_host, &command_uninstall,
-                                        &command_bundle, &command_os, NULL},
 };

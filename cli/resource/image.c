@@ -47,7 +47,7 @@ static int run_load(struct cli *cli, const void *options, int words_n, char **wo
     return 0;
 }
 
-static const struct command image_load = {
+const struct command command_image_load = {
     .name = "load",
     .usage = "[--name NAME] FILE...",
     .summary = "load an archive (OCI or docker save) into the connected node",
@@ -95,7 +95,7 @@ static int run_pull(struct cli *cli, const void *options, int words_n, char **wo
     return rv;
 }
 
-static const struct command image_pull = {
+const struct command command_image_pull = {
     .name = "pull",
     .usage = "[--platform OS/ARCH[/VARIANT]] [--node NODE] [--plain-http HOST[:PORT]]... IMAGE",
     .summary = "pull an image from its registry to a node",
@@ -142,7 +142,7 @@ static int run_push(struct cli *cli, const void *options, int words_n, char **wo
     return rv;
 }
 
-static const struct command image_push = {
+const struct command command_image_push = {
     .name = "push",
     .usage = "[--node NODE] [--plain-http HOST[:PORT]]... IMAGE",
     .summary = "push an image from a node to its registry",
@@ -237,7 +237,7 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
     return 0;
 }
 
-static const struct command image_ls = {
+const struct command command_image_ls = {
     .name = "ls",
     .usage = "[--node NODE | --pushed] [--filter KEY=VALUE] [--json] [-q]",
     .summary = "list the images on a node",
@@ -277,7 +277,7 @@ static int run_tag(struct cli *cli, const void *options, int words_n, char **wor
     return 0;
 }
 
-static const struct command image_tag = {
+const struct command command_image_tag = {
     .name = "tag",
     .usage = "[--node NODE] IMAGE NAME",
     .summary = "add a name to an image on a node",
@@ -315,7 +315,7 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
     return 0;
 }
 
-static const struct command image_rm = {
+const struct command command_image_rm = {
     .name = "rm",
     .usage = "[--node NODE | --pushed] IMAGE...",
     .summary = "remove images from a node",
@@ -335,20 +335,4 @@ static const struct command image_rm = {
     .words_min = 1,
     .words_max = -1,
     .run = run_rm,
-};
-
-const struct command command_image = {
-    .name = "image",
-    .usage = "",
-    .summary = "build, upload and manage images, and log in to registries",
-    .details = "Most of these commands act on one node: the connected one, or that given with\n"
-               "--node. Nodes copy images from each other, so an image that a service needs must\n"
-               "be on at least one node or in a registry that the nodes can reach.",
-    .examples = "  wherry image load app.tar\n",
-    .subcommands =
-        (const struct command *const[]){&image_load, &image_pull, &image_push, &image_ls,
-                                        &command_image_inspect, &command_image_history, &image_tag,
-                                        &image_rm, &command_image_save, &command_image_prune,
-                                        &command_image_check, &command_image_outdated,
-                                        &command_build, &command_push, &command_registry, NULL},
 };

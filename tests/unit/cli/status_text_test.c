@@ -154,7 +154,7 @@ static void test_elsewhere(void **state)
     assert_text(
         &none, &health, 0,
         "This machine is not in a cluster. Run 'wherry cluster init' to create one, or 'wherry "
-        "join' to join one.\n\nreported by  a, version 0.8.0\n");
+        "node join' to join one.\n\nreported by  a, version 0.8.0\n");
     cut.leader = "";
     cut.contact_ms = 90000;
     assert_text(&cut, &health, 0,
