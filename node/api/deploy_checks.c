@@ -21,7 +21,6 @@
 #include "node/auth/egress_rights.h"
 #include "node/auth/isolation.h"
 #include "node/auth/name_rights.h"
-#include "node/auth/privilege.h"
 #include "node/auth/shared_access.h"
 #include "node/auth/stack_access.h"
 #include "node/common/daemon.h"
@@ -41,6 +40,7 @@
 #include "node/member/feature_level.h"
 #include "node/trust/kept_secrets.h"
 #include "store/level.h"
+#include "store/privilege.h"
 
 struct change_stack_deploy deploying_change(const struct deploying *w, struct store *store)
 {

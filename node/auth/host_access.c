@@ -2,8 +2,7 @@
 #include "node/auth/host_access.h"
 
 #include "base/base.h"
-#include "node/auth/privilege.h"
-#include "store/docker_access.h"
+#include "store/privilege.h"
 #include "store/store.h"
 
 bool labels_say_shared(const struct pair *labels, size_t n)
@@ -38,42 +37,18 @@ static int check_mount(struct store *store, const struct mount_spec *mount, cons
 {
     cleanup_of(volume) struct volume volume = {0};
     const char *source = str_or_empty(mount->source);
-    if (mount_is_docker_socket(mount))
-        return err_set(
-            err, ERR_DENIED,
-            "service %.63s mounts the Docker socket, a host path that reaches all stacks even "
-            "with 'docker: viewer': deploying it requires the admin role",
-            str_or_empty(service));
-    if (mount->in_place || (mount->kind == MOUNT_BIND && !mount_travels(mount)))
-        return err_set(err, ERR_DENIED,
-                       "service %.63s mounts host path %.80s, which can give it full access to "
-                       "the host: deploying it requires the admin role; use a volume instead",
-                       str_or_empty(service), source);
+    const int rv = privilege_check_mount(mount, service, err);
+    if (rv < 0)
+        return rv;
     if (mount->kind != MOUNT_VOLUME || store_find(store, TABLE_VOLUME, source, &volume) < 0)
         return 0;
     return host_access_check_volume(&volume, err);
-}
-
-/* It would reach whatever the other container may reach. */
-static int check_joined(const struct spec *spec, const char *service, struct err *err)
-{
-    const char *what = *str_or_empty(spec->pid_of)   ? "another container's PID namespace"
-                       : *str_or_empty(spec->ipc_of) ? "another container's IPC namespace"
-                       : *str_or_empty(spec->network_stack)
-                           ? "the network of another stack's container"
-                           : NULL;
-    return what ? err_set(err, ERR_DENIED,
-                          "service %.63s joins %s: deploying it requires the admin role",
-                          str_or_empty(service), what)
-                : 0;
 }
 
 int host_access_check(struct store *store, const struct spec *spec, const char *service,
                       struct err *err)
 {
     int rv = privilege_check(spec, service, err);
-    if (rv == 0)
-        rv = check_joined(spec, service, err);
     for (size_t i = 0; i < spec->mounts_n && rv == 0; i++)
         rv = check_mount(store, &spec->mounts[i], service, err);
     return rv;

@@ -2,11 +2,11 @@
 #include "node/task/slot_mounts.h"
 
 #include "base/base.h"
+#include "base/container/system_mount.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/reason.h"
 #include "runtime/bundle/container_record.h"
-#include "runtime/bundle/mount_target.h"
 #include "runtime/container/container.h"
 #include "runtime/image/image.h"
 #include "runtime/volume/volume.h"

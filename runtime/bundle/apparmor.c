@@ -14,8 +14,7 @@
 #include <linux/capability.h>
 #include <pthread.h>
 
-#define SECURITYFS     "/sys/kernel/security/apparmor"
-#define DOCKER_DEFAULT "docker-default"
+#define SECURITYFS "/sys/kernel/security/apparmor"
 
 enum {
     FILE_MAX = 4 << 20,
@@ -74,17 +73,12 @@ static bool needs_more(const struct container_spec *spec, const struct apparmor_
     return may_mount || sees_others || mounts_kernel_files(spec);
 }
 
-bool apparmor_is_default(const char *name)
-{
-    return str_equal(name, APPARMOR_DEFAULT) || str_equal(name, DOCKER_DEFAULT);
-}
-
 const char *apparmor_choose(const struct container_spec *spec, const struct apparmor_host *host)
 {
     const char *named = str_or_empty(spec->options.apparmor);
     if (!host->enabled || str_equal(named, APPARMOR_UNCONFINED))
         return NULL;
-    if (str_equal(named, DOCKER_DEFAULT) && !host->has_docker_profile)
+    if (str_equal(named, APPARMOR_DOCKER) && !host->has_docker_profile)
         return APPARMOR_DEFAULT;
     if (*named)
         return named;
@@ -177,7 +171,7 @@ int apparmor_prepare(const struct runtime *rt, const struct container_spec *spec
 {
     const bool named = *str_or_empty(spec->options.apparmor) != '\0';
     const struct apparmor_host host = {.enabled = apparmor_is_enabled(),
-                                       .has_docker_profile = named && is_loaded(DOCKER_DEFAULT),
+                                       .has_docker_profile = named && is_loaded(APPARMOR_DOCKER),
                                        .has_own_seccomp = rt->seccomp != NULL,
                                        .isolates = isolates};
     const char *profile = apparmor_choose(spec, &host);

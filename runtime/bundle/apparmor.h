@@ -11,17 +11,13 @@
 #ifndef WHERRY_RUNTIME_BUNDLE_APPARMOR_H
 #define WHERRY_RUNTIME_BUNDLE_APPARMOR_H
 
+#include "base/container/apparmor_name.h"
+
 #include <stdbool.h>
 
 struct container_spec;
 struct err;
 struct runtime;
-
-#define APPARMOR_DEFAULT    "wherry-default"
-#define APPARMOR_UNCONFINED "unconfined"
-
-/* Return true if the profile @name is the default of Wherry or of Docker. Pure. */
-bool apparmor_is_default(const char *name);
 
 /* What the choice of a profile depends on, besides the container. */
 struct apparmor_host {

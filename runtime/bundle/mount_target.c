@@ -2,6 +2,7 @@
 #include "runtime/bundle/mount_target.h"
 
 #include "base/base.h"
+#include "base/container/system_mount.h"
 #include "base/open_inside.h"
 #include "runtime/bundle/container_spec.h"
 
@@ -14,63 +15,6 @@
 enum {
     LINKS_MAX = 40, /* as many as the kernel follows (path_resolution(7)) */
 };
-
-static const char *const system_names[] = {"proc", "sys", "dev"};
-
-/* --- by the text ------------------------------------------------------------------------------ */
-
-static bool is_name(const char *part, size_t len, const char *name)
-{
-    return len == strlen(name) && strncmp(part, name, len) == 0;
-}
-
-static bool is_system_name(const char *part, size_t len)
-{
-    for (size_t i = 0; i < ARRAY_SIZE(system_names); i++)
-        if (is_name(part, len, system_names[i]))
-            return true;
-    return false;
-}
-
-/* The next part of *@path, which goes on behind it; its length, 0: none. */
-static size_t next_part(const char **path, const char **ret_part)
-{
-    *path += strspn(*path, "/");
-    *ret_part = *path;
-    size_t len = strcspn(*path, "/");
-    *path += len;
-    return len;
-}
-
-static bool says_up(const char *path)
-{
-    const char *part;
-    for (size_t len; (len = next_part(&path, &part)) > 0;)
-        if (is_name(part, len, ".."))
-            return true;
-    return false;
-}
-
-bool mount_target_is_system(const char *target)
-{
-    const char *part;
-    size_t depth = 0;
-    for (size_t len; (len = next_part(&target, &part)) > 0;) {
-        if (depth == 0 && is_system_name(part, len)) {
-            if (!is_name(part, len, "dev") || says_up(target))
-                return true;
-            len = next_part(&target, &part);
-            return !is_name(part, len, "shm") && !is_name(part, len, "mqueue");
-        }
-        if (is_name(part, len, ".."))
-            depth -= depth > 0;
-        else if (!is_name(part, len, "."))
-            depth++;
-    }
-    return false;
-}
-
-/* --- by the links ----------------------------------------------------------------------------- */
 
 static int open_in(int root_fd, const char *path, int flags)
 {
@@ -87,11 +31,11 @@ static bool is_same(const struct stat *a, const struct stat *b)
 /* Is the folder @fd one of the root's /proc, /sys and /dev, or below one? */
 static bool is_in_system(int root_fd, int fd)
 {
-    struct stat system[ARRAY_SIZE(system_names)] = {0}, root, here;
+    struct stat system[SYSTEM_MOUNTS] = {0}, root, here;
     int at = dup(fd);
     bool found = fstat(root_fd, &root) < 0;
-    for (size_t i = 0; i < ARRAY_SIZE(system_names); i++) {
-        cleanup_close int one = open_in(root_fd, system_names[i], O_NOFOLLOW);
+    for (size_t i = 0; i < SYSTEM_MOUNTS; i++) {
+        cleanup_close int one = open_in(root_fd, system_mount_names[i], O_NOFOLLOW);
         if (one >= 0)
             found |= fstat(one, &system[i]) < 0;
     }
@@ -100,7 +44,7 @@ static bool is_in_system(int root_fd, int fd)
             found = true; /* cannot be told */
             break;
         }
-        for (size_t i = 0; i < ARRAY_SIZE(system_names); i++)
+        for (size_t i = 0; i < SYSTEM_MOUNTS; i++)
             found |= system[i].st_ino && is_same(&here, &system[i]);
         if (is_same(&here, &root))
             break;
@@ -133,7 +77,8 @@ static bool is_made_in_system(int root_fd, const char *dir, const char *part, si
     struct stat root, here;
     cleanup_close int above = open_in(root_fd, *dir ? dir : "/", 0);
     bool known = above >= 0 && fstat(above, &here) == 0 && fstat(root_fd, &root) == 0;
-    return !known || says_up(rest) || (is_same(&here, &root) && is_system_name(part, len));
+    return !known || path_goes_up(rest) ||
+           (is_same(&here, &root) && system_mount_is_name(part, len));
 }
 
 /* Go along @path. True: it leads into the system's folders. Else *@ret_next is where a link says to
@@ -143,7 +88,7 @@ static bool leads_in(int root_fd, const char *path, char **ret_next)
     const char *rest = path, *part;
     cleanup_free char *dir = str_copy("");
     struct stat st;
-    for (size_t len; (len = next_part(&rest, &part)) > 0;) {
+    for (size_t len; (len = path_next_part(&rest, &part)) > 0;) {
         cleanup_free char *prefix = str_printf("%s/%.*s", dir, (int)len, part);
         cleanup_close int fd = open_in(root_fd, prefix, 0);
         bool folder = fd >= 0 && fstat(fd, &st) == 0 && S_ISDIR(st.st_mode);
@@ -162,9 +107,9 @@ static bool leads_in(int root_fd, const char *path, char **ret_next)
 static int check_target(const char *what, const char *target, int root_fd, struct err *err)
 {
     const char *text = target, *part;
-    size_t len = next_part(&text, &part);
+    size_t len = path_next_part(&text, &part);
     /* There the image's own files are covered. */
-    if (is_system_name(part, len))
+    if (system_mount_is_name(part, len))
         return 0;
     cleanup_free char *path = str_copy(target);
     for (int i = 0; i < LINKS_MAX; i++) {

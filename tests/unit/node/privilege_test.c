@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a deployer may not ask of a machine, and what he may. */
-#include "node/auth/privilege.h"
+#include "store/privilege.h"
 
 #include "base/cleanup.h"
 #include "base/err.h"

@@ -10,9 +10,9 @@
 
 #include "base/base.h"
 #include "cluster/api/api.h"
-#include "node/auth/privilege.h"
 #include "node/auth/rights.h"
 #include "node/auth/shared_access.h"
+#include "store/privilege.h"
 
 #define OPTIONS(json) "{'options': {" json "}}"
 #define MOUNT(json)   "{'mounts': [{" json "}]}"

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/auth/privilege.h"
+#include "store/privilege.h"
 
 #include "base/base.h"
+#include "base/container/apparmor_name.h"
 #include "base/container/device_request.h"
 #include "base/container/option_forms.h"
-#include "runtime/bundle/apparmor.h"
-#include "runtime/bundle/mount_target.h"
+#include "base/container/system_mount.h"
+#include "store/docker_access.h"
 #include "store/pre_start.h"
 
 /* A capability that containers do not have anyway. */
@@ -91,6 +92,20 @@ static int check_container(const struct spec *spec, const char *service, bool is
     return 0;
 }
 
+/* It would reach whatever the other container may reach. */
+static int check_joined(const struct spec *spec, const char *service, struct err *err)
+{
+    const char *what = *str_or_empty(spec->pid_of)   ? "another container's PID namespace"
+                       : *str_or_empty(spec->ipc_of) ? "another container's IPC namespace"
+                       : *str_or_empty(spec->network_stack)
+                           ? "the network of another stack's container"
+                           : NULL;
+    return what ? err_set(err, ERR_DENIED,
+                          "service %.63s joins %s: deploying it requires the admin role",
+                          str_or_empty(service), what)
+                : 0;
+}
+
 int privilege_check(const struct spec *spec, const char *service, struct err *err)
 {
     int rv = check_container(spec, service, false, err);
@@ -99,7 +114,24 @@ int privilege_check(const struct spec *spec, const char *service, struct err *er
         pre_start_spec(spec, (int64_t)i + 1, &step);
         rv = check_container(&step, service, true, err);
     }
-    return rv;
+    return rv < 0 ? rv : check_joined(spec, service, err);
+}
+
+int privilege_check_mount(const struct mount_spec *mount, const char *service, struct err *err)
+{
+    const char *source = str_or_empty(mount->source);
+    if (mount_is_docker_socket(mount))
+        return err_set(
+            err, ERR_DENIED,
+            "service %.63s mounts the Docker socket, a host path that reaches all stacks even "
+            "with 'docker: viewer': deploying it requires the admin role",
+            str_or_empty(service));
+    if (mount->in_place || (mount->kind == MOUNT_BIND && !mount_travels(mount)))
+        return err_set(err, ERR_DENIED,
+                       "service %.63s mounts host path %.80s, which can give it full access to "
+                       "the host: deploying it requires the admin role; use a volume instead",
+                       str_or_empty(service), source);
+    return 0;
 }
 
 /* Any profile of a node may allow more than the default does. */

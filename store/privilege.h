@@ -6,8 +6,8 @@
  * deploy: files and devices of the machine, its namespaces, further capabilities, fewer filters of
  * system calls, priority over its own processes. Pure; any thread.
  */
-#ifndef WHERRY_NODE_AUTH_PRIVILEGE_H
-#define WHERRY_NODE_AUTH_PRIVILEGE_H
+#ifndef WHERRY_STORE_PRIVILEGE_H
+#define WHERRY_STORE_PRIVILEGE_H
 
 #include "store/model.h"
 
@@ -15,6 +15,9 @@ struct err;
 
 /* ERR_DENIED, naming the key and @service, when @spec asks for what only an admin may deploy. */
 int privilege_check(const struct spec *spec, const char *service, struct err *err);
+
+/* The same for a mount of @service: the Docker socket and other host paths require an admin. */
+int privilege_check_mount(const struct mount_spec *mount, const char *service, struct err *err);
 
 /* Take out of a deployer's @spec what only an admin may choose, but release 0.10.0 accepted from
  * anybody: an AppArmor profile other than the default. Return a warning that names @service, which
