@@ -8,6 +8,7 @@
 #include "cli/resource/volume_abandon.h"
 #include "cli/resource/volume_copy.h"
 #include "cli/resource/volume_slots.h"
+#include "cli/template/commands.h"
 
 /* These nouns gather commands from several directories. */
 
@@ -69,6 +70,7 @@ const struct command *const all_commands[] = {
     &command_plan,
     &command_rollback,
     &command_rm,
+    &command_template,
     &command_git,
     &command_import,
     &command_convert,
@@ -105,6 +107,7 @@ const struct command *const all_commands[] = {
     &command_completion,
     &command_manual,
     &command_help,
+    /* These are hidden. */
     &command_pasted,
     &command_git_job,
     &command_release_copies,
@@ -115,6 +118,7 @@ const struct command *const all_commands[] = {
 const struct help_line command_overview[] = {
     {"deploy, plan, rm", "deploy a Compose file, preview that, or remove a stack"},
     {"rollback", "undo the last deploy"},
+    {"template", "start a project from a catalog of applications"},
     {"git", "deploy from a git repository at every push"},
     {"status, why, ui", "see what is wrong and why, here or in the web UI"},
     {"ls, ps, logs", "list services, list their tasks, or show their logs"},

@@ -58,7 +58,7 @@ static char *mongo_dump(const struct spec *spec)
                       password);
 }
 
-static char *dump_command(const char *database, const struct spec *spec)
+char *offsite_advice_dump(const char *database, const struct spec *spec)
 {
     if (str_equal(database, "postgres"))
         return postgres_dump(spec);
@@ -71,7 +71,7 @@ static char *dump_command(const char *database, const struct spec *spec)
 
 char *offsite_advice_line(const char *database, const struct spec *spec)
 {
-    cleanup_free char *dump = dump_command(database, spec);
+    cleanup_free char *dump = offsite_advice_dump(database, spec);
     return dump ? str_printf("x-wherry: {backup: {dump: '%s'}}", dump)
                 : str_copy("x-wherry: {backup: {stop: true}}");
 }

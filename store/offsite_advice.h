@@ -13,6 +13,10 @@
  * It names variables, never a password. A new string. */
 char *offsite_advice_line(const char *database, const struct spec *spec);
 
+/* Return the dump command of that line, as a Compose file has it, or NULL if it has none. The
+ * caller frees it. */
+char *offsite_advice_dump(const char *database, const struct spec *spec);
+
 /* The advice for OFFSITE_WAL_FILE. */
 #define OFFSITE_WAL_ADVICE "mount its directory instead of the file, or its latest commits get lost"
 

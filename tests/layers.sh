@@ -18,6 +18,7 @@ done <<'END'
 cli                  | the binary: runs a command, or the daemon                 | cli cluster/rpc/wire cluster/rpc/client cluster/api cluster/backup store/model store/dataset store/slot_data store/storage store/host_path store/options store/pre_start store/lifecycle store/run_once store/per_replica store/replication_text store/route store/service_names store/cluster_network store/autoscale_check store/secret_variable store/docker_access store/encryption store/node_labels store/stack_quota base
 cli/os               | builds and seeds the OS image; its slots on nodes         | cli store/level store/known_level store/node_os_image
 cli/machine          | checks, installs, upgrades and wipes machines; bundles    | cli
+cli/template         | writes Compose projects from catalogs of templates        | cli store/privilege store/offsite_advice store/offsite_database
 cli/git              | commands about git sources, and the child that runs git   | cli store/git_source
 cli/push             | sends local images to the cluster                         | cli
 cli/import           | takes over what runs in Docker                            | cli

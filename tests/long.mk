@@ -11,7 +11,7 @@ scripts = $(patsubst %,tests/%.sh,$(1))
 LONG_cluster = $(call scripts,fault/kills fault/nemesis fault/power fault/disk fault/repair fault/fulldisk \
   fault/fulldisk_stop e2e/cluster/twenty)
 LONG_storage = $(call scripts,e2e/volumes/storage_random e2e/volumes/storage e2e/volumes/identity)
-LONG_apps = $(wildcard tests/e2e/apps/*.sh) tests/e2e/services/real_app.sh
+LONG_apps = $(wildcard tests/e2e/apps/*.sh) tests/e2e/services/real_app.sh $(call scripts,e2e/templates/wordpress_long e2e/templates/catalogs_long)
 LONG_churn = $(call scripts,e2e/cluster/churn)
 LONG_steady = $(call scripts,e2e/services/steady_long)
 LONG_stories = $(call scripts,e2e/cluster/stories_long)

@@ -25,6 +25,7 @@ Maintainer: The Wherry developers <wherry@localhost>
 Section: admin
 Priority: optional
 Depends: ca-certificates, openssh-client
+Recommends: git, python3
 Conflicts: wherry
 Description: container orchestrator for small clusters (command-line client)
  Manages Wherry clusters from a laptop, and sets up their nodes over ssh.
@@ -43,7 +44,7 @@ Section: admin
 Priority: optional
 Depends: ${libraries:+$libraries, }crun | runc, ca-certificates, tzdata, adduser
 Recommends: buildah, curl, git, haproxy, iptables, openssh-client, restic, slirp4netns
-Suggests: drbd-utils, lego, nftables, wireguard-go, xfsprogs
+Suggests: drbd-utils, lego, nftables, python3, wireguard-go, xfsprogs
 Description: container orchestrator for small clusters
  Wherry runs Compose files across a cluster, with one small daemon per node.
  It provides replicated state, a routed network, and rolling updates with

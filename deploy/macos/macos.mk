@@ -19,8 +19,8 @@ CLIENT_LEFT_OUT = %/main.c cli/compose_upload.c $(addprefix cli/git/git_,fetch.c
   $(patsubst %,base/%.c,connection_limit fd_release log log_writer mem_lock mem_tune proxy sd_notify user_namespace) \
   $(addprefix base/,$(notdir $(wildcard deploy/macos/*.c)))
 CLIENT_STORE = autoscale_check dataset docker_access encryption forward_auth git_source health_check host_path known_level \
-  lifecycle model options owner per_replica pod_check pre_start route run_once secret_variable service_names sleep_spec \
-  slot_data stateful storage
+  lifecycle model offsite_advice offsite_database options owner per_replica pod_check pre_start privilege route run_once \
+  secret_variable service_names sleep_spec slot_data stateful storage
 CLIENT_SRC = $(filter-out $(CLIENT_LEFT_OUT),$(CLI) $(BASE) $(wildcard cluster/api/*.c cluster/pki/*.c cluster/rpc/client*.c \
   deploy/macos/*.c)) $(CLIENT_STORE:%=store/%.c) $(addprefix cluster/,address.c backup.c rpc/wire.c) \
   $(filter $(addprefix build/records/,base/% store/% cluster/% cli/%),$(RECORDS))

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * catalog - a directory or git repository of templates, in Dokploy's or Coolify's format.
+ *
+ * A catalog is hostile: no link in it is followed, and only regular files of limited size are read.
+ * Blocking; one thread.
+ */
+#ifndef WHERRY_CLI_TEMPLATE_CATALOG_H
+#define WHERRY_CLI_TEMPLATE_CATALOG_H
+
+#include "store/model.h"
+
+struct buf;
+struct err;
+struct app_template;
+
+/* This is what 'wherry template search' lists. */
+struct catalog_entry {
+    char *name;
+    char *description;
+    char *website;
+    char **tags;
+    size_t tags_n;
+} RECORD(catalog_entry);
+
+struct catalog {
+    const struct catalog_format *format;
+    int fd;   /* the format's directory */
+    int lock; /* of the cached clone, or -1 */
+};
+
+/* Each format has one reader. @file is a name in the format's directory. */
+struct catalog_format {
+    const char *directory;   /* a catalog that has it is of this format */
+    const char *suffixes[3]; /* a template's name is its file's without one of these */
+    /* Fill in @entry, except for its name. Returns false if it should not be listed. */
+    bool (*describe)(const struct catalog *catalog, const char *file, struct catalog_entry *entry);
+    /* Give @app its Compose file, variables, sites and files, or make it fail. */
+    void (*read)(const struct catalog *catalog, const char *file, struct app_template *app);
+};
+
+extern const struct catalog_format dokploy_format, coolify_format;
+
+/* Open the directory or git URL @location, and detect its format. End with catalog_close(). */
+int catalog_open(const char *location, struct catalog *ret, struct err *err);
+void catalog_close(struct catalog *catalog);
+
+/* List the templates whose name, description or tags contain each of the @n @words, in any case.
+ * Those with the first word in their name come first. Free them with record_free_list(). */
+void catalog_search(const struct catalog *catalog, char *const *words, size_t n,
+                    struct catalog_entry **ret, size_t *ret_n);
+
+/* Read the template @name into @app. ERR_NOTFOUND if there is none. */
+int catalog_read(const struct catalog *catalog, const char *name, struct app_template *app,
+                 struct err *err);
+
+/* For the readers: append the text at @path, below the format's directory, to @out as plain UTF-8.
+ * @out->data is not NULL afterwards. */
+int catalog_read_file(const struct catalog *catalog, const char *path, struct buf *out,
+                      struct err *err);
+
+#endif

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * yaml_edit - change a YAML tree that has no aliases, and find the variables in it. Pure.
+ *
+ * A @map or @node may be NULL or of another kind. It then has no keys, items or text.
+ */
+#ifndef WHERRY_CLI_TEMPLATE_YAML_EDIT_H
+#define WHERRY_CLI_TEMPLATE_YAML_EDIT_H
+
+#include "cli/compose/yaml/yaml.h"
+
+/* Return the value of @key in @map, or NULL. */
+struct yaml *yaml_find(const struct yaml *map, const char *key);
+
+/* Return the text of the scalar @node, or NULL. */
+const char *yaml_text(const struct yaml *node);
+
+/* Return the number of items if @node is a list, and otherwise 0. */
+size_t yaml_items(const struct yaml *node);
+
+/* Return a new scalar of @document. It is written with quotes if it needs them. */
+struct yaml *yaml_scalar(struct yaml_document *document, const char *text);
+
+/* Turn @node into a scalar with a copy of @text. */
+void yaml_set_text(struct yaml *node, const char *text);
+
+/* Return the value of @key in the mapping @map. If it is missing or not of @kind, an empty one
+ * takes its place. */
+struct yaml *yaml_ensure(struct yaml_document *document, struct yaml *map, const char *key,
+                         enum yaml_kind kind);
+
+/* Remove the item or pair at @index of @node. */
+void yaml_remove_at(struct yaml *node, size_t index);
+
+/* Remove @key from @map. Returns its value, or NULL. */
+struct yaml *yaml_remove(struct yaml *map, const char *key);
+
+/* Call @visit for each scalar below @node that is not a key. */
+void yaml_each_scalar(struct yaml *node, void (*visit)(void *data, struct yaml *scalar),
+                      void *data);
+
+/* This is one "$NAME" or "${NAME...}" in a text. */
+struct variable_use {
+    char name[256];
+    char sign;      /* '-' before a default, '?' if it is required, '+', or 0 */
+    char word[256]; /* what follows the sign; "" if that is longer or has variables */
+};
+
+/* Find the next use in *@text, and move *@text behind its name. Returns false if there is none. */
+bool variable_use_next(const char **text, struct variable_use *ret);
+
+#endif
