@@ -15,7 +15,7 @@ set_target() { w 1 backup target set "$@"; }
 target() { w 1 backup target ls --json | jq -e ".[0] | $1"; }
 
 writes_file() { w 1 backup "${@:2}" && w 1 backup inspect "./$1"; }
-test_case "without a target, 'backup now' says how to set one and how to name a file" says "target set URL.*backup \./now" w 1 backup now
+test_case "without a target, 'backup now' says how to set one and how to name a file" says "target set URL.*backup save \./now" w 1 backup now
 test_case "a path names a file that is called like a subcommand" writes_file now ./now
 test_case "--force with such a name still writes the file" writes_file target --force target
 test_case "a mistyped subcommand says that it wrote a file" prints "wrote the file ./verfy, which has no volume data" w 1 backup verfy

@@ -223,6 +223,18 @@ bool daemons_are_stopping(void)
     return false;
 }
 
+/* A daemon opens its socket a moment before it sets its handlers. */
+static bool has_handler(const struct sim_process *p, int signal)
+{
+    static const char mark[] = "\nSigCgt:";
+    cleanup_free char *path = str_printf("/proc/%d/status", (int)p->pid);
+    cleanup_buf struct buf status = BUF_INIT;
+    check(file_read(path, OUTPUT_MAX, &status, NULL) == 0);
+    const char *caught = strstr(status.data, mark);
+    check(caught);
+    return strtoull(caught + strlen(mark), NULL, 16) >> (signal - 1) & 1;
+}
+
 void daemon_signal(int machine, int signal)
 {
     struct sim_process *p = &world->processes[machine];
@@ -231,8 +243,8 @@ void daemon_signal(int machine, int signal)
     if (!p->pid)
         return;
     replay("signal_daemon %d %d", machine + 1, signal);
-    /* Before it takes calls, it has no handler either. */
-    if (signal == SIGKILL || !world->machines[machine].takes_calls) {
+    /* Without a handler the signal kills it, which is no crash. */
+    if (signal == SIGKILL || !world->machines[machine].takes_calls || !has_handler(p, signal)) {
         kill_now(p);
         return;
     }
