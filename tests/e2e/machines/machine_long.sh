@@ -77,7 +77,7 @@ test_case "the cluster is removed" laptop machine rm --yes n1 n2 n3
 machine_up 4 far "$bare"
 on 4 ip route del default
 test_case "a bundle is written without a cluster" "$WHERRY" -H "unix://$LAB_RUN/none" bundle -o "$home/shop.bundle" \
-    --images "$images/nginx.tar" "$home/shop/compose.yaml"
+    --images "$images/nginx.tar" --images "$images/notes.tar" "$home/shop/compose.yaml"
 test_case "it brings all that a bare machine needs" laptop --context far machine add --bundle shop.bundle "$PREFIX.4"
 test_case "and serves" wait_for 10 "the site" on 9 curl -fsS -m 2 "http://$PREFIX.4:8081/"
 test_case "a second time it changes nothing" prints 'Nothing to do' laptop machine add --bundle shop.bundle
