@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 enum {
+    SETTLING_MAX_MS = 5000,
     RELEASES_MAX = STEPS_MAX + 1,
     EXIT_TIMEOUT = 8,
     START_PERIOD_MS = 15000, /* of the health checks in stacks.c */
@@ -47,6 +48,7 @@ static unsigned effects;
 static bool ended, checks_rows, has_backups;
 static const struct step *last_step;
 static int last_status; /* of the command that has ended last */
+static bool last_was_settling;
 
 /* The plan that came just before the deploy of @step. */
 static struct {
@@ -243,6 +245,7 @@ void guarantees_on_command(const struct user_command *c)
     const struct step *step = c->step;
     struct stack_state *stack = &stacks[step->about.stack];
     last_status = c->status;
+    last_was_settling = strstr(c->output, "(settling)\nwherry: timed out");
     if (step->trespasses) {
         judge_trespass(c);
         return;
@@ -257,10 +260,22 @@ void guarantees_on_command(const struct user_command *c)
     data_on_command(step, c->status);
 }
 
+/* A long rollout may reach the timeout while its last task has only just become ready. */
+static bool is_settling(int stack)
+{
+    cleanup_free char *prefix = str_printf("%s.", stack_names[stack]);
+    for (const struct box *b = world->boxes; last_was_settling && b < world->boxes + world->boxes_n;
+         b++)
+        if (*b->id && b->status == CONTAINER_RUNNING && str_starts(b->does.service, prefix) &&
+            world->now_ms - b->started_ms < b->does.starts_ms + SETTLING_MAX_MS)
+            return true;
+    return false;
+}
+
 void guarantees_after_command(const struct step *step)
 {
     if (step->action->group != DEPLOYING || last_status != EXIT_TIMEOUT || effects & FAULT ||
-        commands_are_running())
+        commands_are_running() || is_settling(step->about.stack))
         return;
     struct user_command *why =
         user_command_run(step->machine, "why %s", stack_names[step->about.stack]);
