@@ -82,7 +82,7 @@ static void a_node_takes_as_many_as_memory_and_swap_allow(void **state)
          "sleeps)"},
         {1050, SLEEP_FREEZE, 0, 20,
          "50 MiB of memory and swap together unreserved, 100 MiB requested: add swap with 'wherry "
-         "node --swap'"},
+         "node run --swap'"},
         {0, SLEEP_STOP, 50, 20,
          "0 MiB of memory unreserved, 50 MiB requested (50% of its reservation, because it "
          "sleeps)"},
