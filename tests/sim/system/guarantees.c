@@ -431,6 +431,19 @@ static bool is_left_stopped(const char *status, const char *service)
     return found && (!notes || found < notes);
 }
 
+/* A paused rollout does not take back the stop of an old task. Until that has ended, @status notes
+ * the service as starting. */
+static bool is_noted_as_starting(const char *status, const char *service)
+{
+    cleanup_free char *start = str_printf("\n  %s  ", service);
+    for (const char *at = status; (at = strstr(at, start));) {
+        at += strlen(start);
+        if (str_starts(at + strspn(at, " "), "starting\n"))
+            return true;
+    }
+    return false;
+}
+
 /* @line is "NAME:STATE:REPLICAS". Returns false if it neither serves nor is explained by @status.
  */
 static bool judge_service(char *line, const struct user_command *status, bool last)
@@ -443,7 +456,9 @@ static bool judge_service(char *line, const struct user_command *status, bool la
         return true;
     const bool stopped = str_equal(state, "stopped");
     const bool changes = strstr("starting updating rolling back removing", state);
-    stacks[stack].busy |= changes || str_equal(state, "waiting");
+    stacks[stack].busy |=
+        changes || str_equal(state, "waiting") ||
+        (str_equal(state, "paused") && is_noted_as_starting(status->output, listed));
     if (role == JOB)
         return true;
     stacks[stack].tasks += stopped ? 0 : MAX(strtoll(line, NULL, 10), count_running(name));
