@@ -22,6 +22,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <mntent.h>
 #include <sys/mount.h>
 #include <sys/socket.h>
@@ -96,19 +97,35 @@ static void remove_containers_and_replicas(struct undoing *u, struct runtime *rt
         replica_guard_stop();
 }
 
-static bool is_below(const char *path, const char *folder)
+/* An entry that is missing here is left behind, where it is harmless. */
+static bool run_dir_uses(const char *name)
 {
-    size_t len = strlen(folder);
-    return strncmp(path, folder, len) == 0 && path[len] == '/';
+    static const char *const patterns[] = {
+        "adopt-*",         "build",   "containers", "copy-*",        "docker.sock",   "drbd",
+        "egress-answers*", "empty",   "exits",      "files",         "frozen*",       "ingress",
+        "joined-shm",      "lego",    "netns",      "oci",           "offsite-state", "probe-*",
+        "scratch",         "tried-*", "viewer",     "volume-mounts", "wherry.sock",   "wireguard"};
+    for (size_t i = 0; i < ARRAY_SIZE(patterns); i++)
+        if (fnmatch(patterns[i], name, 0) == 0)
+            return true;
+    return false;
+}
+
+/* Return true if @path is, or is below, an entry of @dir that Wherry @uses. */
+static bool is_used_below(const char *path, const char *dir, bool (*uses)(const char *name))
+{
+    const size_t len = strlen(dir);
+    if (strncmp(path, dir, len) != 0 || path[len] != '/')
+        return false;
+    const char *rest = path + len + 1;
+    cleanup_free char *name = str_printf("%.*s", (int)strcspn(rest, "/"), rest);
+    return uses(name);
 }
 
 static bool is_wherrys_mount(const struct undoing *u, const char *path)
 {
-    if (!is_below(path, u->data_dir))
-        return is_below(path, u->run_dir);
-    const char *rest = path + strlen(u->data_dir) + 1;
-    cleanup_free char *name = str_printf("%.*s", (int)strcspn(rest, "/"), rest);
-    return data_dir_uses(name) || is_below(path, u->run_dir);
+    return is_used_below(path, u->data_dir, data_dir_uses) ||
+           is_used_below(path, u->run_dir, run_dir_uses);
 }
 
 /* Unmount what is mounted below our folders, the last first: volumes, layers, files in memory. */
@@ -136,17 +153,18 @@ static void unmount_all(struct undoing *u)
     free(points);
 }
 
-static void remove_data(struct undoing *u)
+static void remove_entries(struct undoing *u, const char *path, bool (*uses)(const char *name),
+                           bool keep_volumes)
 {
-    DIR *dir = opendir(u->data_dir);
+    DIR *dir = opendir(path);
     for (struct dirent *e; dir && (e = readdir(dir));) {
         const char *name = e->d_name;
         struct err err;
         if (str_equal(name, ".") || str_equal(name, "..") || str_equal(name, "lost+found") ||
-            (u->options->keep_volumes && data_dir_goes_with_volumes(name)))
+            (keep_volumes && data_dir_goes_with_volumes(name)))
             continue;
-        if (!data_dir_uses(name))
-            log_warn("uninstall", "keeping %s/%s, which Wherry did not create", u->data_dir, name);
+        if (!uses(name))
+            log_warn("uninstall", "keeping %s/%s, which Wherry did not create", path, name);
         else if (file_remove_at(dirfd(dir), name, &err) < 0)
             note(u, &err);
     }
@@ -161,10 +179,10 @@ static void remove_folders(struct undoing *u)
         note(u, &err);
     /* What is still mounted there would be emptied. */
     unmount_all(u);
-    if (file_remove_tree(u->run_dir, &err) < 0)
-        note(u, &err);
-    remove_data(u);
+    remove_entries(u, u->run_dir, run_dir_uses, false);
     /* This leaves a directory that has other files, is a mount point or is reached by a link. */
+    rmdir(u->options->run_dir ? u->options->run_dir : NODE_RUN_DIR);
+    remove_entries(u, u->data_dir, data_dir_uses, u->options->keep_volumes);
     rmdir(u->options->data_dir ? u->options->data_dir : NODE_DATA_DIR);
 }
 
@@ -179,6 +197,24 @@ static int check_folder(const char *data_dir, struct err *err)
                    "%s is not a Wherry data directory: it has no 'identity'; specify the correct "
                    "one with --data",
                    data_dir);
+}
+
+/* Names such as "files" and "build" are common, so they count only where a runtime has run, or
+ * where there is nothing else. */
+static int check_run_dir(const char *run_dir, struct err *err)
+{
+    cleanup_free char *exits = str_printf("%s/exits", run_dir);
+    DIR *dir = file_exists(exits) ? NULL : opendir(run_dir);
+    int rc = 0;
+    for (struct dirent *e; dir && rc == 0 && (e = readdir(dir));)
+        if (!str_equal(e->d_name, ".") && !str_equal(e->d_name, "..") && !run_dir_uses(e->d_name))
+            rc = err_set(err, ERR_INVALID,
+                         "%s is not a Wherry runtime directory: it has '%s'; specify the correct "
+                         "one with --run",
+                         run_dir, e->d_name);
+    if (dir)
+        closedir(dir);
+    return rc;
 }
 
 /* A witness locks no folder of containers, but answers as all daemons do. */
@@ -222,7 +258,7 @@ int uninstall(const struct uninstall_options *options, struct err *err)
     struct runtime *rt;
     struct err failed;
     int rc = check_folder(data_dir, err);
-    if (rc < 0 || (rc = open_runtime(&u, &rt, err)) < 0)
+    if (rc < 0 || (rc = check_run_dir(u.run_dir, err)) < 0 || (rc = open_runtime(&u, &rt, err)) < 0)
         return rc;
     if (haproxy_remove(rt, &failed) < 0)
         note(&u, &failed);

@@ -24,7 +24,7 @@ static int run_uninstall(struct cli *cli, const void *options, int words_n, char
     const char *run_dir = o->run_dir ? o->run_dir : paths.run_dir;
     cleanup_free char *warning = str_printf(
         "This deletes all containers and images on this machine, %s.\n"
-        "The data directory is %s. The runtime directory %s is deleted with all its contents.\n"
+        "The data directory is %s, and the runtime directory is %s.\n"
         "If it is still in a cluster, run 'wherry node leave' first, or run 'wherry node rm NAME' "
         "on another node afterwards.",
         o->keep_volumes

@@ -81,12 +81,14 @@ echo precious >"$LAB_DATA/2/volumes/kept/file" 2>/dev/null || echo precious >"$(
 dirs=$(host_cgroup_dirs 2 | sort -r)
 mkdir -p "$LAB_DATA/2/backups" && echo state >"$LAB_DATA/2/backups/state.backup"
 mkdir "$LAB_DATA/2/photos" && mount -t tmpfs photos "$LAB_DATA/2/photos" && echo mine | tee "$LAB_DATA/2/"{photos/1,notes.tmp.1.2} >/dev/null
+echo mine >"$LAB_RUN/2/notes"
 daemon_stop 2
 test_case "uninstall but for volumes" uninstall 2 --keep-volumes
 test_case "the network is as it was there too" same_network 2
 test_case "volumes are there" bash -c "grep -rq precious $LAB_DATA/2/volumes"
 test_case "backups too" grep -q state "$LAB_DATA/2/backups/state.backup"
 test_case "so is what Wherry did not create" [ "$(cat "$LAB_DATA/2/"{photos/1,notes.tmp.1.2} | xargs)" = "mine mine" ]
+test_case "also in the runtime directory" [ "$(ls -A "$LAB_RUN/2")" = notes ]
 test_case "and nothing else" [ "$(ls -A "$LAB_DATA/2" | xargs)" = "backups lock notes.tmp.1.2 photos volumes" ]
 umount "$LAB_DATA/2/photos"
 test_case "no control groups there either" gone
@@ -107,6 +109,9 @@ umount "$mine/volumes"
 disk=$LAB_DATA/disk
 mkdir "$disk" "$LAB_DATA/linked" && mount -t tmpfs disk "$disk" && ln -s linked "$LAB_DATA/link"
 mkdir "$disk/"{identity,lost+found} "$LAB_DATA/linked/identity"
+mkdir -p "$LAB_DATA/project/"{build,src}
+test_case "a directory of the user's is not taken for the runtime directory" \
+    says 'not a Wherry runtime directory' in_host 1 "$WHERRY" uninstall --data "$disk" --run "$LAB_DATA/project" --yes
 test_case "uninstall from a mount point" in_host 1 "$WHERRY" uninstall --data "$disk" --run "$LAB_RUN/disk" --yes
 test_case "leaves the disk as it was" [ "$(ls -A "$disk")" = lost+found ]
 umount "$disk"
