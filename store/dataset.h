@@ -27,10 +27,10 @@ enum dataset_kind {
 /* What happens to a task when the node with its data is drained. A later one outweighs the others.
  */
 enum on_drain {
-    ON_DRAIN_MOVE WORD("move"),     /* the data ties it to no node */
-    ON_DRAIN_COPY WORD("copy"),     /* the data is copied to its new node */
-    ON_DRAIN_SWITCH WORD("switch"), /* it goes to the second copy */
-    ON_DRAIN_WAIT WORD("wait"),
+    ON_DRAIN_MOVE,   /* the data ties it to no node */
+    ON_DRAIN_COPY,   /* the data is copied to its new node */
+    ON_DRAIN_SWITCH, /* it goes to the second copy */
+    ON_DRAIN_WAIT,
 } WORDS(on_drain);
 
 /* The same when that node is lost, once the service's failover time is over. */

@@ -17,7 +17,7 @@
  * RECORD declares point_type; make writes its table to build/records (tables.awk), for a header of
  * any room. Names and order on the wire and in JSON are those of the members. WORDS declares
  * colour_names: "red", "light-blue" and "-". RECORD_AS(point, "dot") is a type that users know by
- * another name.
+ * another name. A word is its constant without the enum's name, or else without the first part.
  *
  * FIELD() has what does not follow from the declaration, as members of struct field: what a later
  * level than the first release's adds (store/level.h) says so with FIELD(.since = 9). A member that

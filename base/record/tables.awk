@@ -53,7 +53,7 @@ function close_type(type, tail,    name, title)
     name = type
     sub(/^[a-z]+ /, "", name)
     if (tail ~ /^WORDS\(/)
-        printf "\nconst char *const %s_names[] = {%sNULL};\n", name, words(values)
+        printf "\nconst char *const %s_names[] = {%sNULL};\n", name, words(name, values)
     if (tail !~ /^(RECORD|\*)/)
         return ""
     title = tail ~ /^RECORD_AS/ ? tail : "\"" name "\""
@@ -63,15 +63,16 @@ function close_type(type, tail,    name, title)
     return tail ~ /^\*/ ? type " " tail : ""
 }
 
-# TASK_RUNNING is "running", unless WORD() says another.
-function words(values,    value, n, i, all)
+# TASK_RUNNING is "running", unless WORD() says another. The prefix is the @name of the enum, or else the first word.
+function words(name, values,    value, n, i, all)
 {
     n = split(values, value, ", *")
     for (i = 1; i <= n && value[i] != ""; i++) {
         if (value[i] ~ /=/)
             return "\n#error \"" value[i] ": an enum with words counts from 0\"\n"
         if (!sub(/^.* WORD\(/, "", value[i])) {
-            sub(/^[A-Z0-9]+_/, "", value[i])
+            if (!sub("^" toupper(name) "_", "", value[i]))
+                sub(/^[A-Z0-9]+_/, "", value[i])
             gsub(/_/, "-", value[i])
             value[i] = "\"" tolower(value[i]) "\""
         }
