@@ -16,3 +16,9 @@ bool task_is_outdated(const struct service *service, const struct task *task)
 {
     return task_standing(service, NULL, task) == STANDING_OUTDATED;
 }
+
+bool slot_is_unwanted(const struct service *service, int64_t slot)
+{
+    return service->stopped || service->removed ||
+           (service->spec.mode == MODE_REPLICATED && slot > service->spec.replicas);
+}

@@ -25,4 +25,7 @@ enum task_standing task_standing(const struct service *service, const struct job
 /* Return true if that standing is STANDING_OUTDATED, which does not depend on the runs. */
 bool task_is_outdated(const struct service *service, const struct task *task);
 
+/* Return true if @service wants no task in @slot, because it is stopped, removed or scaled down. */
+bool slot_is_unwanted(const struct service *service, int64_t slot);
+
 #endif

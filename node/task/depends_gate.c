@@ -20,6 +20,7 @@
 #include "node/task/sleep.h"
 #include "node/task/sleep_status.h"
 #include "store/needs.h"
+#include "store/task_standing.h"
 
 #include <sys/param.h>
 
@@ -111,9 +112,8 @@ static size_t list_dependency(const struct agent *a, const struct depends_spec *
 static bool is_changing(const struct service *service, const struct task *task,
                         const struct task *tasks, size_t n)
 {
-    const bool gets_next = task->desired == DESIRED_END && !service->stopped && !service->removed &&
-                           service->spec.mode == MODE_REPLICATED &&
-                           task->slot <= service->spec.replicas;
+    const bool gets_next = task->desired == DESIRED_END && service->spec.mode == MODE_REPLICATED &&
+                           !slot_is_unwanted(service, task->slot);
     if ((task->desired != DESIRED_READY && !gets_next) || task->stopped)
         return false;
     for (size_t i = 0; i < n; i++)

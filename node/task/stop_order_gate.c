@@ -10,6 +10,7 @@
 #include "node/task/reconcile.h"
 #include "node/task/sidecar_gate.h"
 #include "store/stops_before.h"
+#include "store/task_standing.h"
 
 /* True if @sidecar has started before @a, which is its host or another sidecar of that. */
 static bool is_earlier_sidecar(const struct agent *sidecar, const struct agent *a)
@@ -27,8 +28,7 @@ static bool ends_with_host(const struct agent *sidecar)
     cleanup_of(service) struct service service = {0};
     return !host || agent_should_end(host) ||
            (store_get(host->daemon->store, TABLE_SERVICE, host->task.service_id, &service) == 0 &&
-            (service.stopped || service.removed ||
-             (service.spec.mode == MODE_REPLICATED && host->task.slot > service.spec.replicas)));
+            slot_is_unwanted(&service, host->task.slot));
 }
 
 static bool are_suspended_together(const struct agent *a, const struct agent *b)
