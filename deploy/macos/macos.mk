@@ -6,7 +6,7 @@
 #
 # The packages are those of "make deps-macos". Debian has no zig: take version 0.15 from its makers or from conda-forge.
 
-ZIG = zig
+ZIG ?= zig
 MAC = build/macos
 MAC_TARGET_arm64 = aarch64-macos.13.0
 MAC_TARGET_amd64 = x86_64-macos.13.0
