@@ -33,7 +33,7 @@ TEST_PACKAGES += wireguard-go wireguard-tools vde-wirefilter tcpdump iperf3
 
 include deploy/compile/flags.mk
 include deploy/static/cross.mk
-include node/http/llhttp.mk
+include node/frontend/http/llhttp.mk
 
 # make V=1 shows the commands.
 V ?= 0
@@ -46,7 +46,7 @@ sources = $(sort $(shell find $(1) -name '*.c'))
 BASE := $(wildcard base/*.c base/*/*.c)
 STORE := $(call sources,store)
 CLUSTER := $(call sources,cluster)
-SCHEDULER := $(wildcard scheduler/*.c)
+SCHEDULER := $(call sources,scheduler)
 RUNTIME := $(filter-out runtime/shim/% runtime/image_helper/% runtime/vm/% runtime/cri/%,$(call sources,runtime))
 NODE := $(call sources,node)
 CLI := $(call sources,cli)
@@ -59,8 +59,8 @@ FETCH_SHARED := runtime/image/format/image_name.c runtime/image/format/image_man
 CRI_SRC := $(call sources,runtime/cri)
 VM_SRC = $(wildcard runtime/vm/*.c)
 VM_SHARED = $(addprefix runtime/,common/oci_json.c common/vm_frame.c net/netdial.c net/netlink.c) \
-  $(addprefix base/,buf.c clock.c container/vm_options.c err.c file.c json_path.c mem.c netip.c process.c process_wait.c \
-  shorten.c system.c)
+  $(addprefix base/,buf.c time/clock.c container/vm_options.c err.c fs/file.c text/json_path.c mem.c net/netip.c os/process.c \
+    os/process_wait.c text/shorten.c os/system.c)
 
 # The tables of records, written from the headers that mark some (base/record/record.h).
 RECORDS := $(patsubst %.h,build/records/%.c,$(sort $(shell grep -rlE '^} (RECORD|WORDS)' --include='*.h' \
@@ -152,7 +152,7 @@ clean:
 	rm -rf build wherry wherry-shim wherry-image wherry-vm
 
 include deploy/static/static.mk
-include node/ui/ui.mk
+include node/frontend/ui/ui.mk
 include deploy/package.mk
 include deploy/os/os.mk
 include deploy/macos/macos.mk

@@ -2,8 +2,8 @@
 #include "base/log.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/log_writer.h"
+#include "base/time/clock.h"
 
 #include <stdarg.h>
 #include <sys/stat.h>

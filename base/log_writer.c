@@ -2,9 +2,9 @@
 #include "base/log_writer.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
-#include "base/thread.h"
+#include "base/fs/file.h"
+#include "base/os/thread.h"
+#include "base/time/clock.h"
 
 #include <pthread.h>
 #include <time.h>

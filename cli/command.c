@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* From the arguments to the command. */
 #include "base/base.h"
+#include "base/os/system.h"
 #include "base/reason.h"
-#include "base/system.h"
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/common/print_error.h"

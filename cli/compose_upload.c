@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * `wherry pasted`, which only the daemon starts (node/ui/compose_upload.h): plan or deploy a
- * Compose file that came from the web page, or an edit of a stored project (stored_update.h).
+ * `wherry pasted`, which only the daemon starts (node/frontend/ui/compose_upload.h): plan or deploy
+ * a Compose file that came from the web page, or an edit of a stored project (stored_update.h).
  *
  * Compose files name other files and variables in many ways. Instead of guarding each, this process
  * gives up all there is to find before it reads a byte of YAML: its root is an empty tmpfs, its
  * environment is empty, and it runs as nobody.
  */
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/sandbox/sandbox.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"

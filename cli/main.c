@@ -6,11 +6,11 @@
 #include "cli/common/commands.h"
 #include "cli/common/swap_options.h"
 #include "cli/machine/daemon_paths.h"
-#include "node/disk/recover.h"
 #include "node/host/hostcheck.h"
 #include "node/node.h"
+#include "node/storage/copies/copies.h"
+#include "node/storage/disk/recover.h"
 #include "node/uninstall.h"
-#include "node/volume/copies.h"
 #include "runtime/database/sqlite_helper.h"
 
 static int run_daemon(const struct daemon_options *options, struct err *err)

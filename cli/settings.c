@@ -2,8 +2,8 @@
 #include "cli/settings.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/text_file.h"
+#include "base/fs/file.h"
+#include "base/text/text_file.h"
 #include "cli/common/cli.h"
 #include "cli/common/context.h"
 

@@ -2,7 +2,7 @@
 #include "cluster/source.h"
 
 #include "base/base.h"
-#include "base/hostport.h"
+#include "base/net/hostport.h"
 #include "cluster/address.h"
 
 enum {

@@ -51,7 +51,7 @@ stripped = $(STRIP) --strip-unneeded -o $(2)/wherry $(1)/wherry; \
 # What is linked into the binaries, for deploy/release/libraries.sh. With shared libraries, that is still the shim's libc,
 # a library of headers, the web UI, and llhttp on Debian 12.
 copyrights = $(patsubst %,$(2)/usr/share/doc/%/copyright,$(1))
-INSIDE_ALWAYS = $(LLHTTP_LICENSE) $(if $(filter no,$(PAGE)),,node/ui/package-lock.json)
+INSIDE_ALWAYS = $(LLHTTP_LICENSE) $(if $(filter no,$(PAGE)),,node/frontend/ui/package-lock.json)
 INSIDE_SHARED = $(INSIDE_ALWAYS) $(call copyrights,musl-dev uthash-dev)
 TOOLCHAIN_PACKAGES = $(addsuffix $(if $(CROSS),-$(ARCH)-cross),libc6-dev libgcc-$(shell gcc -dumpversion)-dev)
 INSIDE_STATIC = $(INSIDE_ALWAYS) $(call copyrights,$(TOOLCHAIN_PACKAGES)) $(call copyrights,libmnl-dev,$(SYSROOT)) \

@@ -3,16 +3,16 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "node/cluster/discovery/announcer.h"
+#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/members.h"
+#include "node/cluster/peers/addresses.h"
+#include "node/cluster/peers/daemon_parts.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/discovery/announcer.h"
-#include "node/ingress/ingress.h"
-#include "node/member/daemon_parts.h"
-#include "node/member/members.h"
-#include "node/mesh/mesh.h"
+#include "node/network/ingress/ingress.h"
+#include "node/network/mesh/mesh.h"
 #include "node/own_address.h"
-#include "node/peers/addresses.h"
-#include "node/peers/daemon_parts.h"
 #include "runtime/net/host_address.h"
 
 #include <unistd.h>

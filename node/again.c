@@ -2,9 +2,9 @@
 #include "node/again.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/log.h"
-#include "base/sd_notify.h"
+#include "base/os/sd_notify.h"
 
 #include <errno.h>
 #include <sys/resource.h>

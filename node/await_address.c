@@ -2,14 +2,14 @@
 #include "node/await_address.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/hostport.h"
 #include "base/log.h"
+#include "base/net/hostport.h"
+#include "base/time/clock.h"
+#include "node/cluster/join/daemon_parts.h"
+#include "node/cluster/peers/book.h"
+#include "node/cluster/peers/peers.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/join/daemon_parts.h"
-#include "node/peers/book.h"
-#include "node/peers/peers.h"
 #include "runtime/net/host_address.h"
 
 enum {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What this machine is: from the daemon's options and the kernel. */
 #include "node/describe.h"
-#include "node/backup/backup_schedule.h"
+#include "node/backup/state/backup_schedule.h"
 #include "node/common/daemon.h"
 
 #include "base/base.h"
@@ -11,17 +11,17 @@
 #include "cluster/pki/identity.h"
 #include "node/common/os_image.h"
 #include "node/own_address.h"
-#include "node/swap/swap.h"
+#include "node/storage/swap/swap.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/device_watch.h"
-#include "runtime/container/oci.h"
+#include "runtime/container/oci/oci.h"
+#include "runtime/drbd/drbd.h"
 #include "runtime/image/format/compat32.h"
 #include "runtime/net/host_routes.h"
-#include "runtime/replica/drbd.h"
 #include "runtime/swap/swap_limits.h"
-#include "scheduler/filter.h"
+#include "scheduler/placement/filter.h"
 #include "store/level.h"
-#include "store/replication.h"
+#include "store/replication/replication.h"
 
 #include <sys/sysinfo.h>
 #include <sys/utsname.h>

@@ -2,8 +2,8 @@
 #include "node/own_address.h"
 
 #include "base/base.h"
-#include "base/hostport.h"
 #include "base/log.h"
+#include "base/net/hostport.h"
 #include "cluster/address.h"
 #include "cluster/bus/bus.h"
 #include "cluster/rpc/server.h"

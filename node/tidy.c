@@ -2,7 +2,7 @@
 #include "node/tidy.h"
 
 #include "base/base.h"
-#include "base/mem_lock.h"
+#include "base/os/mem_lock.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 

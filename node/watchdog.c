@@ -2,13 +2,13 @@
 #include "node/watchdog.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/plural.h"
-#include "base/sd_notify.h"
+#include "base/os/sd_notify.h"
+#include "base/text/plural.h"
+#include "base/time/clock.h"
 #include "cluster/raft/consensus.h"
+#include "node/cluster/join/repair.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/join/repair.h"
 
 enum {
     LOOK_MS = 5000,

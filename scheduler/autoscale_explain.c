@@ -3,7 +3,7 @@
 #include "scheduler/autoscale.h"
 
 #include "base/base.h"
-#include "base/plural.h"
+#include "base/text/plural.h"
 
 #include <sys/param.h>
 

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/jobs.h"
 
-#include "scheduler/depends.h"
-#include "scheduler/hook_order.h"
-#include "scheduler/patience.h"
-#include "scheduler/place.h"
-#include "scheduler/quota_cap.h"
-#include "scheduler/replace.h"
+#include "scheduler/failover/patience.h"
+#include "scheduler/placement/place.h"
+#include "scheduler/placement/quota_cap.h"
+#include "scheduler/rollout/depends.h"
+#include "scheduler/rollout/hook_order.h"
+#include "scheduler/rollout/replace.h"
 
 #include "base/base.h"
-#include "store/run_once.h"
+#include "store/task/run_once.h"
 
 enum {
     AT_ONCE_MS = 5000, /* later than this a run was missed, even where nothing is made up for */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/lookup.h"
-#include "scheduler/colocation.h"
+#include "scheduler/placement/colocation.h"
 
 #include "base/base.h"
-#include "store/dataset.h"
-#include "store/storage.h"
+#include "store/storage/dataset.h"
+#include "store/storage/storage.h"
 
 /* -1, 0 or 1. */
 static int compare_ids(int64_t a, int64_t b)

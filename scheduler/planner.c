@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/planner.h"
 
-#include "scheduler/companion.h"
+#include "scheduler/placement/companion.h"
 
 #include "base/base.h"
-#include "store/dataset.h"
-#include "store/run_once.h"
+#include "store/storage/dataset.h"
+#include "store/task/run_once.h"
 
 #include <stdarg.h>
 

@@ -5,7 +5,7 @@
 #ifndef WHERRY_SCHEDULER_PLANNER_H
 #define WHERRY_SCHEDULER_PLANNER_H
 
-#include "scheduler/ledger.h"
+#include "scheduler/placement/ledger.h"
 
 struct planner {
     const struct view *view;

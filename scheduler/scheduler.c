@@ -6,18 +6,18 @@
  */
 #include "scheduler/scheduler.h"
 
-#include "scheduler/affinity_explain.h"
-#include "scheduler/elsewhere.h"
+#include "scheduler/explain/affinity_explain.h"
+#include "scheduler/failover/single.h"
 #include "scheduler/jobs.h"
-#include "scheduler/misplaced.h"
+#include "scheduler/placement/elsewhere.h"
+#include "scheduler/placement/misplaced.h"
+#include "scheduler/placement/rebalance.h"
 #include "scheduler/planner.h"
-#include "scheduler/rebalance.h"
-#include "scheduler/replace.h"
-#include "scheduler/replication.h"
-#include "scheduler/single.h"
+#include "scheduler/rollout/replace.h"
+#include "scheduler/rollout/stop_order.h"
+#include "scheduler/rollout/update.h"
 #include "scheduler/slots.h"
-#include "scheduler/stop_order.h"
-#include "scheduler/update.h"
+#include "scheduler/storage/replication.h"
 
 #include "base/cleanup.h"
 

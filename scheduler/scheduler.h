@@ -22,9 +22,9 @@
 #ifndef WHERRY_SCHEDULER_SCHEDULER_H
 #define WHERRY_SCHEDULER_SCHEDULER_H
 
-#include "store/host_path.h"
 #include "store/model.h"
-#include "store/node_labels.h"
+#include "store/node/node_labels.h"
+#include "store/storage/host_path.h"
 
 struct buf;
 struct quota_room;
@@ -78,7 +78,7 @@ struct view {
     bool marks_optional_moves; /* all nodes know task.move_is_optional */
     const struct host_path *paths;
     size_t paths_n;
-    const struct network *networks; /* no plan depends on them: for node/status */
+    const struct network *networks; /* no plan depends on them: for node/monitor/status */
     size_t networks_n;
     const struct slot_data *slot_data; /* sorted by name (slot_home.h) */
     size_t slot_data_n;
@@ -183,7 +183,7 @@ struct plan {
     struct unplaced *unplaced;
     size_t unplaced_n;
     int64_t wake_ms;         /* ask again then even if nothing changes; 0: no need */
-    struct data_index *data; /* of its view, from which it borrows (store/dataset.h) */
+    struct data_index *data; /* of its view, from which it borrows (store/storage/dataset.h) */
 };
 
 /* Plan the next step for @view, whose now_ms is the only time there is.

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/slots.h"
 
-#include "scheduler/companion.h"
-#include "scheduler/patience.h"
-#include "scheduler/replace.h"
-#include "scheduler/replication.h"
-#include "scheduler/single.h"
-#include "scheduler/slot_home.h"
-#include "scheduler/supervise.h"
+#include "scheduler/failover/patience.h"
+#include "scheduler/failover/single.h"
+#include "scheduler/placement/companion.h"
+#include "scheduler/rollout/replace.h"
+#include "scheduler/rollout/supervise.h"
+#include "scheduler/storage/replication.h"
+#include "scheduler/storage/slot_home.h"
 
 #include "base/base.h"
-#include "scheduler/ordered.h"
-#include "store/run_once.h"
-#include "store/task_standing.h"
+#include "scheduler/rollout/ordered.h"
+#include "store/task/run_once.h"
+#include "store/task/task_standing.h"
 
 const struct service *slots_service(const struct slots *slots)
 {

@@ -17,7 +17,7 @@
 #ifndef WHERRY_SCHEDULER_SLOTS_H
 #define WHERRY_SCHEDULER_SLOTS_H
 
-#include "scheduler/place.h"
+#include "scheduler/placement/place.h"
 
 enum {
     SERVICE_SLOTS_MAX = 65536, /* replicas asked for beyond are not looked at */

@@ -3,7 +3,7 @@
  * catalog - the catalog of the cluster's own registry: its manifests and tags.
  *
  * Only names are state. The content is in the image stores of the members, and a row is written
- * after two of them have it (node/registry/commit.c).
+ * after two of them have it (node/image/registry/commit.c).
  */
 #ifndef WHERRY_STORE_CATALOG_H
 #define WHERRY_STORE_CATALOG_H

@@ -17,21 +17,21 @@
 #define WHERRY_STORE_CHANGE_H
 
 #include "store/catalog.h"
-#include "store/disk_report.h"
-#include "store/docker_run.h"
-#include "store/egress_policy.h"
-#include "store/git_source.h"
-#include "store/host_path.h"
+#include "store/git/git_source.h"
 #include "store/model.h"
+#include "store/network/egress_policy.h"
+#include "store/network/site.h"
 #include "store/notifier.h"
-#include "store/offsite.h"
-#include "store/site.h"
-#include "store/stack_quota.h"
-#include "store/storage_mark.h"
+#include "store/offsite/offsite.h"
+#include "store/quota/disk_report.h"
+#include "store/quota/stack_quota.h"
+#include "store/spec/docker_run.h"
+#include "store/storage/host_path.h"
+#include "store/storage/storage_mark.h"
 
 #include "base/err.h"
-#include "store/slot_data.h"
-#include "store/written_file.h"
+#include "store/storage/slot_data.h"
+#include "store/storage/written_file.h"
 
 /* kind, number, body: CHANGE_NODE_ADD has the body struct change_node_add … */
 #define CHANGE_KINDS(X)                                                                            \

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/level.h"
 
-#include "store/internal.h"
+#include "store/db/internal.h"
 
 #include <limits.h>
 

@@ -2,7 +2,7 @@
 #include "store/model.h"
 
 #include "base/buf.h"
-#include "base/fileset.h"
+#include "base/fs/fileset.h"
 #include "base/mem.h"
 #include "store/model_internal.h"
 

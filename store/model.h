@@ -14,11 +14,11 @@
 #define WHERRY_STORE_MODEL_H
 
 #include "store/author.h"
-#include "store/node_os_image.h"
-#include "store/node_swap.h"
-#include "store/replication_state.h"
-#include "store/spec.h"
-#include "store/stack_inputs.h"
+#include "store/node/node_os_image.h"
+#include "store/node/node_swap.h"
+#include "store/replication/replication_state.h"
+#include "store/spec/spec.h"
+#include "store/spec/stack_inputs.h"
 
 /* A value encrypted by a key that the state does not hold (cluster/pki/seal.h). */
 struct sealed {
@@ -40,7 +40,7 @@ struct cluster_keys {
 
 /* When members write backups by themselves. */
 struct backup_policy {
-    char *schedule; /* as crontab(5) writes it (base/cron.h), or "off"; "": BACKUP_SCHEDULE */
+    char *schedule; /* as crontab(5) writes it (base/time/cron.h), or "off"; "": BACKUP_SCHEDULE */
     char *zone;     /* its time zone; "": UTC */
     int64_t keep;   /* the newest of each member; 0: BACKUP_KEEP */
     char *folder;   /* on each member; "": "backups" in its data folder */
@@ -165,7 +165,7 @@ struct stopped_slot {
     int64_t slot;
 } RECORD(stopped_slot);
 
-/* The modification time of all files in the copies of a file set (base/fileset.h). */
+/* The modification time of all files in the copies of a file set (base/fs/fileset.h). */
 struct files_time {
     char *digest;
     int64_t modified_ms; /* a whole second */
@@ -179,7 +179,7 @@ enum stop_cause {
     STOP_YIELDED,      /* it belongs to a preview that has made room for production */
 } WORDS(stop_cause);
 
-/* Whether a revision has shown that it works (store/apply/apply_evidence.h). */
+/* Whether a revision has shown that it works (store/apply/task/apply_evidence.h). */
 enum proof {
     PROOF_GIVEN,   /* a task of it has worked; or it is a job's, or from an earlier release */
     PROOF_UNTRIED, /* no task of it has been placed */
@@ -318,7 +318,7 @@ enum task_health {
 } WORDS(task_health);
 
 /* What is wrong with a task although it may be running. Its node sets and clears it, by its own
- * clock (node/task/agent_problem.c). */
+ * clock (node/task/agent/agent_problem.c). */
 struct task_problem {
     char *reason;        /* base/reason.h; "": there is no problem */
     char *message;       /* of a crash loop: how the last run ended */
@@ -485,7 +485,8 @@ struct volume {
     struct pair *labels; /* sorted by key */
     size_t labels_n;
     char *folder FIELD(.since = 9); /* its content is this folder of the home, which is a user's */
-    char *files FIELD(.since = 9);  /* the set (base/fileset.h) that the last deploy sent for it */
+    char *
+        files FIELD(.since = 9); /* the set (base/fs/fileset.h) that the last deploy sent for it */
     /* When that was. 0 once the content was moved or restored: the set then only fills an empty
      * one. */
     int64_t files_ms FIELD(.since = 9);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The store's life, its numbers, its queries beyond single tables, and who watches it. */
-#include "store/internal.h"
+#include "store/db/internal.h"
 
 #include "base/base.h"
 #include "base/reason.h"

@@ -18,14 +18,14 @@ files() {
 }
 
 # A test concerns a file if it includes the file or its header, or if it is named after a word of it in the same area.
-# So tests/unit/store/stack_test.c concerns store/apply/apply_stack.c.
+# So tests/unit/store/stack_test.c concerns store/apply/service/apply_stack.c.
 tests_of() { # tests_of FILE
     local stem=${1%.[ch]} word
     case $1 in
     tests/unit/*_test.c) echo "$1" ;;
     *.[ch])
-        grep -lE "^#include \"($stem|${stem##*/})\.[ch]\"" tests/unit/*/*_test.c || true
-        for word in ${stem##*/} $(tr _ ' ' <<<"${stem##*/}"); do compgen -G "tests/unit/${1%%/*}/${word}_test.c" || true; done
+        grep -lE "^#include \"($stem|${stem##*/})\.[ch]\"" -r tests/unit --include='*_test.c' || true
+        for word in ${stem##*/} $(tr _ ' ' <<<"${stem##*/}"); do find tests/unit -path "tests/unit/${1%%/*}/*" -name "${word}_test.c"; done
         ;;
     esac
 }

@@ -7,108 +7,109 @@
 cd "$(dirname "$0")/.." || exit 2
 
 # From the top down: a folder | what lives there | what it may include, of that which stands below it.
-# A folder may also include what the line of its top directory names of other directories. A folder of the
-# third level counts as part of its parent.
+# A folder may also include what the line of its top directory names of other directories. A folder that is not
+# listed counts as part of its parent.
 declare -A may place
 while IFS='|' read -r folder _ list; do
     folder=${folder// /}
     may[$folder]=$list
     place[$folder]=${#may[@]}
 done <<'END'
-cli                  | the binary: runs a command, or the daemon                 | cli cluster/rpc/wire cluster/rpc/client cluster/api cluster/backup store/model store/dataset store/slot_data store/storage store/host_path store/options store/pre_start store/lifecycle store/run_once store/per_replica store/replication_text store/route store/service_names store/cluster_network store/autoscale_check store/secret_variable store/docker_access store/encryption store/node_labels store/stack_quota base
-cli/os               | builds and seeds the OS image; its slots on nodes         | cli store/level store/known_level store/node_os_image
-cli/machine          | checks, installs, upgrades and wipes machines; bundles    | cli
-cli/template         | writes Compose projects from catalogs of templates        | cli store/privilege store/offsite_advice store/offsite_database
-cli/git              | commands about git sources, and the child that runs git   | cli store/git_source
-cli/push             | sends local images to the cluster                         | cli
-cli/import           | takes over what runs in Docker                            | cli
-cli/backup           | commands about backups, and restores from them            | cli
-cli/cluster          | commands about nodes and keys                             | cli
-cli/ingress          | commands about sites and their certificates               | cli
-cli/resource         | commands about images, volumes, networks and secrets      | cli
-cli/container        | commands about containers                                 | cli
-cli/service          | commands about stacks, services and jobs                  | cli
-cli/mounts           | local files and folders that a Compose file mounts        | cli
-cli/builds           | the images that a Compose file builds                     | cli
-cli/common           | options, and which node a command calls                   | cli/compose cli/text
-cli/kube             | translates Kubernetes manifests into a Compose document   | cli/compose cli/text
-cli/compose          | the Compose reader                                        | cli/text store/network_gateway store/health_check
-cli/text             | terminal input and output                                 |
-node                 | the daemon: wires the other directories together          | node cluster scheduler runtime store base
-node/host            | whether this machine can be a node: checks and a trial    | node
-node/docker          | Docker's Engine API, translated to our API methods        | node
-node/web             | the HTTP API, the metrics, and the files of the web UI    | node
-node/oci_registry    | the registry protocol                                     | node
-node/http            | the HTTP server                                           | node/common
-node/api             | the API methods, one file for each noun                   | node
-node/registry        | pushed images: replicated, listed and found               | node/images node/member node/call node/peers node/common
-node/restore         | operations on data: restores and moves                    | node/transfer node/offsite node/backup node/task node/images node/trust node/member node/call node/common
-node/offsite         | off-site backups: due, claimed, captured and saved        | node/backup node/task node/images node/trust node/member node/call node/common
-node/autoscale       | the load of autoscaled services, and their counts         | node/ingress node/member node/peers node/common
-node/ingress         | sites: routes, and the HAProxy that serves them           | node/mesh node/acme node/status node/task node/trust node/auth node/common
-node/acme            | certificates of sites: ordered, signed and renewed        | node/status node/dns node/trust node/member node/peers node/auth node/common
-node/ui              | the web UI (app/), its samples, login links and uploads   | node/call node/auth node/common
-node/notify          | notifications to chats and mailboxes                      | node/status node/trust node/member node/call node/common
-node/git             | the polls, deploys and previews of git sources            | node/trust node/member node/common
-node/update          | automatic image updates                                   | node/leader node/member node/call node/common
-node/swap            | this node's swap: its file, and what it reports           | node/status node/member node/common
-node/status          | what is wrong on this node and in the cluster             | node/mesh node/member node/auth
-node/backup          | backups, and clusters that start from one                 | node/join node/trust node/member node/common
-node/join            | joining, replacing the raft log, and leaving              | node/discovery node/mesh node/task node/trust node/member node/disk node/peers node/common
-node/discovery       | multicast DNS: finding nodes, and machines that wait      | node/common
-node/leader          | what only the leader does                                 | node/mesh node/member node/call node/peers node/common
-node/session         | exec, attach and port forwarding                          | node/task node/call node/peers node/auth node/common
-node/volume          | this node's copies of replicated volumes                  | node/task node/mesh node/member node/common
-node/usage           | what each stack uses here, and its disk quota             | node/task node/member node/common
-node/dns             | the name server for services                              | node/task node/common
-node/task            | this node's tasks, their containers and their network     | node/transfer node/mesh node/images node/trust node/member node/call node/peers node/common
-node/transfer        | copies a volume from another node                         | node/peers node/common
-node/builds          | builds: who has an image, who builds it, and its progress | node/images node/call node/peers node/auth node/common
-node/mesh            | the WireGuard tunnels to other nodes, direct or relayed   | node/member node/call node/peers node/common
-node/images          | images: garbage collection, and transfers between nodes   | node/call node/peers node/common
-node/trust           | certificates, keys, registry passwords and secret contents | node/member node/peers node/common
-node/member          | membership, liveness, voters, and proposing changes       | node/disk node/peers node/auth node/common
-node/disk            | the data directory; its raft log's quarantine and recovery| node/peers node/common
-node/call            | a call that is being answered, here or by another node    | node/peers node/auth node/common
-node/peers           | the addresses of other nodes, and calls to them           | node/common
-node/auth            | who may do what                                           |
-node/common          | the daemon's shared state, worker threads and timers      |
-scheduler            | what should run next, and where                           | store/model store/node_labels store/held_task store/stops_before store/lifecycle store/run_once store/task_serving store/task_standing store/task_summary store/pre_start store/replication store/replication_size store/dataset store/slot_data store/storage store/host_path store/quota_room store/written_file base
-cluster/api          | the API methods, with their requests and replies          | cluster
-cluster/raft         | consensus: the wrapper around libraft                     | cluster/log
-cluster/log          | raft's log on disk, and its messages                      |
-cluster/bus          | connections between nodes                                 | cluster/pki cluster/address cluster/listen_set cluster/source
-cluster/rpc          | calls from the command line to a node                     | cluster/pki cluster/acceptor cluster/address cluster/listen_set cluster/source
-cluster/pki          | certificates, tokens and keys                             |
-cluster              | backup files and node addresses                           | cluster store base
-runtime/cri          | the binary that runs the pods of a Kubernetes node        | runtime
-runtime              | containers, images, volumes and networks of one node      | runtime base
-runtime/builder      | images from Dockerfiles: buildah in a sandbox             | runtime
-runtime/files        | files of containers: copied, compared and saved           | runtime
-runtime/database     | databases in volumes: found, copied and tested            | runtime
-runtime/restic       | a repository of off-site backups: restic in a sandbox     | runtime
-runtime/replica      | a copy of a replicated volume: its image, DRBD and XFS    | runtime
-runtime/volume       | volumes and their snapshots                               | runtime/container runtime/bundle runtime/image runtime/common
-runtime/container    | a container's lifecycle                                   | runtime
-runtime/swap         | the swap file, and moving containers into swap            | runtime/common
-runtime/bundle       | from a container's options to an OCI bundle               | runtime/cdi runtime/image runtime/shim runtime/common
-runtime/cdi          | the devices that CDI files describe                       | runtime/common
-runtime/vm           | the binary that runs a container in a virtual machine     | runtime/net runtime/common
-runtime/net          | this node's part of the networks                          | runtime/common
-runtime/image_helper | the binary that pulls, pushes and unpacks images          | runtime/image
-runtime/image        | this node's images                                        | runtime/common
-runtime/shim         | the binary that stays beside each container               |
-runtime/common       | an open runtime, and cgroups                              | base
-store/apply          | how each kind of change is checked and applied            | store
-store                | the replicated state                                      | store base
-base/dockerfile      | Dockerfiles, and what else an image is built from         | base
-base/container       | the options of a container                                | base
-base/offsite         | where off-site backups go, and their credentials          | base
-base/delta           | finds what two large files share                          | base
-base/tree            | reads and writes directory trees, for every copy of data  | base
-base/sandbox         | confines the programs that handle untrusted input         | base
-base/record          | records on disk and on the wire                           | base
-base                 | what every directory uses                                 |
+cli                        | the binary: runs a command, or the daemon                  | cli cluster/rpc/wire cluster/rpc/client cluster/api cluster/backup store/model store/storage/dataset store/storage/slot_data store/storage/storage store/storage/host_path store/spec/options store/spec/pre_start store/spec/lifecycle store/task/run_once store/storage/per_replica store/replication/replication_text store/network/route store/network/service_names store/network/cluster_network store/spec/autoscale_check store/secret/secret_variable store/spec/docker_access store/network/encryption store/node/node_labels store/quota/stack_quota base
+cli/os                     | builds and seeds the OS image; its slots on nodes          | cli store/level store/known_level store/node/node_os_image
+cli/machine                | checks, installs, upgrades and wipes machines; bundles     | cli
+cli/template               | writes Compose projects from catalogs of templates         | cli store/spec/privilege store/offsite/offsite_advice store/offsite/offsite_database
+cli/git                    | commands about git sources, and the child that runs git    | cli store/git/git_source
+cli/push                   | sends local images to the cluster                          | cli
+cli/import                 | takes over what runs in Docker                             | cli
+cli/backup                 | commands about backups, and restores from them             | cli
+cli/cluster                | commands about nodes and keys                              | cli
+cli/ingress                | commands about sites and their certificates                | cli
+cli/resource               | commands about images, volumes, networks and secrets       | cli
+cli/container              | commands about containers                                  | cli
+cli/service                | commands about stacks, services and jobs                   | cli
+cli/mounts                 | local files and folders that a Compose file mounts         | cli
+cli/builds                 | the images that a Compose file builds                      | cli
+cli/common                 | options, and which node a command calls                    | cli/compose cli/text
+cli/kube                   | translates Kubernetes manifests into a Compose document    | cli/compose cli/text
+cli/compose                | the Compose reader                                         | cli/text store/network/network_gateway store/spec/health_check
+cli/text                   | terminal input and output                                  |
+node                       | the daemon: wires the other directories together           | node cluster scheduler runtime store base
+node/host                  | whether this machine can be a node: checks and a trial     | node
+node/frontend/docker       | Docker's Engine API, translated to our API methods         | node
+node/frontend/web          | the HTTP API, the metrics, and the files of the web UI     | node
+node/frontend/oci_registry | the registry protocol                                      | node
+node/frontend/http         | the HTTP server                                            | node/common
+node/api                   | the API methods, one file for each noun                    | node
+node/image/registry        | pushed images: replicated, listed and found                | node/image/local node/cluster/member node/cluster/call node/cluster/peers node/common
+node/backup/restore        | operations on data: restores and moves                     | node/storage/transfer node/backup/offsite node/backup/state node/task node/image/local node/security/trust node/cluster/member node/cluster/call node/common
+node/backup/offsite        | off-site backups: due, claimed, captured and saved         | node/backup/state node/task node/image/local node/security/trust node/cluster/member node/cluster/call node/common
+node/automation/autoscale  | the load of autoscaled services, and their counts          | node/network/ingress node/cluster/member node/cluster/peers node/common
+node/network/ingress       | sites: routes, and the HAProxy that serves them            | node/network/mesh node/network/acme node/monitor/status node/task node/security/trust node/security/auth node/common
+node/network/acme          | certificates of sites: ordered, signed and renewed         | node/monitor/status node/network/dns node/security/trust node/cluster/member node/cluster/peers node/security/auth node/common
+node/frontend/ui           | the web UI (app/), its samples, login links and uploads    | node/cluster/call node/security/auth node/common
+node/monitor/notify        | notifications to chats and mailboxes                       | node/monitor/status node/security/trust node/cluster/member node/cluster/call node/common
+node/automation/git        | the polls, deploys and previews of git sources             | node/security/trust node/cluster/member node/common
+node/automation/update     | automatic image updates                                    | node/plan node/cluster/leader node/cluster/member node/cluster/call node/common
+node/storage/swap          | this node's swap: its file, and what it reports            | node/monitor/status node/cluster/member node/common
+node/monitor/status        | what is wrong on this node and in the cluster              | node/network/mesh node/cluster/member node/security/auth
+node/backup/state          | backups, and clusters that start from one                  | node/cluster/join node/security/trust node/cluster/member node/common
+node/cluster/join          | joining, replacing the raft log, and leaving               | node/cluster/discovery node/network/mesh node/task node/security/trust node/cluster/member node/storage/disk node/cluster/peers node/common
+node/cluster/discovery     | multicast DNS: finding nodes, and machines that wait       | node/common
+node/plan                  | what a deploy or another change would do                   | node/network/mesh node/cluster/member node/cluster/call node/cluster/peers node/common node/cluster/leader
+node/cluster/leader        | what only the leader does                                  | node/network/mesh node/cluster/member node/cluster/call node/cluster/peers node/common
+node/frontend/session      | exec, attach and port forwarding                           | node/task node/cluster/call node/cluster/peers node/security/auth node/common
+node/storage/copies        | this node's copies of replicated volumes                   | node/task node/network/mesh node/cluster/member node/common
+node/storage/usage         | what each stack uses here, and its disk quota              | node/task node/cluster/member node/common
+node/network/dns           | the name server for services                               | node/task node/common
+node/task                  | this node's tasks, their containers and their network      | node/storage/transfer node/network/mesh node/image/local node/security/trust node/cluster/member node/cluster/call node/cluster/peers node/common
+node/storage/transfer      | copies a volume from another node                          | node/cluster/peers node/common
+node/image/builds          | builds: who has an image, who builds it, and its progress  | node/image/local node/cluster/call node/cluster/peers node/security/auth node/common
+node/network/mesh          | the WireGuard tunnels to other nodes, direct or relayed    | node/cluster/member node/cluster/call node/cluster/peers node/common
+node/image/local           | images: garbage collection, and transfers between nodes    | node/cluster/call node/cluster/peers node/common
+node/security/trust        | certificates, keys, registry passwords and secret contents | node/cluster/member node/cluster/peers node/common
+node/cluster/member        | membership, liveness, voters, and proposing changes        | node/storage/disk node/cluster/peers node/security/auth node/common
+node/storage/disk          | the data directory; its raft log's quarantine and recovery | node/cluster/peers node/common
+node/cluster/call          | a call that is being answered, here or by another node     | node/cluster/peers node/security/auth node/common
+node/cluster/peers         | the addresses of other nodes, and calls to them            | node/common
+node/security/auth         | who may do what                                            |
+node/common                | the daemon's shared state, worker threads and timers       |
+scheduler                  | what should run next, and where                            | store/model store/node/node_labels store/task/held_task store/spec/stops_before store/spec/lifecycle store/task/run_once store/task/task_serving store/task/task_standing store/task/task_summary store/spec/pre_start store/replication/replication store/replication/replication_size store/storage/dataset store/storage/slot_data store/storage/storage store/storage/host_path store/quota/quota_room store/storage/written_file base
+cluster/api                | the API methods, with their requests and replies           | cluster
+cluster/raft               | consensus: the wrapper around libraft                      | cluster/log
+cluster/log                | raft's log on disk, and its messages                       |
+cluster/bus                | connections between nodes                                  | cluster/pki cluster/address cluster/listen_set cluster/source
+cluster/rpc                | calls from the command line to a node                      | cluster/pki cluster/acceptor cluster/address cluster/listen_set cluster/source
+cluster/pki                | certificates, tokens and keys                              |
+cluster                    | backup files and node addresses                            | cluster store base
+runtime/cri                | the binary that runs the pods of a Kubernetes node         | runtime
+runtime                    | containers, images, volumes and networks of one node       | runtime base
+runtime/builder            | images from Dockerfiles: buildah in a sandbox              | runtime
+runtime/files              | files of containers: copied, compared and saved            | runtime
+runtime/database           | databases in volumes: found, copied and tested             | runtime
+runtime/restic             | a repository of off-site backups: restic in a sandbox      | runtime
+runtime/drbd               | a copy of a replicated volume: its image, DRBD and XFS     | runtime
+runtime/volume             | volumes and their snapshots                                | runtime/container runtime/bundle runtime/image runtime/common
+runtime/container          | a container's lifecycle                                    | runtime
+runtime/swap               | the swap file, and moving containers into swap             | runtime/common
+runtime/bundle             | from a container's options to an OCI bundle                | runtime/cdi runtime/image runtime/shim runtime/common
+runtime/cdi                | the devices that CDI files describe                        | runtime/common
+runtime/vm                 | the binary that runs a container in a virtual machine      | runtime/net runtime/common
+runtime/net                | this node's part of the networks                           | runtime/common
+runtime/image_helper       | the binary that pulls, pushes and unpacks images           | runtime/image
+runtime/image              | this node's images                                         | runtime/common
+runtime/shim               | the binary that stays beside each container                |
+runtime/common             | an open runtime, and cgroups                               | base
+store/apply                | how each kind of change is checked and applied             | store
+store                      | the replicated state                                       | store base
+base/dockerfile            | Dockerfiles, and what else an image is built from          | base
+base/container             | the options of a container                                 | base
+base/offsite               | where off-site backups go, and their credentials           | base
+base/delta                 | finds what two large files share                           | base
+base/tree                  | reads and writes directory trees, for every copy of data   | base
+base/sandbox               | confines the programs that handle untrusted input          | base
+base/record                | records on disk and on the wire                            | base
+base                       | what every directory uses                                  |
 END
 
 # What is not so, and why.
@@ -118,8 +119,8 @@ exception['*:node/node.h']=1 # the daemon's options; upgrades are tested from th
 tops=(base store cluster scheduler runtime node cli)
 bad=0
 layer_of() { # layer_of FILE: sets layer
-    [[ $1 =~ ^[^/]+/[^/]+/|^[^/]+/ ]]
-    layer=${BASH_REMATCH[0]%/}
+    layer=${1%/*}
+    while [[ $layer == */* && -z ${place[$layer]} ]]; do layer=${layer%/*}; done
 }
 
 # Prints "USER DEFINER SYMBOL" for the objects of one binary.
@@ -145,11 +146,13 @@ if [ $# -gt 0 ]; then
     exit $bad
 fi
 
+# These directories may include all that is below them, so a folder must not be taken for a part of them.
 while read -r folder; do
-    [ "${place[$folder]}" ] && continue
+    layer_of "$folder/"
+    [[ $layer =~ ^(cli|node|runtime|cluster)$ ]] || continue
     echo "$folder/ is new: list it in tests/layers.sh, with what lives there and what it may include"
     bad=1
-done < <(find "${tops[@]}" -name '*.[ch]' -printf '%h\n' | cut -d/ -f1,2 | sort -u)
+done < <(find "${tops[@]}" -mindepth 2 -name '*.[ch]' -printf '%h\n' | sort -u)
 while IFS=: read -r file line text; do
     target=${text#*\"}
     target=${target%%\"*}
@@ -158,7 +161,7 @@ while IFS=: read -r file line text; do
     layer_of "$target"
     [ "$layer" = "$folder" ] && continue
     # cli/main.c alone starts the daemon.
-    [[ $file == cli/main.c && $target =~ ^(node/(node|disk/recover|uninstall|volume/copies|host/hostcheck)|runtime/database/sqlite_helper).h$ ]] && continue
+    [[ $file == cli/main.c && $target =~ ^(node/(node|storage/disk/recover|uninstall|storage/copies/copies|host/hostcheck)|runtime/database/sqlite_helper).h$ ]] && continue
     for prefix in ${may[$folder]} ${may[$top]#*"$top"}; do
         case $target in "$prefix"/* | "$prefix".h) ok=1 ;; esac
     done
@@ -181,7 +184,7 @@ home 'archive' 'runtime/image_helper/'
 home 'curl/' 'runtime/image_helper/'
 home 'msgpack' 'base/record/'
 home 'libfyaml' 'cli/|runtime/cdi/cdi_yaml.c'
-home 'llhttp' 'node/http/|runtime/cri/'
+home 'llhttp' 'node/frontend/http/|runtime/cri/'
 home 'nghttp2/' 'runtime/cri/grpc/'
 home 'wslay/' 'runtime/cri/stream/websocket.c'
 home 'api\.' 'runtime/cri/common/message.h'
@@ -189,7 +192,7 @@ home 'ldns/' 'node/'
 home 'seccomp.h' 'runtime/bundle/seccomp_bpf.c'
 home 'uv' 'cluster/|node/|runtime/cri/'
 while IFS= read -r hit; do
-    echo "$hit: only agent.c sets the phase of a task: write a gate (node/task/gate.h)"
+    echo "$hit: only agent.c sets the phase of a task: write a gate (node/task/gates/gate.h)"
     bad=1
-done < <(grep -rnE 'phase = .*AGENT_' node --include='*.c' | grep -v '^node/task/agent\.c:')
+done < <(grep -rnE 'phase = .*AGENT_' node --include='*.c' | grep -v '^node/task/agent/agent\.c:')
 exit $bad

@@ -37,10 +37,10 @@ LONG_network = $(wildcard tests/e2e/mesh/*.sh tests/vm/wireguard*.sh)
 LONG_docker = $(call scripts,e2e/docker/differential_commands e2e/docker/differential_compose)
 LONG_ui = $(call scripts,e2e/web/ui) $(wildcard tests/e2e/web/*_long.sh)
 LONG_vm = $(wildcard tests/e2e/vm/vm_*.sh)
-LONG_replicas = $(call scripts,vm/replicas/incidents vm/replicas/killed_daemons vm/replicas/operations vm/replicas/backup vm/replicas/guide \
-  vm/replicas/failover vm/replicas/encryption vm/replicas/damaged_copy vm/replicas/old_disks vm/replicas/host vm/replicas/guard \
-  vm/replicas/upgrade)
-LONG_power-cuts = $(call scripts,vm/replicas/power_cuts)
+LONG_drbd = $(call scripts,vm/drbd/incidents vm/drbd/killed_daemons vm/drbd/operations vm/drbd/backup vm/drbd/guide \
+  vm/drbd/failover vm/drbd/encryption vm/drbd/damaged_copy vm/drbd/old_disks vm/drbd/host vm/drbd/guard \
+  vm/drbd/upgrade)
+LONG_power-cuts = $(call scripts,vm/drbd/power_cuts)
 LONG_boot = $(call scripts,vm/systemd vm/shutdown vm/check)
 LONG_server = $(call scripts,vm/server)
 LONG_os = $(filter-out %/lib.sh,$(wildcard tests/vm/os/*.sh)) $(wildcard tests/e2e/machines/os_*.sh)
@@ -53,11 +53,11 @@ FROM_0_9_0 = $(call scripts,e2e/machines/devices_upgrade e2e/machines/upgrade_da
 # This one also gets every fault script that no other part names.
 LONG_runtime = $(call scripts,e2e/docker/docker_streams e2e/docker/docker_lost_node) \
   $(filter-out $(foreach part,$(filter-out runtime,$(SCRIPT_PARTS)),$(LONG_$(part))),$(FAULT))
-SCRIPT_PARTS = cluster network storage backups apps churn steady stories services runtime docker images ingress git security sleep tenants kubernetes cri ui vm replicas power-cuts boot server os machines lxc macos release docs
+SCRIPT_PARTS = cluster network storage backups apps churn steady stories services runtime docker images ingress git security sleep tenants kubernetes cri ui vm drbd power-cuts boot server os machines lxc macos release docs
 LONG_SCRIPTS = $(foreach part,$(SCRIPT_PARTS),$(LONG_$(part)))
 
 # Two guests keep two processors busy.
-long-replicas: export CHECK_JOBS = 1
+long-drbd: export CHECK_JOBS = 1
 
 # Swap is machine-wide, and these scripts turn it on and off.
 long-sleep: export CHECK_JOBS = 1

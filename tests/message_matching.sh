@@ -6,41 +6,41 @@ cd "$(dirname "$0")/.." || exit 2
 # What may be matched all the same: a file | part of the call ("*" for any) | why.
 allowed() {
     cat <<'END'
-base/legacy_errors.c                  | *                 | the frozen texts of 0.8.0 and 0.9.0
-cli/common/advice.c                   | 'wherry           | whether a message already names a command
-cli/common/image_transfer.c           | upload            | an upload's id, not wording
-cli/service/rollout.c                 | t->image          | an image's name, not wording
-cli/service/rollout.c                 | ": "              | the separator of a line that this file made
-cli/service/rollout.c                 | why_of            | whether a line has changed
-store/model.c                         | CAUSE_            | a stored value, which is never reworded
-node/leader/pins.c                    | err->msg          | an image's name, and the separator of err_wrap()
-node/task/secret_mask.c               | " ... "           | the gap that str_shorten() leaves
-node/status/diagnose.c                | "cut off"         | a role: a JSON value
-node/ui/app/screens/plan.jsx          | compose\.yaml     | a position, as FILE:LINE
-node/ui/app/screens/plan.jsx          | detail.split      | a list of field names
-runtime/cri/image/pull.c              | advice            | advice for another program; tests/e2e/cri/images.sh checks each
-cli/compose/yaml/text_encoding.c      | habits            | output of libfyaml
-cli/machine/ssh.c                     | said              | output of ssh
-cli/git/git_fetch.c                   | *                 | output of git and ssh
-runtime/builder/build_output.c        | *                 | output of buildah
-runtime/restic/restic_damage.c         | *                 | output of restic
-runtime/restic/restic_errors.c        | *                 | output of restic and ssh
-runtime/restic/restic_backup.c        | no such file      | output of restic
-runtime/database/sqlite_helper.c      | malformed         | output of SQLite
-store/offsite_database.c              | appendonly        | an option of Redis
-node/acme/lego.c                      | said              | output of lego
-node/offsite/dump_load.c              | *                 | output of psql
-node/backup/offsite_state.c           | wherry key        | a file format
-runtime/container/shim_answer.c       | output            | output of crun and runc
-runtime/image_helper/registry/http.c  | wrong version     | output of OpenSSL
-cluster/pki/identity.c                | wherry member 1   | a file format
-store/sql.c                           | CREATE INDEX      | SQL
-cli/machine/cluster_file.c            | BEGIN CERTIFICATE | PEM
-cli/resource/registry.c               | BEGIN CERTIFICATE | PEM
-node/acme/settings.c                  | PRIVATE KEY       | PEM
-node/acme/site_cert_parse.c            | BEGIN CERTIFICATE | PEM
-node/notify/notification.c            | BEGIN CERTIFICATE | PEM
-node/oci_registry/oci.c                        | POST PUT PATCH    | HTTP methods
+base/legacy_errors.c                      | *                 | the frozen texts of 0.8.0 and 0.9.0
+cli/common/advice.c                       | 'wherry           | whether a message already names a command
+cli/common/image_transfer.c               | upload            | an upload's id, not wording
+cli/service/rollout.c                     | t->image          | an image's name, not wording
+cli/service/rollout.c                     | ": "              | the separator of a line that this file made
+cli/service/rollout.c                     | why_of            | whether a line has changed
+store/model.c                             | CAUSE_            | a stored value, which is never reworded
+node/plan/pins.c                          | err->msg          | an image's name, and the separator of err_wrap()
+node/task/secret_mask.c                   | " ... "           | the gap that str_shorten() leaves
+node/monitor/status/diagnose.c            | "cut off"         | a role: a JSON value
+node/frontend/ui/app/screens/plan.jsx     | compose\.yaml     | a position, as FILE:LINE
+node/frontend/ui/app/screens/plan.jsx     | detail.split      | a list of field names
+runtime/cri/image/pull.c                  | advice            | advice for another program; tests/e2e/cri/images.sh checks each
+cli/compose/yaml/text_encoding.c          | habits            | output of libfyaml
+cli/machine/ssh.c                         | said              | output of ssh
+cli/git/git_fetch.c                       | *                 | output of git and ssh
+runtime/builder/build_output.c            | *                 | output of buildah
+runtime/restic/restic_damage.c            | *                 | output of restic
+runtime/restic/restic_errors.c            | *                 | output of restic and ssh
+runtime/restic/restic_backup.c            | no such file      | output of restic
+runtime/database/sqlite_helper.c          | malformed         | output of SQLite
+store/offsite/offsite_database.c          | appendonly        | an option of Redis
+node/network/acme/lego.c                  | said              | output of lego
+node/backup/offsite/dump_load.c           | *                 | output of psql
+node/backup/state/offsite_state.c         | wherry key        | a file format
+runtime/container/lifecycle/shim_answer.c | output            | output of crun and runc
+runtime/image_helper/registry/http.c      | wrong version     | output of OpenSSL
+cluster/pki/identity.c                    | wherry member 1   | a file format
+store/db/sql.c                            | CREATE INDEX      | SQL
+cli/machine/cluster_file.c                | BEGIN CERTIFICATE | PEM
+cli/resource/registry.c                   | BEGIN CERTIFICATE | PEM
+node/network/acme/settings.c              | PRIVATE KEY       | PEM
+node/network/acme/site_cert_parse.c       | BEGIN CERTIFICATE | PEM
+node/monitor/notify/notification.c        | BEGIN CERTIFICATE | PEM
+node/frontend/oci_registry/oci.c          | POST PUT PATCH    | HTTP methods
 END
 }
 

@@ -1,7 +1,7 @@
 # The layers of tests. Each unit or sim test is one program per file, linked with the rooms it needs.
 
 TEST_LIB = $(O)/libwherry.a
-UNIT = $(patsubst tests/unit/%.c,$(O)/tests/unit/%,$(filter-out $(CRI_LEFT_OUT),$(wildcard tests/unit/*/*_test.c)))
+UNIT = $(patsubst tests/unit/%.c,$(O)/tests/unit/%,$(filter-out $(CRI_LEFT_OUT),$(wildcard tests/unit/*/*_test.c tests/unit/*/*/*_test.c)))
 SIM = $(patsubst tests/sim/%.c,$(O)/tests/sim/%,$(filter-out $(if $(SAN),%/system_test.c %/staged_test.c),$(wildcard tests/sim/*_test.c)))
 FETCH_LIB_SRC = $(filter-out runtime/image_helper/main.c,$(FETCH))
 
@@ -161,7 +161,7 @@ check-tidy-quick: cri-header-if-possible
 	QUICK=1 tests/tidy.sh
 
 # Every script is run by make check or by a part of check-long, or is a helper of other scripts.
-HELPERS = %/lib.sh tests/e2e/lib/% $(patsubst %,tests/vm/%.sh,debian debian_guest server_guest guest replicas/guest image package)
+HELPERS = %/lib.sh tests/e2e/lib/% $(patsubst %,tests/vm/%.sh,debian debian_guest server_guest guest drbd/guest image package)
 UNLISTED = $(filter-out $(HELPERS) $(SCRIPTS) $(LONG_SCRIPTS),$(shell find tests/e2e tests/fault tests/vm -name '*.sh'))
 MISSING = $(filter-out $(wildcard $(SCRIPTS) $(LONG_SCRIPTS)),$(SCRIPTS) $(LONG_SCRIPTS))
 check-listed:
@@ -180,11 +180,11 @@ build/alone/%.s: %.c | cri-header-if-possible
 # The sanitizer build has no warnings turned on.
 check-warnings: cri-header-if-possible
 	$(Q)$(CC) $(filter-out -MMD -MP,$(ALL_CFLAGS)) $(CRI_CFLAGS) -fsyntax-only \
-	  $(filter-out $(CRI_LEFT_OUT),$(wildcard tests/unit/*/*.c tests/sim/*.c))
+	  $(filter-out $(CRI_LEFT_OUT),$(wildcard tests/unit/*/*.c tests/unit/*/*/*.c tests/sim/*.c))
 
 # Unit tests and simulations run under sanitizers. These also run without: they measure or limit memory,
 # which sanitizers prevent. So do these, to get through more runs (tests/unit/scale.h).
-UNSANITIZED = $(patsubst %.c,$(O)/%,$(filter-out $(CRI_LEFT_OUT),$(shell grep -l __SANITIZE_ tests/unit/*/*_test.c))) \
+UNSANITIZED = $(patsubst %.c,$(O)/%,$(filter-out $(CRI_LEFT_OUT),$(shell grep -rl __SANITIZE_ tests/unit --include="*_test.c"))) \
   $(addprefix $(O)/tests/,unit/runtime/confine_test unit/runtime/image_load_test unit/store/alike_test \
   unit/scheduler/random_test sim/cluster_test sim/lease_test sim/staged_test sim/system_test)
 check-unsanitized: $(UNSANITIZED)

@@ -2,8 +2,8 @@
 #include "base/container/device_request.h"
 
 #include "base/base.h"
-#include "base/plural.h"
 #include "base/reason.h"
+#include "base/text/plural.h"
 
 #include <ctype.h>
 

@@ -8,7 +8,7 @@
 #ifndef WHERRY_BASE_DOCKERFILE_DOCKERIGNORE_H
 #define WHERRY_BASE_DOCKERFILE_DOCKERIGNORE_H
 
-#include "base/files_choice.h"
+#include "base/fs/files_choice.h"
 
 #include <stdbool.h>
 #include <stddef.h>

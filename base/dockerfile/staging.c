@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/dockerfile/mode.h"
-#include "base/file.h"
-#include "base/open_inside.h"
+#include "base/fs/file.h"
+#include "base/fs/open_inside.h"
 
 #include <dirent.h>
 #include <errno.h>

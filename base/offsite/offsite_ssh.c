@@ -3,11 +3,11 @@
 #include "base/offsite/offsite_ssh.h"
 
 #include "base/base.h"
-#include "base/base64.h"
 #include "base/digest.h"
 #include "base/offsite/offsite_access.h"
-#include "base/process.h"
+#include "base/os/process.h"
 #include "base/reason.h"
+#include "base/text/base64.h"
 
 #include <arpa/inet.h>
 #include <openssl/evp.h>

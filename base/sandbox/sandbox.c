@@ -2,7 +2,7 @@
 #include "base/sandbox/sandbox.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/sandbox/sandbox_steps.h"
 
 #include <errno.h>

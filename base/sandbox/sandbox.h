@@ -106,8 +106,8 @@ void sandbox_add_programs(struct sandbox *box);
 /* Add /dev/null and the other harmless devices. */
 void sandbox_add_devices(struct sandbox *box, enum sandbox_mode mode);
 
-/* Add the machine's resolver files, and the variables that name its proxies (base/proxy.h). With
- * the IP address @name_server, use that server instead of the machine's. */
+/* Add the machine's resolver files, and the variables that name its proxies (base/net/proxy.h).
+ * With the IP address @name_server, use that server instead of the machine's. */
 void sandbox_add_internet(struct sandbox *box, const char *name_server);
 
 /* Create the file at the absolute @path, which only root can read. In a root from sandbox_init() it

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The root directory of a sandbox: built from detached mounts, and then attached and entered. */
 #include "base/base.h"
-#include "base/file.h"
-#include "base/proxy.h"
+#include "base/fs/file.h"
+#include "base/net/proxy.h"
 #include "base/sandbox/sandbox_steps.h"
 
 #include <errno.h>

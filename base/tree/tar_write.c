@@ -2,8 +2,8 @@
 #include "base/tree/tar_write.h"
 
 #include "base/base.h"
-#include "base/base64.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/text/base64.h"
 #include "base/tree/tree_item.h"
 
 #include <dirent.h>

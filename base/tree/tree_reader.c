@@ -2,7 +2,7 @@
 #include "base/tree/tree_reader.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "base/tree/file_blocks.h"
 
 #include <dirent.h>

@@ -2,7 +2,7 @@
 #include "base/tree/tree_writer.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <errno.h>
 #include <fcntl.h>

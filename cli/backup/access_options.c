@@ -2,7 +2,7 @@
 #include "cli/backup/access_options.h"
 
 #include "base/base.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "cli/text/secret_input.h"
 
 enum {

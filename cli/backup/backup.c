@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* backup: the state of a cluster into a file, and what is in such a file. */
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
-#include "base/plural.h"
+#include "base/fs/file.h"
+#include "base/text/plural.h"
+#include "base/time/clock.h"
 #include "cli/backup/backup_commands.h"
 #include "cli/backup/backup_own.h"
 #include "cli/backup/restore_commands.h"

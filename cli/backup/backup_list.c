@@ -2,9 +2,9 @@
 #include "cli/backup/backup_list.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/list.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 #include "cli/backup/target_list.h"
 #include "cli/common/cli.h"
 #include "cli/common/filter.h"

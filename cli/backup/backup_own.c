@@ -3,8 +3,8 @@
 #include "cli/backup/backup_own.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/cron.h"
+#include "base/time/clock.h"
+#include "base/time/cron.h"
 #include "cli/backup/backup_list.h"
 #include "cli/common/cli.h"
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* backup files and backup get. */
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
-#include "base/path_name.h"
+#include "base/fs/file.h"
+#include "base/fs/path_name.h"
+#include "base/time/clock.h"
 #include "cli/backup/restore_commands.h"
 #include "cli/common/backup_time.h"
 #include "cli/common/restore_follow.h"

@@ -2,8 +2,8 @@
 #include "cli/backup/local_prune.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/process.h"
+#include "base/os/process.h"
+#include "base/time/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>

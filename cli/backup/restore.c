@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* restore: a new cluster from a backup. */
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
+#include "base/time/clock.h"
 #include "cli/backup/cluster_restore.h"
 #include "cli/cluster/backup_file.h"
 #include "cli/cluster/join_text.h"

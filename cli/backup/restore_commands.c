@@ -2,8 +2,8 @@
 /* backup restore, backup restores and backup cancel. */
 #include "cli/backup/restore_commands.h"
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 #include "cli/common/backup_time.h"
 #include "cli/common/restore_follow.h"
 #include "cli/container/container.h"

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* backup now, verify and prune: request jobs, and wait until each has run. */
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/list.h"
-#include "base/plural.h"
 #include "base/reason.h"
+#include "base/text/plural.h"
+#include "base/time/clock.h"
 #include "cli/backup/access_options.h"
 #include "cli/backup/backup_commands.h"
 #include "cli/backup/local_prune.h"

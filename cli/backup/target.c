@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* backup target: ls, key and rm. */
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/backup/backup_commands.h"
 #include "cli/backup/target_list.h"
 #include "cli/backup/target_set.h"

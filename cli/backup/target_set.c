@@ -2,9 +2,9 @@
 /* backup target set. The recovery key is in the user's hands before a repository is created. */
 #include "cli/backup/target_set.h"
 #include "base/base.h"
-#include "base/file.h"
-#include "base/plural.h"
+#include "base/fs/file.h"
 #include "base/reason.h"
+#include "base/text/plural.h"
 #include "cli/backup/access_options.h"
 #include "cli/backup/backup_commands.h"
 #include "cli/backup/target_list.h"

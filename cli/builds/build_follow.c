@@ -2,8 +2,8 @@
 #include "cli/builds/build_follow.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 #include "cli/text/table.h"
 
 #include <arpa/inet.h>

@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "base/dockerfile/dockerignore.h"
-#include "base/file.h"
-#include "base/process.h"
-#include "base/text_file.h"
+#include "base/fs/file.h"
+#include "base/os/process.h"
+#include "base/text/text_file.h"
 #include "cli/builds/context_filter.h"
 #include "cli/builds/digest_cache.h"
 #include "cli/common/files_send.h"

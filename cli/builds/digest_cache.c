@@ -2,7 +2,7 @@
 #include "cli/builds/digest_cache.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <sys/stat.h>
 #include <unistd.h>

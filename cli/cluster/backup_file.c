@@ -2,8 +2,8 @@
 #include "cli/cluster/backup_file.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/plural.h"
+#include "base/text/plural.h"
+#include "base/time/clock.h"
 #include "cli/text/table.h"
 
 #include <errno.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ca: the cluster's certificate authority. */
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/plural.h"
+#include "base/text/plural.h"
+#include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/confirm.h"

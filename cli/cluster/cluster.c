@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* init and join: machines become members. */
 #include "base/base.h"
-#include "base/hostport.h"
+#include "base/net/hostport.h"
 #include "base/reason.h"
 #include "cli/cluster/join_text.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/secret_input.h"
-#include "store/encryption.h"
+#include "store/network/encryption.h"
 
 #include <time.h>
 

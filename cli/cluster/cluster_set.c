@@ -6,7 +6,7 @@
 #include "cli/common/log_history_option.h"
 #include "cli/common/swap_options.h"
 #include "cli/text/units.h"
-#include "store/docker_access.h"
+#include "store/spec/docker_access.h"
 
 static int run_inspect(struct cli *cli, const void *options, int words_n, char **words,
                        struct err *err)

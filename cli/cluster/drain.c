@@ -2,13 +2,13 @@
 #include "cli/cluster/drain.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/common/task_data.h"
 #include "cli/text/confirm.h"
 #include "cli/text/progress.h"
 #include "cli/text/units.h"
-#include "store/replication_text.h"
+#include "store/replication/replication_text.h"
 
 #include <time.h>
 

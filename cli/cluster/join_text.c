@@ -2,7 +2,7 @@
 #include "cli/cluster/join_text.h"
 
 #include "base/base.h"
-#include "base/hostport.h"
+#include "base/net/hostport.h"
 
 enum {
     BUS_PORT = 7400,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* leave: this machine goes out of its cluster. */
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/cluster/drain.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* lock, unlock and key: the cluster key. */
 #include "base/base.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/secret_input.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* login, logout, context: clusters that this user calls from here. */
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/hostport.h"
+#include "base/net/hostport.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/common/context.h"

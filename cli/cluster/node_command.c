@@ -3,14 +3,14 @@
 #include "cli/cluster/node_command.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/cluster/node_discover.h"
 #include "cli/cluster/node_set.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
-#include "store/node_labels.h"
+#include "store/node/node_labels.h"
 
 /* --- ls ----------------------------------------------------------------------------------------
  */

@@ -3,8 +3,8 @@
 #include "cli/cluster/notify.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
+#include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/secret_input.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* status: how the cluster is, and what to do, on one screen. */
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/cluster/status_text.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"

@@ -2,8 +2,8 @@
 #include "cli/cluster/status_text.h"
 
 #include "base/base.h"
-#include "base/plural.h"
 #include "base/reason.h"
+#include "base/text/plural.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 

@@ -5,8 +5,8 @@
  * keys and passwords are in none of these answers.
  */
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 #include "base/tree/tar_write.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* token: what lets machines join, and command lines elsewhere call. */
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/hostport.h"
+#include "base/net/hostport.h"
+#include "base/time/clock.h"
 #include "cli/cluster/join_text.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"

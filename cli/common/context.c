@@ -2,9 +2,9 @@
 #include "cli/common/context.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/reason.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "store/model.h"
 
 #include <errno.h>

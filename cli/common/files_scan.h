@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * files_scan - read a folder or a file of this machine as a file set (base/fileset.h).
+ * files_scan - read a folder or a file of this machine as a file set (base/fs/fileset.h).
  *
  * Nothing is copied: files_send.h reads the files again for the packs that a member lacks. Links in
  * a folder stay links; sockets, pipes, devices and .DS_Store files are left out, and so are setuid
@@ -10,8 +10,8 @@
 #define WHERRY_CLI_COMMON_FILES_SCAN_H
 
 #include "base/buf.h"
-#include "base/files_choice.h"
-#include "base/fileset.h"
+#include "base/fs/files_choice.h"
+#include "base/fs/fileset.h"
 #include "cluster/api/api.h"
 
 enum files_owners {

@@ -2,9 +2,9 @@
 #include "cli/common/image_transfer.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/text/part_file.h"
 #include "cli/text/progress.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/common/line.h"
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cluster/rpc/client.h"
 

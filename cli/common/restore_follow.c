@@ -2,8 +2,8 @@
 #include "cli/common/restore_follow.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 #include "cli/text/progress.h"
 
 #include <poll.h>

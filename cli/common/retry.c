@@ -2,7 +2,7 @@
 #include "cli/common/retry.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cluster/rpc/client.h"
 

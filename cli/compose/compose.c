@@ -2,7 +2,7 @@
 #include "cli/compose/compose.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "cli/compose/compose_files.h"
 #include "cli/compose/compose_inputs.h"
 #include "cli/compose/compose_sources.h"

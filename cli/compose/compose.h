@@ -16,7 +16,7 @@
  *
  * - without restart: and deploy.restart_policy a service is restarted whatever its exit status,
  *   except that one which another service waits for with service_completed_successfully is
- *   restarted on failure only, and that a new one may complete (store/run_once.h);
+ *   restarted on failure only, and that a new one may complete (store/task/run_once.h);
  * - labels and deploy.labels are one set;
  * - container_name is one more name of the service in its networks' DNS;
  * - only networks and volumes that a service uses are part of the project;

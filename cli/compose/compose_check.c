@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/container/device_request.h"
-#include "base/path_name.h"
+#include "base/fs/path_name.h"
 #include "cli/compose/keys/compose_autoscale.h"
 #include "cli/compose/keys/compose_lifecycle.h"
 #include "cli/compose/keys/compose_mac.h"

@@ -2,8 +2,8 @@
 #include "cli/compose/compose_files.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/text_file.h"
+#include "base/fs/file.h"
+#include "base/text/text_file.h"
 #include "cli/compose/compose_inputs.h"
 #include "cli/compose/compose_sops.h"
 

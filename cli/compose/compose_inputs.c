@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "base/text_decode.h"
+#include "base/text/text_decode.h"
 #include "cli/compose/compose_sources.h"
 
 const struct stored_file *compose_inputs_find_file(const struct stored_project *stored,

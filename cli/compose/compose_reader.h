@@ -295,7 +295,8 @@ struct compose_place {
 /* Variables as they are seen at @place, which must last as long. */
 struct compose_scope compose_scope_at(struct compose_place *place);
 
-/* Note that the project depends on the variable or optional file @name (store/stack_inputs.h). */
+/* Note that the project depends on the variable or optional file @name (store/spec/stack_inputs.h).
+ */
 void compose_note_input(struct reader *r, const char *name, bool has_value);
 
 /* What @node is, for messages: "a list", "a mapping", "text", "nothing". */

@@ -2,7 +2,7 @@
 #include "cli/compose/compose_sops.h"
 
 #include "base/base.h"
-#include "base/text_decode.h"
+#include "base/text/text_decode.h"
 #include "cli/compose/compose_files.h"
 
 /* --- variables -------------------------------------------------------------------------------- */

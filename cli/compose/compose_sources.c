@@ -2,7 +2,7 @@
 #include "cli/compose/compose_sources.h"
 
 #include "base/base.h"
-#include "base/fileset.h"
+#include "base/fs/fileset.h"
 #include "cli/compose/compose_files.h"
 
 /* Take the last name off an absolute path; the root is "". */

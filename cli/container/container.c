@@ -3,7 +3,7 @@
 #include "cli/container/container.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/table.h"

@@ -2,10 +2,10 @@
 #include "cli/container/container_attend.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/container/logline.h"
 #include "base/container/signals.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/container/session.h"
 #include "cli/text/logprint.h"

@@ -168,8 +168,8 @@ const struct command command_container_wait = {
 /* --- update ------------------------------------------------------------------------------------
  */
 
-/* The bits of enum container_update_field in runtime/container/update.h, which this room does not
- * see. */
+/* The bits of enum container_update_field in runtime/container/lifecycle/update.h, which this room
+ * does not see. */
 enum {
     SET_CPU = 1,
     SET_CPU_SHARES = 2,

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/container/signals.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "cli/common/cli.h"
 #include "cli/compose/keys/compose_container.h"
 #include "cli/compose/sops/sops.h"

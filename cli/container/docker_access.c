@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* docker enable, disable and cert: how Docker's tools reach the cluster. */
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 

@@ -2,7 +2,7 @@
 #include "cli/container/logfollow.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/container/logsource.h"
 #include "cli/service/earlier_tasks.h"

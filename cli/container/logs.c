@@ -4,8 +4,8 @@
  * piece, so that memory does not depend on the logs' size. Then, with --follow, logfollow.c.
  */
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/common/moment.h"

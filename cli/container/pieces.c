@@ -2,7 +2,7 @@
 #include "cli/container/pieces.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "cli/common/cli.h"
 #include "cli/container/container.h"
 

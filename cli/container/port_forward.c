@@ -9,7 +9,7 @@
 #include "cli/container/port_forward.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/container/port_listen.h"

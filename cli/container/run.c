@@ -4,9 +4,9 @@
  * attended like a container of one's own.
  */
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/legacy_errors.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/container/container_attend.h"

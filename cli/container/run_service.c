@@ -9,7 +9,7 @@
 #include "cli/mounts/local_mounts.h"
 #include "cli/service/project.h"
 #include "cli/service/upgrade_check.h"
-#include "store/pre_start.h"
+#include "store/spec/pre_start.h"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -2,7 +2,7 @@
 #include "cli/container/session.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "cli/common/cli.h"
 #include "cli/common/line.h"
 #include "cli/text/terminal.h"

@@ -2,7 +2,7 @@
 #include "cli/container/untar.h"
 
 #include "base/base.h"
-#include "base/open_inside.h"
+#include "base/fs/open_inside.h"
 #include "base/tree/tar_write.h"
 #include "cli/common/cli.h"
 

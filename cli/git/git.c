@@ -3,7 +3,7 @@
 #include "cli/git/git.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/common/commands.h"
 
 #include <time.h>

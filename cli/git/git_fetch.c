@@ -2,8 +2,8 @@
 #include "cli/git/git_fetch.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/process.h"
+#include "base/fs/file.h"
+#include "base/os/process.h"
 #include "cli/git/git_sandbox.h"
 #include "cli/git/submodule_url.h"
 #include "cli/text/table.h"

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * `wherry git-job`, which only the leader starts (node/git/gitops.h): poll a repository, deploy one
- * of its commits, or remove the volumes of a preview.
+ * `wherry git-job`, which only the leader starts (node/automation/git/gitops.h): poll a repository,
+ * deploy one of its commits, or remove the volumes of a preview.
  *
  * A deploy calls its node like any remote command line, so its messages and its checks of rights
  * are those of `wherry deploy`.
  */
 #include "base/base.h"
-#include "base/file.h"
-#include "base/proxy.h"
+#include "base/fs/file.h"
+#include "base/net/proxy.h"
 #include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* git ls, inspect and log. */
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/git/git.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"

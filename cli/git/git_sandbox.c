@@ -2,9 +2,9 @@
 #include "cli/git/git_sandbox.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/os/user_namespace.h"
 #include "base/sandbox/sandbox.h"
-#include "base/user_namespace.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* git add, set and webhook. */
 #include "base/base.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/git/git.h"
 #include "cli/text/secret_input.h"

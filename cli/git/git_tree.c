@@ -2,7 +2,7 @@
 #include "cli/git/git_tree.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "cli/common/cli.h"
 #include "cli/common/files_scan.h"
 #include "cli/git/preview.h"

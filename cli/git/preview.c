@@ -2,14 +2,14 @@
 #include "cli/git/preview.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/text_file.h"
+#include "base/fs/file.h"
+#include "base/text/text_file.h"
 #include "cli/builds/build_source.h"
 #include "cli/common/cli.h"
 #include "cli/compose/compose_files.h"
 #include "cli/compose/schedule_never.h"
-#include "store/git_source.h"
-#include "store/route.h"
+#include "store/git/git_source.h"
+#include "store/network/route.h"
 
 enum {
     LABEL_MAX = 20,   /* of another site, in front of the preview's */

@@ -3,7 +3,7 @@
  * preview - turn a project into a preview, which shares nothing with the stack it was written for.
  *
  * This only makes ordinary files work. What keeps a hostile one in is the preview's token, and the
- * check of its volumes when the deploy is applied (store/apply/apply_git_deploy.c).
+ * check of its volumes when the deploy is applied (store/apply/git/apply_git_deploy.c).
  */
 #ifndef WHERRY_CLI_GIT_PREVIEW_H
 #define WHERRY_CLI_GIT_PREVIEW_H

@@ -2,8 +2,8 @@
 #include "cli/import/commands.h"
 
 #include "base/base.h"
-#include "base/process.h"
-#include "base/system.h"
+#include "base/os/process.h"
+#include "base/os/system.h"
 
 #include <errno.h>
 #include <fcntl.h>

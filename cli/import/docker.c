@@ -2,10 +2,10 @@
 #include "cli/import/docker.h"
 
 #include "base/base.h"
-#include "base/base64.h"
-#include "base/file.h"
-#include "base/json_path.h"
-#include "base/open_inside.h"
+#include "base/fs/file.h"
+#include "base/fs/open_inside.h"
+#include "base/text/base64.h"
+#include "base/text/json_path.h"
 #include "cli/import/commands.h"
 #include "store/model.h"
 

@@ -3,7 +3,7 @@
 #include "cli/import/import.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/import/commands.h"

@@ -3,7 +3,7 @@
 #include "cli/ingress/ingress_certificates.h"
 
 #include "base/base.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "cli/ingress/ingress.h"
 #include "cli/text/secret_input.h"
 

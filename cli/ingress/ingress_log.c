@@ -3,7 +3,7 @@
 #include "cli/ingress/ingress.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/text/table.h"
 
 #include <unistd.h>

@@ -2,8 +2,8 @@
 #include "cli/ingress/site_probe.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 
 #include <errno.h>
 #include <netdb.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ConfigMaps and Secrets: each key that is used becomes a config or secret of its own. */
 #include "base/base.h"
-#include "base/base64.h"
-#include "base/drawn_secret.h"
+#include "base/text/base64.h"
+#include "base/text/drawn_secret.h"
 #include "cli/compose/compose_files.h"
 #include "cli/kube/kube_passes.h"
 #include "cli/text/utf8.h"

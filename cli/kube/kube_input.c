@@ -2,9 +2,9 @@
 #include "cli/kube/kube_input.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/text_decode.h"
-#include "base/text_file.h"
+#include "base/fs/file.h"
+#include "base/text/text_decode.h"
+#include "base/text/text_file.h"
 #include "cli/compose/compose_reader.h"
 
 #include <dirent.h>

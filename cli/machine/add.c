@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* machine add: from hosts that ssh reaches to members of a cluster. */
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 #include "cli/common/commands.h"
 #include "cli/common/swap_options.h"
 #include "cli/machine/add_restore.h"

@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "base/file.h"
-#include "base/hostport.h"
+#include "base/fs/file.h"
+#include "base/net/hostport.h"
 #include "cli/common/context.h"
 #include "cli/machine/script.h"
 #include "cli/machine/ssh.h"

@@ -2,9 +2,9 @@
 #include "cli/machine/cluster_file.h"
 
 #include "base/base.h"
-#include "base/cron.h"
-#include "base/file.h"
-#include "base/hostport.h"
+#include "base/fs/file.h"
+#include "base/net/hostport.h"
+#include "base/time/cron.h"
 #include "cli/common/log_history_option.h"
 #include "cli/common/swap_options.h"
 #include "cli/compose/compose_reader.h"

@@ -8,7 +8,7 @@
 #include "cli/common/log_history_option.h"
 #include "cli/common/swap_options.h"
 #include "cli/compose/compose_reader.h"
-#include "store/encryption.h"
+#include "store/network/encryption.h"
 
 #include <openssl/evp.h>
 

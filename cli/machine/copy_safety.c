@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "cli/common/cli.h"
-#include "store/replication_text.h"
+#include "store/replication/replication_text.h"
 
 int copy_safety_list(struct cli *cli, struct volume_locate_reply *ret, struct err *err)
 {

@@ -2,7 +2,7 @@
 #include "cli/machine/enroll.h"
 
 #include "base/base.h"
-#include "base/netip.h"
+#include "base/net/netip.h"
 #include "cli/machine/impostor.h"
 #include "cli/machine/node_flags.h"
 #include "cli/machine/restart_safety.h"

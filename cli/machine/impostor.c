@@ -2,7 +2,7 @@
 #include "cli/machine/impostor.h"
 
 #include "base/base.h"
-#include "base/hostport.h"
+#include "base/net/hostport.h"
 #include "cli/machine/ssh.h"
 
 #include <unistd.h>

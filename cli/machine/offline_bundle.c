@@ -2,8 +2,8 @@
 #include "cli/machine/offline_bundle.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/fileset.h"
+#include "base/fs/file.h"
+#include "base/fs/fileset.h"
 #include "cli/common/cli.h"
 #include "cli/common/image_transfer.h"
 #include "cli/container/untar.h"

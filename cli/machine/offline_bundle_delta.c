@@ -5,7 +5,7 @@
 #include "base/delta/chunks.h"
 #include "base/delta/gzip_tokens.h"
 #include "base/digest.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <endian.h>
 #include <errno.h>

@@ -3,8 +3,8 @@
 #include "cli/machine/offline_bundle.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/fileset.h"
+#include "base/fs/file.h"
+#include "base/fs/fileset.h"
 #include "base/tree/tar_write.h"
 #include "cli/builds/project_build.h"
 #include "cli/common/commands.h"
@@ -17,7 +17,7 @@
 #include "cli/service/project.h"
 #include "cli/text/part_file.h"
 #include "cli/text/units.h"
-#include "store/pre_start.h"
+#include "store/spec/pre_start.h"
 
 #include <errno.h>
 #include <fcntl.h>

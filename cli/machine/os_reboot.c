@@ -2,8 +2,8 @@
 #include "cli/machine/os_reboot.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 #include "cli/machine/restart_safety.h"
 #include "cli/machine/ssh.h"
 

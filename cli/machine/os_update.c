@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/container/architecture.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "cli/machine/os_reboot.h"
 #include "cli/machine/script.h"
 #include "cli/machine/ssh.h"

@@ -2,14 +2,14 @@
 #include "cli/machine/restart_safety.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/machine/copy_safety.h"
 #include "cli/machine/script.h"
 #include "cli/machine/ssh.h"
 #include "cli/machine/task_hold.h"
 #include "cli/resource/volume_replicated.h"
-#include "store/slot_data.h"
-#include "store/storage.h"
+#include "store/storage/slot_data.h"
+#include "store/storage/storage.h"
 
 #include <unistd.h>
 
@@ -203,7 +203,8 @@ static bool writes_unbound(const struct spec *spec, bool named)
 int restart_safety_has_unbound_data(struct machine *m, int64_t level, bool reboot, bool *ret_has,
                                     struct err *err)
 {
-    const bool waits_by_default = level >= SLOT_DATA_LEVEL && !reboot; /* scheduler/patience.h */
+    const bool waits_by_default =
+        level >= SLOT_DATA_LEVEL && !reboot; /* scheduler/failover/patience.h */
     struct cli *cli = m->fleet->cli;
     cleanup_of(task_list_reply) struct task_list_reply list = {0};
     bool has = false;

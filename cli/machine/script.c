@@ -2,8 +2,8 @@
 #include "cli/machine/script.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/system.h"
+#include "base/fs/file.h"
+#include "base/os/system.h"
 #include "cli/common/cli.h"
 
 /* The text of a file as a C string. deploy/package.mk has the dependencies. */

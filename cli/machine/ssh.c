@@ -2,8 +2,8 @@
 #include "cli/machine/ssh.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/hostport.h"
+#include "base/fs/file.h"
+#include "base/net/hostport.h"
 #include "cli/machine/script.h"
 #include "cli/text/secret_input.h"
 

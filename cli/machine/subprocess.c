@@ -2,7 +2,7 @@
 #include "cli/machine/subprocess.h"
 
 #include "base/base.h"
-#include "base/process.h"
+#include "base/os/process.h"
 
 #include <errno.h>
 #include <fcntl.h>

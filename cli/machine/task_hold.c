@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "cli/machine/copy_safety.h"
 #include "cli/machine/restart_safety.h"
-#include "store/slot_data.h"
+#include "store/storage/slot_data.h"
 
 #include <sys/param.h>
 

@@ -2,8 +2,8 @@
 #include "cli/mounts/local_mounts.h"
 
 #include "base/base.h"
-#include "base/checkout.h"
-#include "base/file.h"
+#include "base/fs/checkout.h"
+#include "base/fs/file.h"
 #include "cli/common/cli.h"
 #include "cli/common/files_send.h"
 #include "cli/mounts/local_mounts_internal.h"

@@ -13,7 +13,7 @@
  */
 #include "base/base.h"
 #include "base/container/device_request.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "cli/common/cli.h"
 #include "cli/mounts/local_mounts_internal.h"
 

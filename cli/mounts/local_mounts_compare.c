@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a source would change in the cluster, and what of that the user has to agree to. */
 #include "base/base.h"
-#include "base/file.h"
-#include "base/plural.h"
+#include "base/fs/file.h"
 #include "base/reason.h"
+#include "base/text/plural.h"
 #include "cli/common/cli.h"
 #include "cli/common/files_send.h"
 #include "cli/mounts/local_mounts_internal.h"

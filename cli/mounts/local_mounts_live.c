@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A copy of what another service keeps writing would soon be out of date. */
 #include "base/base.h"
+#include "base/fs/open_inside.h"
 #include "base/list.h"
-#include "base/open_inside.h"
 #include "cli/mounts/local_mounts_internal.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which paths a project mounts, and what becomes of each. */
 #include "base/base.h"
-#include "base/sqlite_header.h"
+#include "base/fs/sqlite_header.h"
 #include "cli/mounts/local_mounts_internal.h"
 
 #include <errno.h>

@@ -2,15 +2,15 @@
 /* os build and os base: check the request, gather the binaries, and run deploy/os/build.sh. */
 #include "base/base.h"
 #include "base/container/architecture.h"
-#include "base/file.h"
-#include "base/process.h"
+#include "base/fs/file.h"
+#include "base/os/process.h"
 #include "cli/machine/binaries.h"
 #include "cli/machine/script.h"
 #include "cli/os/kit.h"
 #include "cli/os/os.h"
 #include "cli/text/part_file.h"
 #include "cli/text/units.h"
-#include "store/node_os_image.h"
+#include "store/node/node_os_image.h"
 
 #include <ctype.h>
 #include <sys/stat.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the image's own scripts ask of the binary in it. */
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "cli/os/os.h"
 #include "cli/os/seed_file.h"
 #include "store/level.h"

@@ -2,8 +2,8 @@
 #include "cli/os/kit.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/system.h"
+#include "base/fs/file.h"
+#include "base/os/system.h"
 #include "cli/machine/script.h"
 
 #include <unistd.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* os seed: one machine's settings and join token, in a copy of the disk image or in a volume. */
 #include "base/base.h"
-#include "base/file.h"
-#include "base/text_file.h"
+#include "base/fs/file.h"
+#include "base/text/text_file.h"
 #include "cli/machine/node_flags.h"
 #include "cli/machine/script.h"
 #include "cli/os/kit.h"

@@ -2,7 +2,7 @@
 #include "cli/os/seed_network.h"
 
 #include "base/base.h"
-#include "base/hostport.h"
+#include "base/net/hostport.h"
 #include "cli/os/seed_file.h"
 
 bool seed_network_has(const struct seed_file *seed, const char *address)

@@ -3,9 +3,9 @@
 #include "cli/os/os.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 #include "cli/machine/os_reboot.h"
 #include "cli/machine/restart_safety.h"
 #include "cli/machine/script.h"

@@ -2,7 +2,7 @@
 #include "cli/push/local_image.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "cli/import/commands.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* push: an image of this machine into the cluster, without the layers that a member has. */
 #include "base/base.h"
-#include "base/plural.h"
+#include "base/text/plural.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/push/local_image.h"

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/delta/chunks.h"
 #include "base/digest.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "cli/common/cli.h"
 #include "cli/common/image_transfer.h"
 #include "cli/push/local_image.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* config and secret: files that services have from the cluster. */
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
+#include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/common/labels.h"

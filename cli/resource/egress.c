@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* egress: the rules that admins set for where containers may connect. */
 #include "base/base.h"
-#include "base/egress_rule.h"
+#include "base/net/egress_rule.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/table.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* path: the host paths that services mount, and their homes. */
 #include "base/base.h"
-#include "base/fileset.h"
+#include "base/fs/fileset.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/resource/volume_abandon.h"

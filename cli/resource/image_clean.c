@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* image save, image prune, image check: take images along, and keep those here well. */
 #include "base/base.h"
-#include "base/plural.h"
+#include "base/text/plural.h"
 #include "cli/common/cli.h"
 #include "cli/common/image_transfer.h"
 #include "cli/resource/image_commands.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* image outdated: which services could run a newer image. */
 #include "base/base.h"
-#include "base/plural.h"
 #include "base/reason.h"
+#include "base/text/plural.h"
 #include "cli/common/cli.h"
 #include "cli/resource/image_commands.h"
 #include "cli/text/table.h"

@@ -2,9 +2,9 @@
 #include "cli/resource/network_encrypt.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/reason.h"
-#include "store/encryption.h"
+#include "base/time/clock.h"
+#include "store/network/encryption.h"
 
 #include <unistd.h>
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* registry: how the members reach the registries that images come from. */
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/reason.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
+#include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/registry_name.h"

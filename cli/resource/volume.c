@@ -14,7 +14,7 @@
 #include "cli/resource/volume_slots.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
-#include "store/replication_text.h"
+#include "store/replication/replication_text.h"
 
 enum {
     WAIT_MS = 120000, /* for a large volume to be deleted */

@@ -4,14 +4,14 @@
 #include "cli/resource/volume_abandon.h"
 
 #include "base/base.h"
-#include "base/fileset.h"
+#include "base/fs/fileset.h"
 #include "base/reason.h"
 #include "cli/container/container.h"
 #include "cli/resource/volume_cluster.h"
 #include "cli/resource/volume_slots.h"
 #include "cluster/api/api_offsite_restore.h"
-#include "store/replication_text.h"
-#include "store/slot_data.h"
+#include "store/replication/replication_text.h"
+#include "store/storage/slot_data.h"
 
 enum {
     INSPECT_MS = 120000,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* volume old: list data that was replaced or left behind, bring it back, or delete it. */
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 #include "cli/resource/volume_cluster.h"
 #include "cli/resource/volume_operation.h"
 #include "cli/resource/volume_slots.h"

@@ -2,10 +2,10 @@
 #include "cli/resource/volume_replicated.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/resource/volume_cluster.h"
 #include "cli/text/units.h"
-#include "store/replication_text.h"
+#include "store/replication/replication_text.h"
 
 #include <time.h>
 

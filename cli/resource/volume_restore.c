@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* volume restore: from an off-site backup, or in its old spelling from an archive. */
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/common/restore_follow.h"
 #include "cli/container/container.h"
 #include "cli/resource/volume_copy.h"

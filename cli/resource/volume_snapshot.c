@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* volume snapshot: what was in volumes at one moment. */
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/container/container.h"

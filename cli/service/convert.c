@@ -3,8 +3,8 @@
 #include "cli/service/convert.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/system.h"
+#include "base/fs/file.h"
+#include "base/os/system.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/service/project.h"

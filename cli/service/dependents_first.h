@@ -3,7 +3,7 @@
  * dependents_first - the order in which to ask for services to stop.
  *
  * The scheduler keeps a service running for those of its dependents that are already stopping
- * (scheduler/stop_order.h), so it must hear of them first.
+ * (scheduler/rollout/stop_order.h), so it must hear of them first.
  */
 #ifndef WHERRY_CLI_SERVICE_DEPENDENTS_FIRST_H
 #define WHERRY_CLI_SERVICE_DEPENDENTS_FIRST_H

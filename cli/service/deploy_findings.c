@@ -2,7 +2,7 @@
 #include "cli/service/deploy_findings.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/compose/compose.h"

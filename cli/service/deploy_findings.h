@@ -3,7 +3,7 @@
  * deploy_findings - what the command line does with the findings of a deploy or a rollback.
  *
  * A person at a terminal is asked about dangerous ones. A script gets warnings, or with --strict a
- * refusal. The daemon finds them (node/api/deploy_checks.h).
+ * refusal. The daemon finds them (node/api/deploy/deploy_checks.h).
  */
 #ifndef WHERRY_CLI_SERVICE_DEPLOY_FINDINGS_H
 #define WHERRY_CLI_SERVICE_DEPLOY_FINDINGS_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* job: services that run to their end, their runs and their schedules. */
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/compose/compose_reader.h"

@@ -2,7 +2,7 @@
 #include "cli/service/keep_deployed.h"
 
 #include "base/base.h"
-#include "base/fileset.h"
+#include "base/fs/fileset.h"
 #include "cli/compose/compose_sources.h"
 
 /* The spec of one service: edited, before the edit, and deployed. The last two may be empty. */

@@ -10,7 +10,7 @@
 #include "cli/service/data_keys.h"
 #include "cli/service/replace_secrets.h"
 #include "cli/text/table.h"
-#include "store/lifecycle.h"
+#include "store/spec/lifecycle.h"
 
 #include <fcntl.h>
 #include <limits.h>

@@ -5,7 +5,7 @@
 #include "base/legacy_errors.h"
 #include "base/reason.h"
 #include "cli/service/service_state.h"
-#include "store/lifecycle.h"
+#include "store/spec/lifecycle.h"
 
 enum {
     EXIT_NOT_RUN = 126, /* as shells have it: the command cannot be run … */

@@ -14,12 +14,13 @@
  * waiting.
  *
  * A task may need another service of the deploy, so it has not failed before a run has ended that
- * began after the others had started. Of a patient service (store/lifecycle_spec.h), restarts and
- * health do not count at all: it fails when its rollout does, or without one at the same deadline.
+ * began after the others had started. Of a patient service (store/spec/lifecycle_spec.h), restarts
+ * and health do not count at all: it fails when its rollout does, or without one at the same
+ * deadline.
  *
- * The node says which tasks count (store/task_standing.h). A job with a schedule is done at once,
- * since a deploy starts none of its runs. A stopped service is done when its tasks have ended,
- * whatever had failed before.
+ * The node says which tasks count (store/task/task_standing.h). A job with a schedule is done at
+ * once, since a deploy starts none of its runs. A stopped service is done when its tasks have
+ * ended, whatever had failed before.
  *
  * A task that has never been healthy is not restarted, so that has failed after
  * ROLLOUT_UNHEALTHY_MS of being unhealthy.

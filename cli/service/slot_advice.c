@@ -4,11 +4,11 @@
 #include "base/base.h"
 #include "cli/common/cli.h"
 #include "cluster/api/api.h"
-#include "store/dataset.h"
-#include "store/host_path.h"
-#include "store/per_replica.h"
-#include "store/slot_data.h"
-#include "store/storage.h"
+#include "store/storage/dataset.h"
+#include "store/storage/host_path.h"
+#include "store/storage/per_replica.h"
+#include "store/storage/slot_data.h"
+#include "store/storage/storage.h"
 
 static bool is_below(const char *path, const char *directory)
 {

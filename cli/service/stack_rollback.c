@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "store/run_once.h"
+#include "store/task/run_once.h"
 
 #include <sys/param.h>
 
@@ -133,7 +133,7 @@ static void find_misfits(const struct history_reply *histories, size_t n,
     }
 }
 
-/* As much of their rows as store/run_once.h reads. The new array borrows from @histories. */
+/* As much of their rows as store/task/run_once.h reads. The new array borrows from @histories. */
 static struct service *services_of(const struct history_reply *histories, size_t n)
 {
     struct service *services = mem_alloc(n, sizeof(*services));

@@ -4,7 +4,7 @@
  *
  * The stack returns to how it was before that deploy. If one of the services that it changed had a
  * failed revision then, it goes back to before the deploy of that one, and so on. So the result is
- * a combination that has worked. Work that runs once (store/run_once.h) stays as it is. Pure.
+ * a combination that has worked. Work that runs once (store/task/run_once.h) stays as it is. Pure.
  */
 #ifndef WHERRY_CLI_SERVICE_STACK_ROLLBACK_H
 #define WHERRY_CLI_SERVICE_STACK_ROLLBACK_H

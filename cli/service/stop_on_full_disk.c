@@ -2,7 +2,7 @@
 #include "cli/service/stop_on_full_disk.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/common/cli.h"
 
 #include <unistd.h>

@@ -2,7 +2,7 @@
 #include "cli/service/stored_update.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "cli/common/cli.h"
 #include "cli/compose/compose_inputs.h"
 #include "cli/compose/compose_reader.h"

@@ -2,8 +2,8 @@
 #include "cli/template/catalog.h"
 
 #include "base/base.h"
-#include "base/open_inside.h"
-#include "base/text_decode.h"
+#include "base/fs/open_inside.h"
+#include "base/text/text_decode.h"
 #include "cli/compose/compose.h"
 #include "cli/template/catalog_cache.h"
 #include "cli/template/template.h"

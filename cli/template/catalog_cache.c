@@ -2,10 +2,10 @@
 #include "cli/template/catalog_cache.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/digest.h"
-#include "base/file.h"
-#include "base/process.h"
+#include "base/fs/file.h"
+#include "base/os/process.h"
+#include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/text/units.h"
 

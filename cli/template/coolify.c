@@ -6,7 +6,7 @@
  * generateEnvValue() in Coolify's source.
  */
 #include "base/base.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "cli/template/catalog.h"
 #include "cli/template/generate.h"
 #include "cli/template/template.h"

@@ -5,7 +5,7 @@
  * the files. The generators are those of packages/server/src/templates in Dokploy's source.
  */
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/common/moment.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/template/catalog.h"

@@ -2,9 +2,9 @@
 #include "cli/template/generate.h"
 
 #include "base/base.h"
-#include "base/base64.h"
-#include "base/clock.h"
 #include "base/digest.h"
+#include "base/text/base64.h"
+#include "base/time/clock.h"
 
 #include <jansson.h>
 #include <openssl/hmac.h>

@@ -2,7 +2,7 @@
 #include "cli/template/project_files.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "cli/compose/yaml/yaml_write.h"
 #include "cli/template/adapt.h"
 #include "cli/template/review.h"

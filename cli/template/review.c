@@ -5,9 +5,9 @@
 #include "cli/compose/compose.h"
 #include "cli/template/template.h"
 #include "cli/template/yaml_edit.h"
-#include "store/offsite_advice.h"
-#include "store/offsite_database.h"
-#include "store/privilege.h"
+#include "store/offsite/offsite_advice.h"
+#include "store/offsite/offsite_database.h"
+#include "store/spec/privilege.h"
 
 /* --- variables -------------------------------------------------------------------------------- */
 

@@ -2,7 +2,7 @@
 #include "cli/template/toml.h"
 
 #include "base/base.h"
-#include "base/process.h"
+#include "base/os/process.h"
 
 enum {
     TOML_TIMEOUT_MS = 60000,

@@ -2,7 +2,7 @@
 #include "cli/text/logprint.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/text/progress.h"
 #include "cli/text/utf8.h"
 

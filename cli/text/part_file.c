@@ -2,7 +2,7 @@
 #include "cli/text/part_file.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,7 +2,7 @@
 #include "cli/text/secret_input.h"
 
 #include "base/base.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 
 #include <termios.h>
 #include <unistd.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * api_cluster_restore - records of the API methods that bring a whole cluster back from an off-site
- * backup (store/restored_cluster.h).
+ * backup (store/offsite/restored_cluster.h).
  *
  *     offsite.cluster_restore   on a machine that is in no cluster: it becomes the first node
  *     offsite.cluster_start     once the other nodes have joined: restore the data, start the tasks

@@ -79,7 +79,8 @@ struct container_io_limit {
     int64_t value;
 } RECORD(container_io_limit);
 
-/* The limits that @set names (enum container_update_field of runtime/container/update.h). */
+/* The limits that @set names (enum container_update_field of runtime/container/lifecycle/update.h).
+ */
 struct container_update_request {
     char *node;
     char *container;
@@ -111,7 +112,8 @@ struct container_wait_reply {
     bool oom_killed;
 } RECORD(container_wait_reply);
 
-/* As struct container_stats of runtime/container/stats.h. Pressure in hundredths of a percent. */
+/* As struct container_stats of runtime/container/inspect/stats.h. Pressure in hundredths of a
+ * percent. */
 struct container_usage {
     char *id;
     char *name;

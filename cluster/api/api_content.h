@@ -52,7 +52,8 @@ struct content_list_reply {
     size_t contents_n;
 } RECORD(content_list_reply);
 
-/* --- the age keys that sops files are encrypted for (store/age_key.h) ------------------------- */
+/* --- the age keys that sops files are encrypted for (store/secret/age_key.h)
+ * ------------------------- */
 
 struct age_key_request {
     char *stack; /* "": the cluster's key */

@@ -3,7 +3,7 @@
 #ifndef WHERRY_CLUSTER_API_API_DEPLOY_H
 #define WHERRY_CLUSTER_API_API_DEPLOY_H
 
-#include "store/stack_inputs.h"
+#include "store/spec/stack_inputs.h"
 
 enum deploy_level {
     DEPLOY_WARNING,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_egress - the API methods for egress rules (store/egress.h).
+ * api_egress - the API methods for egress rules (store/network/egress.h).
  */
 #ifndef WHERRY_CLUSTER_API_API_EGRESS_H
 #define WHERRY_CLUSTER_API_API_EGRESS_H

@@ -4,7 +4,7 @@
  *
  *     files.look       what did earlier deploys make of the stack's mounts?
  *     files.path       does a member lack this absolute path?
- *     files.offer      which blobs of this file set (base/fileset.h) does the member lack?
+ *     files.offer      which blobs of this file set (base/fs/fileset.h) does the member lack?
  *     files.upload     those blobs, end to end, in pieces as with image.upload
  *     files.put        verify them and list the set
  *     files.fetch      have another member get it too

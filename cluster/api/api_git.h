@@ -5,7 +5,7 @@
 #ifndef WHERRY_CLUSTER_API_API_GIT_H
 #define WHERRY_CLUSTER_API_API_GIT_H
 
-#include "store/git_source.h"
+#include "store/git/git_source.h"
 
 /* git.add, and git.set, which replaces all settings but keeps the credentials that are not given.
  * The source gets the rights of the caller. An ssh URL without a key gets a generated one. */

@@ -16,7 +16,7 @@
 
 #include "base/offsite/offsite_access.h"
 #include "cluster/api/api_health.h"
-#include "store/offsite.h"
+#include "store/offsite/offsite.h"
 
 #define OFFSITE_DEFAULT_NAME "default"
 #define OFFSITE_STATE_NAME   "state" /* what users call the item that has no name */

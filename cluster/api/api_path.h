@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_path - requests and replies about the host paths that services mount (store/host_path.h).
+ * api_path - requests and replies about the host paths that services mount
+ * (store/storage/host_path.h).
  */
 #ifndef WHERRY_CLUSTER_API_API_PATH_H
 #define WHERRY_CLUSTER_API_API_PATH_H
 
-#include "store/host_path.h"
+#include "store/storage/host_path.h"
 
 struct path_node_info {
     char *node;

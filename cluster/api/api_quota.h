@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * api_quota - the replies of the API methods about quotas. Their requests are the changes of
- * store/stack_quota.h.
+ * store/quota/stack_quota.h.
  */
 #ifndef WHERRY_CLUSTER_API_API_QUOTA_H
 #define WHERRY_CLUSTER_API_API_QUOTA_H
 
-#include "store/stack_quota.h"
+#include "store/quota/stack_quota.h"
 
 struct quota_node_info {
     char *node;
@@ -19,7 +19,7 @@ struct quota_info {
     char **stacks; /* that it covers, and the caller may see */
     size_t stacks_n;
     struct quota_amounts limits;
-    struct quota_amounts declared; /* store/quota_demand.h */
+    struct quota_amounts declared; /* store/quota/quota_demand.h */
     char *excess;                  /* what is declared beyond the limits, in words; or "" */
     struct quota_node_info *nodes;
     size_t nodes_n;

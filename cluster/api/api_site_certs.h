@@ -6,7 +6,7 @@
 #ifndef WHERRY_CLUSTER_API_API_SITE_CERTS_H
 #define WHERRY_CLUSTER_API_API_SITE_CERTS_H
 
-#include "store/site.h"
+#include "store/network/site.h"
 
 struct issuer_request {
     /* By the names of the options of `wherry ingress set`, with a file's content for its name. ""

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_slots - what slot.list answers about slot volumes (store/slot_data.h), and what slot.act
- * takes.
+ * api_slots - what slot.list answers about slot volumes (store/storage/slot_data.h), and what
+ * slot.act takes.
  */
 #ifndef WHERRY_CLUSTER_API_API_SLOTS_H
 #define WHERRY_CLUSTER_API_API_SLOTS_H

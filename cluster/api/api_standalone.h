@@ -10,10 +10,10 @@
 #ifndef WHERRY_CLUSTER_API_API_STANDALONE_H
 #define WHERRY_CLUSTER_API_API_STANDALONE_H
 
-#include "store/docker_run.h"
+#include "store/spec/docker_run.h"
 
 /* The image is to be on the machine already: ERR_NOTFOUND says that it is not. Of the spec counts
- * what makes a container; with networks it becomes one of the cluster (store/docker_run.h). */
+ * what makes a container; with networks it becomes one of the cluster (store/spec/docker_run.h). */
 struct container_create_request {
     char *node;
     char *container; /* its name: at most 30 of a-z, 0-9 and -; "": one is made up */
@@ -107,7 +107,7 @@ struct volume_promote_reply {
 
 /* Of a replicated volume. */
 struct copies_info {
-    char *state; /* store/replication_text.h; "": it has one copy */
+    char *state; /* store/replication/replication_text.h; "": it has one copy */
     char *second_node;
     int64_t behind_ms;      /* when the second copy was last current; 0: it is, or never was */
     int64_t percent;        /* of a resync under way */

@@ -17,8 +17,9 @@ struct volume_locate_reply {
     size_t volumes_n;
     char **nodes; /* that are up and can have volumes */
     size_t nodes_n;
-    /* The current volume of a slot, if the request's name means one (store/dataset.h). It is not
-     * among @volumes, because a client may delete those in place of a copy that it did not find. */
+    /* The current volume of a slot, if the request's name means one (store/storage/dataset.h). It
+     * is not among @volumes, because a client may delete those in place of a copy that it did not
+     * find. */
     struct volume_info *slot_volumes;
     size_t slot_volumes_n;
 } RECORD(volume_locate_reply);

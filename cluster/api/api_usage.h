@@ -8,7 +8,7 @@
 #ifndef WHERRY_CLUSTER_API_API_USAGE_H
 #define WHERRY_CLUSTER_API_API_USAGE_H
 
-#include "store/stack_quota.h"
+#include "store/quota/stack_quota.h"
 
 /* Advice for a node without project quotas. */
 #define DISK_QUOTA_HOW_TO                                                                          \

@@ -6,7 +6,7 @@
 #ifndef WHERRY_CLUSTER_API_GIT_JOB_H
 #define WHERRY_CLUSTER_API_GIT_JOB_H
 
-#include "store/git_source.h"
+#include "store/git/git_source.h"
 
 enum {
     GIT_LISTING_MAX = 8 << 20, /* bytes of `git ls-remote` */

@@ -29,8 +29,8 @@ enum verb_flags {
     VERB_CONTAINER = VERB_ANYTIME | VERB_MEMBERS,
 };
 
-/* name, request, reply, handler, flags. tests/unit/node/rights_test.c states independently who may
- * call each method. */
+/* name, request, reply, handler, flags. tests/unit/node/security/rights_test.c states independently
+ * who may call each method. */
 #define API_METHODS(X)                                                                             \
     X("cluster.init", init_request, init_reply, api_init, VERB_ANYTIME | VERB_LOCAL)               \
     X("cluster.join", join_request, join_reply, api_join, VERB_ANYTIME | VERB_LOCAL)               \

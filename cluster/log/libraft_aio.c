@@ -10,7 +10,7 @@
  * libraft has no hook for either but calls syscall(3), so this program has its own, which passes
  * all other calls on as the C library does. That takes amd64 or arm64; elsewhere the loop waits.
  */
-#include "base/thread.h"
+#include "base/os/thread.h"
 
 #include <errno.h>
 #include <linux/aio_abi.h>

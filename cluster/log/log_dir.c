@@ -4,7 +4,7 @@
 #include "cluster/log/segment.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/log.h"
 
 #include <errno.h>

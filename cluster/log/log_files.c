@@ -7,7 +7,7 @@
 #include "cluster/log/transport.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include "cluster/log/libraft.h"
 #include <dirent.h>

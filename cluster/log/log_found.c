@@ -6,7 +6,7 @@
 #include "cluster/log/segment.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include "cluster/log/libraft.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 enum {
     PROGRESS_VERSION = 1,

@@ -2,7 +2,7 @@
 #include "cluster/pki/age.h"
 
 #include "base/base.h"
-#include "base/base64.h"
+#include "base/text/base64.h"
 
 #include <openssl/crypto.h>
 #include <openssl/err.h>

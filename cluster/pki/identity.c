@@ -2,7 +2,7 @@
 #include "cluster/pki/identity.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/log.h"
 #include "cluster/pki/authority.h"
 #include "cluster/pki/cert.h"

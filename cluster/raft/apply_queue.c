@@ -2,8 +2,8 @@
 /*
  * Committed entries that the store does not have yet, though libraft takes them for applied.
  *
- * A slow entry is applied on a thread (store/async_apply.h), so that the loop goes on answering and
- * raft goes on beating. What is committed meanwhile waits behind it, in order:
+ * A slow entry is applied on a thread (store/db/async_apply.h), so that the loop goes on answering
+ * and raft goes on beating. What is committed meanwhile waits behind it, in order:
  *
  *     apply ──slow, or others wait──► backlog ──first: aside, the rest: on the loop──► answered
  *
@@ -12,10 +12,10 @@
  * first.
  */
 #include "cluster/raft/consensus_internal.h"
-#include "store/async_apply.h"
+#include "store/db/async_apply.h"
 
 #include "base/base.h"
-#include "base/thread.h"
+#include "base/os/thread.h"
 
 #include <poll.h>
 #include <sys/eventfd.h>

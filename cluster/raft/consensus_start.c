@@ -8,8 +8,8 @@
 #include "cluster/raft/consensus_internal.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 
 enum {
     SEGMENT_BYTES = 1 << 20, /* of a log file; libraft keeps two spare ones */

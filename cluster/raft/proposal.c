@@ -11,7 +11,7 @@
 #include "cluster/raft/consensus_internal.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "store/level.h"
 #include "store/store.h"
 

@@ -2,7 +2,7 @@
 #include "cluster/rpc/client_internal.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cluster/pki/identity.h"
 
 #include <errno.h>

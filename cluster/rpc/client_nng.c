@@ -2,8 +2,8 @@
 #include "cluster/rpc/client_internal.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 #include "cluster/address.h"
 #include "cluster/pki/tls.h"
 

@@ -2,8 +2,8 @@
 #include "cluster/rpc/server_internal.h"
 
 #include "base/base.h"
-#include "base/connection_limit.h"
 #include "base/log.h"
+#include "base/net/connection_limit.h"
 
 #include <errno.h>
 #include <grp.h>

@@ -17,8 +17,8 @@
 #include "cluster/rpc/server_internal.h"
 
 #include "base/base.h"
-#include "base/connection_limit.h"
 #include "base/log.h"
+#include "base/net/connection_limit.h"
 #include "cluster/listen_set.h"
 #include "cluster/pki/identity.h"
 #include "cluster/pki/tls.h"

@@ -2,9 +2,9 @@
 #include "cluster/rpc/wire.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/digest.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 
 /* FNV-1a (draft-eastlake-fnv) of each, added up. */
 int64_t wire_addresses_sum(char *const *addresses, size_t n)

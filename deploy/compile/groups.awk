@@ -4,7 +4,7 @@
 # It writes each group's file below DIRECTORY, unless that is up to date, and prints make's variables. Sources on
 # different sides of a "/" stay apart.
 #
-# A group has files of one layer, such as node/task, that do not clash: none defines a private name that another one
+# A group has files of one directory that do not clash: none defines a private name that another one
 # defines too, gets from a header, or would shadow. Names are found by the layout that clang-format gives the code.
 # A clash with a system header is not found here, but by the compiler: see group.sh.
 
@@ -120,7 +120,7 @@ function take(group, file,    list, n, i) {
 }
 
 function place(file,    directory, found, group, header) {
-    match(file, /^[^\/]+\/([^\/]+\/)?/)
+    match(file, /^.*\//)
     directory = side substr(file, 1, RLENGTH)
     split("", found)
     headers(file, found)

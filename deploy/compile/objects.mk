@@ -6,8 +6,9 @@
 # These have options or prerequisites of their own, or not every binary that links their neighbours wants them.
 SEPARATE = %/main.c cli/machine/script.c cli/os/kit.c $(VM_SHARED)
 # These clash with their neighbours in ways that groups.awk cannot see, mostly through a system header.
-SEPARATE += cli/builds/project_build.c cli/container/run.c node/api/link_advice.c node/offsite/drill.c store/options.c \
-  $(addprefix runtime/,cri/pod/sandbox_files.c image_helper/unpack/entry.c net/firewall/iptables_legacy.c net/netdev.c net/netprobe.c net/tcp_connections.c)
+SEPARATE += cli/builds/project_build.c cli/container/run.c node/api/network/link_advice.c node/backup/offsite/drill.c store/spec/options.c \
+  $(addprefix runtime/,cri/pod/sandbox_files.c image_helper/unpack/entry.c net/firewall/iptables_legacy.c net/netdev.c \
+    net/netprobe.c net/tcp_connections.c)
 include tests/replaced.mk
 
 GROUPED := $(filter-out $(SEPARATE),$(BASE) $(STORE) $(CLUSTER) $(SCHEDULER) $(RUNTIME) $(NODE) $(CLI) $(FETCH) $(VM_SRC) \

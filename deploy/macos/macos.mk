@@ -16,11 +16,13 @@ export ZIG_LOCAL_CACHE_DIR = $(ZIG_GLOBAL_CACHE_DIR)
 # Of the daemon's own files the client has none. The files in this directory stand in for their namesakes in base/.
 CLIENT_LEFT_OUT = %/main.c cli/compose_upload.c $(addprefix cli/git/git_,fetch.c job.c sandbox.c tree.c) \
   base/sandbox/% base/tree/tree_% base/tree/file_blocks.c base/dockerfile/staging.c base/offsite/offsite_ssh.c \
-  $(patsubst %,base/%.c,connection_limit fd_release log log_writer mem_lock mem_tune proxy sd_notify user_namespace) \
-  $(addprefix base/,$(notdir $(wildcard deploy/macos/*.c)))
-CLIENT_STORE = autoscale_check dataset docker_access encryption forward_auth git_source health_check host_path known_level \
-  lifecycle model offsite_advice offsite_database options owner per_replica pod_check pre_start privilege route run_once \
-  secret_variable service_names sleep_spec slot_data stateful storage
+  $(patsubst %,base/%.c,log log_writer mem_tune net/connection_limit net/proxy os/fd_release os/mem_lock os/sd_notify os/user_namespace) \
+  $(wildcard $(addprefix base/*/,$(notdir $(wildcard deploy/macos/*.c))))
+CLIENT_STORE = git/git_source known_level model network/encryption network/forward_auth network/route network/service_names \
+  offsite/offsite_advice offsite/offsite_database owner secret/secret_variable spec/autoscale_check \
+  spec/docker_access spec/health_check spec/lifecycle spec/options spec/pod_check spec/pre_start spec/privilege \
+  spec/sleep_spec spec/stateful storage/dataset storage/host_path storage/per_replica storage/slot_data \
+  storage/storage task/run_once
 CLIENT_SRC = $(filter-out $(CLIENT_LEFT_OUT),$(CLI) $(BASE) $(wildcard cluster/api/*.c cluster/pki/*.c cluster/rpc/client*.c \
   deploy/macos/*.c)) $(CLIENT_STORE:%=store/%.c) $(addprefix cluster/,address.c backup.c rpc/wire.c) \
   $(filter $(addprefix build/records/,base/% store/% cluster/% cli/%),$(RECORDS))

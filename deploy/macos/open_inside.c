@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * open_resolved() of base/open_inside.h without openat2(2): the path is walked name by name, and
+ * open_resolved() of base/fs/open_inside.h without openat2(2): the path is walked name by name, and
  * the kernel never follows a link or "..". It knows RESOLVE_BENEATH, RESOLVE_IN_ROOT and
  * RESOLVE_NO_SYMLINKS, and creates nothing.
  */
-#include "base/open_inside.h"
+#include "base/fs/open_inside.h"
 
 #include "base/base.h"
 

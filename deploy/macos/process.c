@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* process_start() of base/process.h by posix_spawn(), for the foreground children that are all
+/* process_start() of base/os/process.h by posix_spawn(), for the foreground children that are all
  * that the client starts. */
-#include "base/process.h"
+#include "base/os/process.h"
 
 #include "base/base.h"
 #include "deploy/macos/compat.h"

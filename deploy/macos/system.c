@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* base/system.h for macOS. */
-#include "base/system.h"
+/* base/os/system.h for macOS. */
+#include "base/os/system.h"
 
 #include "base/base.h"
 

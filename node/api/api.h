@@ -10,7 +10,7 @@
 #ifndef WHERRY_NODE_API_API_H
 #define WHERRY_NODE_API_API_H
 
-#include "node/call/call.h"
+#include "node/cluster/call/call.h"
 
 struct daemon;
 struct server_call;

@@ -2,8 +2,8 @@
 #include "node/common/child.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/process.h"
+#include "base/fs/file.h"
+#include "base/os/process.h"
 
 #include <errno.h>
 #include <sys/mman.h>

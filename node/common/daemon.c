@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "base/hostport.h"
+#include "base/net/hostport.h"
 
 #include <unistd.h>
 

@@ -21,7 +21,7 @@
 #ifndef WHERRY_NODE_COMMON_DAEMON_H
 #define WHERRY_NODE_COMMON_DAEMON_H
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "node/common/job_pools.h"
 #include "node/node.h"
 #include "store/store.h"

@@ -2,7 +2,7 @@
 #include "node/common/os_image.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #define RELEASE_FILE  "/usr/lib/wherry-os/release"
 #define TRIAL_FILE    "/run/wherry-os/trial"

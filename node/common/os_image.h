@@ -7,7 +7,7 @@
 #ifndef WHERRY_NODE_COMMON_OS_IMAGE_H
 #define WHERRY_NODE_COMMON_OS_IMAGE_H
 
-#include "store/node_os_image.h"
+#include "store/node/node_os_image.h"
 
 /* Describe the system whose files are below @root, which is "" for the running one. What is missing
  * or invalid is left empty. Release @ret_image with record_release(). */

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "node/common/daemon.h"
-#include "store/storage.h"
+#include "store/storage/storage.h"
 
 struct storage_use storage_use_of(struct daemon *d, char *key)
 {

@@ -2,12 +2,12 @@
 #include "node/common/volume_files.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "runtime/container/mount_probe.h"
+#include "base/fs/file.h"
+#include "runtime/container/mounts/mount_probe.h"
 #include "runtime/volume/files_sync.h"
 #include "runtime/volume/identity.h"
 #include "runtime/volume/volume.h"
-#include "store/storage.h"
+#include "store/storage/storage.h"
 
 char *volume_files_folder(struct runtime *rt, const struct volume *volume)
 {

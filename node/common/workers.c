@@ -8,8 +8,8 @@
 #include "node/common/job.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/thread.h"
+#include "base/os/thread.h"
+#include "base/time/clock.h"
 
 #include <pthread.h>
 #include <semaphore.h>

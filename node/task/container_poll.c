@@ -4,10 +4,10 @@
 #include "base/base.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/task/agent.h"
+#include "node/task/agent/agent.h"
 #include "node/task/daemon_parts.h"
-#include "node/task/listening.h"
-#include "node/task/port_check.h"
+#include "node/task/health/listening.h"
+#include "node/task/health/port_check.h"
 
 struct look {
     struct agent *agent;

@@ -5,7 +5,7 @@
 #ifndef WHERRY_NODE_TASK_DAEMON_PARTS_H
 #define WHERRY_NODE_TASK_DAEMON_PARTS_H
 
-#include "node/task/task_drain.h"
+#include "node/task/agent/task_drain.h"
 
 struct copies;
 struct disk_watch;
@@ -18,7 +18,7 @@ struct task_parts {
     struct container_poll *looks; /* at the containers of tasks; reconcile makes and ends it */
     struct netsync *netsync;
     drain_ingress_cb ask_ingress;
-    bool has_ingress; /* node/ingress sets it while HAProxy runs */
+    bool has_ingress; /* node/network/ingress sets it while HAProxy runs */
     struct report *report;
     struct task_history *history;
     struct standalone *standalone; /* standalone containers */
@@ -27,17 +27,17 @@ struct task_parts {
     struct quota_keeper *quotas;     /* likewise */
     struct sleepers *sleepers;       /* NULL until the first task with sleep */
     struct heard_sleep *heard_sleep; /* sleep_status.h's; a witness has it too */
-    /* Of node/volume, which volume_gate.h asks. */
+    /* Of node/storage/copies, which volume_gate.h asks. */
     struct copies *copies;
     bool (*copy_is_mounted)(const struct copies *copies, const struct volume *volume);
-    /* Of node/usage, which keeps tasks from starting for their disk quota. */
+    /* Of node/storage/usage, which keeps tasks from starting for their disk quota. */
     struct disk_watch *disks;
     const struct gate *disk_gate;
     struct volume_hold *holds;           /* a list */
     struct restore_waits *restore_waits; /* restore_gate.h's */
     bool has_read_restores;
     bool checks_network;               /* a network check is running */
-    struct restores *restores;         /* of node/restore; NULL while there are none */
+    struct restores *restores;         /* of node/backup/restore; NULL while there are none */
     struct backup_download *downloads; /* likewise; a list */
 };
 

@@ -3,10 +3,10 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/members.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/member/daemon_parts.h"
-#include "node/member/members.h"
 #include "runtime/cdi/cdi.h"
 
 #include <errno.h>

@@ -2,10 +2,10 @@
 #include "node/task/docker_socket.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/bundle/container_record.h"
-#include "runtime/container/root.h"
-#include "store/docker_access.h"
+#include "runtime/container/mounts/root.h"
+#include "store/spec/docker_access.h"
 
 #include <errno.h>
 #include <fcntl.h>

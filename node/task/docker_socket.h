@@ -14,7 +14,7 @@ struct runtime;
 /* The socket's absolute path. The caller frees it. */
 char *docker_socket_path(const char *run_dir);
 
-/* The same for the read-only socket (store/docker_access.h). It has a directory of its own. */
+/* The same for the read-only socket (store/spec/docker_access.h). It has a directory of its own. */
 char *docker_socket_viewer_path(const char *run_dir);
 
 /* Put the link at @path, or nowhere if that is "", and remember it. ERR_EXISTS: something is there.

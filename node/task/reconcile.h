@@ -12,7 +12,7 @@
 #ifndef WHERRY_NODE_TASK_RECONCILE_H
 #define WHERRY_NODE_TASK_RECONCILE_H
 
-#include "node/task/agent.h"
+#include "node/task/agent/agent.h"
 
 struct reconcile;
 

@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "node/cluster/member/controller_propose.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/member/controller_propose.h"
 
 enum {
     GATHER_MS = 10,

@@ -4,11 +4,11 @@
 #include "base/base.h"
 #include "base/list.h"
 #include "cluster/pki/seal.h"
-#include "node/trust/contents.h"
+#include "node/security/trust/contents.h"
 #include "runtime/container/container.h"
 #include "runtime/container/expand.h"
-#include "runtime/container/processes.h"
-#include "store/secret_variable.h"
+#include "runtime/container/inspect/processes.h"
+#include "store/secret/secret_variable.h"
 
 #include <ctype.h>
 

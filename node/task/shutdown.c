@@ -3,15 +3,15 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "base/os/sd_notify.h"
 #include "base/reason.h"
-#include "base/sd_notify.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/task/daemon_parts.h"
-#include "node/task/open_requests.h"
+#include "node/task/network/open_requests.h"
 #include "node/task/reconcile.h"
-#include "node/task/standalone_item.h"
-#include "runtime/container/machine_stop.h"
+#include "node/task/standalone/standalone_item.h"
+#include "runtime/container/lifecycle/machine_stop.h"
 
 #include <sys/param.h>
 

@@ -4,8 +4,8 @@
 
 #include "base/base.h"
 #include "base/dockerfile/dockerignore.h"
-#include "base/file.h"
-#include "base/open_inside.h"
+#include "base/fs/file.h"
+#include "base/fs/open_inside.h"
 #include "runtime/common/internal.h"
 #include "runtime/files/copy.h"
 

@@ -3,9 +3,9 @@
 #include "runtime/builder/build.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/log.h"
+#include "base/time/clock.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/image_store.h"
 #include "runtime/net/network.h"

@@ -3,7 +3,7 @@
 #include "runtime/builder/build.h"
 
 #include "base/base.h"
-#include "base/open_inside.h"
+#include "base/fs/open_inside.h"
 
 #include <dirent.h>
 #include <fcntl.h>

@@ -4,7 +4,7 @@
 #include "runtime/builder/build.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/image/format/image_json.h"
 #include "runtime/image/image_store.h"
 #include "runtime/volume/files_sync.h"

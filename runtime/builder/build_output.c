@@ -3,7 +3,7 @@
 #include "runtime/builder/build.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 
 #include <stdarg.h>
 

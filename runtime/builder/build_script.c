@@ -14,7 +14,7 @@
 #include "runtime/builder/script.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <ctype.h>
 

@@ -3,7 +3,7 @@
 #include "runtime/builder/build.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -3,8 +3,8 @@
 #include "runtime/builder/build.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 #include "runtime/builder/sandbox_dns.h"
 #include "runtime/common/internal.h"
 

@@ -2,8 +2,8 @@
 #include "runtime/builder/build.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/proxy.h"
+#include "base/fs/file.h"
+#include "base/net/proxy.h"
 #include "runtime/builder/sandbox_dns.h"
 #include "runtime/builder/sandbox_egress.h"
 #include "runtime/builder/sandbox_net.h"

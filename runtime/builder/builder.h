@@ -14,7 +14,7 @@
 #define WHERRY_RUNTIME_BUILDER_BUILDER_H
 
 #include "base/dockerfile/recipe.h"
-#include "base/netip.h"
+#include "base/net/netip.h"
 
 struct egress_rule;
 struct runtime;

@@ -2,10 +2,10 @@
 #include "runtime/builder/sandbox.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/proxy.h"
+#include "base/fs/file.h"
+#include "base/net/proxy.h"
+#include "base/os/user_namespace.h"
 #include "base/sandbox/sandbox.h"
-#include "base/user_namespace.h"
 #include "runtime/builder/sandbox_net.h"
 #include "runtime/bundle/idmap.h"
 #include "runtime/common/cgroup.h"

@@ -2,8 +2,8 @@
 #include "runtime/builder/sandbox_dns.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 #include "runtime/builder/sandbox_egress.h"
 #include "runtime/builder/sandbox_net.h"
 #include "runtime/net/netns.h"

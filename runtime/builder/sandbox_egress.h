@@ -8,7 +8,7 @@
 #ifndef WHERRY_RUNTIME_BUILDER_SANDBOX_EGRESS_H
 #define WHERRY_RUNTIME_BUILDER_SANDBOX_EGRESS_H
 
-#include "base/egress_rule.h"
+#include "base/net/egress_rule.h"
 
 struct buf;
 struct sandbox_egress;

@@ -2,8 +2,8 @@
 #include "runtime/builder/sandbox_net.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/process.h"
+#include "base/fs/file.h"
+#include "base/os/process.h"
 #include "runtime/builder/sandbox.h"
 #include "runtime/common/cgroup.h"
 #include "runtime/net/firewall/nft_table.h"

@@ -11,7 +11,7 @@
 #ifndef WHERRY_RUNTIME_BUILDER_SANDBOX_NET_H
 #define WHERRY_RUNTIME_BUILDER_SANDBOX_NET_H
 
-#include "base/netip.h"
+#include "base/net/netip.h"
 
 #include <sys/types.h>
 

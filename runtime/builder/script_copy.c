@@ -9,7 +9,7 @@
 #include "base/base.h"
 #include "base/dockerfile/mode.h"
 #include "base/dockerfile/staging.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/image/format/build_step.h"
 
 #include <fcntl.h>

@@ -6,8 +6,8 @@
 #include "runtime/builder/script.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/open_inside.h"
+#include "base/fs/file.h"
+#include "base/fs/open_inside.h"
 #include "runtime/image/format/build_step.h"
 
 #include <ctype.h>

@@ -2,9 +2,9 @@
 #include "runtime/bundle/apparmor.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/process.h"
-#include "base/user_namespace.h"
+#include "base/fs/file.h"
+#include "base/os/process.h"
+#include "base/os/user_namespace.h"
 #include "runtime/bundle/capability.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/common/internal.h"

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/container/option_forms.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/bundle/container_spec.h"
 
 #include <strings.h>

@@ -2,7 +2,7 @@
 #include "runtime/bundle/container_record.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/reason.h"
 #include "runtime/bundle/container_check.h"
 #include "runtime/bundle/container_spec_json.h"

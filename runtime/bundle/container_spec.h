@@ -14,7 +14,7 @@ struct container_mount {
     bool read_only;
     char *propagation; /* "rprivate", "rshared", "rslave"...; "": rprivate */
     bool fill; /* it is a volume: while that is empty it gets what the image has at @target */
-    /* What @source gets (runtime/container/mount_owner.h); "" and 0: nothing. */
+    /* What @source gets (runtime/container/mounts/mount_owner.h); "" and 0: nothing. */
     char *uid;
     char *gid;
     int64_t mode;

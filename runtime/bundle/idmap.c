@@ -2,7 +2,7 @@
 #include "runtime/bundle/idmap.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/common/internal.h"
 
 #include <dirent.h>

@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/container/option_forms.h"
-#include "base/file.h"
-#include "base/user_namespace.h"
+#include "base/fs/file.h"
+#include "base/os/user_namespace.h"
 #include "runtime/bundle/apparmor.h"
 #include "runtime/bundle/capability.h"
 #include "runtime/bundle/container_spec.h"

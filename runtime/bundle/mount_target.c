@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/container/system_mount.h"
-#include "base/open_inside.h"
+#include "base/fs/open_inside.h"
 #include "runtime/bundle/container_spec.h"
 
 #include <fcntl.h>

@@ -5,7 +5,7 @@
  * What an OCI runtime mounts at /proc, /sys and /dev it relies on afterwards: it takes /dev/null
  * there to mask files with, and writes to /proc what keeps the container in. Who can put a folder
  * of his own there can have it follow his links instead (CVE-2019-16884, CVE-2025-31133). So a
- * target is there by what it says, which takes an admin (store/privilege.h), or not at all: a
+ * target is there by what it says, which takes an admin (store/spec/privilege.h), or not at all: a
  * link of the image may not lead there.
  */
 #ifndef WHERRY_RUNTIME_BUNDLE_MOUNT_TARGET_H

@@ -31,7 +31,8 @@ struct pod_options {
     char *uts_namespace;
     char *shm_dir;
     char *pid_holder; /* the file of runtime/container/pid_holder.h */
-    char *log_path;   /* its log goes here, and is not rotated (runtime/container/pod_log.h) */
+    char
+        *log_path; /* its log goes here, and is not rotated (runtime/container/inspect/pod_log.h) */
     /* In place of the default lists, unless both are empty. */
     char **masked_paths;
     size_t masked_paths_n;

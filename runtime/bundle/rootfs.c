@@ -2,8 +2,8 @@
 #include "runtime/bundle/rootfs.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/open_inside.h"
+#include "base/fs/file.h"
+#include "base/fs/open_inside.h"
 #include "runtime/bundle/idmap.h"
 
 #include <errno.h>

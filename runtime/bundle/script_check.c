@@ -2,9 +2,9 @@
 #include "runtime/bundle/script_check.h"
 
 #include "base/base.h"
-#include "base/fileset.h"
-#include "base/open_inside.h"
-#include "base/path_dots.h"
+#include "base/fs/fileset.h"
+#include "base/fs/open_inside.h"
+#include "base/fs/path_dots.h"
 #include "base/reason.h"
 #include "runtime/bundle/bundle_parts.h"
 #include "runtime/bundle/container_spec.h"

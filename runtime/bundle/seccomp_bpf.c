@@ -2,7 +2,7 @@
 #include "runtime/bundle/seccomp_bpf.h"
 
 #include "base/base.h"
-#include "base/base64.h"
+#include "base/text/base64.h"
 #include "runtime/bundle/seccomp.h"
 
 #include <ctype.h>

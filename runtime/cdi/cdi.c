@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/container/device_request.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/cdi/cdi_file.h"
 #include "runtime/common/internal.h"
 

@@ -2,8 +2,8 @@
 #include "runtime/common/cgroup.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 #include "runtime/common/internal.h"
 
 #include <dirent.h>

@@ -2,9 +2,9 @@
 #include "runtime/common/cgroup_warm.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
-#include "base/thread.h"
+#include "base/fs/file.h"
+#include "base/os/thread.h"
+#include "base/time/clock.h"
 #include "runtime/common/internal.h"
 
 #include <fcntl.h>

@@ -2,7 +2,7 @@
 #include "runtime/common/oci_json.h"
 
 #include "base/base.h"
-#include "base/json_path.h"
+#include "base/text/json_path.h"
 
 #define IN_TEXT   "18446744073709551615"
 #define IN_MEMORY "-9223372036854775807"

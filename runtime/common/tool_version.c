@@ -2,7 +2,7 @@
 #include "runtime/common/tool_version.h"
 
 #include "base/base.h"
-#include "base/process.h"
+#include "base/os/process.h"
 
 #include <pthread.h>
 #include <sys/stat.h>

@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/log.h"
-#include "base/thread.h"
+#include "base/os/thread.h"
 
 #include <dirent.h>
 #include <errno.h>

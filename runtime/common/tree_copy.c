@@ -2,7 +2,7 @@
 #include "runtime/common/tree_copy.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "base/tree/tree_reader.h"
 #include "base/tree/tree_writer.h"
 

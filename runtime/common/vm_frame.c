@@ -2,7 +2,7 @@
 #include "runtime/common/vm_frame.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -6,7 +6,7 @@
 #include "base/container/vm_options.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/cdi/cdi.h"
-#include "runtime/container/oci.h"
+#include "runtime/container/oci/oci.h"
 #include "runtime/image/image.h"
 
 /* An OCI runtime that is configured under the name "nvidia" reads the variable itself. */

@@ -3,10 +3,10 @@
 
 #include "base/base.h"
 #include "base/container/expansion.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/common/internal.h"
-#include "runtime/container/processes.h"
+#include "runtime/container/inspect/processes.h"
 #include "runtime/image/image.h"
 
 #define SECRET_ARGUMENTS_FILE "secret-arguments"

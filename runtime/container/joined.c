@@ -2,13 +2,13 @@
 #include "runtime/container/joined.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/reason.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/common/internal.h"
+#include "runtime/container/lifecycle/state.h"
+#include "runtime/container/mounts/root.h"
 #include "runtime/container/pid_holder.h"
-#include "runtime/container/root.h"
-#include "runtime/container/state.h"
 #include "runtime/shim/protocol.h"
 
 #include <errno.h>

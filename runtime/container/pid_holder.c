@@ -2,10 +2,10 @@
 #include "runtime/container/pid_holder.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/process.h"
+#include "base/fs/file.h"
+#include "base/os/process.h"
 #include "runtime/common/internal.h"
-#include "runtime/container/shim_answer.h"
+#include "runtime/container/lifecycle/shim_answer.h"
 #include "runtime/shim/protocol.h"
 
 #include <errno.h>

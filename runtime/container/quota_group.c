@@ -4,13 +4,13 @@
 
 #include "base/base.h"
 #include "base/container/vm_options.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
-#include "runtime/container/state.h"
-#include "runtime/container/stats.h"
-#include "runtime/container/update.h"
+#include "runtime/container/inspect/stats.h"
+#include "runtime/container/lifecycle/state.h"
+#include "runtime/container/lifecycle/update.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -6,9 +6,9 @@
  */
 #include "base/base.h"
 #include "base/log.h"
-#include "base/sd_notify.h"
+#include "base/os/sd_notify.h"
 #include "node/node.h"
-#include "runtime/container/oci.h"
+#include "runtime/container/oci/oci.h"
 #include "runtime/cri/grpc/server.h"
 #include "runtime/cri/grpc/socket.h"
 #include "runtime/cri/image/images.h"

@@ -2,8 +2,8 @@
 #include "runtime/cri/methods.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/log.h"
+#include "base/time/clock.h"
 #include "runtime/cri/common/call.h"
 #include "runtime/cri/container/lifecycle.h"
 #include "runtime/cri/grpc/status.h"

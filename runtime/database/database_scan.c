@@ -2,8 +2,8 @@
 #include "runtime/database/database_scan.h"
 
 #include "base/base.h"
-#include "base/open_inside.h"
-#include "base/sqlite_header.h"
+#include "base/fs/open_inside.h"
+#include "base/fs/sqlite_header.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -2,8 +2,8 @@
 #include "runtime/database/sqlite_copy.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 #include "runtime/database/sqlite_helper.h"
 
 #include <errno.h>

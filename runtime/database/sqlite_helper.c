@@ -2,7 +2,7 @@
 #include "runtime/database/sqlite_helper.h"
 
 #include "base/base.h"
-#include "base/process.h"
+#include "base/os/process.h"
 #include "runtime/common/internal.h"
 #include "runtime/database/database_scan.h"
 #include "runtime/restic/restic_sandbox.h"

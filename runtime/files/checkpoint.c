@@ -2,13 +2,13 @@
 #include "runtime/files/checkpoint.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/process.h"
+#include "base/fs/file.h"
+#include "base/os/process.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
-#include "runtime/container/freeze.h"
-#include "runtime/container/oci.h"
+#include "runtime/container/lifecycle/freeze.h"
+#include "runtime/container/oci/oci.h"
 
 #include <unistd.h>
 

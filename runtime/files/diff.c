@@ -2,7 +2,7 @@
 #include "runtime/files/diff.h"
 
 #include "base/base.h"
-#include "base/user_namespace.h"
+#include "base/os/user_namespace.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/image.h"

@@ -2,7 +2,7 @@
 #include "runtime/image/archive_download.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/image/image_helper.h"
 #include "runtime/image/image_store.h"
 #include "runtime/image/registry_settings.h"

@@ -2,8 +2,8 @@
 #include "runtime/image/image.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/user_namespace.h"
+#include "base/fs/file.h"
+#include "base/os/user_namespace.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/image_store.h"
 #include "runtime/image/index/index.h"

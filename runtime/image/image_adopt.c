@@ -2,8 +2,8 @@
 #include "runtime/image/image_adopt.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/peers.h"
 #include "runtime/image/format/manifest_summary.h"

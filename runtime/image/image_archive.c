@@ -10,8 +10,8 @@
 #include "runtime/image/image.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/digest.h"
+#include "base/time/clock.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/format/image_json.h"
 #include "runtime/image/image_store.h"

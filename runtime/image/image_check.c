@@ -13,7 +13,7 @@
 #include "runtime/image/image.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/format/image_json.h"
 #include "runtime/image/image_adopt.h"

@@ -2,7 +2,7 @@
 #include "runtime/image/image_fileset.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/peers.h"
 #include "runtime/image/image_fetch.h"

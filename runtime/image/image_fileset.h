@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * image_fileset - file sets (base/fileset.h) in the image store.
+ * image_fileset - file sets (base/fs/fileset.h) in the image store.
  *
  * A set is listed as the image FILESET_NAME@DIGEST, with blobs but no unpacked layers. It is given
  * to other machines, kept, checked and pruned like any image. Blocking; any thread.
@@ -8,7 +8,7 @@
 #ifndef WHERRY_RUNTIME_IMAGE_IMAGE_FILESET_H
 #define WHERRY_RUNTIME_IMAGE_IMAGE_FILESET_H
 
-#include "base/fileset.h"
+#include "base/fs/fileset.h"
 #include "runtime/image/image_store.h"
 
 /* A set that is open for reading. */

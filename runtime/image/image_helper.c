@@ -2,9 +2,9 @@
 #include "runtime/image/image_helper.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/digest.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/registry_settings.h"
 

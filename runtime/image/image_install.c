@@ -5,9 +5,9 @@
 #include "runtime/image/image_store.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/digest.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/image_fileset.h"
 #include "runtime/image/image_tree.h"

@@ -2,8 +2,8 @@
 #include "runtime/image/image_layout.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/fileset.h"
+#include "base/fs/file.h"
+#include "base/fs/fileset.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/format/manifest_summary.h"
 #include "runtime/image/image_adopt.h"

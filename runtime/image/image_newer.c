@@ -2,8 +2,8 @@
 #include "runtime/image/image_newer.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/image_catalog.h"
 #include "runtime/image/image_helper.h"

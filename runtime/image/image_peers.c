@@ -2,7 +2,7 @@
 #include "runtime/image/image_peers.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/peers.h"
 #include "runtime/image/format/platform.h"

@@ -5,9 +5,9 @@
 #include "runtime/image/image.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/log.h"
+#include "base/time/clock.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/image_catalog.h"
 #include "runtime/image/image_store.h"

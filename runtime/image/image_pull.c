@@ -10,10 +10,10 @@
 #include "runtime/image/image.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/digest.h"
-#include "base/fileset.h"
+#include "base/fs/fileset.h"
 #include "base/log.h"
+#include "base/time/clock.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/format/platform.h"
 #include "runtime/image/image_catalog.h"

@@ -5,8 +5,8 @@
 #include "runtime/image/image.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/digest.h"
+#include "base/time/clock.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/image_helper.h"
 #include "runtime/image/image_store.h"

@@ -2,7 +2,7 @@
 #include "runtime/image/image_sweep.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/log.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/trash.h"

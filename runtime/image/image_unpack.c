@@ -10,10 +10,10 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "base/file.h"
-#include "base/open_inside.h"
+#include "base/fs/file.h"
+#include "base/fs/open_inside.h"
+#include "base/os/user_namespace.h"
 #include "base/reason.h"
-#include "base/user_namespace.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/image_helper.h"
 #include "runtime/image/image_tree.h"

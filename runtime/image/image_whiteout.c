@@ -2,7 +2,7 @@
 #include "runtime/image/image_whiteout.h"
 
 #include "base/base.h"
-#include "base/user_namespace.h"
+#include "base/os/user_namespace.h"
 #include "runtime/image/image_store.h"
 
 #include <dirent.h>

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/container/architecture.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"

@@ -2,7 +2,7 @@
 #include "runtime/image_helper/download.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/image_helper/common/confine.h"
 #include "runtime/image_helper/common/report.h"
 #include "runtime/image_helper/registry/settings.h"

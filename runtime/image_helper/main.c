@@ -41,7 +41,7 @@
  */
 #include "base/base.h"
 #include "base/delta/gzip_tokens.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/image/format/compat32.h"
 #include "runtime/image_helper/common/confine.h"
 #include "runtime/image_helper/common/report.h"

@@ -2,7 +2,7 @@
 #include "runtime/net/floating_address.h"
 
 #include "base/base.h"
-#include "base/netip.h"
+#include "base/net/netip.h"
 #include "runtime/net/netdev.h"
 #include "runtime/net/netlink.h"
 

@@ -5,7 +5,7 @@
 #ifndef WHERRY_RUNTIME_NET_HOST_ROUTES_H
 #define WHERRY_RUNTIME_NET_HOST_ROUTES_H
 
-#include "base/netip.h"
+#include "base/net/netip.h"
 
 struct err;
 

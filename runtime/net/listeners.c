@@ -2,8 +2,8 @@
 #include "runtime/net/listeners.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/netip.h"
+#include "base/fs/file.h"
+#include "base/net/netip.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netname.h"
 

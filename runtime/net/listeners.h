@@ -27,7 +27,7 @@ struct listener {
     uint16_t port;
     bool six; /* for clients of IPv6 alone */
     uint64_t inode;
-    struct in6_addr address; /* that it is bound to, as in base/netip.h */
+    struct in6_addr address; /* that it is bound to, as in base/net/netip.h */
 };
 
 /* Read those of the calling thread's network namespace (sock_diag(7), else proc_net(5)). Free

@@ -2,7 +2,7 @@
 #include "runtime/net/netcheck.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "runtime/net/netprobe.h"
 
 #include <poll.h>

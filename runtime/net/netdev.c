@@ -2,7 +2,7 @@
 #include "runtime/net/netdev.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/net/netlink.h"
 
 #include <arpa/inet.h>

@@ -2,7 +2,7 @@
 #include "runtime/net/netdial.h"
 
 #include "base/base.h"
-#include "base/netip.h"
+#include "base/net/netip.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

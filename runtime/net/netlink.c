@@ -2,7 +2,7 @@
 #include "runtime/net/netlink.h"
 
 #include "base/base.h"
-#include "base/netip.h"
+#include "base/net/netip.h"
 
 #include <errno.h>
 #include <libmnl/libmnl.h>

@@ -8,7 +8,7 @@
 #ifndef WHERRY_RUNTIME_NET_NETNAME_H
 #define WHERRY_RUNTIME_NET_NETNAME_H
 
-#include "base/netip.h"
+#include "base/net/netip.h"
 
 #include <netinet/in.h>
 #include <stdbool.h>

@@ -2,8 +2,8 @@
 #include "runtime/net/netns.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/user_namespace.h"
+#include "base/fs/file.h"
+#include "base/os/user_namespace.h"
 #include "runtime/net/network.h"
 
 #include <errno.h>

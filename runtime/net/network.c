@@ -2,7 +2,7 @@
 #include "runtime/net/network.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/net/egress/egress_filter.h"
 #include "runtime/net/fastpath/fastpath.h"
 #include "runtime/net/fastpath/tc_hooks.h"

@@ -30,8 +30,8 @@
 #ifndef WHERRY_RUNTIME_NET_NETWORK_H
 #define WHERRY_RUNTIME_NET_NETWORK_H
 
-#include "base/mac_address.h"
-#include "base/netip.h"
+#include "base/net/mac_address.h"
+#include "base/net/netip.h"
 
 #include <netinet/in.h>
 #include <stdbool.h>

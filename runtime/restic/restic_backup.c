@@ -3,10 +3,10 @@
 #include "runtime/restic/restic_run.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/digest.h"
-#include "base/json_path.h"
-#include "runtime/container/mount_probe.h"
+#include "base/text/json_path.h"
+#include "base/time/clock.h"
+#include "runtime/container/mounts/mount_probe.h"
 #include "runtime/restic/restic_cache.h"
 #include "runtime/restic/restic_layout.h"
 #include "runtime/restic/restic_parent.h"

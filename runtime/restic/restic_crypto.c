@@ -2,9 +2,9 @@
 #include "runtime/restic/restic_crypto.h"
 
 #include "base/base.h"
-#include "base/base64.h"
 #include "base/digest.h"
-#include "base/json_path.h"
+#include "base/text/base64.h"
+#include "base/text/json_path.h"
 
 #include <openssl/evp.h>
 

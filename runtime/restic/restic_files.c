@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/restic/restic_cache.h"
 #include "runtime/restic/restic_run.h"
 #include "runtime/restic/restic_target.h"

@@ -2,9 +2,9 @@
 #include "runtime/restic/restic_key_file.h"
 
 #include "base/base.h"
-#include "base/base64.h"
-#include "base/clock.h"
 #include "base/digest.h"
+#include "base/text/base64.h"
+#include "base/time/clock.h"
 #include "runtime/restic/restic_crypto.h"
 #include "runtime/restic/restic_files.h"
 #include "runtime/restic/restic_run.h"

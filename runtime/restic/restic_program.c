@@ -2,7 +2,7 @@
 #include "runtime/restic/restic_program.h"
 
 #include "base/base.h"
-#include "base/process.h"
+#include "base/os/process.h"
 #include "base/reason.h"
 #include "base/sandbox/sandbox.h"
 #include "runtime/restic/restic.h"

@@ -3,8 +3,8 @@
 #include "runtime/restic/restic_run.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/open_inside.h"
+#include "base/fs/file.h"
+#include "base/fs/open_inside.h"
 #include "base/reason.h"
 #include "runtime/restic/restic_layout.h"
 #include "runtime/restic/restic_program.h"

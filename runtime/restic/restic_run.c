@@ -2,7 +2,7 @@
 #include "runtime/restic/restic_run.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/restic/restic_cache.h"
 #include "runtime/restic/restic_program.h"
 #include "runtime/restic/restic_target.h"

@@ -2,10 +2,10 @@
 #include "runtime/restic/restic_target.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/reason.h"
 #include "runtime/common/internal.h"
-#include "runtime/container/mount_probe.h"
+#include "runtime/container/mounts/mount_probe.h"
 #include "runtime/restic/restic.h"
 #include "runtime/restic/restic_program.h"
 #include "runtime/restic/restic_sandbox.h"

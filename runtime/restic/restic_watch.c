@@ -9,10 +9,10 @@
 #include "runtime/restic/restic_run.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
-#include "base/json_path.h"
+#include "base/fs/file.h"
 #include "base/reason.h"
+#include "base/text/json_path.h"
+#include "base/time/clock.h"
 
 #include <glob.h>
 #include <poll.h>

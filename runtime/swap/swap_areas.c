@@ -2,7 +2,7 @@
 #include "runtime/swap/swap_areas.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 enum {
     TEXT_MAX = 1 << 20,

@@ -2,9 +2,9 @@
 #include "runtime/swap/swap_file.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/log.h"
-#include "base/process.h"
+#include "base/os/process.h"
 #include "runtime/common/internal.h"
 #include "runtime/swap/swap_areas.h"
 #include "runtime/swap/swap_limits.h"

@@ -3,7 +3,7 @@
 #include "runtime/swap/swap_limits.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/common/cgroup.h"
 #include "runtime/common/internal.h"
 

@@ -2,7 +2,7 @@
 #include "runtime/swap/swap_out.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/common/internal.h"
 #include "runtime/swap/swap_limits.h"
 #include "runtime/swap/working_set.h"

@@ -2,7 +2,7 @@
 #include "runtime/swap/working_set.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/list.h"
 #include "runtime/common/internal.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The guest's init: sets the machine up, then forks a process for each stream from the host. */
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/net/netlink.h"
 #include "runtime/vm/mux.h"
 #include "runtime/vm/vm.h"

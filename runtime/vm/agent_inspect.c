@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* In the guest: the container's usage, its processes, and connections to its ports. */
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 #include "runtime/net/netdial.h"
 #include "runtime/vm/vm.h"
 

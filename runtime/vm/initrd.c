@@ -3,8 +3,8 @@
  * The guest's initramfs (Documentation/driver-api/early-userspace/buffer-format.rst). It is made at
  * every start, so the agent always matches the monitor, and crun gets the host's updates.
  */
-#include "base/file.h"
-#include "base/process.h"
+#include "base/fs/file.h"
+#include "base/os/process.h"
 #include "runtime/vm/vm.h"
 
 #include <errno.h>

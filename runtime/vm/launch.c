@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Has the host's crun make the jail, or enter it. */
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/vm/vm.h"
 
 #include <errno.h>

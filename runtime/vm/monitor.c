@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Process 1 of the jail: starts virtiofsd, QEMU and the mux, then stands in for the program. */
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 #include "runtime/vm/mux.h"
 #include "runtime/vm/vm.h"
 

@@ -3,7 +3,7 @@
  * Copies the settings of the task's network namespace to the guest. The links have the same indexes
  * there, so the entries of a netlink dump serve as the requests that make them.
  */
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/net/netlink.h"
 #include "runtime/vm/vm.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Stands in on the host for a process in the guest. Unprivileged, and trusts nothing it reads. */
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 #include "runtime/vm/vm.h"
 
 #include <errno.h>

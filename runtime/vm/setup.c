@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a host needs: programs, KVM, and a folder with the guests' kernel and its modules. */
-#include "base/file.h"
-#include "base/process.h"
+#include "base/fs/file.h"
+#include "base/os/process.h"
 #include "runtime/vm/vm.h"
 
 #include <errno.h>

@@ -4,7 +4,7 @@
  * between the two (tc-mirred(8)). The guest takes the link's addresses, so nothing changes for the
  * host.
  */
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/net/netlink.h"
 #include "runtime/vm/vm.h"
 

@@ -2,7 +2,7 @@
 #include "runtime/volume/directory_probe.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -10,8 +10,8 @@
 #ifndef WHERRY_RUNTIME_VOLUME_FILES_CHECKOUT_H
 #define WHERRY_RUNTIME_VOLUME_FILES_CHECKOUT_H
 
-#include "base/checkout.h"
-#include "base/fileset.h"
+#include "base/fs/checkout.h"
+#include "base/fs/fileset.h"
 
 /* Move to *@ret_kept the entries of @old that neither @new nor @sent has. @sent is the set that the
  * checkout of @new sent last. */

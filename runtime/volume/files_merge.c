@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/log.h"
-#include "base/user_namespace.h"
+#include "base/os/user_namespace.h"
 
 #include <errno.h>
 #include <fcntl.h>

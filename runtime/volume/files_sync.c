@@ -2,8 +2,8 @@
 #include "runtime/volume/files_sync.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/user_namespace.h"
+#include "base/fs/file.h"
+#include "base/os/user_namespace.h"
 #include "runtime/common/internal.h"
 #include "runtime/volume/files_checkout.h"
 

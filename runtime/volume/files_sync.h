@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * files_sync - keep a folder up to date with the file set (base/fileset.h) that a deploy sent.
+ * files_sync - keep a folder up to date with the file set (base/fs/fileset.h) that a deploy sent.
  *
  * A stamp outside the folder records the set that it got last: a line each for its digest and its
  * time, then the list. It is written after the merge (files_merge.h), and is what the next merge

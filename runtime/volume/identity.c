@@ -2,12 +2,12 @@
 #include "runtime/volume/identity.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/log.h"
 #include "base/reason.h"
-#include "base/shorten.h"
+#include "base/text/shorten.h"
+#include "base/time/clock.h"
 #include "runtime/common/internal.h"
-#include "runtime/container/mount_probe.h"
+#include "runtime/container/mounts/mount_probe.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volumes_disk.h"
 

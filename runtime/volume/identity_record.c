@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "base/file.h"
-#include "base/fileset.h"
+#include "base/fs/file.h"
+#include "base/fs/fileset.h"
 #include "runtime/common/internal.h"
 
 #include <dirent.h>

@@ -2,8 +2,8 @@
 #include "runtime/volume/old_data.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 #include "runtime/volume/volume.h"
 
 #include <sys/stat.h>

@@ -2,9 +2,9 @@
 #include "runtime/volume/thaw_guard.h"
 
 #include "base/base.h"
-#include "base/process.h"
+#include "base/os/process.h"
 #include "runtime/common/internal.h"
-#include "runtime/container/freeze.h"
+#include "runtime/container/lifecycle/freeze.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,13 +2,13 @@
 #include "runtime/volume/volume_adopt.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/open_inside.h"
+#include "base/fs/file.h"
+#include "base/fs/open_inside.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/tree_copy.h"
-#include "runtime/container/snapshot.h"
-#include "runtime/container/volume_fill.h"
+#include "runtime/container/mounts/snapshot.h"
+#include "runtime/container/mounts/volume_fill.h"
 #include "runtime/image/image.h"
 #include "runtime/volume/volume.h"
 

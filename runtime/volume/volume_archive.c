@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/tree/tar_write.h"
 #include "base/tree/tree_reader.h"
 #include "base/tree/tree_writer.h"

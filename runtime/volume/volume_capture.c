@@ -2,7 +2,7 @@
 #include "runtime/volume/volume_capture.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/common/file_stamps.h"
 #include "runtime/common/tree_copy.h"

@@ -3,12 +3,12 @@
 #include "runtime/volume/volume.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/quota.h"
 #include "runtime/container/container.h"
-#include "runtime/container/mount_probe.h"
+#include "runtime/container/mounts/mount_probe.h"
 #include "runtime/image/image.h"
 
 #include <dirent.h>

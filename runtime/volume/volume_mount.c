@@ -4,10 +4,10 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/common/internal.h"
-#include "runtime/container/mount_probe.h"
-#include "runtime/container/subpath.h"
+#include "runtime/container/mounts/mount_probe.h"
+#include "runtime/container/mounts/subpath.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

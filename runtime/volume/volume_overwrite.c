@@ -2,7 +2,7 @@
 #include "runtime/volume/volume_overwrite.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/tree/tree_item.h"
 #include "runtime/common/tree_copy.h"
 #include "runtime/common/tree_size.h"

@@ -9,7 +9,7 @@
 #ifndef WHERRY_RUNTIME_VOLUME_VOLUME_OVERWRITE_H
 #define WHERRY_RUNTIME_VOLUME_VOLUME_OVERWRITE_H
 
-#include "runtime/volume/volume_swap.h"
+#include "runtime/volume/volume_exchange.h"
 
 #include <stdint.h>
 

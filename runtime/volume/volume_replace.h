@@ -3,7 +3,8 @@
  * volume_replace - the checks before a volume's files are replaced, and the replacement of a volume
  * that no task has to be stopped for.
  *
- * For the others, the cluster carries out an operation (store/offsite.h). Blocking; any thread.
+ * For the others, the cluster carries out an operation (store/offsite/offsite.h). Blocking; any
+ * thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_VOLUME_REPLACE_H
 #define WHERRY_RUNTIME_VOLUME_VOLUME_REPLACE_H

@@ -13,8 +13,8 @@
  * undone, the whole batch is rolled back and applied again with them.
  */
 #include "store/apply/apply.h"
-#include "store/apply/apply_quota.h"
 #include "store/apply/default_event.h"
+#include "store/apply/quota/apply_quota.h"
 #include "store/level.h"
 
 #include "base/base.h"

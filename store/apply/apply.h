@@ -9,7 +9,7 @@
 #ifndef WHERRY_STORE_APPLY_APPLY_H
 #define WHERRY_STORE_APPLY_APPLY_H
 
-#include "store/internal.h"
+#include "store/db/internal.h"
 
 /* The change that is being applied. */
 struct apply {
@@ -167,7 +167,7 @@ void depends_restart(struct apply *apply, struct service *services, size_t n, bo
 void depends_restart_after(struct apply *apply, const struct service *service, bool is_rollback);
 
 /* Return true if a deploy runs @service again although it has not changed: it is a migration that
- * has failed and was withdrawn (store/run_once.h). The @n @others are its stack's services. */
+ * has failed and was withdrawn (store/task/run_once.h). The @n @others are its stack's services. */
 bool depends_is_retried(struct apply *apply, const struct service *service,
                         const struct service *others, size_t n);
 
@@ -221,7 +221,8 @@ int network_deploy(struct apply *apply, const struct stack *stack,
 int network_deploy_cluster(struct apply *apply, const struct spec *spec, struct err *err);
 
 /* Refuse (ERR_DENIED) a network of another stack than @stack_id, unless it is attachable. From
- * feature level 10 on that depends on who asks, and is left to node/auth/network_rights.h. */
+ * feature level 10 on that depends on who asks, and is left to node/security/auth/network_rights.h.
+ */
 int network_attach_check(struct apply *apply, const struct network *network, int64_t stack_id,
                          const char *object, struct err *err);
 

@@ -2,7 +2,7 @@
 #include "store/apply/kept_names.h"
 
 #include "base/base.h"
-#include "store/git_state.h"
+#include "store/git/git_state.h"
 #include "store/level.h"
 #include "store/owner.h"
 
@@ -60,8 +60,8 @@ void kept_names_on_remove(struct apply *apply, const struct service *service)
         spec_each_name(&service->spec, keep, &(struct keeping){apply, service->stack, 0});
 }
 
-/* What a limited token builds has a name of its own kind (node/auth/image_rights.h). Such a token
- * could also claim that any other image was built for it. */
+/* What a limited token builds has a name of its own kind (node/security/auth/image_rights.h). Such
+ * a token could also claim that any other image was built for it. */
 static void keep_built(struct apply *apply, const char *stack, const struct spec *spec)
 {
     const char *digest = str_or_empty(spec->image_digest), *image = str_or_empty(spec->image);

@@ -7,14 +7,14 @@
  * and no digest, a rollback undoes it like the rows, and a restore makes it anew. It holds hashes:
  * what it finds may be a row too many, never one too few.
  */
-#include "store/apply/address.h"
 #include "store/apply/apply.h"
+#include "store/apply/network/address.h"
 
 #include "base/base.h"
-#include "base/netip.h"
-#include "store/apply/auth_users.h"
+#include "base/net/netip.h"
+#include "store/apply/network/auth_users.h"
+#include "store/network/route.h"
 #include "store/owner.h"
-#include "store/route.h"
 
 enum {
     SIX_BITS = 61, /* of an address of IPv6 that are in its word */

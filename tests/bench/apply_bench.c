@@ -3,7 +3,7 @@
  * 10,000 rows of what there can be so many of. Changes touch one thing, so both should cost the
  * same. Beside them the baseline: SQLite alone writes one row. BENCH_ROUNDS rounds, the median. */
 #include "base/base.h"
-#include "store/internal.h"
+#include "store/db/internal.h"
 #include "store/level.h"
 
 #include <time.h>

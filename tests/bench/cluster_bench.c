@@ -6,11 +6,11 @@
  */
 #include "base/buf.h"
 #include "base/cleanup.h"
-#include "base/clock.h"
 #include "base/err.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/time/clock.h"
 #include "cluster/bus/bus.h"
 #include "cluster/pki/authority.h"
 #include "cluster/pki/identity.h"

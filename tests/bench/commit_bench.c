@@ -3,12 +3,12 @@
  * What raft and disks add is what `make bench-state` measures. BENCH_ROUNDS rounds, the median. */
 #include "base/buf.h"
 #include "base/cleanup.h"
-#include "base/clock.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "node/leader/foresee.h"
-#include "node/leader/leader.h"
-#include "node/leader/steps.h"
+#include "base/time/clock.h"
+#include "node/cluster/leader/leader.h"
+#include "node/cluster/leader/steps.h"
+#include "node/plan/foresee.h"
 #include "store/level.h"
 
 #include <stdio.h>

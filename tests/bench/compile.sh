@@ -24,7 +24,7 @@ build() { # build old|new: its sources are the archive on standard input
     say "building the $1 sources"
     mkdir "$work/$1" && tar -xC "$work/$1" || return 1
     sample "$1:clean" "$(cpu_ms "${make[@]}")"
-    touch "$work/$1/node/task/agent.c"
+    touch "$work/$1/node/task/agent/agent.c"
     sample "$1:edit" "$(cpu_ms "${make[@]}")"
 }
 

@@ -7,7 +7,7 @@
  *   floor_bench FOLDER N leader|follower     whom the caller asks; prints milliseconds of each
  */
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>

@@ -12,9 +12,9 @@
  * nowhere; a caller scales it to numbers of its own, so every write changes something.
  */
 #include "base/cleanup.h"
-#include "base/clock.h"
 #include "base/err.h"
 #include "base/mem.h"
+#include "base/time/clock.h"
 #include "cluster/api/api.h"
 #include "cluster/rpc/client.h"
 

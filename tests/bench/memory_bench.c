@@ -2,7 +2,7 @@
 /* Private memory that the state takes on every member for each of 1,000 members, services and
  * tasks, with their events and indexes. memory.sh measures a whole daemon. */
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "store/level.h"
 #include "store/store.h"
 

@@ -6,10 +6,10 @@
  *
  * Alone in a network namespace: unshare -n rules_bench
  */
-#include "base/clock.h"
 #include "base/err.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/mem.h"
+#include "base/time/clock.h"
 #include "runtime/net/firewall/nft_table.h"
 #include "runtime/net/firewall/ruleset.h"
 #include "runtime/net/netlink.h"

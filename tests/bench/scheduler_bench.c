@@ -10,8 +10,8 @@
 #include "scheduler/scheduler.h"
 
 #include "base/cleanup.h"
-#include "base/clock.h"
 #include "base/mem.h"
+#include "base/time/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>

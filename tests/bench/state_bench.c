@@ -3,9 +3,9 @@
  */
 #include "base/buf.h"
 #include "base/cleanup.h"
-#include "base/clock.h"
 #include "base/err.h"
 #include "base/mem.h"
+#include "base/time/clock.h"
 #include "cluster/backup.h"
 #include "cluster/log/entry.h"
 #include "store/level.h"

@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # A volume with two copies, beside an ordinary volume and DRBD that is configured by hand. All three are
-# in the same two emulated machines (tests/vm/replicas/lib.sh), so only the ratios mean anything.
+# in the same two emulated machines (tests/vm/drbd/lib.sh), so only the ratios mean anything.
 : "${BENCH_ROUNDS:=3}" "${BENCH_SECONDS:=60}"
-# shellcheck source=tests/vm/replicas/lib.sh
-. "$(dirname "$0")/../vm/replicas/lib.sh"
+# shellcheck source=tests/vm/drbd/lib.sh
+. "$(dirname "$0")/../vm/drbd/lib.sh"
 # shellcheck source=tests/bench/lib.sh
 . "$top/tests/bench/lib.sh"
 

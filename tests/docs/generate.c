@@ -12,8 +12,8 @@
 #include "cli/machine/cluster_file.h"
 #include "cli/topics.h"
 #include "node/api/api.h"
-#include "node/auth/rights.h"
-#include "node/docker/common/routes.h"
+#include "node/frontend/docker/common/routes.h"
+#include "node/security/auth/rights.h"
 
 /* --- commands --------------------------------------------------------------------------------- */
 

@@ -30,11 +30,11 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/err.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/mem.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/registry.h"
-#include "runtime/container/snapshot.h"
+#include "runtime/container/mounts/snapshot.h"
 #include "runtime/image/image.h"
 #include "runtime/image/index/index.h"
 

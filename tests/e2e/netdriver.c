@@ -25,10 +25,10 @@
  */
 #include "base/buf.h"
 #include "base/cleanup.h"
-#include "base/clock.h"
 #include "base/err.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/mem.h"
+#include "base/time/clock.h"
 #include "runtime/net/host_address.h"
 #include "runtime/net/network.h"
 

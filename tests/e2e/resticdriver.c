@@ -15,10 +15,10 @@
  * and LIMIT_BYTES. SIGTERM cancels. A failure prints "CODE REASON: MESSAGE" to stderr.
  */
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 #include "runtime/common/internal.h"
-#include "runtime/container/mount_probe.h"
+#include "runtime/container/mounts/mount_probe.h"
 #include "runtime/restic/restic_retention.h"
 
 #include <signal.h>

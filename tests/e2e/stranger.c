@@ -14,10 +14,10 @@
  */
 #include "base/buf.h"
 #include "base/cleanup.h"
-#include "base/clock.h"
 #include "base/digest.h"
 #include "base/err.h"
 #include "base/mem.h"
+#include "base/time/clock.h"
 #include "cluster/bus/bus_internal.h"
 #include "cluster/pki/identity.h"
 #include "cluster/pki/tls.h"

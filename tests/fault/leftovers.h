@@ -5,7 +5,7 @@
 
 #include "base/buf.h"
 #include "base/cleanup.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/mem.h"
 
 #include <ctype.h>

@@ -18,8 +18,8 @@
  */
 #include "linear_check.h"
 
-#include "base/clock.h"
 #include "base/err.h"
+#include "base/time/clock.h"
 #include "cluster/api/api.h"
 #include "cluster/rpc/client.h"
 

@@ -17,10 +17,10 @@
 
 #include "base/buf.h"
 #include "base/cleanup.h"
-#include "base/clock.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "runtime/container/log.h"
+#include "base/time/clock.h"
+#include "runtime/container/inspect/log.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
 #include "tests/fault/leftovers.h"

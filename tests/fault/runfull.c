@@ -5,9 +5,9 @@
  */
 #include "base/buf.h"
 #include "base/cleanup.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/mem.h"
-#include "runtime/container/log.h"
+#include "runtime/container/inspect/log.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
 #include "tests/fault/rundriver.h"

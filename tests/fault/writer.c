@@ -9,9 +9,9 @@
  * unknown end is left out. Prints how many were acknowledged and how many were not.
  */
 #include "base/cleanup.h"
-#include "base/clock.h"
 #include "base/err.h"
 #include "base/mem.h"
+#include "base/time/clock.h"
 #include "cluster/api/api.h"
 #include "cluster/rpc/client.h"
 

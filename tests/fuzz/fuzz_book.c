@@ -5,12 +5,12 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/err.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/pki/identity.h"
 #include "cluster/pki/signature.h"
-#include "node/peers/book.h"
+#include "node/cluster/peers/book.h"
 
 #include <stdint.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
  *
  * The server's own file is built in, for its entrance; what others would be asked is dropped.
  */
-#include "node/dns/dns.c"
+#include "node/network/dns/dns.c"
 
 #include "base/buf.h"
 #include "base/err.h"

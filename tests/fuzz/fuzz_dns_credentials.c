@@ -2,8 +2,8 @@
 /* The file of 'wherry ingress set --dns-credentials', and what the built-in providers make of it.
  */
 #include "base/base.h"
-#include "node/acme/dns_credentials.h"
-#include "node/acme/dns_provider.h"
+#include "node/network/acme/dns_credentials.h"
+#include "node/network/acme/dns_provider.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

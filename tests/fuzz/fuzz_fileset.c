@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The list of a file set: no path of one that is accepted leaves the tree. */
 #include "base/base.h"
-#include "base/fileset.h"
+#include "base/fs/fileset.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Pipelined HTTP requests. Splitting the input must not change what is parsed. */
-#include "node/http/http_internal.h"
+#include "node/frontend/http/http_internal.h"
 
 #include "base/base.h"
 

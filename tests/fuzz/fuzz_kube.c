@@ -4,7 +4,7 @@
  * Compose file is read instead, as 'wherry convert' promises.
  */
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "cli/kube/kube.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -2,10 +2,10 @@
 /* What a server answers to a probe, in pieces: of HTTP/1 and HTTP/2; and, by the first byte,
  * schedules and files of time zones. */
 #include "base/cleanup.h"
-#include "base/cron.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "node/task/probe.h"
+#include "base/time/cron.h"
+#include "node/task/health/probe.h"
 
 #include <stdint.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A pattern of a Docker filter in the first line, and after it the text to search. */
 #include "base/base.h"
-#include "base/regex.h"
+#include "base/text/regex.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

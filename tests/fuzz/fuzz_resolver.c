@@ -14,7 +14,7 @@
 #define dns_forward       fuzz_forward
 #define dns_forwards_new  fuzz_forwards_new
 #define dns_forwards_free fuzz_forwards_free
-#include "node/dns/dns_forward.c"
+#include "node/network/dns/dns_forward.c"
 
 #include "node/task/daemon_parts.h"
 

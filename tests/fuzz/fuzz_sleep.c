@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the daemon reads for a sleeping task: a held packet, and the task's Unix sockets. */
 #include "base/base.h"
-#include "node/task/idle.h"
+#include "node/task/sleep/idle.h"
 #include "runtime/net/packet_checksum.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

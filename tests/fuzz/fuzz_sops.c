@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes as a sops file, with and without its key, and as an age file. */
-#include "base/base64.h"
+#include "base/text/base64.h"
 #include "tests/unit/cli/sops_key.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes as the archive of 'wherry cp' or of a bundle: nothing beside the directory changes. */
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/tree/tar_write.h"
 #include "cli/container/untar.h"
 

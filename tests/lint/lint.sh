@@ -79,7 +79,7 @@ case $? in
     done < <(chosen <<<"$files")
     lint shellcheck ${#scripts[@]} check_scripts "${scripts[@]}"
     lint pyflakes ${#python[@]} pyflakes3 "${python[@]}"
-    [ ${#javascript[@]} = 0 ] || node/ui/fetch.sh tests/lint build/lint || exit 2
+    [ ${#javascript[@]} = 0 ] || node/frontend/ui/fetch.sh tests/lint build/lint || exit 2
     lint eslint ${#javascript[@]} node build/lint/node_modules/eslint/bin/eslint.js \
         --config tests/lint/eslint.config.js --max-warnings 0 "${javascript[@]}"
     ;;

@@ -22,8 +22,8 @@
 #include "cluster/sim.h"
 #include "cluster/weak.h"
 
-#include "node/member/daemon_parts.h"
-#include "node/member/propose.h"
+#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/propose.h"
 
 #include <signal.h>
 #include <stdio.h>

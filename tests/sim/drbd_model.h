@@ -12,7 +12,7 @@
 #ifndef WHERRY_TESTS_SIM_DRBD_MODEL_H
 #define WHERRY_TESTS_SIM_DRBD_MODEL_H
 
-#include "runtime/replica/drbd_status.h"
+#include "runtime/drbd/drbd_status.h"
 
 /* One bit for each write. */
 struct writes {

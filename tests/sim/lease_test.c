@@ -2,18 +2,18 @@
 /*
  * Single services under 10,000 random partitions: never two holders of a slot at once.
  *
- * Real are the scheduler with its gate (scheduler/single.h), the outages of the leader
- * (node/leader/outages.h) and the arithmetic of leases. Raft is a model of what it promises and of
- * how badly it may behave within that: leaders that were replaced and do not know it yet, also
- * after a long sleep; answers that come late; daemons that sleep while their shims do not. Clocks
- * run up to 1 % fast or slow.
+ * Real are the scheduler with its gate (scheduler/failover/single.h), the outages of the leader
+ * (node/cluster/leader/outages.h) and the arithmetic of leases. Raft is a model of what it promises
+ * and of how badly it may behave within that: leaders that were replaced and do not know it yet,
+ * also after a long sleep; answers that come late; daemons that sleep while their shims do not.
+ * Clocks run up to 1 % fast or slow.
  *
  *     lease_test [--seed N]
  */
 #include "../unit/scheduler/world.h"
 
-#include "node/leader/outages.h"
-#include "scheduler/single.h"
+#include "node/cluster/leader/outages.h"
+#include "scheduler/failover/single.h"
 #include "tests/unit/scale.h"
 
 enum {

@@ -19,7 +19,7 @@
 #include "disk.h"
 
 #include "base/digest.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/log.h"
 #include "cluster/raft/consensus_internal.h"
 #include "store/store.h"

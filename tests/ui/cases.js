@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // What people do with the page. tests/e2e/web/ui.sh runs it.
 import assert from "node:assert/strict";
-import { coloured, LogReader } from "../../node/ui/app/logtext.js";
-import { retag } from "../../node/ui/app/retag.js";
+import { coloured, LogReader } from "../../node/frontend/ui/app/logtext.js";
+import { retag } from "../../node/frontend/ui/app/retag.js";
 import {
   audit,
   browser,

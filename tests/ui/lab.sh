@@ -5,7 +5,7 @@
 
 page_lab() { # page_lab NAME
     local n
-    "$top/node/ui/fetch.sh" "$top/tests/ui" "$top/build/page-tests" || exit 1
+    "$top/node/frontend/ui/fetch.sh" "$top/tests/ui" "$top/build/page-tests" || exit 1
     unset {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
     begin "$1" 0
     for n in 1 2 3 9; do

@@ -3,7 +3,7 @@
 # Takes the manual's screenshots of the web UI, into docs/images. The demo images stand in for the
 # public ones that the pictures name.
 . "$(dirname "$0")/lab.sh"
-"$top/node/ui/fetch.sh" "$top/tests/ui" "$top/build/page-tests" || exit 1
+"$top/node/frontend/ui/fetch.sh" "$top/tests/ui" "$top/build/page-tests" || exit 1
 unset {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
 begin screenshots 0
 for n in 1 2 3 9; do

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# What a Debian with systemd runs at its first boots; the stages are those of systemd.sh, shutdown.sh and replicas/guard.sh. Says "ok NAME" or
+# What a Debian with systemd runs at its first boots; the stages are those of systemd.sh, shutdown.sh and drbd/guard.sh. Says "ok NAME" or
 # "FAIL NAME" per case on the console.
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root DEBIAN_FRONTEND=noninteractive
 exec >/dev/ttyS0 2>&1 </dev/null

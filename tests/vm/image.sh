@@ -7,7 +7,7 @@
 #
 # OUT-DIR gets vmlinuz, initrd.gz (busybox and the modules a container host needs) and, with BUILD-DIR,
 # root.img, a read-only ext4 with this machine's tools and the programs and tests of BUILD-DIR at
-# /wherry. With SSHD=DIR, an unpacked openssh-server, it is replicas.img instead: a node with DRBD (replicas/lib.sh).
+# /wherry. With SSHD=DIR, an unpacked openssh-server, it is replicas.img instead: a node with DRBD (drbd/lib.sh).
 # With LAB_IMAGE=NAME it is NAME.img, in which end-to-end scripts run on a kernel that has WireGuard (lib.sh).
 # With KERNEL_OF=RELEASE the kernel is that of another release of Debian.
 set -euo pipefail
@@ -120,7 +120,7 @@ add_drbd() {
     name=replicas
     tools drbdsetup drbdmeta /lib/drbd/drbdsetup-84 mkfs.xfs xfs_growfs xfs_io fstrim fallocate restic ssh
     add_modules drbd xfs wireguard tcp_diag udp_diag
-    cp "$here/replicas/guest.sh" "$root/wherry/"
+    cp "$here/drbd/guest.sh" "$root/wherry/"
 }
 
 add_python() { # add_python PACKAGE...

@@ -5,7 +5,7 @@
 #include "cli/compose/ingress/compose_forward_auth.h"
 #include "cli/compose/ingress/traefik.h"
 #include "cli/compose/keys/compose_egress.h"
-#include "store/route.h"
+#include "store/network/route.h"
 
 #include <ctype.h>
 #include <strings.h>

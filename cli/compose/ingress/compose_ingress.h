@@ -2,8 +2,9 @@
 /*
  * compose_ingress - the web addresses of a service: x-wherry.ingress, x-ports, Traefik's labels.
  *
- * Each form becomes routes (store/route_spec.h), one for each host and path. They are read after
- * all services, because a port may follow from other keys, and labels refer to those of others.
+ * Each form becomes routes (store/network/route_spec.h), one for each host and path. They are read
+ * after all services, because a port may follow from other keys, and labels refer to those of
+ * others.
  */
 #ifndef WHERRY_CLI_COMPOSE_INGRESS_COMPOSE_INGRESS_H
 #define WHERRY_CLI_COMPOSE_INGRESS_COMPOSE_INGRESS_H

@@ -7,7 +7,7 @@
 #include "cli/compose/ingress/traefik.h"
 
 #include "base/base.h"
-#include "store/route.h"
+#include "store/network/route.h"
 
 #include <ctype.h>
 #include <strings.h>

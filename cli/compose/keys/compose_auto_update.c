@@ -3,7 +3,7 @@
 #include "cli/compose/compose_reader.h"
 
 #include "base/base.h"
-#include "base/cron.h"
+#include "base/time/cron.h"
 
 static void read_schedule(struct reader *r, const struct yaml *value, void *object)
 {

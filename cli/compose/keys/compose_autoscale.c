@@ -2,7 +2,7 @@
 #include "cli/compose/keys/compose_autoscale.h"
 
 #include "base/base.h"
-#include "store/autoscale_check.h"
+#include "store/spec/autoscale_check.h"
 
 static void read_min(struct reader *r, const struct yaml *value, void *object)
 {

@@ -2,8 +2,8 @@
 #include "cli/compose/keys/compose_backup.h"
 
 #include "base/base.h"
-#include "base/cron.h"
 #include "base/list.h"
+#include "base/time/cron.h"
 
 #include <strings.h>
 

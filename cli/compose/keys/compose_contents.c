@@ -7,10 +7,10 @@
 #include "cli/compose/keys/compose_secret_env.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "cli/compose/compose_inputs.h"
-#include "store/route.h"
-#include "store/secret_variable.h"
+#include "store/network/route.h"
+#include "store/secret/secret_variable.h"
 
 static const char *word_of(enum content_kind kind)
 {

@@ -2,7 +2,7 @@
 #include "cli/compose/keys/compose_egress.h"
 
 #include "base/base.h"
-#include "base/egress_rule.h"
+#include "base/net/egress_rule.h"
 
 static void read_entry(struct reader *r, const struct yaml *value, struct spec *spec)
 {

@@ -5,8 +5,8 @@
 #include "cli/compose/keys/compose_secret_env.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/text_file.h"
+#include "base/fs/file.h"
+#include "base/text/text_file.h"
 #include "cli/compose/compose_inputs.h"
 
 #include <sys/stat.h>

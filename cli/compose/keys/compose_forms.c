@@ -2,7 +2,7 @@
 #include "cli/compose/keys/compose_container.h"
 
 #include "base/base.h"
-#include "base/netip.h"
+#include "base/net/netip.h"
 
 struct container_options *compose_options_of(void *object)
 {

@@ -3,7 +3,7 @@
 #include "cli/compose/compose_reader.h"
 
 #include "base/base.h"
-#include "base/cron.h"
+#include "base/time/cron.h"
 #include "cli/compose/schedule_never.h"
 
 static struct job_spec *job_of(void *object)

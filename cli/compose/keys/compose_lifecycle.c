@@ -2,7 +2,7 @@
 #include "cli/compose/keys/compose_lifecycle.h"
 
 #include "base/base.h"
-#include "store/lifecycle.h"
+#include "store/spec/lifecycle.h"
 
 enum {
     AFTER_ALL_STEPS = -1,

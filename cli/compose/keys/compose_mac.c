@@ -2,7 +2,7 @@
 #include "cli/compose/keys/compose_mac.h"
 
 #include "base/base.h"
-#include "base/mac_address.h"
+#include "base/net/mac_address.h"
 #include "cli/compose/compose_reader.h"
 
 static const struct compose_network *definition_of(const struct reader *r,

@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/dockerfile/recipe.h"
-#include "base/netip.h"
-#include "store/network_gateway.h"
+#include "base/net/netip.h"
+#include "store/network/network_gateway.h"
 
 #include <arpa/inet.h>
 

@@ -2,7 +2,7 @@
 #include "cli/compose/keys/compose_pod.h"
 
 #include "base/base.h"
-#include "base/path_dots.h"
+#include "base/fs/path_dots.h"
 #include "cli/compose/keys/compose_container.h"
 
 enum {

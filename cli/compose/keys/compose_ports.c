@@ -2,7 +2,7 @@
 #include "cli/compose/compose_reader.h"
 
 #include "base/base.h"
-#include "base/netip.h"
+#include "base/net/netip.h"
 
 enum {
     PORT_MAX = 65535,

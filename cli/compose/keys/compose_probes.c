@@ -3,7 +3,7 @@
 #include "cli/compose/keys/compose_probes.h"
 
 #include "base/base.h"
-#include "store/health_check.h"
+#include "store/spec/health_check.h"
 
 enum {
     RETRIES_MAX = 10000,

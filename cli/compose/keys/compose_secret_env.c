@@ -2,7 +2,7 @@
 #include "cli/compose/keys/compose_secret_env.h"
 
 #include "base/base.h"
-#include "store/secret_variable.h"
+#include "store/secret/secret_variable.h"
 
 enum {
     REFS_MAX = 256, /* configs and secrets that a node accepts for a service */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * compose_secret_env - the variables of a service that are secrets (store/secret_variable.h).
+ * compose_secret_env - the variables of a service that are secrets
+ * (store/secret/secret_variable.h).
  */
 #ifndef WHERRY_CLI_COMPOSE_KEYS_COMPOSE_SECRET_ENV_H
 #define WHERRY_CLI_COMPOSE_KEYS_COMPOSE_SECRET_ENV_H

@@ -4,7 +4,7 @@
 #include "cli/compose/keys/compose_container.h"
 
 #include "base/base.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "cli/compose/compose_inputs.h"
 
 #include <jansson.h>

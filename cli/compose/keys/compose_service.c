@@ -4,10 +4,10 @@
 #include "base/base.h"
 #include "base/container/signals.h"
 #include "base/container/vm_options.h"
-#include "base/path_dots.h"
+#include "base/fs/path_dots.h"
 #include "cli/compose/keys/compose_pod.h"
 #include "cli/compose/keys/compose_service_names.h"
-#include "store/options.h"
+#include "store/spec/options.h"
 
 static struct spec *spec_of(void *object)
 {

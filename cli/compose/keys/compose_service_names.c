@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "cli/compose/ingress/compose_ingress.h"
 #include "cli/compose/keys/compose_container.h"
-#include "store/service_names.h"
+#include "store/network/service_names.h"
 
 #include <ctype.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * compose_stateful - x-wherry.stateful of a service, and x-wherry.per-replica of a volume
- * (store/stateful.h).
+ * (store/spec/stateful.h).
  */
 #ifndef WHERRY_CLI_COMPOSE_KEYS_COMPOSE_STATEFUL_H
 #define WHERRY_CLI_COMPOSE_KEYS_COMPOSE_STATEFUL_H

@@ -2,11 +2,11 @@
 #include "cli/compose/keys/compose_container.h"
 
 #include "base/base.h"
-#include "base/path_dots.h"
+#include "base/fs/path_dots.h"
 #include "cli/compose/compose_sources.h"
 #include "cli/compose/keys/compose_backup.h"
 #include "cli/compose/keys/compose_pod.h"
-#include "store/options.h"
+#include "store/spec/options.h"
 
 #include <strings.h>
 

@@ -11,7 +11,7 @@
 #include "cli/compose/keys/compose_probes.h"
 #include "cli/compose/keys/compose_service_names.h"
 #include "cli/compose/keys/compose_stateful.h"
-#include "store/docker_access.h"
+#include "store/spec/docker_access.h"
 
 #define DOCKER_SOCKET "/var/run/docker.sock"
 

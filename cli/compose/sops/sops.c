@@ -2,9 +2,9 @@
 #include "cli/compose/sops/sops_reader.h"
 
 #include "base/base.h"
-#include "base/base64.h"
 #include "base/digest.h"
-#include "base/text_decode.h"
+#include "base/text/base64.h"
+#include "base/text/text_decode.h"
 
 #include <openssl/evp.h>
 

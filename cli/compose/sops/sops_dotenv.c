@@ -6,7 +6,7 @@
 #include "cli/compose/sops/sops_reader.h"
 
 #include "base/base.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 
 #define METADATA "sops_"
 #define BOM      "\xef\xbb\xbf"

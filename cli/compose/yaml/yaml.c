@@ -2,7 +2,7 @@
 #include "cli/compose/yaml/yaml.h"
 
 #include "base/base.h"
-#include "base/text_decode.h"
+#include "base/text/text_decode.h"
 #include "cli/compose/yaml/empty_block.h"
 #include "cli/compose/yaml/text_encoding.h"
 #include "cli/compose/yaml/yaml_indentation.h"

@@ -2,7 +2,7 @@
 /* The annotations of ingress-nginx, Traefik and cert-manager as the settings of a route. */
 #include "base/base.h"
 #include "cli/kube/network/site.h"
-#include "store/route.h"
+#include "store/network/route.h"
 
 #define NGINX   "nginx.ingress.kubernetes.io/"
 #define TRAEFIK "traefik.ingress.kubernetes.io/"

@@ -2,7 +2,7 @@
 /* Traefik's Middleware objects as the settings of a route. */
 #include "base/base.h"
 #include "cli/kube/network/site.h"
-#include "store/route.h"
+#include "store/network/route.h"
 
 enum {
     MIDDLEWARES_MAX = 32, /* that one reference leads to, through chains */

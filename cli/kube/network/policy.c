@@ -7,9 +7,9 @@
  * named in one warning for it.
  */
 #include "base/base.h"
-#include "base/egress_rule.h"
+#include "base/net/egress_rule.h"
 #include "cli/kube/network/policy_egress.h"
-#include "store/cluster_network.h"
+#include "store/network/cluster_network.h"
 
 enum {
     PODS_MAX = 64,         /* that can be kept apart: the bits of a mask */

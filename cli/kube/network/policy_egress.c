@@ -2,7 +2,7 @@
 #include "cli/kube/network/policy_egress.h"
 
 #include "base/base.h"
-#include "base/egress_rule.h"
+#include "base/net/egress_rule.h"
 
 struct block {
     struct kube *k;

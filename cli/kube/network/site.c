@@ -2,7 +2,7 @@
 #include "cli/kube/network/site.h"
 
 #include "base/base.h"
-#include "store/route.h"
+#include "store/network/route.h"
 
 #include <ctype.h>
 

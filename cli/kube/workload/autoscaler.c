@@ -4,7 +4,7 @@
 
 #include "base/base.h"
 #include "cli/kube/workload/quantity.h"
-#include "store/autoscale_check.h"
+#include "store/spec/autoscale_check.h"
 
 enum {
     USUAL_UTILIZATION = 80,

@@ -2,9 +2,9 @@
 #include "runtime/cri/cni/cni.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
-#include "base/process.h"
+#include "base/fs/file.h"
+#include "base/os/process.h"
+#include "base/time/clock.h"
 #include "runtime/cri/cni/cni_config.h"
 #include "runtime/cri/cni/cni_result.h"
 #include "runtime/cri/common/arena.h"

@@ -2,8 +2,8 @@
 #include "runtime/cri/cni/cni_config.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/text_decode.h"
+#include "base/fs/file.h"
+#include "base/text/text_decode.h"
 
 #include <ctype.h>
 #include <dirent.h>

@@ -2,7 +2,7 @@
 #include "runtime/cri/common/call.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 
 #include <poll.h>
 

@@ -2,7 +2,7 @@
 #include "runtime/cri/common/message.h"
 
 #include "base/base.h"
-#include "base/utf8.h"
+#include "base/text/utf8.h"
 
 enum {
     NAME_SHOWN_MAX = 60,

@@ -2,7 +2,7 @@
 #include "base/base.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
-#include "runtime/container/oci.h"
+#include "runtime/container/oci/oci.h"
 #include "runtime/cri/container/config.h"
 #include "runtime/cri/container/lifecycle.h"
 #include "runtime/cri/container/record.h"

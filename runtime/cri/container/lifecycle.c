@@ -2,10 +2,10 @@
 #include "runtime/cri/container/lifecycle.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "runtime/container/container.h"
-#include "runtime/container/pod_log.h"
-#include "runtime/container/update.h"
+#include "runtime/container/inspect/pod_log.h"
+#include "runtime/container/lifecycle/update.h"
 #include "runtime/cri/container/config.h"
 #include "runtime/cri/container/record.h"
 #include "runtime/cri/container/status.h"

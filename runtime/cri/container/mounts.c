@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/base.h"
 #include "base/container/device_request.h"
-#include "base/file.h"
-#include "base/path_dots.h"
+#include "base/fs/file.h"
+#include "base/fs/path_dots.h"
 #include "runtime/bundle/container_spec.h"
-#include "runtime/container/mount_probe.h"
-#include "runtime/container/oci.h"
+#include "runtime/container/mounts/mount_probe.h"
+#include "runtime/container/oci/oci.h"
 #include "runtime/cri/container/config.h"
 
 #include <errno.h>

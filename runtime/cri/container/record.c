@@ -2,7 +2,7 @@
 #include "runtime/cri/container/record.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/container/container.h"
 #include "runtime/cri/container/config.h"

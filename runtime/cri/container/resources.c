@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/base.h"
-#include "runtime/container/update.h"
+#include "runtime/container/lifecycle/update.h"
 #include "runtime/cri/container/config.h"
 
 void container_config_resources(struct arena *arena, const CRI(LinuxContainerResources) *r,

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/base.h"
 #include "base/container/option_forms.h"
-#include "base/file.h"
-#include "base/text_decode.h"
+#include "base/fs/file.h"
+#include "base/text/text_decode.h"
 #include "runtime/bundle/apparmor.h"
 #include "runtime/bundle/capability.h"
 #include "runtime/bundle/container_spec.h"
-#include "runtime/container/mount_probe.h"
-#include "runtime/container/oci.h"
+#include "runtime/container/mounts/mount_probe.h"
+#include "runtime/container/oci/oci.h"
 #include "runtime/cri/container/config.h"
 #include "runtime/cri/pod/sandbox_config.h"
 

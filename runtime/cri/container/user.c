@@ -2,8 +2,8 @@
 #include "runtime/cri/container/user.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/json_path.h"
+#include "base/fs/file.h"
+#include "base/text/json_path.h"
 #include "runtime/common/internal.h"
 
 enum {

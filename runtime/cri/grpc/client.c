@@ -2,7 +2,7 @@
 #include "runtime/cri/grpc/client.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/cri/grpc/header.h"
 #include "runtime/cri/grpc/socket.h"
 #include "runtime/cri/grpc/status.h"

@@ -2,8 +2,8 @@
 #include "runtime/cri/grpc/connection.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/log.h"
+#include "base/time/clock.h"
 #include "runtime/cri/grpc/header.h"
 #include "runtime/cri/grpc/status.h"
 

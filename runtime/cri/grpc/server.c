@@ -2,9 +2,9 @@
 #include "runtime/cri/grpc/server.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/connection_limit.h"
 #include "base/log.h"
+#include "base/net/connection_limit.h"
+#include "base/time/clock.h"
 #include "runtime/cri/grpc/connection.h"
 #include "runtime/cri/grpc/workers.h"
 

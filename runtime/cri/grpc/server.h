@@ -4,7 +4,7 @@
  *
  * The calling thread moves bytes for all connections (connection.h) and never waits for a handler;
  * those run on worker threads (workers.h). At the limit of connections, an idle one makes way for
- * a new one (base/connection_limit.h).
+ * a new one (base/net/connection_limit.h).
  */
 #ifndef WHERRY_RUNTIME_CRI_GRPC_SERVER_H
 #define WHERRY_RUNTIME_CRI_GRPC_SERVER_H

@@ -2,7 +2,7 @@
 #include "runtime/cri/grpc/socket.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <errno.h>
 #include <libgen.h>

@@ -2,7 +2,7 @@
 #include "runtime/cri/grpc/workers.h"
 
 #include "base/base.h"
-#include "base/thread.h"
+#include "base/os/thread.h"
 
 #include <poll.h>
 #include <pthread.h>

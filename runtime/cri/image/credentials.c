@@ -2,8 +2,8 @@
 #include "runtime/cri/image/credentials.h"
 
 #include "base/base.h"
-#include "base/base64.h"
 #include "base/container/login.h"
+#include "base/text/base64.h"
 
 #include <strings.h>
 

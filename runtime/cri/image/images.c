@@ -2,8 +2,8 @@
 #include "runtime/cri/image/images.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/log.h"
+#include "base/time/clock.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"
 #include "runtime/image/image_usage.h"

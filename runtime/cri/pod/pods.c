@@ -5,7 +5,7 @@
 #include "runtime/cri/pod/pods.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/log.h"
 #include "runtime/container/container.h"
 #include "runtime/cri/cni/cni_config.h"

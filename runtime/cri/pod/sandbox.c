@@ -2,10 +2,10 @@
 #include "runtime/cri/pod/sandbox.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/log.h"
 #include "runtime/common/cgroup.h"
-#include "runtime/container/oci.h"
+#include "runtime/container/oci/oci.h"
 #include "runtime/cri/cni/cni.h"
 #include "runtime/cri/cni/cni_config.h"
 #include "runtime/cri/container/lifecycle.h"

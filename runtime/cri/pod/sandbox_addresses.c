@@ -2,10 +2,10 @@
 #include "runtime/cri/pod/sandbox_addresses.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
-#include "base/process.h"
-#include "runtime/container/oci.h"
+#include "base/fs/file.h"
+#include "base/os/process.h"
+#include "base/time/clock.h"
+#include "runtime/container/oci/oci.h"
 #include "runtime/cri/pod/table.h"
 #include "runtime/net/netns.h"
 

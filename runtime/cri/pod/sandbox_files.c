@@ -2,7 +2,7 @@
 #include "runtime/cri/pod/sandbox_files.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/pid_holder.h"
 #include "runtime/cri/pod/sandbox_config.h"

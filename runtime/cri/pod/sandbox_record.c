@@ -2,7 +2,7 @@
 #include "runtime/cri/pod/sandbox_record.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/cri/pod/sandbox_config.h"
 #include "runtime/cri/pod/stored.h"
 #include "runtime/cri/pod/table.h"

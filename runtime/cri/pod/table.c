@@ -2,7 +2,7 @@
 #include "runtime/cri/pod/table.h"
 
 #include "base/base.h"
-#include "base/netip.h"
+#include "base/net/netip.h"
 
 #include <sys/random.h>
 

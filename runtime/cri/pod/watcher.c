@@ -2,8 +2,8 @@
 #include "runtime/cri/pod/watcher.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/log.h"
+#include "base/time/clock.h"
 #include "runtime/container/container.h"
 #include "runtime/cri/container/status.h"
 #include "runtime/cri/pod/sandbox.h"

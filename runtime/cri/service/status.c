@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "node/node.h"
-#include "runtime/container/oci.h"
+#include "runtime/container/oci/oci.h"
 #include "runtime/cri/pod/pods.h"
 #include "runtime/runtime.h"
 

@@ -2,7 +2,7 @@
 #include "runtime/cri/stats/history.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "runtime/common/tree_size.h"
 
 #include <pthread.h>

@@ -2,7 +2,7 @@
 #include "runtime/cri/stream/command.h"
 
 #include "base/base.h"
-#include "runtime/container/attach.h"
+#include "runtime/container/exec/attach.h"
 
 #include <unistd.h>
 

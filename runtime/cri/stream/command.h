@@ -15,7 +15,7 @@
 #define WHERRY_RUNTIME_CRI_STREAM_COMMAND_H
 
 #include "base/buf.h"
-#include "runtime/container/exec.h"
+#include "runtime/container/exec/exec.h"
 #include "runtime/shim/message.h"
 
 #include <poll.h>

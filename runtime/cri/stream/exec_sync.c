@@ -2,8 +2,8 @@
 #include "runtime/cri/stream/exec_sync.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "runtime/container/attach.h"
+#include "base/time/clock.h"
+#include "runtime/container/exec/attach.h"
 #include "runtime/cri/stream/command.h"
 #include "runtime/shim/protocol.h"
 

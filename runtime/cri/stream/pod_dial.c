@@ -2,7 +2,7 @@
 #include "runtime/cri/stream/pod_dial.h"
 
 #include "base/base.h"
-#include "runtime/container/dial.h"
+#include "runtime/container/exec/dial.h"
 #include "runtime/cri/common/cri.h"
 #include "runtime/cri/pod/pods.h"
 #include "runtime/net/netdial.h"

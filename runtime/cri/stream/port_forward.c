@@ -2,8 +2,8 @@
 #include "runtime/cri/stream/port_forward.h"
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/log.h"
+#include "base/time/clock.h"
 #include "runtime/cri/stream/client.h"
 #include "runtime/cri/stream/tickets.h"
 #include "runtime/cri/stream/upgrade.h"

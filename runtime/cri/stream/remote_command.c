@@ -2,7 +2,7 @@
 #include "runtime/cri/stream/remote_command.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "runtime/cri/stream/client.h"
 #include "runtime/cri/stream/command.h"
 #include "runtime/cri/stream/terminal_size.h"

@@ -2,10 +2,10 @@
 #include "runtime/cri/stream/stream_server.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/hostport.h"
 #include "base/log.h"
-#include "base/thread.h"
+#include "base/net/hostport.h"
+#include "base/os/thread.h"
+#include "base/time/clock.h"
 #include "runtime/cri/stream/client.h"
 #include "runtime/cri/stream/tickets.h"
 #include "runtime/cri/stream/upgrade.h"

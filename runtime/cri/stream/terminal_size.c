@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "runtime/cri/stream/terminal_size.h"
 
-#include "base/json_path.h"
+#include "base/text/json_path.h"
 
 /* The number called @name, or -1. */
 static int dimension(const json_t *json, const char *name)

@@ -2,7 +2,7 @@
 #include "runtime/cri/stream/upgrade.h"
 
 #include "base/base.h"
-#include "base/base64.h"
+#include "base/text/base64.h"
 
 #include <llhttp.h>
 #include <openssl/sha.h>

@@ -8,7 +8,7 @@
 #include "runtime/cri/stream/mux.h"
 
 #include "base/base.h"
-#include "base/base64.h"
+#include "base/text/base64.h"
 
 #include <wslay/wslay.h>
 

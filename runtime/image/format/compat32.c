@@ -2,7 +2,7 @@
 #include "runtime/image/format/compat32.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <elf.h>
 #include <errno.h>

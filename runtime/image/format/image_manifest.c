@@ -2,7 +2,7 @@
 #include "runtime/image/format/image_json.h"
 
 #include "base/base.h"
-#include "base/fileset.h"
+#include "base/fs/fileset.h"
 #include "runtime/image/format/platform.h"
 
 enum {

@@ -2,7 +2,7 @@
 #include "runtime/image/index/index.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/reason.h"
 #include "runtime/image/image_catalog.h"
 #include "runtime/image/index/index_db.h"

@@ -2,8 +2,8 @@
 #include "runtime/image_helper/common/confine.h"
 
 #include "base/base.h"
+#include "base/os/user_namespace.h"
 #include "base/sandbox/sandbox.h"
-#include "base/user_namespace.h"
 
 #include <errno.h>
 #include <sched.h>

@@ -3,10 +3,10 @@
 
 #include "base/buf.h"
 #include "base/cleanup.h"
-#include "base/clock.h"
 #include "base/err.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 
 #include <errno.h>
 #include <pthread.h>

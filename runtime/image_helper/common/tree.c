@@ -2,8 +2,8 @@
 #include "runtime/image_helper/common/tree.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/open_inside.h"
+#include "base/fs/file.h"
+#include "base/fs/open_inside.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,7 +2,7 @@
 #include "runtime/image_helper/registry/auth.h"
 
 #include "base/base.h"
-#include "base/base64.h"
+#include "base/text/base64.h"
 #include "runtime/image/format/image_json.h"
 
 #include <strings.h>

@@ -2,7 +2,7 @@
 #include "runtime/image_helper/registry/http.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "runtime/image_helper/registry/http_words.h"
 #include "runtime/image_helper/registry/settings.h"
 

@@ -2,7 +2,7 @@
 #include "runtime/image_helper/registry/meter.h"
 
 #include "base/cleanup.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "runtime/image_helper/common/report.h"
 
 void meter_init(struct meter *m, int64_t total, unsigned layers)

@@ -2,7 +2,7 @@
 #include "runtime/image_helper/registry/settings.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/image_helper/registry/auth.h"
 
 #include <errno.h>

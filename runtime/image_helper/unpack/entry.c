@@ -2,8 +2,8 @@
 #include "runtime/image_helper/unpack/entry.h"
 
 #include "base/base.h"
+#include "base/os/user_namespace.h"
 #include "base/tree/tree_item.h"
-#include "base/user_namespace.h"
 #include "runtime/image_helper/common/stream.h"
 #include "runtime/image_helper/common/tree.h"
 

@@ -2,8 +2,8 @@
 #include "runtime/image_helper/unpack/tarball.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "base/open_inside.h"
+#include "base/fs/file.h"
+#include "base/fs/open_inside.h"
 #include "base/reason.h"
 #include "base/tree/tar_write.h"
 #include "base/tree/tree_item.h"

@@ -2,7 +2,7 @@
 #include "runtime/net/egress/egress_filter.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/net/firewall/nft_dynamic.h"
 #include "runtime/net/firewall/nft_table.h"
 #include "runtime/net/firewall/ruleset.h"

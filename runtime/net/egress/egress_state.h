@@ -7,7 +7,7 @@
 #ifndef WHERRY_RUNTIME_NET_EGRESS_EGRESS_STATE_H
 #define WHERRY_RUNTIME_NET_EGRESS_EGRESS_STATE_H
 
-#include "base/egress_rule.h"
+#include "base/net/egress_rule.h"
 
 /* A connection must pass both, in this order. */
 enum egress_layer {

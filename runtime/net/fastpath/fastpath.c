@@ -2,7 +2,7 @@
 #include "runtime/net/fastpath/fastpath.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "runtime/net/fastpath/flow.h"
 #include "runtime/net/fastpath/flow_code_mesh.h"
 #include "runtime/net/fastpath/flow_conntrack.h"

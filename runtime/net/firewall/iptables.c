@@ -2,7 +2,7 @@
 #include "runtime/net/firewall/iptables.h"
 
 #include "base/base.h"
-#include "base/process.h"
+#include "base/os/process.h"
 #include "runtime/net/firewall/ruleset.h"
 #include "runtime/net/netname.h"
 #include "runtime/net/network.h"

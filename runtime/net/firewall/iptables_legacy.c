@@ -2,7 +2,7 @@
 #include "runtime/net/firewall/iptables_legacy.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/net/firewall/iptables.h"
 #include "runtime/net/netname.h"
 

@@ -2,7 +2,7 @@
 #include "runtime/net/wireguard/kernel.h"
 
 #include "base/base.h"
-#include "base/netip.h"
+#include "base/net/netip.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netname.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "base/netip.h"
+#include "base/net/netip.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

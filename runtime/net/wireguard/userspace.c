@@ -2,10 +2,10 @@
 #include "runtime/net/wireguard/userspace.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
-#include "base/process.h"
+#include "base/fs/file.h"
+#include "base/os/process.h"
 #include "base/sandbox/sandbox.h"
+#include "base/time/clock.h"
 #include "runtime/common/internal.h"
 #include "runtime/net/netname.h"
 #include "runtime/net/wireguard/uapi.h"

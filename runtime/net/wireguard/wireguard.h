@@ -11,7 +11,7 @@
 #ifndef WHERRY_RUNTIME_NET_WIREGUARD_WIREGUARD_H
 #define WHERRY_RUNTIME_NET_WIREGUARD_WIREGUARD_H
 
-#include "base/netip.h"
+#include "base/net/netip.h"
 
 #include <netinet/in.h>
 #include <stdbool.h>
@@ -37,7 +37,7 @@ struct wireguard_key {
 };
 
 struct wireguard_endpoint {
-    struct in6_addr address; /* of either family, as in base/netip.h */
+    struct in6_addr address; /* of either family, as in base/net/netip.h */
     uint16_t port;           /* 0: no endpoint */
 };
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Roles x ways out, through every entry point. Each row is refused for both kinds of deployer with
 # the row's own message, and accepted for an admin. Rows without a message are harmless twins, which
-# everybody may deploy. tests/unit/node/ways_out_test.c has the same options against the checks alone.
+# everybody may deploy. tests/unit/node/security/ways_out_test.c has the same options against the checks alone.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
 begin ways-out 0

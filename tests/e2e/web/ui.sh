@@ -91,14 +91,14 @@ test_without_npm() {
     local bin=$LAB_RUN/bin tool
     mkdir "$bin"
     for tool in dirname mkdir flock find sort xargs sha256sum cat rm mv cmp; do ln -s "$(command -v $tool)" "$bin/"; done
-    has 'without the web UI: npm is missing' env PATH="$bin" "$top/node/ui/build.sh" "$LAB_RUN/bare" &&
-        cc -I"$top" -fsyntax-only "$LAB_RUN/bare/assets.c" && exits 1 grep '"resolved"' "$top"/{node,tests}/ui/package-lock.json
+    has 'without the web UI: npm is missing' env PATH="$bin" "$top/node/frontend/ui/build.sh" "$LAB_RUN/bare" &&
+        cc -I"$top" -fsyntax-only "$LAB_RUN/bare/assets.c" && exits 1 grep '"resolved"' "$top"/{node/frontend,tests}/ui/package-lock.json
 }
 test_case "without npm the build goes on and says so; lock files name no registry" test_without_npm
 
 test_copy() {
     local copy=$LAB_RUN/copy/build/page
-    make -s -C "$top" page-copy TO="$LAB_RUN/copy" && env PATH="$LAB_RUN/bin" "$top/node/ui/build.sh" "$copy" &&
+    make -s -C "$top" page-copy TO="$LAB_RUN/copy" && env PATH="$LAB_RUN/bin" "$top/node/frontend/ui/build.sh" "$copy" &&
         grep -q /page/main.js "$copy/assets.c"
 }
 test_case "a page that was built elsewhere needs no npm" test_copy

@@ -8,8 +8,8 @@
  */
 #include "sim.h"
 
-#include "base/clock.h"
-#include "node/member/heartbeat.h"
+#include "base/time/clock.h"
+#include "node/cluster/member/heartbeat.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 #include "node/task/report.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * People with their command lines. Each has one request at a time, made through any member that is
- * up by node/member/propose.c, as the handlers of verbs do. When no answer comes, or one that says
- * it is not known what became of it, the request is made again with the same id, mostly through
- * another member; sometimes the person gives up.
+ * up by node/cluster/member/propose.c, as the handlers of verbs do. When no answer comes, or one
+ * that says it is not known what became of it, the request is made again with the same id, mostly
+ * through another member; sometimes the person gives up.
  *
  * They also read: what a member calls up to date must have all that anybody was told before.
  *
@@ -12,14 +12,14 @@
  */
 #include "sim.h"
 
-#include "base/clock.h"
 #include "base/digest.h"
-#include "base/file.h"
-#include "node/member/daemon_parts.h"
-#include "node/member/propose.h"
-#include "node/peers/daemon_parts.h"
-#include "node/peers/peers.h"
-#include "node/peers/read.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
+#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/propose.h"
+#include "node/cluster/peers/daemon_parts.h"
+#include "node/cluster/peers/peers.h"
+#include "node/cluster/peers/read.h"
 #include "store/level.h"
 
 #include <stdio.h>
@@ -303,7 +303,7 @@ static bool begin_other(struct client *p, struct member *m)
 
 /* --- the answer ------------------------------------------------------------------------------- */
 
-/* What node/join/join.c has a new member keep: where the others are. */
+/* What node/cluster/join/join.c has a new member keep: where the others are. */
 static void seed(struct member *m, const struct member *by)
 {
     cleanup_free char *identity = str_printf("%s/identity", m->dir);

@@ -4,7 +4,7 @@
 
 #include "cluster/bus/link.h"
 
-#include "node/leader/leader.h"
+#include "node/cluster/leader/leader.h"
 #include "scheduler/scheduler.h"
 
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whether what a plan says of a deploy (node/leader/foresee.h) is what the cluster then does. */
+/* Whether what a plan says of a deploy (node/plan/foresee.h) is what the cluster then does. */
 #include "sim.h"
 
-#include "node/leader/foresee.h"
+#include "node/plan/foresee.h"
 
 #include <stdlib.h>
 

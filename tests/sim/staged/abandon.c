@@ -2,7 +2,7 @@
 /* 'volume abandon' for each kind of data, and the ways to get data back. */
 #include "stage.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #define VOLUME_PATH DATA_DIR "/volumes/app_data"
 

@@ -2,7 +2,7 @@
 /* Changes of a volume's number of copies. */
 #include "stage.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/container/container.h"
 
 #include <glob.h>

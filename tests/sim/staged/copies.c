@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A volume with two copies, when a disk goes back to a snapshot or a copy is damaged. */
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "stage.h"
 #include "tests/sim/system/shutdown.h"
 

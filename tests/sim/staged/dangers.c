@@ -2,7 +2,7 @@
 /* Dangerous findings of deploys and rollbacks, for scripts and for git. */
 #include "stage.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #define DEPLOY "deploy -f app/compose.yaml"
 #define DATABASE(name, volume, keys)                                                               \

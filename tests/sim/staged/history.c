@@ -2,8 +2,8 @@
 /* A task's log and the way it ended outlive the task. */
 #include "stage.h"
 
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 
 #include <glob.h>
 #include <limits.h>

@@ -2,7 +2,7 @@
 /* Jobs: their runs, parallelism, retries, deadlines and schedules, and what is kept of them. */
 #include "stage.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <inttypes.h>
 #include <sys/param.h>

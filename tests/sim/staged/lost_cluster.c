@@ -2,7 +2,7 @@
 /* Restores of a whole cluster. The guarantees check the rows of shop.db at each of its starts. */
 #include "stage.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <glob.h>
 

@@ -2,7 +2,7 @@
 /* A migration runs once and to its end, whatever is deployed, rolled back or lost meanwhile. */
 #include "stage.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "tests/sim/system/shutdown.h"
 
 #include <signal.h>

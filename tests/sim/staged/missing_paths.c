@@ -2,7 +2,7 @@
 /* A bind mount in the long form of a path that the connected node does not have. */
 #include "stage.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #define HOST_PATH "/srv/files"
 

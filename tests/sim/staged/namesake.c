@@ -3,7 +3,7 @@
  * of shop.db at each of its starts. */
 #include "stage.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/common/tree_copy.h"
 
 #include <fcntl.h>

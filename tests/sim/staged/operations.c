@@ -2,7 +2,7 @@
 /* Moves and restores of volumes. The guarantees check the rows of shop.db at each of its starts. */
 #include "stage.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/container/container.h"
 
 #include <glob.h>

@@ -2,7 +2,7 @@
 /* Of two nodes, only the leader votes. It hands its vote over before it is removed. */
 #include "stage.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <unistd.h>
 

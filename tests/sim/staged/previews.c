@@ -2,7 +2,7 @@
 /* Previews: what they get of production, who sees them, and when they yield. */
 #include "stage.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #define ADD       "git add --previews * --preview-domain preview.shop.test"
 #define URL       " shop https://git.test/shop"

@@ -2,7 +2,7 @@
 /* Which nodes vote, and what becomes of tasks when a node is drained, paused or activated. */
 #include "stage.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 
 /* --- voters ----------------------------------------------------------------------------------- */
 

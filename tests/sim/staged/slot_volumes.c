@@ -3,7 +3,7 @@
  * at each of its starts, and that it has one writer. */
 #include "stage.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <glob.h>
 #include <signal.h>

@@ -2,7 +2,7 @@
 /* Standalone containers follow the rules of the agent, also on a machine that is in no cluster. */
 #include "stage.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <signal.h>
 

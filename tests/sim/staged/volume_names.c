@@ -3,7 +3,7 @@
  * and the status say about volumes and their backups. */
 #include "stage.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <glob.h>
 

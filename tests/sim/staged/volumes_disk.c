@@ -2,7 +2,7 @@
 /* Nothing is written below the mount point while the disk for volumes is missing. */
 #include "stage.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 
 static bool exists(const char *path)
 {

@@ -2,7 +2,7 @@
 /* The guarantees about data. A row is "STACK.SERVICE SLOT NUMBER". */
 #include "guarantees.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <ftw.h>
 #include <sys/param.h>

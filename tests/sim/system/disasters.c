@@ -2,7 +2,7 @@
 /* What goes wrong for good, and what the manual tells people to do then. */
 #include "coordinator.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "guarantees.h"
 
 enum {

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * In place of runtime/replica. A copy's file system is the directory "image", and its device is
+ * In place of runtime/drbd. A copy's file system is the directory "image", and its device is
  * that of drbd_model.h. The coordinator connects the devices, and carries the rows (mirrors.c).
  */
 #include "world.h"
 
-#include "base/file.h"
-#include "runtime/replica/drbd.h"
-#include "runtime/replica/old_copy.h"
-#include "runtime/replica/replica_fs.h"
-#include "runtime/replica/replica_holder.h"
+#include "base/fs/file.h"
+#include "runtime/drbd/drbd.h"
+#include "runtime/drbd/drbd_copy_fs.h"
+#include "runtime/drbd/drbd_holder.h"
+#include "runtime/drbd/old_copy.h"
 #include "runtime/volume/directory_probe.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volume_adopt.h"

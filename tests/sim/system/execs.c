@@ -6,11 +6,11 @@
  */
 #include "world.h"
 
-#include "base/file.h"
-#include "runtime/container/attach.h"
+#include "base/fs/file.h"
 #include "runtime/container/container.h"
-#include "runtime/container/exec.h"
-#include "runtime/container/processes.h"
+#include "runtime/container/exec/attach.h"
+#include "runtime/container/exec/exec.h"
+#include "runtime/container/inspect/processes.h"
 #include "runtime/database/scratch_container.h"
 #include "runtime/shim/message.h"
 

@@ -6,8 +6,8 @@
  */
 #include "world.h"
 
-#include "base/file.h"
-#include "base/process.h"
+#include "base/fs/file.h"
+#include "base/os/process.h"
 #include "cli/git/git_fetch.h"
 #include "cli/git/git_sandbox.h"
 

@@ -7,7 +7,7 @@
 #include "world.h"
 
 #include "base/digest.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/tree/tar_write.h"
 #include "base/tree/tree_item.h"
 #include "runtime/common/internal.h"

@@ -6,7 +6,7 @@
 
 #include "base/digest.h"
 #include "base/log.h"
-#include "base/mem_lock.h"
+#include "base/os/mem_lock.h"
 #include "node/again.h"
 
 #include <dlfcn.h>

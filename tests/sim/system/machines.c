@@ -5,7 +5,7 @@
  */
 #include "coordinator.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/common/tree_copy.h"
 
 #include <errno.h>

@@ -2,7 +2,7 @@
 /* What DRBD does by itself: it connects devices (drbd.c), and keeps their rows the same. */
 #include "coordinator.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <fcntl.h>
 #include <unistd.h>

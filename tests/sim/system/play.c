@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "coordinator.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "guarantees.h"
 
 #include <inttypes.h>

@@ -5,7 +5,7 @@
  */
 #include "coordinator.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "guarantees.h"
 #include "runtime/container/container.h"
 

@@ -6,7 +6,7 @@
 #include "world.h"
 
 #include "base/digest.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/reason.h"
 #include "runtime/restic/restic.h"
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shutdown.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "coordinator.h"
 #include "runtime/container/container.h"
-#include "runtime/container/machine_stop.h"
+#include "runtime/container/lifecycle/machine_stop.h"
 
 #include <signal.h>
 #include <unistd.h>

@@ -6,8 +6,8 @@
 #include "world.h"
 
 #include "runtime/container/container.h"
-#include "runtime/container/freeze.h"
-#include "runtime/container/sleep.h"
+#include "runtime/container/lifecycle/freeze.h"
+#include "runtime/container/lifecycle/sleep.h"
 #include "runtime/net/packet_hold.h"
 #include "runtime/net/traffic_watch.h"
 

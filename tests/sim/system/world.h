@@ -16,7 +16,7 @@
  *   execs.c       commands in containers
  *   sleepers.c    frozen containers, and the traffic that wakes them
  *   images.c      runtime/image: what needs a registry or layers
- *   drbd.c        runtime/replica
+ *   drbd.c        runtime/drbd
  *   restic.c      runtime/restic
  *   git.c         git, and the child that deploys from it
  *   kernel.c      networks, HAProxy, cgroups and mounts
@@ -28,7 +28,7 @@
 #define WHERRY_TESTS_SIM_SYSTEM_WORLD_H
 
 #include "base/base.h"
-#include "runtime/replica/replica.h"
+#include "runtime/drbd/drbd_copy.h"
 #include "tests/sim/drbd_model.h"
 
 #include <stdatomic.h>

@@ -7,7 +7,7 @@
 
 #include "cluster/rpc/client.h"
 #include "node/api/api.h"
-#include "node/docker/common/routes.h"
+#include "node/frontend/docker/common/routes.h"
 #include "story.h"
 
 enum {

@@ -9,9 +9,9 @@
 
 #include "base/buf.h"
 #include "base/cleanup.h"
-#include "base/cron.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/mem.h"
+#include "base/time/cron.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Hosts with ports, of both address families. */
-#include "base/hostport.h"
+#include "base/net/hostport.h"
 
 #include "base/base.h"
 

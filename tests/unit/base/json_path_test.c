@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/json_path.h"
+#include "base/text/json_path.h"
 
 #include "base/base.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/mac_address.h"
+#include "base/net/mac_address.h"
 
 #include "base/base.h"
 

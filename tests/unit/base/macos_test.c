@@ -7,8 +7,8 @@
 #include "base/base.h"
 #include "base/container/option_forms.h"
 #include "base/container/signals.h"
-#include "base/file.h"
-#include "base/open_inside.h"
+#include "base/fs/file.h"
+#include "base/fs/open_inside.h"
 
 #include <errno.h>
 #include <linux/capability.h>

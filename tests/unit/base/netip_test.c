@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/cleanup.h"
-#include "base/netip.h"
+#include "base/net/netip.h"
 
 #include <string.h>
 

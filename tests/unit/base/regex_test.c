@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Regular expressions in the syntax of Go. */
-#include "base/regex.h"
+#include "base/text/regex.h"
 
 #include "base/base.h"
 

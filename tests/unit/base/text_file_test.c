@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Keys and tokens as editors and shells save them. */
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

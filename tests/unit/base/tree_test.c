@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The copier: what it keeps, what later passes send, and items that are hostile. */
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/tree/tree_reader.h"
 #include "base/tree/tree_writer.h"
 #include "tests/unit/scale.h"

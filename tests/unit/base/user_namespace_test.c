@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ID maps as Proxmox and Incus write them. */
-#include "base/user_namespace.h"
+#include "base/os/user_namespace.h"
 
 #include "base/base.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

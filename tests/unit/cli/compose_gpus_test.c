@@ -3,7 +3,7 @@
 #include "cli/compose/compose.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -5,7 +5,7 @@
 #include "cli/compose/compose.h"
 
 #include "base/base.h"
-#include "store/route.h"
+#include "store/network/route.h"
 
 #include <setjmp.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What Docker Compose takes is taken here, and means the same. */
-#include "base/text_decode.h"
+#include "base/text/text_decode.h"
 #include "cli/compose/compose_reader.h"
 
 #include "base/base.h"

@@ -3,7 +3,7 @@
 #include "cli/compose/compose.h"
 
 #include "base/base.h"
-#include "store/pre_start.h"
+#include "store/spec/pre_start.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,7 +3,7 @@
 #include "cli/machine/copy_safety.h"
 
 #include "base/base.h"
-#include "store/replication_text.h"
+#include "store/replication/replication_text.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

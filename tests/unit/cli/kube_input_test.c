@@ -2,7 +2,7 @@
 /* Manifests as people save them, the kinds in them, and the limits. */
 #include "kube_fixture.h"
 
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <unistd.h>
 

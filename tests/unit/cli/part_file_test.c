@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What an output file may replace. */
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "cli/text/part_file.h"
 
 #include <glob.h>

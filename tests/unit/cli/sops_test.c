@@ -3,9 +3,9 @@
 #include "cli/compose/compose.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "store/secret_variable.h"
-#include "store/spec_change.h"
+#include "base/fs/file.h"
+#include "store/secret/secret_variable.h"
+#include "store/spec/spec_change.h"
 
 #include <setjmp.h>
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* From a catalog to a Compose project, also with templates that try to get out of it. */
 #include "base/base.h"
-#include "base/base64.h"
-#include "base/file.h"
-#include "base/process.h"
+#include "base/fs/file.h"
+#include "base/os/process.h"
+#include "base/text/base64.h"
 #include "cli/common/commands.h"
 #include "cli/compose/compose.h"
 #include "cli/template/catalog.h"

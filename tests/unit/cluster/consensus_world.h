@@ -14,11 +14,11 @@
 
 #include "base/buf.h"
 #include "base/cleanup.h"
-#include "base/clock.h"
 #include "base/digest.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/time/clock.h"
 #include "cluster/log/progress.h"
 #include "cluster/raft/consensus_internal.h"
 #include "store/store.h"

@@ -7,7 +7,7 @@
 
 #include "base/cleanup.h"
 #include "base/err.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/mem.h"
 #include "cluster/pki/authority.h"
 #include "cluster/pki/identity.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The program's own syscall(): libraft gets it, and it is the C library's but for io_destroy. */
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <dlfcn.h>
 #include <errno.h>

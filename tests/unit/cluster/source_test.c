@@ -2,7 +2,7 @@
 /* Buckets of handshakes by source. */
 #include "cluster/source.h"
 
-#include "base/netip.h"
+#include "base/net/netip.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,7 +3,7 @@
 #include "runtime/cri/grpc/connection.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "runtime/cri/grpc/header.h"
 #include "runtime/cri/grpc/status.h"
 

@@ -9,7 +9,7 @@
 
 #include "base/base.h"
 #include "runtime/container/container.h"
-#include "runtime/container/update.h"
+#include "runtime/container/lifecycle/update.h"
 #include "runtime/cri/container/config.h"
 #include "runtime/cri/container/status.h"
 #include "runtime/cri/pod/pods.h"

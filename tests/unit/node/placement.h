@@ -2,7 +2,8 @@
 /*
  * placement - a cluster of the real store and scheduler, with nodes whose disks are a table.
  *
- * Nodes report their paths as node/task/watch_paths.c does, and run tasks as foresee.h imagines.
+ * Nodes report their paths as node/task/storage/watch_paths.c does, and run tasks as foresee.h
+ * imagines.
  */
 #ifndef WHERRY_TESTS_NODE_PLACEMENT_H
 #define WHERRY_TESTS_NODE_PLACEMENT_H
@@ -10,9 +11,9 @@
 #include "../store/world.h"
 
 #include "base/base.h"
-#include "node/leader/foresee.h"
-#include "node/leader/leader.h"
-#include "store/path_writers.h"
+#include "node/cluster/leader/leader.h"
+#include "node/plan/foresee.h"
+#include "store/storage/path_writers.h"
 
 enum {
     NODES = 4, /* n4 is not in the cluster at first */

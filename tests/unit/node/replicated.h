@@ -7,8 +7,8 @@
 
 #include "placement.h"
 
-#include "store/offsite_restores.h"
-#include "store/replication.h"
+#include "store/offsite/offsite_restores.h"
+#include "store/replication/replication.h"
 
 static struct volume row;
 

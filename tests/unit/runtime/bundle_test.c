@@ -7,7 +7,7 @@
 #include "base/container/option_forms.h"
 #include "base/container/signals.h"
 #include "base/err.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/mem.h"
 #include "runtime/bundle/bundle.h"
 #include "runtime/bundle/capability.h"

@@ -5,7 +5,7 @@
  */
 #include "base/cleanup.h"
 #include "base/err.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/mem.h"
 #include "runtime/image_helper/common/confine.h"
 

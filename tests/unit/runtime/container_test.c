@@ -3,11 +3,11 @@
  * Containers with the real shim and the real OCI runtimes: needs root and busybox, else it skips.
  */
 #include "runtime/common/internal.h"
-#include "runtime/container/update.h"
+#include "runtime/container/lifecycle/update.h"
 #include "tests/unit/runtime/container_fixture.h"
 
 #include "runtime/common/internal.h"
-#include "runtime/container/state.h"
+#include "runtime/container/lifecycle/state.h"
 
 static void test_run_and_exit_code(void **unused)
 {

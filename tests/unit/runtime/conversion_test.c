@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A tree with every kind of file and attribute is the same after a conversion, in both directions.
  * A directory stands in for the file system on the DRBD device. */
-#include "runtime/replica/conversion.h"
+#include "runtime/drbd/conversion.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/tree_copy.h"
-#include "runtime/replica/replica_fs.h"
+#include "runtime/drbd/drbd_copy_fs.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

@@ -3,7 +3,7 @@
  * it skips. */
 #include "base/cleanup.h"
 #include "base/err.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/mem.h"
 #include "runtime/files/diff.h"
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "runtime/replica/drbd_status.h"
+#include "runtime/drbd/drbd_status.h"
 
 #include "base/base.h"
-#include "base/file.h"
-#include "runtime/replica/drbd.h"
+#include "base/fs/file.h"
+#include "runtime/drbd/drbd.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

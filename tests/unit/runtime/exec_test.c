@@ -5,8 +5,8 @@
  */
 #include "tests/unit/runtime/container_fixture.h"
 
-#include "runtime/container/attach.h"
-#include "runtime/container/exec.h"
+#include "runtime/container/exec/attach.h"
+#include "runtime/container/exec/exec.h"
 
 #include <poll.h>
 

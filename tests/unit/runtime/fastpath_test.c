@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "runtime/net/fastpath/flow.h"
 #include "runtime/net/fastpath/flow_programs.h"
 #include "runtime/net/netdev.h"

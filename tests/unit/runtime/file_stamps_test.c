@@ -3,8 +3,8 @@
 #include "runtime/common/file_stamps.h"
 
 #include "base/base.h"
-#include "base/clock.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

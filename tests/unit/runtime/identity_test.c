@@ -3,7 +3,7 @@
 #include "runtime/volume/identity.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/reason.h"
 #include "runtime/common/internal.h"
 

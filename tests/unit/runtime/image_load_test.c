@@ -4,7 +4,7 @@
  * $WHERRY_PROGRAMS, else from the build folder that this test is in).
  */
 #include "base/err.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/format/image_json.h"
 #include "runtime/image/image.h"

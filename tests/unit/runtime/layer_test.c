@@ -4,7 +4,7 @@
  * "outside", where nothing may ever change.
  */
 #include "base/err.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/image_helper/unpack/layer.h"
 #include "tar_maker.h"
 

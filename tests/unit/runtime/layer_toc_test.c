@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/image_helper/registry/layer_toc.h"
 
 static bool find(const struct buf *layer, struct layer_toc *toc)

@@ -7,13 +7,13 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/err.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/mem.h"
 #include "runtime/common/internal.h"
-#include "runtime/container/freeze.h"
-#include "runtime/container/processes.h"
-#include "runtime/container/stats.h"
-#include "runtime/container/update.h"
+#include "runtime/container/inspect/processes.h"
+#include "runtime/container/inspect/stats.h"
+#include "runtime/container/lifecycle/freeze.h"
+#include "runtime/container/lifecycle/update.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

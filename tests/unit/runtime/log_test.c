@@ -5,10 +5,10 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/err.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/mem.h"
 #include "runtime/common/internal.h"
-#include "runtime/container/log.h"
+#include "runtime/container/inspect/log.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

@@ -5,7 +5,7 @@
 #include "tests/unit/runtime/runtime_lab.h"
 
 #include "runtime/common/internal.h"
-#include "runtime/container/oci.h"
+#include "runtime/container/oci/oci.h"
 #include "runtime/net/network.h"
 #include "runtime/volume/volume.h"
 

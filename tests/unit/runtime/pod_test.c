@@ -3,11 +3,11 @@
 #include "tests/unit/runtime/container_fixture.h"
 
 #include "runtime/common/internal.h"
-#include "runtime/container/freeze.h"
+#include "runtime/container/inspect/pod_log.h"
+#include "runtime/container/inspect/stats.h"
+#include "runtime/container/lifecycle/freeze.h"
+#include "runtime/container/lifecycle/update.h"
 #include "runtime/container/pid_holder.h"
-#include "runtime/container/pod_log.h"
-#include "runtime/container/stats.h"
-#include "runtime/container/update.h"
 
 static char pod_group[96];
 static const char *oci; /* NULL: the default OCI runtime */

@@ -6,7 +6,7 @@
 #include "base/cleanup.h"
 #include "base/container/option_forms.h"
 #include "base/err.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/mem.h"
 #include "runtime/bundle/capability.h"
 #include "runtime/bundle/container_record.h"

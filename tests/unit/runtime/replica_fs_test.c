@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "runtime/replica/replica_fs.h"
+#include "runtime/drbd/drbd_copy_fs.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

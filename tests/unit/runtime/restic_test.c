@@ -3,7 +3,7 @@
 #include "runtime/restic/restic_retention.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/reason.h"
 #include "runtime/common/internal.h"
 #include "runtime/restic/restic_cache.h"

@@ -12,7 +12,7 @@
 #include "base/cleanup.h"
 #include "base/digest.h"
 #include "base/err.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "base/mem.h"
 #include "runtime/container/container.h"
 #include "runtime/image/image.h"

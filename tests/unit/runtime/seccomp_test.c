@@ -2,12 +2,12 @@
 /*
  * Profiles of system calls: the default, and those that are read.
  */
-#include "base/base64.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/container/option_forms.h"
 #include "base/err.h"
 #include "base/mem.h"
+#include "base/text/base64.h"
 #include "runtime/bundle/capability.h"
 #include "runtime/bundle/seccomp.h"
 #include "runtime/bundle/seccomp_bpf.h"

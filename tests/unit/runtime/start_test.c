@@ -4,7 +4,7 @@
 
 #include "runtime/common/cgroup.h"
 #include "runtime/common/cgroup_warm.h"
-#include "runtime/container/oci.h"
+#include "runtime/container/oci/oci.h"
 
 #include <dirent.h>
 

@@ -3,7 +3,7 @@
 #include "runtime/common/trash.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <errno.h>
 #include <setjmp.h>

@@ -3,7 +3,7 @@
 #include "runtime/common/tree_copy.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 #include "runtime/volume/volume_capture.h"
 
 #include <fcntl.h>

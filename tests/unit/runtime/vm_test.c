@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The host's side of a virtual machine, with the test as a guest that keeps or breaks the rules. */
-#include "base/file.h"
-#include "runtime/container/processes.h"
-#include "runtime/container/vm_guest.h"
+#include "base/fs/file.h"
+#include "runtime/container/inspect/processes.h"
+#include "runtime/container/oci/vm_guest.h"
 #include "runtime/vm/mux.h"
 #include "runtime/vm/vm.h"
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Filling a volume from an image, while other containers use it and after a crash. */
-#include "runtime/container/volume_fill.h"
+#include "runtime/container/mounts/volume_fill.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <fcntl.h>
 #include <glob.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Replacing a volume's contents, on one file system and across two, with a crash at every step. */
-#include "runtime/volume/volume_swap.h"
+#include "runtime/volume/volume_exchange.h"
 
 #include "base/base.h"
-#include "base/file.h"
+#include "base/fs/file.h"
 
 #include <setjmp.h>
 #include <signal.h>

@@ -9,9 +9,9 @@
 #include <cmocka.h>
 
 #include "base/base.h"
-#include "base/clock.h"
 #include "base/digest.h"
-#include "base/file.h"
+#include "base/fs/file.h"
+#include "base/time/clock.h"
 #include "runtime/net/netname.h"
 #include "runtime/net/network.h"
 #include "runtime/net/wireguard/device.h"

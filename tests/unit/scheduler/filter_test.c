@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "world.h"
 
-#include "scheduler/filter.h"
+#include "scheduler/placement/filter.h"
 
 #define S(text) ((char *)(uintptr_t)(text))
 

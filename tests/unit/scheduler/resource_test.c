@@ -2,7 +2,7 @@
 /* Generic resources: what nodes lend is never lent twice. */
 #include "world.h"
 
-#include "scheduler/why.h"
+#include "scheduler/explain/why.h"
 
 #define S(text) ((char *)(uintptr_t)(text))
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "scheduler/stop_order.h"
+#include "scheduler/rollout/stop_order.h"
 #include "world.h"
 
 #define GB ((int64_t)1 << 30)

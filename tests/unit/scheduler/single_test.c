@@ -2,7 +2,7 @@
 /* Single services: a slot stays empty while its former task may still run somewhere. */
 #include "world.h"
 
-#include "scheduler/single.h"
+#include "scheduler/failover/single.h"
 
 enum {
     LEASE_MS = 10000,

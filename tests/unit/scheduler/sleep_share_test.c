@@ -2,8 +2,8 @@
 /* Tasks that may sleep count at a part of their reservations, and prefer nodes with swap. */
 #include "world.h"
 
-#include "scheduler/sleep_share.h"
-#include "scheduler/why.h"
+#include "scheduler/explain/why.h"
+#include "scheduler/placement/sleep_share.h"
 
 #define MIB (INT64_C(1) << 20)
 

@@ -2,8 +2,8 @@
 /* Tasks stay with their slot volumes. */
 #include "world.h"
 
-#include "scheduler/patience.h"
-#include "store/slot_data.h"
+#include "scheduler/failover/patience.h"
+#include "store/storage/slot_data.h"
 
 #define S(text) ((char *)(uintptr_t)(text))
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Rollouts: what follows is ready before what it follows stops; and what happens
  * when it is no good. */
-#include "scheduler/supervise.h"
+#include "scheduler/rollout/supervise.h"
 #include "world.h"
 
-#include "scheduler/patience.h"
+#include "scheduler/failover/patience.h"
 
 static struct world *world_of(int nodes, int64_t replicas)
 {

@@ -11,7 +11,7 @@
 #include "world.h"
 
 #include "base/digest.h"
-#include "store/internal.h"
+#include "store/db/internal.h"
 #include "tests/unit/scale.h"
 
 #include <ctype.h>

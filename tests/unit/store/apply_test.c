@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Each kind of change: done, refused, and refused when it comes too late. */
-#include "store/internal.h"
+#include "store/db/internal.h"
 #include "world.h"
 
 /* --- cluster, members, tokens -------------------------------------------------------------- */

@@ -3,7 +3,7 @@
  * as store_apply() does: the twin is fed aside. */
 #include "world.h"
 
-#include "store/route.h"
+#include "store/network/route.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

@@ -2,7 +2,7 @@
 /* Which Docker socket a spec gets, also while nodes of an older release are in the cluster. */
 #include "world.h"
 
-#include "store/docker_access.h"
+#include "store/spec/docker_access.h"
 
 static struct mount_spec socket_mount = {
     .kind = MOUNT_BIND, .source = "/run/docker.sock", .target = "/s"};

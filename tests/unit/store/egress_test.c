@@ -2,9 +2,9 @@
 /* Which egress policy applies to a stack, and what is refused because it would bypass one. */
 #include "world.h"
 
-#include "store/apply/refound.h"
-#include "store/egress.h"
+#include "store/apply/refound/refound.h"
 #include "store/level.h"
+#include "store/network/egress.h"
 
 static void init(struct world *w)
 {

@@ -5,8 +5,8 @@
 #include "world.h"
 
 #include "base/err.h"
-#include "base/file.h"
-#include "store/apply/refound.h"
+#include "base/fs/file.h"
+#include "store/apply/refound/refound.h"
 #include "store/level.h"
 
 #include <stdio.h>

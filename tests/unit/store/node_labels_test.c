@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "world.h"
 
-#include "store/apply/refound.h"
+#include "store/apply/refound/refound.h"
 #include "store/level.h"
-#include "store/node_labels.h"
+#include "store/node/node_labels.h"
 
 static struct node node_of(const char *json)
 {

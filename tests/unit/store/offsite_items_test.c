@@ -2,11 +2,11 @@
 /* What there is to back up. */
 #include "tests/unit/store/offsite_world.h"
 
-#include "store/offsite_database.h"
-#include "store/offsite_items.h"
-#include "store/offsite_paths.h"
-#include "store/slot_data.h"
-#include "store/written_file.h"
+#include "store/offsite/offsite_database.h"
+#include "store/offsite/offsite_items.h"
+#include "store/offsite/offsite_paths.h"
+#include "store/storage/slot_data.h"
+#include "store/storage/written_file.h"
 
 #define DIGEST_A "sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 #define DIGEST_B "sha256:bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"

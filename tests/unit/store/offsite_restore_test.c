@@ -2,8 +2,8 @@
 /* Restores in the state: their phases, their nodes, and the tasks that wait for them. */
 #include "tests/unit/store/offsite_world.h"
 
-#include "base/fileset.h"
-#include "store/offsite_restores.h"
+#include "base/fs/fileset.h"
+#include "store/offsite/offsite_restores.h"
 
 #define DATA "app_data"
 

@@ -7,7 +7,7 @@
 
 #include "tests/unit/store/world.h"
 
-#include "store/offsite.h"
+#include "store/offsite/offsite.h"
 
 #define CLUSTER "0123456789abcdef0123456789abcdef"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a client may put into a container's options: each field's bounds and form, given by a client
  * that checks nothing itself. */
-#include "store/options.h"
+#include "store/spec/options.h"
 
 #include "base/cleanup.h"
 #include "base/container/option_forms.h"

@@ -3,11 +3,11 @@
 #include "world.h"
 
 #include "base/base.h"
-#include "store/apply/refound.h"
-#include "store/offsite_images.h"
-#include "store/offsite_restores.h"
-#include "store/replication.h"
-#include "store/restored_cluster.h"
+#include "store/apply/refound/refound.h"
+#include "store/offsite/offsite_images.h"
+#include "store/offsite/offsite_restores.h"
+#include "store/offsite/restored_cluster.h"
+#include "store/replication/replication.h"
 #include "tests/unit/texts.h"
 
 #define OLD_UUID  "0123456789abcdef0123456789abcdef"

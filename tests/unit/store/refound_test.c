@@ -3,7 +3,7 @@
 #include "world.h"
 
 #include "base/err.h"
-#include "store/apply/refound.h"
+#include "store/apply/refound/refound.h"
 
 static struct refound make_refound(void)
 {

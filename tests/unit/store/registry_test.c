@@ -3,7 +3,7 @@
 #include "world.h"
 
 #include "base/err.h"
-#include "store/apply/refound.h"
+#include "store/apply/refound/refound.h"
 #include "store/level.h"
 
 #include <stdio.h>

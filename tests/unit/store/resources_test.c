@@ -2,7 +2,7 @@
 /* Networks, addresses of services, configs and secrets, volumes, records of DNS. */
 #include "world.h"
 
-#include "store/spec_change.h"
+#include "store/spec/spec_change.h"
 
 static int setup(void **state)
 {

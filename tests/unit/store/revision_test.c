@@ -3,7 +3,7 @@
 #include "world.h"
 
 #include "store/level.h"
-#include "store/spec_change.h"
+#include "store/spec/spec_change.h"
 
 #include <stdio.h>
 

@@ -2,7 +2,7 @@
 /* Who may have which address, and weights by hand. */
 #include "world.h"
 
-#include "store/route.h"
+#include "store/network/route.h"
 
 static struct attachment network = {.network = "default"};
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A secret with a line for each of several variables. */
-#include "store/secret_variable.h"
+#include "store/secret/secret_variable.h"
 
 #include "base/base.h"
 

@@ -2,8 +2,8 @@
 /* What the state remembers of storage that has held data, when nodes and volumes come and go. */
 #include "world.h"
 
-#include "store/apply/refound.h"
-#include "store/storage.h"
+#include "store/apply/refound/refound.h"
+#include "store/storage/storage.h"
 
 static char *data[] = {"app_data"};
 

@@ -2,8 +2,8 @@
 /* Snapshots, requests, events, watchers, and damaged batches. */
 #include "world.h"
 
-#include "base/clock.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 #include "store/level.h"
 #include "tests/unit/scale.h"
 

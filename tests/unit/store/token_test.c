@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Tokens in the state: names, roles and stacks, another secret, an end. */
-#include "store/internal.h"
+#include "store/db/internal.h"
 #include "world.h"
 
 #define HASH_C BYTES("cccccccccccccccccccccccccccccccc")

@@ -9,7 +9,7 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
-#include "store/async_apply.h"
+#include "store/db/async_apply.h"
 #include "store/level.h"
 #include "store/store.h"
 

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * checkout - names of the checkouts that deploy files into a volume.
+ */
+#ifndef WHERRY_BASE_FS_CHECKOUT_H
+#define WHERRY_BASE_FS_CHECKOUT_H
+
+/* Stands for all checkouts, so its deploy may delete any deployed file. */
+#define FILES_ANY_CHECKOUT "any"
+
+#endif

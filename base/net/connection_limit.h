@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * connection_limit - how many connections a server keeps, and which one makes way for a new one.
+ *
+ * A server that refuses new clients at its limit can be locked by one that leaks connections. So it
+ * closes the connection that has been idle for longest instead. It never closes one whose call it
+ * is working on. A message in transit protects its connection too, but only until that has been
+ * silent for CONNECTION_STALL_MS, since the client may never finish it.
+ */
+#ifndef WHERRY_BASE_NET_CONNECTION_LIMIT_H
+#define WHERRY_BASE_NET_CONNECTION_LIMIT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum {
+    CONNECTION_STALL_MS = 10000,
+};
+
+/* Returns @wanted, or a quarter of the files that this process may open if that is less. */
+size_t connection_limit(size_t wanted);
+
+/* Returns the time from which a connection without a running call counts as idle. It was last used
+ * at @used_ms, and @in_transit says that a request or response is partly transferred. */
+int64_t connection_idle_from(int64_t used_ms, bool in_transit);
+
+#endif

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* proxy - the HTTP proxies that the environment names, as all outside traffic of a node uses them.
+ */
+#ifndef WHERRY_BASE_NET_PROXY_H
+#define WHERRY_BASE_NET_PROXY_H
+
+/* No member is NULL. An empty address stands for a direct connection. */
+struct proxy {
+    char *http;
+    char *https;
+    char *except; /* the hosts that are reached directly, which include this machine */
+};
+
+/* Read http_proxy, https_proxy, all_proxy and no_proxy, each in lower case or else in upper case.
+ * Release *@ret. */
+void proxy_read(struct proxy *ret);
+
+/* Wipe and free the members of @proxy, since an address can hold a password. */
+void proxy_release(struct proxy *proxy);
+
+/* Call @set for each variable that a program needs to use the same proxies, whichever spelling it
+ * reads. Without a proxy there is none. */
+void proxy_export(const struct proxy *proxy,
+                  void (*set)(void *arg, const char *name, const char *value), void *arg);
+
+/* Remove all variables from this process's environment, except those that name the proxies. */
+void proxy_clear_other_variables(void);
+
+#endif

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * mem_lock - keeps all of the process's memory out of swap.
+ *
+ * Keys are copied by OpenSSL, SQLite and the encoders, so locking a few buffers would not do. Pages
+ * are locked as they are first used, and children inherit nothing. One thread.
+ */
+#ifndef WHERRY_BASE_OS_MEM_LOCK_H
+#define WHERRY_BASE_OS_MEM_LOCK_H
+
+#include <stdbool.h>
+
+struct err;
+
+/* Lock present and future memory, or with @lock false unlock it. Fails unless the
+ * process may lock any amount. */
+int mem_lock(bool lock, struct err *err);
+
+/* mem_trim() that also works while memory is locked. */
+void mem_lock_trim(void);
+
+#endif

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * restore_call - what the API methods share that read from an off-site backup. Loop thread.
+ */
+#ifndef WHERRY_NODE_API_BACKUP_RESTORE_CALL_H
+#define WHERRY_NODE_API_BACKUP_RESTORE_CALL_H
+
+#include "node/backup/restore/backup_search.h"
+
+struct api_call;
+
+/* True when @c was sent on, because this node is a witness and cannot read backups. */
+bool restore_call_is_forwarded(struct api_call *c, const void *request);
+
+/* @path as a path in a volume, without leading slashes and "." components. Free it. */
+char *restore_call_clean_path(const char *path);
+
+/* Describe @row for users. */
+void restore_call_describe(struct store *store, const struct offsite_restore *row,
+                           struct restore_info *ret);
+
+#endif

@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Verbs that exist for the web page. */
+#include "base/base.h"
+#include "base/net/hostport.h"
+#include "base/reason.h"
+#include "node/api/api.h"
+#include "node/api/deploy/stored_files.h"
+#include "node/cluster/call/elsewhere.h"
+#include "node/common/daemon.h"
+#include "node/frontend/session/daemon_parts.h"
+#include "node/frontend/session/tunnel.h"
+#include "node/frontend/ui/assets.h"
+#include "node/frontend/ui/compose_upload.h"
+#include "node/frontend/ui/daemon_parts.h"
+#include "node/frontend/ui/login_links.h"
+#include "node/frontend/ui/usage_sampler.h"
+
+static char *page_url(const struct daemon *d)
+{
+    const char *listen = d->page->listen, *scheme = d->page->tls ? "https" : "http";
+    const bool named =
+        d->options.http_names_n > 0 && !d->page->loopback && *d->options.http_names[0] != '*';
+    cleanup_free char *address =
+        named ? hostport_with_port(d->options.http_names[0], hostport_port(listen))
+              : daemon_address_for(d, listen);
+    return str_printf("%s://%s/", scheme, address);
+}
+
+static int check_link(struct daemon *d, const char *token, struct err *err)
+{
+    struct caller holder = {0};
+    if (!assets[0].path)
+        return err_set(err, ERR_UNSUPPORTED, ASSETS_MISSING);
+    if (!d->page->listen || str_starts(d->page->listen, "unix:"))
+        return err_set(err, ERR_UNSUPPORTED,
+                       "%.63s has no HTTP port: start its daemon with a free one, such as --http "
+                       "127.0.0.1:7480",
+                       d->name);
+    int rv = token ? caller_from_token(d->store, token, daemon_now_ms(d), &holder, err) : 0;
+    caller_release(&holder);
+    return rv;
+}
+
+void api_page_link(struct api_call *c, const void *request)
+{
+    const struct link_request *r = request;
+    struct daemon *d = c->daemon;
+    const char *token = *str_or_empty(r->token) ? r->token : c->caller.secret;
+    struct err err;
+    if (check_link(d, token, &err) < 0) {
+        api_fail(c, &err);
+        return;
+    }
+    cleanup_of(link_reply) struct link_reply reply = {.url = page_url(d),
+                                                      .node = str_copy(d->name),
+                                                      .loopback = d->page->loopback,
+                                                      .local = c->local};
+    if (token) {
+        char ticket[LINK_TICKET];
+        if (!d->page->links)
+            d->page->links = login_links_new();
+        login_links_add(d->page->links, token, clock_boot_ms(), ticket);
+        /* Behind the '#' it reaches no log, and a chat's preview does not use it up. */
+        reply.link = str_printf("%s#/login/%s", reply.url, ticket);
+        reply.expires_ms = daemon_now_ms(d) + LINK_MS;
+    }
+    api_reply(c, &reply);
+}
+
+/* As port.connect, but always to the called node's own HTTP address, so any role may use it.
+ * Tokens that are limited to stacks may not: on the loopback, /metrics names all stacks. */
+void api_page_connect(struct api_call *c, const void *request)
+{
+    const struct port_connect_request *r = request;
+    struct daemon *d = c->daemon;
+    struct err err;
+    if (check_link(d, NULL, &err) < 0)
+        api_fail(c, &err);
+    else if (d->witness)
+        api_fail_with(c, ERR_UNSUPPORTED, "%s is a witness and opens no tunnels", d->name);
+    else if (r->task_id || *str_or_empty(r->container) || *str_or_empty(r->node))
+        api_fail_with(c, ERR_INVALID, "page.connect takes no task, container or node");
+    else
+        tunnel_connect(d->session->tunnels, c, &(struct tunnel_target){.address = d->page->listen},
+                       r);
+}
+
+void api_page_rights(struct api_call *c, const void *request)
+{
+    size_t n;
+    struct err err;
+    const struct verb *verbs = api_verbs(&n);
+    cleanup_of(rights_reply) struct rights_reply reply = {.verbs = mem_alloc(n, sizeof(char *))};
+    (void)request;
+    for (size_t i = 0; i < n; i++)
+        if ((c->local || !(verbs[i].flags & VERB_LOCAL)) &&
+            rights_check_verb(&c->caller, &verbs[i], &err) == 0)
+            reply.verbs[reply.verbs_n++] = str_copy(verbs[i].name);
+    api_reply(c, &reply);
+}
+
+void api_usage_list(struct api_call *c, const void *request)
+{
+    const struct usage_request *r = request;
+    cleanup_of(usage_reply) struct usage_reply reply = {0};
+    if (call_elsewhere(c, r->node, r, 0))
+        return;
+    usage_sampler_ask(c->daemon, &c->caller, r, &reply);
+    api_reply(c, &reply);
+}
+
+void api_compose_inspect(struct api_call *c, const void *request)
+{
+    const char *name = str_or_empty(((const struct name_request *)request)->name);
+    cleanup_of(stack) struct stack stack = {0};
+    cleanup_of(pasted_source) struct pasted_source source = {0};
+    struct err err;
+    if (!caller_sees(&c->caller, name) ||
+        store_find(c->daemon->store, TABLE_STACK, name, &stack) < 0) {
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_STACK, name, "no such stack: %.63s", name);
+        return;
+    }
+    /* Any deployer could have sent these bytes: unreadable ones count as none. */
+    if (stack.source.len > 0)
+        record_decode(&pasted_source_type, stack.source.data, stack.source.len, false, &source,
+                      &err);
+    else
+        stored_files_describe(c, &stack, &source);
+    free(source.project);
+    source.project = steal(&stack.project);
+    api_reply(c, &source);
+}
+
+void api_compose_start(struct api_call *c, const void *request)
+{
+    const struct pasted_request *r = request;
+    cleanup_of(pasted_order) struct pasted_order order = {0};
+    struct err err;
+    record_copy(&pasted_request_type, r, &order.request);
+    if (r->revision != 0 && stored_files_open(c, &order, &err) < 0)
+        api_fail(c, &err);
+    else
+        compose_upload_start(c, &order);
+}
+
+void api_compose_progress(struct api_call *c, const void *request)
+{
+    compose_upload_report(c, request);
+}

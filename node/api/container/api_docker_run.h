@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * api_docker_run - calls about single containers of the cluster (store/spec/docker_run.h). Loop
+ * thread.
+ */
+#ifndef WHERRY_NODE_API_CONTAINER_API_DOCKER_RUN_H
+#define WHERRY_NODE_API_CONTAINER_API_DOCKER_RUN_H
+
+#include "node/api/api.h"
+
+/* Propose @change, which is borrowed, and answer @c when the container's member has carried it out.
+ */
+void docker_run_act(struct api_call *c, const struct change_solo_act *change);
+
+/* Complete the @spec of a new container: its id, name and host name, and its member where that is
+ * not free to choose. */
+int docker_run_prepare(struct daemon *d, struct spec *spec, struct err *err);
+
+/* Serve container.create with one. */
+void docker_run_create(struct api_call *c, const struct container_create_request *r);
+
+/* Read a restart policy by Docker's @name for it. */
+int docker_run_restart_policy(const char *name, int64_t retries, struct restart_policy *ret,
+                              struct err *err);
+
+#endif

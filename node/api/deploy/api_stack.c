@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Verbs that change stacks and services. */
+#include "base/base.h"
+#include "node/api/deploy/deploy_checks.h"
+#include "node/api/deploy/socket_access.h"
+#include "node/api/deploy/stored_files.h"
+#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/propose.h"
+#include "node/common/daemon.h"
+#include "node/plan/sleep_plan.h"
+
+/* --- deploy ----------------------------------------------------------------------------------- */
+
+/* The search begins at @likely, since a file mostly keeps its order. */
+static bool is_named(const struct deploy_request *r, const char *service, size_t likely)
+{
+    for (size_t i = 0; i < r->services_n; i++)
+        if (str_equal(r->services[(likely + i) % r->services_n].name, service))
+            return true;
+    return false;
+}
+
+/* The services of the stack that the file does not name. */
+static void find_left(struct daemon *d, const struct deploy_request *r, struct deploy_reply *reply)
+{
+    struct service *services;
+    struct stack stack;
+    size_t n;
+    if (r->prune || store_find(d->store, TABLE_STACK, str_or_empty(r->name), &stack) < 0)
+        return;
+    store_list(d->store, TABLE_SERVICE, BY_STACK_ID, stack.id, &services, &n);
+    record_release(&stack_type, &stack);
+    reply->left = mem_alloc(n, sizeof(char *));
+    for (size_t i = 0; i < n; i++)
+        if (!services[i].removed && !is_named(r, services[i].name, i))
+            reply->left[reply->left_n++] = str_copy(services[i].name);
+    record_free_list(&service_type, services, n);
+}
+
+/* The revision that @service had at @index. A revision gets its row when the next one replaces it.
+ */
+static int64_t revision_at(struct store *store, const struct service *service, int64_t index)
+{
+    struct revision *rows;
+    size_t n;
+    int64_t revision = service->revision;
+    if (service->modified_index <= index)
+        return revision;
+    store_list(store, TABLE_REVISION, BY_SERVICE_ID, service->id, &rows, &n);
+    for (size_t i = 0; i < n; i++)
+        if (rows[i].created_index > index && rows[i].revision < revision)
+            revision = rows[i].revision;
+    record_free_list(&revision_type, rows, n);
+    return revision;
+}
+
+static void list_revisions(struct store *store, const struct deploy_request *request,
+                           struct deploy_reply *reply)
+{
+    /* On a full disk this node has not applied the deploy yet, and knows only the earlier ones. */
+    if (store_index(store) < reply->index)
+        return;
+    for (size_t i = 0; i < request->services_n; i++) {
+        cleanup_of(service) struct service service = {0};
+        cleanup_free char *name = str_printf("%s.%s", str_or_empty(request->name),
+                                             str_or_empty(request->services[i].name));
+        if (store_find(store, TABLE_SERVICE, name, &service) == 0)
+            LIST_ADD(reply->services) = (struct deployed_service){
+                .name = steal(&name), .revision = revision_at(store, &service, reply->index)};
+    }
+}
+
+static void on_deployed(void *arg, const struct change_result *result)
+{
+    struct deploying *w = arg;
+    struct stack stack;
+    if (result->err.code != 0) {
+        api_fail(w->call, &result->err);
+    } else {
+        w->reply.index = result->index;
+        list_revisions(w->call->daemon->store, &w->request, &w->reply);
+        if (store_find(w->call->daemon->store, TABLE_STACK, str_or_empty(w->request.name),
+                       &stack) == 0) {
+            w->reply.revision = stack.revision;
+            record_release(&stack_type, &stack);
+        }
+        sleep_plan_note(w->call->daemon->store, str_or_empty(w->request.name), &w->reply);
+        api_reply(w->call, &w->reply);
+    }
+    deploying_free(w);
+}
+
+static void deploy(struct deploying *w)
+{
+    struct api_call *c = w->call;
+    struct change_stack_deploy change = deploying_change(w, c->daemon->store);
+    change.expected_revision = w->expected_revision;
+    stored_files_seal(c->daemon, &w->request, &change.stored);
+    propose_request(c->daemon->member->propose, &c->caller, CHANGE_STACK_DEPLOY, &change,
+                    c->has_request_id ? c->request_id : NULL, c->begin, PROPOSE_TIMEOUT_MS,
+                    on_deployed, w);
+    record_release(&sealed_project_type, &change.stored);
+    free(change.services);
+}
+
+static void on_added(void *arg, const struct change_result *result);
+
+/* What its configs and secrets are comes before what has them: alone, it is small. */
+static void add_contents(struct deploying *w)
+{
+    struct api_call *c = w->call;
+    if (w->added == w->adds.n)
+        deploy(w);
+    else
+        propose_request(c->daemon->member->propose, &c->caller, CHANGE_CONTENT_ADD,
+                        &w->adds.changes[w->added], NULL, 0, PROPOSE_TIMEOUT_MS, on_added, w);
+}
+
+static void on_added(void *arg, const struct change_result *result)
+{
+    struct deploying *w = arg;
+    if (result->err.code != 0) {
+        api_fail(w->call, &result->err);
+        deploying_free(w);
+        return;
+    }
+    w->added++;
+    add_contents(w);
+}
+
+static void on_deploy_checked(struct deploying *w)
+{
+    find_left(w->call->daemon, &w->request, &w->reply);
+    w->reply.findings = steal(&w->plan.findings);
+    w->reply.findings_n = w->plan.findings_n;
+    w->plan.findings_n = 0;
+    add_contents(w);
+}
+
+void api_deploy(struct api_call *c, const void *request)
+{
+    deploy_checks_run(c, request, false, on_deploy_checked);
+}
+
+/* --- plan ------------------------------------------------------------------------------------- */
+
+static void on_plan_checked(struct deploying *w)
+{
+    for (size_t i = 0; i < w->reply.warnings_n; i++)
+        LIST_ADD(w->plan.warnings) = steal(&w->reply.warnings[i]);
+    socket_access_describe(&w->request, &w->plan);
+    api_reply(w->call, &w->plan);
+    deploying_free(w);
+}
+
+void api_plan(struct api_call *c, const void *request)
+{
+    deploy_checks_run(c, request, true, on_plan_checked);
+}
+
+/* --- the rest --------------------------------------------------------------------------------- */
+
+void api_stack_remove(struct api_call *c, const void *request)
+{
+    const struct name_request *r = request;
+    struct change_stack_remove change = {.name = r->name};
+    api_propose(c, CHANGE_STACK_REMOVE, &change);
+}
+
+void api_scale(struct api_call *c, const void *request)
+{
+    const struct scale_request *r = request;
+    struct object_name name;
+    struct err err = {0};
+    if (object_name_parse(r->name, &name, &err) < 0) {
+        api_fail(c, &err);
+        return;
+    }
+    if (!name.service || name.slot != 0) {
+        api_fail_with(c, ERR_INVALID, "invalid service name '%.60s': expected STACK.SERVICE",
+                      r->name);
+    } else {
+        struct change_service_scale change = {
+            .stack = name.stack, .service = name.service, .replicas = r->replicas};
+        api_propose(c, CHANGE_SERVICE_SCALE, &change);
+    }
+    object_name_release(&name);
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * bind_homes - the home of a new volume that binds a host directory through driver_opts.
+ *
+ * The scheduler does not look at a volume's device, so the deploy chooses a node that has it. Left
+ * to the scheduler are volumes that all nodes have alike, and those of services that are global or
+ * have constraints.
+ *
+ * The loop's thread.
+ */
+#ifndef WHERRY_NODE_API_DEPLOY_BIND_HOMES_H
+#define WHERRY_NODE_API_DEPLOY_BIND_HOMES_H
+
+#include "node/api/deploy/path_survey.h"
+
+struct store;
+
+/* The directory that @volume of @request binds, as a new string, if it needs a home; else NULL. */
+char *bind_homes_directory(struct store *store, const struct deploy_request *request,
+                           const struct deploy_volume *volume);
+
+/* True when a volume of @request needs a home. */
+bool bind_homes_are_needed(struct store *store, const struct deploy_request *request);
+
+/* Set the home of each such volume of @request by what @survey found: a node with data there, or
+ * else one where the directory exists. */
+void bind_homes_choose(struct store *store, const struct path_survey *survey,
+                       struct deploy_request *request);
+
+#endif

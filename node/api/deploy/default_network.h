@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * default_network - a service that is only in macvlan networks also joins its stack's default
+ * network, which it needs for DNS, published ports and probes.
+ *
+ * The Compose reader does that for the file's own networks. Of external ones only a node knows the
+ * driver. Loop thread.
+ */
+#ifndef WHERRY_NODE_API_DEPLOY_DEFAULT_NETWORK_H
+#define WHERRY_NODE_API_DEPLOY_DEFAULT_NETWORK_H
+
+struct deploy_request;
+struct store;
+
+/* Attach such services of @request to "default", and have it create that network if necessary. */
+void default_network_add(struct store *store, struct deploy_request *request);
+
+#endif

@@ -1,0 +1,542 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/api/deploy/deploy_checks.h"
+
+#include "base/base.h"
+#include "base/reason.h"
+#include "node/api/deploy/address_limit.h"
+#include "node/api/deploy/bind_homes.h"
+#include "node/api/deploy/compose_conflict.h"
+#include "node/api/deploy/declared_network.h"
+#include "node/api/deploy/default_network.h"
+#include "node/api/deploy/ipv6_note.h"
+#include "node/api/deploy/joined_namespaces.h"
+#include "node/api/deploy/network_container.h"
+#include "node/api/deploy/portcheck.h"
+#include "node/api/deploy/socket_access.h"
+#include "node/api/deploy/storage_survey.h"
+#include "node/api/deploy/subnet_check.h"
+#include "node/api/deploy/subnet_routes.h"
+#include "node/cluster/member/feature_level.h"
+#include "node/common/daemon.h"
+#include "node/common/job_pools.h"
+#include "node/network/acme/sites.h"
+#include "node/network/ingress/route_report.h"
+#include "node/plan/backup_plan.h"
+#include "node/plan/copies_check.h"
+#include "node/plan/dangers.h"
+#include "node/plan/deploy_news.h"
+#include "node/plan/foresee.h"
+#include "node/plan/kept_behaviour.h"
+#include "node/plan/pins.h"
+#include "node/plan/port_allocation.h"
+#include "node/plan/speccheck.h"
+#include "node/plan/stable_order.h"
+#include "node/plan/stackplan.h"
+#include "node/security/auth/cluster_network_rights.h"
+#include "node/security/auth/egress_rights.h"
+#include "node/security/auth/isolation.h"
+#include "node/security/auth/name_rights.h"
+#include "node/security/auth/shared_access.h"
+#include "node/security/auth/stack_access.h"
+#include "node/security/trust/kept_secrets.h"
+#include "store/level.h"
+#include "store/spec/privilege.h"
+
+struct change_stack_deploy deploying_change(const struct deploying *w, struct store *store)
+{
+    const struct deploy_request *r = &w->request;
+    struct change_stack_deploy change = {
+        .name = r->name,
+        .project = r->project,
+        .adopt = r->adopt,
+        .prune = r->prune,
+        .keep = r->keep,
+        .keep_n = r->keep_n,
+        .renew_volumes = r->renew_volumes,
+        .services_n = r->services_n,
+        .networks = r->networks,
+        .networks_n = r->networks_n,
+        .volumes = r->volumes,
+        .volumes_n = r->volumes_n,
+        .own_networks = r->own_networks,
+        .own_networks_n = r->own_networks_n,
+        .own_volumes = r->own_volumes,
+        .own_volumes_n = r->own_volumes_n,
+        .by_deployer = egress_rights_marks(store, &w->call->caller),
+    };
+    if (store_level(store) > LEVEL_FIRST)
+        change.source = r->source;
+    change.by_tenant = store_level(store) >= OWNER_LEVEL && caller_is_limited(&w->call->caller);
+    if (store_level(store) >= STACK_INPUTS_LEVEL && r->files.is_whole)
+        change.inputs = r->files.inputs;
+    struct stack stack;
+    if (store_find(store, TABLE_STACK, str_or_empty(r->name), &stack) == 0) {
+        change.expected_revision = stack.revision;
+        record_release(&stack_type, &stack);
+    }
+    change.services = mem_alloc(r->services_n, sizeof(*change.services));
+    for (size_t i = 0; i < r->services_n; i++)
+        change.services[i] =
+            (struct deploy_service){.name = r->services[i].name, .spec = r->services[i].spec};
+    return change;
+}
+
+void deploying_free(struct deploying *w)
+{
+    record_release(&deploy_request_type, &w->request);
+    record_release(&deploy_reply_type, &w->reply);
+    record_release(&plan_reply_type, &w->plan);
+    content_adds_release(&w->adds);
+    path_survey_release(&w->survey);
+    plan_facts_release(&w->facts);
+    free(w);
+}
+
+static void add_warning(struct deploying *w, const char *text)
+{
+    if (text)
+        LIST_ADD(w->reply.warnings) = str_copy(text);
+}
+
+static struct store *store_of(const struct deploying *w)
+{
+    return w->call->daemon->store;
+}
+
+static bool has_role(const struct deploying *w, enum token_role role)
+{
+    return w->call->caller.trusted || w->call->caller.token.role <= role;
+}
+
+/* The check that has begun is over, and has failed if w->err says so. */
+static void resume(void *arg);
+
+/* --- who asks, and for what ------------------------------------------------------------------- */
+
+static int check_access(struct deploying *w, struct err *err)
+{
+    return stack_access_check(&w->call->caller, str_or_empty(w->request.name), err);
+}
+
+/* Every change of the call records the commit. */
+static int take_commit(struct deploying *w, struct err *err)
+{
+    const char *commit = str_or_empty(w->request.commit);
+    if (*commit && !author_commit_is_valid(commit))
+        return err_set(err, ERR_INVALID,
+                       "invalid commit: expected a full git hash of 40 or 64 lower-case "
+                       "hexadecimal digits");
+    str_fill(w->call->caller.commit, sizeof(w->call->caller.commit), commit);
+    return 0;
+}
+
+/* The client has shown its own findings, so they do not become warnings. */
+static int take_findings(struct deploying *w, struct err *err)
+{
+    struct deploy_files *files = &w->request.files;
+    if (files->unset_n > STACK_INPUTS_MAX || files->unselected_n > STACK_INPUTS_MAX)
+        return err_set(err, ERR_TOOBIG, "too many variables or services (limit %d)",
+                       STACK_INPUTS_MAX);
+    for (size_t i = 0; i < files->findings_n; i++)
+        record_copy(&deploy_finding_type, &files->findings[i], &LIST_ADD(w->plan.findings));
+    w->findings_seen = w->plan.findings_n;
+    return 0;
+}
+
+/* Apply the cluster's rules for isolation and for the Docker socket. */
+static int isolate(struct deploying *w, struct err *err)
+{
+    const struct caller *caller = &w->call->caller;
+    struct deploy_request *r = &w->request;
+    cleanup_free char *left_out = NULL;
+    cluster_network_leave_out(store_of(w), r, &left_out);
+    cleanup_free char *unjoined = joined_namespaces_leave_out(store_of(w), caller, r);
+    add_warning(w, left_out);
+    add_warning(w, unjoined);
+    for (size_t i = 0; i < r->services_n && caller_is_deployer(caller); i++) {
+        cleanup_free char *text = privilege_leave_out(&r->services[i].spec, r->services[i].name);
+        add_warning(w, text);
+    }
+    default_network_add(store_of(w), r);
+    if (isolation_apply(store_of(w), caller, r, err) < 0 ||
+        network_container_resolve(store_of(w), caller, r, err) < 0)
+        return err->code;
+    return socket_access_resolve(store_of(w), r, err);
+}
+
+/* A deployer may plan a file that only an admin can deploy, but not look into other stacks. */
+static int settle_refusal(struct deploying *w, struct err *err)
+{
+    if (!w->is_plan || err->code != ERR_DENIED || err->reason == REASON_NOT_OWNER)
+        return err->code;
+    LIST_ADD(w->reply.warnings) = str_printf("the deploy would be refused: %s", err->msg);
+    *err = (struct err){0};
+    return 0;
+}
+
+static int check_rights(struct deploying *w, struct err *err)
+{
+    if (w->is_plan && !caller_is_deployer(&w->call->caller))
+        return 0;
+    struct change_stack_deploy change = deploying_change(w, store_of(w));
+    int rv = rights_check_change(store_of(w), &w->call->caller, CHANGE_STACK_DEPLOY, &change, err);
+    free(change.services);
+    return rv < 0 ? settle_refusal(w, err) : 0;
+}
+
+static int check_owners(struct deploying *w, struct err *err)
+{
+    /* The volumes of a one-off command are named by hand, and viewers are not told of owners. */
+    if (str_equal(w->request.project, RUN_PROJECT) || !has_role(w, TOKEN_DEPLOYER))
+        return 0;
+    struct change_stack_deploy change = deploying_change(w, store_of(w));
+    int rv = name_rights_check_volumes(store_of(w), &change, err);
+    free(change.services);
+    return rv;
+}
+
+static int join_networks(struct deploying *w, struct err *err)
+{
+    (void)err;
+    if (!caller_is_limited(&w->call->caller))
+        declared_network_join(store_of(w), &w->request, &w->reply);
+    return 0;
+}
+
+/* --- the file by itself, and beside what is deployed ------------------------------------------ */
+
+static int check_specs(struct deploying *w, struct err *err)
+{
+    const struct deploy_request *r = &w->request;
+    if (speccheck(r, err) < 0 || route_report_check(r, err) < 0 ||
+        address_limit_check_deploy(store_of(w), r, err) < 0 ||
+        subnet_check_deploy(w->call->daemon, r, err) < 0 ||
+        compose_conflict_check_deploy(store_of(w), r, err) < 0)
+        return err->code;
+    return w->call->caller.token.stacks_n > 0 ? 0
+                                              : shared_access_check_new_types(store_of(w), r, err);
+}
+
+static int check_directory(struct deploying *w, struct err *err)
+{
+    return w->call->caller.token.stacks_n > 0 /* its stack's name was chosen for it */
+               ? 0
+               : dangers_check_directory(store_of(w), &w->request, err);
+}
+
+/* Older releases deployed such a file with a warning, so it must not be refused now. */
+static void drop_macs(struct store *store, struct deploy_request *r, struct deploy_reply *reply)
+{
+    const int mac_level = 10;
+    for (size_t i = 0; i < r->services_n && store_level(store) < mac_level; i++)
+        for (size_t k = 0; k < r->services[i].spec.networks_n; k++) {
+            cleanup_free char *mac = steal(&r->services[i].spec.networks[k].mac);
+            if (*str_or_empty(mac))
+                LIST_ADD(reply->warnings) = str_printf(
+                    "%s: 'mac_address' is ignored: it requires version 0.10 on all nodes",
+                    str_or_empty(r->services[i].name));
+        }
+}
+
+static int keep_old_behaviour(struct deploying *w, struct err *err)
+{
+    (void)err;
+    drop_macs(store_of(w), &w->request, &w->reply);
+    stable_order(store_of(w), &w->request);
+    kept_behaviour_apply(store_of(w), &w->request, &w->reply);
+    copies_check_warn_of_kept(store_of(w), &w->request, &w->reply);
+    return 0;
+}
+
+static int check_writers(struct deploying *w, struct err *err)
+{
+    return dangers_replace_writers(store_of(w), &w->request, &w->plan, err);
+}
+
+/* Warn about the access that the services give or get. */
+static int warn_of_access(struct deploying *w, struct err *err)
+{
+    (void)err;
+    socket_access_warn(&w->request, &w->reply);
+    ipv6_note_warn(store_of(w), &w->request, &w->reply);
+    egress_rights_warn(store_of(w), &w->call->caller, &w->request, &w->reply);
+    if (w->call->caller.token.stacks_n > 0) /* the other warnings name other stacks */
+        return 0;
+    shared_access_warn(store_of(w), &w->request, &w->reply.warnings, &w->reply.warnings_n);
+    cluster_network_warn_of_names(store_of(w), &w->request, &w->reply);
+    return 0;
+}
+
+/* Find the versions of configs and secrets, and check who may use them before one is opened. */
+static int resolve_contents(struct deploying *w, struct err *err)
+{
+    struct api_call *c = w->call;
+    int rv = kept_secrets_apply(c->daemon, &w->request, &w->reply, err);
+    if (rv == 0)
+        rv = contents_resolve(c->daemon, &w->request, &w->adds, err);
+    for (size_t i = 0; i < w->request.services_n && rv == 0; i++)
+        rv = rights_check_secrets(store_of(w), &c->caller, w->request.services[i].name,
+                                  &w->request.services[i].spec, err);
+    for (size_t i = 0; i < w->adds.n && rv == 0 && caller_is_deployer(&c->caller); i++)
+        if (rights_check_change(store_of(w), &c->caller, CHANGE_CONTENT_ADD, &w->adds.changes[i],
+                                err) < 0)
+            rv = settle_refusal(w, err);
+    return rv < 0 ? rv : sites_check_deploy(c->daemon, &w->request, &w->adds, err);
+}
+
+/* The leader refuses this too, but only after the configs and secrets were stored. */
+static int check_level(struct deploying *w, struct err *err)
+{
+    if (store_level(store_of(w)) >= LEVEL_KNOWN)
+        return 0;
+    struct change_stack_deploy body = deploying_change(w, store_of(w));
+    int rv = feature_level_check(w->call->daemon,
+                                 &(struct change){.kind = CHANGE_STACK_DEPLOY, .body = &body}, err);
+    free(body.services);
+    return rv;
+}
+
+/* --- what the nodes and the registries say ---------------------------------------------------- */
+
+static void on_routes(void *arg, const struct err *err)
+{
+    struct deploying *w = arg;
+    w->err = *err;
+    settle_refusal(w, &w->err);
+    resume(w);
+}
+
+static void ask_for_routes(struct deploying *w)
+{
+    subnet_routes_check(w->call, w->request.name, w->request.own_networks,
+                        w->request.own_networks_n, on_routes, w);
+}
+
+static void on_ports(void *arg, const struct err *err, const char *warning)
+{
+    struct deploying *w = arg;
+    w->err = *err;
+    add_warning(w, warning);
+    resume(w);
+}
+
+/* Viewers are not told what runs on the nodes. */
+static void ask_for_ports(struct deploying *w)
+{
+    if (has_role(w, TOKEN_DEPLOYER)) {
+        portcheck(w->call->daemon, &w->call->caller, &w->request, on_ports, w);
+        return;
+    }
+    port_allocation(store_of(w), &w->request, NULL, 0, &w->err);
+    resume(w);
+}
+
+static void on_pinned(void *arg, const struct err *err, char *const *warnings, size_t n)
+{
+    struct deploying *w = arg;
+    w->err = *err;
+    for (size_t i = 0; i < n; i++)
+        add_warning(w, warnings[i]);
+    resume(w);
+}
+
+/* Viewers cannot make a node call whatever host they name. */
+static void ask_for_images(struct deploying *w)
+{
+    pins_resolve(w->call->daemon, &w->request, has_role(w, TOKEN_DEPLOYER), on_pinned, w);
+}
+
+static bool is_full_plan(const struct deploying *w)
+{
+    return w->is_plan && !w->request.brief;
+}
+
+static void on_paths(void *arg)
+{
+    struct deploying *w = arg;
+    bind_homes_choose(store_of(w), &w->survey, &w->request);
+    resume(w);
+}
+
+/* Only those who may mount any path may find out what is there. */
+static void ask_for_paths(struct deploying *w)
+{
+    if (has_role(w, TOKEN_ADMIN) &&
+        (is_full_plan(w) || bind_homes_are_needed(store_of(w), &w->request)))
+        path_survey_run(w->call->daemon, &w->request, &w->survey, on_paths, w);
+    else
+        resume(w);
+}
+
+static int check_news(struct deploying *w, struct err *err)
+{
+    return deploy_news_check(store_of(w), &w->request, err);
+}
+
+static void ask_for_disks(struct deploying *w)
+{
+    if (is_full_plan(w) || copies_check_is_needed(store_of(w), &w->request) ||
+        (w->is_plan && store_count(store_of(w), TABLE_OFFSITE_TARGET) > 0))
+        storage_survey_run(w->call->daemon, &w->request, &w->facts, resume, w);
+    else
+        resume(w);
+}
+
+/* --- the trial: on a thread, with a copy of the state ----------------------------------------- */
+
+/* Check that its volumes can get their copies, which may amend the request. */
+static int check_copies(struct deploying *w, struct err *err)
+{
+    cleanup_of(copies_outcome) struct copies_outcome outcome = {0};
+    if (!copies_check_is_needed(w->state, &w->request))
+        return 0;
+    struct change_stack_deploy change = deploying_change(w, w->state);
+    int rv = copies_check(w->state, &change, &w->facts, &outcome, err);
+    free(change.services);
+    copies_check_amend(&outcome, &w->request);
+    for (size_t i = 0; i < outcome.warnings_n; i++)
+        add_warning(w, outcome.warnings[i]);
+    return rv;
+}
+
+static void work_try(void *arg)
+{
+    struct deploying *w = arg;
+    for (size_t i = 0; i < w->adds.n; i++)
+        if (foresee_apply(w->state, store_time_ms(w->state), CHANGE_CONTENT_ADD,
+                          &w->adds.changes[i], &w->err) < 0)
+            return;
+    path_survey_apply(&w->survey, w->state);
+    if (check_copies(w, &w->err) < 0)
+        return;
+    struct change_stack_deploy change = deploying_change(w, w->state);
+    const struct plan_order order = {
+        .change = &change, .request = &w->request, .facts = is_full_plan(w) ? &w->facts : NULL};
+    int rv = stack_plan_request(w->state, &order, &w->plan, &w->err);
+    if (rv == 0 && w->is_plan)
+        backup_plan(w->state, &change, &w->facts, &w->plan);
+    /* The leader has the last word. It also knows a request that is repeated after it was done. */
+    if (rv < 0 && !w->is_plan)
+        w->err = (struct err){0};
+    free(change.services);
+}
+
+static void done_try(void *arg)
+{
+    struct deploying *w = arg;
+    store_free(steal(&w->state));
+    resume(w);
+}
+
+/* A new stack without volumes takes nothing away, and leaves nothing behind. */
+static bool needs_trial(const struct deploying *w)
+{
+    const struct deploy_request *r = &w->request;
+    bool has_routes = false;
+    for (size_t i = 0; i < r->services_n; i++)
+        has_routes |= r->services[i].spec.routes_n > 0;
+    return w->is_plan || w->expected_revision != 0 || has_routes ||
+           (w->adds.n > 0 && caller_is_limited(&w->call->caller)) ||
+           r->volumes_n + r->own_volumes_n > 0 || copies_check_is_needed(store_of(w), r);
+}
+
+static void try_out(struct deploying *w)
+{
+    if (needs_trial(w) && foresee_copy(store_of(w), &w->state, &w->err) == 0)
+        daemon_job(w->call->daemon, POOL_CALLS, work_try, done_try, w);
+    else
+        resume(w);
+}
+
+/* A plan shows the findings instead. */
+static int judge_findings(struct deploying *w, struct err *err)
+{
+    return w->is_plan || w->request.on_danger != DANGER_REFUSE ? 0 : dangers_refuse(&w->plan, err);
+}
+
+/* --- the list --------------------------------------------------------------------------------- */
+
+static const struct deploy_check {
+    int (*run)(struct deploying *w, struct err *err);
+    void (*begin)(struct deploying *w); /* instead, if it has to wait; it calls resume() */
+    enum reason reason;                 /* of its warnings */
+} checks[] = {
+    {.run = check_access},
+    {.run = take_commit},
+    {.run = take_findings},
+    {.run = isolate, .reason = REASON_SETTING_IGNORED},
+    {.run = check_rights, .reason = REASON_PERMISSION_DENIED},
+    {.run = check_owners},
+    {.run = join_networks, .reason = REASON_ACCESS_WARNING},
+    {.run = check_specs},
+    {.run = check_directory},
+    {.run = keep_old_behaviour, .reason = REASON_SETTING_IGNORED},
+    {.run = check_writers},
+    {.run = warn_of_access, .reason = REASON_ACCESS_WARNING},
+    {.begin = ask_for_routes, .reason = REASON_PERMISSION_DENIED},
+    {.begin = ask_for_ports, .reason = REASON_ACCESS_WARNING},
+    {.begin = ask_for_images, .reason = REASON_IMAGE_WARNING},
+    {.run = resolve_contents, .reason = REASON_SETTING_IGNORED},
+    {.run = check_level},
+    {.begin = ask_for_paths},
+    {.run = check_news},
+    {.begin = ask_for_disks},
+    {.begin = try_out, .reason = REASON_COPIES_WARNING},
+    {.run = judge_findings},
+};
+
+/* Checks may add warnings or findings. Clients get both, since older ones know only warnings. */
+static void note_results(struct deploying *w)
+{
+    const size_t findings_n = w->plan.findings_n;
+    for (; w->warnings_seen < w->reply.warnings_n; w->warnings_seen++)
+        dangers_add(&w->plan, DEPLOY_WARNING, checks[w->check].reason, w->request.name, "%s",
+                    w->reply.warnings[w->warnings_seen]);
+    for (size_t i = w->findings_seen; i < findings_n; i++)
+        add_warning(w, w->plan.findings[i].message);
+    w->warnings_seen = w->reply.warnings_n;
+    w->findings_seen = w->plan.findings_n;
+}
+
+static void begin_check(struct deploying *w)
+{
+    const struct deploy_check *check = &checks[w->check];
+    if (check->begin) {
+        check->begin(w);
+        return;
+    }
+    if (check->run(w, &w->err) == 0)
+        w->err = (struct err){0};
+    resume(w);
+}
+
+static void resume(void *arg)
+{
+    struct deploying *w = arg;
+    if (w->err.code == 0 && w->call->daemon->stopping)
+        err_set(&w->err, ERR_UNAVAILABLE, "this node is shutting down");
+    if (w->err.code == 0 && w->call->over)
+        err_set(&w->err, ERR_CANCELED, "the request was canceled");
+    if (w->err.code != 0) {
+        api_fail(w->call, &w->err);
+        deploying_free(w);
+        return;
+    }
+    note_results(w);
+    if (++w->check == ARRAY_SIZE(checks))
+        w->on_passed(w);
+    else
+        begin_check(w);
+}
+
+void deploy_checks_run(struct api_call *c, const struct deploy_request *request, bool is_plan,
+                       void (*on_passed)(struct deploying *w))
+{
+    cleanup_of(stack) struct stack stack = {0};
+    struct deploying *w = mem_alloc(1, sizeof(*w));
+    *w = (struct deploying){.call = c, .is_plan = is_plan, .on_passed = on_passed};
+    record_copy(&deploy_request_type, request, &w->request);
+    store_find(store_of(w), TABLE_STACK, str_or_empty(request->name), &stack);
+    w->expected_revision = request->next_revision > 0 ? request->next_revision - 1 : stack.revision;
+    begin_check(w);
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * files_uses - which paths the services of all stacks write to, and of which they have copies.
+ */
+#ifndef WHERRY_NODE_API_DEPLOY_FILES_USES_H
+#define WHERRY_NODE_API_DEPLOY_FILES_USES_H
+
+struct api_call;
+struct files_look_reply;
+
+/* Fill @reply->uses, from the stacks that the caller of @c may see. Loop thread. */
+void files_uses_list(const struct api_call *c, struct files_look_reply *reply);
+
+#endif

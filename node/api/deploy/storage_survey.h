@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * storage_survey - ask all nodes about their disk space, and a deploy's images and volumes.
+ *
+ * Loop thread.
+ */
+#ifndef WHERRY_NODE_API_DEPLOY_STORAGE_SURVEY_H
+#define WHERRY_NODE_API_DEPLOY_STORAGE_SURVEY_H
+
+#include "cluster/api/api.h"
+#include "node/plan/plan_facts.h"
+
+struct daemon;
+
+/* Fill @facts, which must be zeroed, and call @cb, perhaps before this returns. A node that does
+ * not answer within a few seconds is left out. */
+void storage_survey_run(struct daemon *d, const struct deploy_request *deploy,
+                        struct plan_facts *facts, void (*cb)(void *arg), void *arg);
+
+#endif

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* service.foresee: what scaling or rolling back a service, or draining a member would do. */
+#include "base/base.h"
+#include "base/reason.h"
+#include "base/time/clock.h"
+#include "node/api/api.h"
+#include "node/common/daemon.h"
+#include "node/common/job_pools.h"
+#include "node/plan/dangers.h"
+#include "node/plan/foresee.h"
+#include "node/plan/storage_plan.h"
+
+struct foreseeing {
+    struct api_call *call;
+    struct store *before;
+    struct store *copy; /* the change is made in it */
+    struct plan_reply reply;
+    bool rests;
+    char *stack; /* of a rollback, of which only the dangers are told */
+};
+
+static void work(void *arg)
+{
+    struct foreseeing *f = arg;
+    if (f->stack)
+        dangers_compare(&(struct plan_states){f->before, f->copy}, f->stack, &f->reply);
+    f->rests = f->stack || foresee_tasks(f->before, f->copy, NULL, &f->reply);
+    f->reply.changes = f->reply.items_n > 0;
+}
+
+/* A caller who sees some stacks only is told of those. */
+static void hide_others(struct foreseeing *f)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < f->reply.items_n; i++) {
+        struct plan_item *item = &f->reply.items[i];
+        cleanup_free char *stack =
+            str_printf("%.*s", (int)strcspn(item->object, "."), item->object);
+        if (caller_sees(&f->call->caller, stack))
+            f->reply.items[kept++] = *item;
+        else
+            record_release(&plan_item_type, item);
+    }
+    f->reply.items_n = kept;
+}
+
+static void done(void *arg)
+{
+    struct foreseeing *f = arg;
+    hide_others(f);
+    if (f->rests)
+        api_reply(f->call, &f->reply);
+    else
+        api_fail_with(f->call, ERR_UNSUPPORTED,
+                      "the change has too many steps to preview; nothing was changed");
+    record_release(&plan_reply_type, &f->reply);
+    store_free(f->before);
+    store_free(f->copy);
+    free(f->stack);
+    free(f);
+}
+
+static int scale(struct api_call *c, struct store *copy, const struct dry_run_request *r,
+                 struct err *err)
+{
+    struct object_name name;
+    if (object_name_parse(r->name, &name, err) < 0)
+        return err->code;
+    struct change_service_scale change = {
+        .stack = name.stack, .service = name.service, .replicas = r->replicas};
+    int rv = 0;
+    if (!name.service || name.slot || !caller_sees(&c->caller, name.stack))
+        rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, r->name,
+                            "no such service: %.130s (see 'wherry ls')", r->name);
+    if (rv == 0)
+        rv = foresee_apply(copy, clock_wall_ms(), CHANGE_SERVICE_SCALE, &change, err);
+    object_name_release(&name);
+    return rv;
+}
+
+static int roll_back(struct api_call *c, struct store *copy, const struct dry_run_request *r,
+                     char **ret_stack, struct err *err)
+{
+    cleanup_of(service) struct service s = {0};
+    const char *name = str_or_empty(r->name);
+    if (store_find(copy, TABLE_SERVICE, name, &s) < 0 || !caller_sees(&c->caller, s.stack))
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, name,
+                              "no such service: %.130s (see 'wherry ls')", name);
+    const struct change_service_rollback change = {s.stack, s.name, s.revision, r->revision};
+    if (foresee_apply(copy, clock_wall_ms(), CHANGE_SERVICE_ROLLBACK, &change, err) < 0)
+        return err->code;
+    *ret_stack = str_copy(s.stack);
+    return 0;
+}
+
+static int drain(struct store *copy, const struct dry_run_request *r, struct err *err)
+{
+    struct node node;
+    if (store_find(copy, TABLE_NODE, str_or_empty(r->name), &node) < 0)
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, str_or_empty(r->name),
+                              "no such node: %.60s (see 'wherry node ls')", str_or_empty(r->name));
+    struct change_node_update change = {
+        .node_id = node.id, .set_availability = true, .node = {.availability = AVAILABLE_DRAIN}};
+    record_release(&node_type, &node);
+    return foresee_apply(copy, clock_wall_ms(), CHANGE_NODE_UPDATE, &change, err);
+}
+
+void api_service_foresee(struct api_call *c, const void *request)
+{
+    const struct dry_run_request *r = request;
+    struct store *before = NULL, *copy = NULL;
+    char *stack = NULL;
+    struct err err = {0};
+    int rv = foresee_copy(c->daemon->store, &before, &err);
+    if (rv == 0)
+        rv = foresee_copy(c->daemon->store, &copy, &err);
+    if (rv == 0 && str_equal(r->action, "scale"))
+        rv = scale(c, copy, r, &err);
+    else if (rv == 0 && str_equal(r->action, "rollback"))
+        rv = roll_back(c, copy, r, &stack, &err);
+    else if (rv == 0 && str_equal(r->action, "drain"))
+        rv = drain(copy, r, &err);
+    else if (rv == 0)
+        rv = err_set(&err, ERR_INVALID, "cannot preview action '%.40s'", str_or_empty(r->action));
+    if (rv < 0) {
+        api_fail(c, &err);
+        if (before)
+            store_free(before);
+        if (copy)
+            store_free(copy);
+        return;
+    }
+    struct foreseeing *f = mem_alloc(1, sizeof(*f));
+    *f = (struct foreseeing){.call = c, .before = before, .copy = copy, .stack = stack};
+    daemon_job(c->daemon, POOL_CALLS, work, done, f);
+}

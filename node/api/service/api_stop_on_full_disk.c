@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * service.halt: stop a service that has filled this member's disk.
+ *
+ * The member takes no changes, so it would never hear of a stop, and the service would use up any
+ * room that we made. So the order is reversed: the tasks end first, then the node takes changes
+ * again (space.h), and then the caller's stop goes through the log as usual. If that stop never
+ * comes, the tasks are replaced like any that were killed.
+ */
+#include "base/base.h"
+#include "cluster/raft/consensus.h"
+#include "node/api/api.h"
+#include "node/cluster/call/elsewhere.h"
+#include "node/cluster/member/space.h"
+#include "node/common/daemon.h"
+#include "node/task/daemon_parts.h"
+#include "node/task/reconcile.h"
+
+static bool is_meant(const struct api_call *c, const struct halt_request *r, const struct task *t)
+{
+    cleanup_free char *name = str_printf("%s.%s", str_or_empty(t->stack), str_or_empty(t->service));
+    for (size_t i = 0; i < r->services_n; i++)
+        if (str_equal(r->services[i], name))
+            return caller_sees(&c->caller, t->stack);
+    return false;
+}
+
+/* Removing a container can fail for want of room; it writes no more all the same. */
+static bool has_ended(const struct agent *a)
+{
+    return a->phase == AGENT_GONE || (a->phase == AGENT_REMOVE && a->due_ms != 0);
+}
+
+static void halt_tasks(struct api_call *c, const struct halt_request *r, struct halt_reply *reply)
+{
+    struct reconcile *reconcile = c->daemon->task->reconcile;
+    reply->done = reconcile_has_read(reconcile);
+    for (const struct agent *a = reconcile_agents(reconcile); a; a = a->next) {
+        if (!(a->halted || space_is_short(c->daemon)) || !is_meant(c, r, &a->task) ||
+            spec_is_solo(&a->spec))
+            continue;
+        reconcile_halt(reconcile, a->task_id);
+        reply->tasks++;
+        reply->done = reply->done && has_ended(a);
+    }
+}
+
+void api_service_halt(struct api_call *c, const void *request)
+{
+    const struct halt_request *r = request;
+    struct daemon *d = c->daemon;
+    struct halt_reply reply = {.done = true};
+    if (call_elsewhere(c, r->node, request, 0))
+        return;
+    if (!d->witness)
+        halt_tasks(c, r, &reply);
+    /* The spare room can be used once, so a member that is not needed for this stop keeps it. */
+    if (reply.done && (reply.tasks > 0 || consensus_leader(d->consensus) == d->id))
+        space_allow_stop(d);
+    reply.disk_full = space_is_short(d);
+    api_reply(c, &reply);
+}

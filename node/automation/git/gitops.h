@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * gitops - the leader polls the git sources, deploys their commits, and removes old previews.
+ *
+ * It is level-triggered: each step compares the rows (store/git/git_source.h) with the children
+ * that run here, so a new leader simply carries on. The children do everything that reads a
+ * repository (cli/git/git_job.c). Without sources there is no timer, and a poll that finds nothing
+ * new proposes nothing. Loop thread.
+ */
+#ifndef WHERRY_NODE_AUTOMATION_GIT_GITOPS_H
+#define WHERRY_NODE_AUTOMATION_GIT_GITOPS_H
+
+#include <stdint.h>
+
+struct daemon;
+struct gitops;
+
+/* Begin. */
+void gitops_start(struct daemon *d);
+
+/* Take another step soon if there is anything to do. */
+void gitops_wake(struct gitops *g);
+
+#endif

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * outdated - which services could run a newer image: the verb image.outdated.
+ *
+ * Each image is asked for once, however many services run it and however many callers wait. The
+ * answers stay in this member's memory for six hours, failures for five minutes. Loop thread.
+ */
+#ifndef WHERRY_NODE_AUTOMATION_UPDATE_OUTDATED_H
+#define WHERRY_NODE_AUTOMATION_UPDATE_OUTDATED_H
+
+struct api_call;
+struct daemon;
+struct err;
+struct image_ref;
+struct outdated;
+struct outdated_request;
+struct spec;
+
+/* Answer @c when the registries have, or after 15 s with what is known. */
+void outdated_serve(struct api_call *c, const struct outdated_request *request);
+
+/* Free d->outdated, after the loop has ended. NULL is fine. */
+void outdated_free(struct outdated *outdated);
+
+/* The tag of @spec with the digest that runs, if that is known. Fails, with the reason, when there
+ * is no registry to ask. Pure. */
+int outdated_ref(const struct spec *spec, struct image_ref *ret, struct err *err);
+
+#endif

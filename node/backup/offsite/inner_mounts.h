@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * inner_mounts - the file systems that are mounted inside a directory that is backed up.
+ *
+ * A backup without one of them would look complete, and the retention would in time delete those
+ * that have its files. Blocking; any thread.
+ */
+#ifndef WHERRY_NODE_BACKUP_OFFSITE_INNER_MOUNTS_H
+#define WHERRY_NODE_BACKUP_OFFSITE_INNER_MOUNTS_H
+
+#include "store/offsite/offsite.h"
+
+/* Replace the mounts of @run with those inside @dir. Fails if one of them does not answer. */
+int inner_mounts_read(const char *dir, struct offsite_run *run, struct err *err);
+
+/* Fail with REASON_STORAGE_MISSING unless @now has all mounts of @before. Both are about @item. */
+int inner_mounts_check(const char *item, const struct offsite_run *before,
+                       const struct offsite_run *now, struct err *err);
+
+#endif

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * offsite - runs this node's off-site backups, prunes and drills when they are due.
+ *
+ * It is level-triggered: changes and one timer only wake it, and the state decides. For each
+ * target, one claim (store/offsite/offsite.h) at a time has the turn. One that waits long for a
+ * service stands aside, so that a service cannot hold up the backups of other stacks. Without a
+ * target, it has no timer, thread or memory. Loop thread.
+ */
+#ifndef WHERRY_NODE_BACKUP_OFFSITE_OFFSITE_H
+#define WHERRY_NODE_BACKUP_OFFSITE_OFFSITE_H
+
+#include "store/offsite/offsite.h"
+
+struct daemon;
+
+/* The node has become part of a cluster. */
+void offsite_start(struct daemon *d);
+
+/* These tables changed (a set of TABLE_BIT()). */
+void offsite_on_change(struct daemon *d, uint64_t tables);
+
+/* The daemon stops: cancel what runs. The memory is gone once the workers have returned. */
+void offsite_stop(struct daemon *d);
+
+/* What a job that runs on this node is doing. */
+struct offsite_progress {
+    const char *step; /* static, for people: "dumping", "uploading", ... */
+    int64_t done_bytes;
+    int64_t total_bytes; /* 0: not known */
+};
+
+/* False when this node is not running that job. */
+bool offsite_progress_get(const struct daemon *d, const char *target, enum offsite_kind kind,
+                          const char *item, struct offsite_progress *ret);
+
+#endif

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * prune_choice - which snapshots a prune forgets beyond the retention. Pure functions; any thread.
+ */
+#ifndef WHERRY_NODE_BACKUP_OFFSITE_PRUNE_CHOICE_H
+#define WHERRY_NODE_BACKUP_OFFSITE_PRUNE_CHOICE_H
+
+#include "runtime/restic/restic.h"
+#include "store/offsite/offsite_items.h"
+
+/* Everything is borrowed. */
+struct prune_view {
+    const char *cluster;
+    const struct offsite_item *items; /* that exist now */
+    size_t items_n;
+    const struct restic_snapshot *snapshots; /* of all clusters, oldest first */
+    size_t snapshots_n;
+};
+
+/* True for this cluster's snapshot of an image that nothing needs. A state of any cluster needs the
+ * newest one that is not later than itself, or else the newest; so does a service. */
+bool prune_is_unused_image(const struct prune_view *view, const struct restic_snapshot *snapshot);
+
+/* True when the row of @job is to go: its item is gone, or its good snapshot is missing. */
+bool prune_is_obsolete(const struct prune_view *view, const struct offsite_job *job);
+
+#endif

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * backup_download - a file or directory of a snapshot on its way to a client.
+ *
+ * restic writes to a pipe that the client's calls drain, so nothing is stored on this node. A
+ * download that is not read for a while is given up. Loop thread.
+ */
+#ifndef WHERRY_NODE_BACKUP_RESTORE_BACKUP_DOWNLOAD_H
+#define WHERRY_NODE_BACKUP_RESTORE_BACKUP_DOWNLOAD_H
+
+#include "node/backup/restore/backup_search.h"
+
+struct api_call;
+
+/* Begin to send @entry of the snapshot that @search has found. On success @search is taken over
+ * and zeroed, and the caller frees *@ret_id. */
+int backup_download_start(struct daemon *d, struct backup_search *search, const char *entry,
+                          char **ret_id, struct err *err);
+
+/* Answer @c with the next piece. */
+void backup_download_read(struct api_call *c, const struct backup_piece_request *request);
+
+#endif

@@ -1,0 +1,457 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/backup/restore/restore_run.h"
+
+#include "base/base.h"
+#include "base/log.h"
+#include "base/reason.h"
+#include "base/tree/tree_passes.h"
+#include "node/backup/offsite/offsite_repository.h"
+#include "node/backup/restore/restore_work.h"
+#include "node/backup/state/offsite_file.h"
+#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/propose.h"
+#include "node/common/daemon.h"
+#include "node/image/local/blobs.h"
+#include "node/image/local/daemon_parts.h"
+#include "node/storage/transfer/transfer.h"
+#include "node/task/agent/image_prefetch.h"
+#include "node/task/daemon_parts.h"
+#include "node/task/gates/restore_gate.h"
+#include "node/task/gates/volume_gate.h"
+#include "node/task/reconcile.h"
+#include "node/task/secret_mask.h"
+#include "store/offsite/offsite_restores.h"
+#include "store/storage/file_volume.h"
+#include "store/storage/volume_move.h"
+
+enum {
+    TRIES = 3,
+    LOAD_TRIES = 2,
+    RETRY_FIRST_MS = 2000,
+    RETRY_MAX_MS = 60000,
+    PROGRESS_MS = 2000,
+    REPORT_AGAIN_MS = 1000,
+};
+
+struct restore_run {
+    struct daemon *daemon;
+    restore_wake_cb wake;
+    char *name;
+    bool abandoned;
+    struct transfer *transfer;
+    /* The step that runs, or whose result is still to be reported. */
+    struct restore_work *work;
+    struct offsite_repository *repository;
+    atomic_bool cancel;
+    bool busy;
+    struct err err;
+
+    bool proposing;
+    bool proposes_result;
+    /* A report of this process has been accepted, so the state is not an old one. */
+    bool confirmed;
+    bool emptied; /* this process has emptied the database or reset the files, and not yet loaded
+                     anything */
+    int64_t retry_ms, report_ms, ended_ms; /* boot time */
+};
+
+static void drop_work(struct restore_run *run)
+{
+    check(!run->busy);
+    if (run->work) {
+        record_release(&restore_input_type, &run->work->in);
+        secret_mask_free(run->work->mask);
+        free(run->work->note);
+    }
+    free(steal(&run->work));
+}
+
+static void cancel_job(struct restore_run *run)
+{
+    atomic_store(&run->cancel, true);
+    if (run->repository)
+        atomic_store(&run->repository->cancel, true);
+}
+
+bool restore_run_end(struct restore_run *run)
+{
+    cancel_job(run);
+    if (run->busy || run->proposing)
+        return false;
+    drop_work(run);
+    transfer_free(run->transfer, !run->abandoned);
+    free(run->name);
+    free(run);
+    return true;
+}
+
+void restore_run_abandon(struct restore_run *run)
+{
+    run->abandoned = true;
+    restore_run_end(run);
+}
+
+static void on_idle(struct restore_run *run)
+{
+    if (run->abandoned)
+        restore_run_end(run);
+    else
+        run->wake(run->daemon);
+}
+
+/* --- reports ---------------------------------------------------------------------------------- */
+
+static void on_reported(void *arg, const struct change_result *result)
+{
+    struct restore_run *run = arg;
+    run->proposing = false;
+    run->confirmed |= result->err.code == 0;
+    if (result->err.code != 0)
+        run->report_ms = clock_boot_ms() + REPORT_AGAIN_MS;
+    else if (run->proposes_result)
+        drop_work(run);
+    on_idle(run);
+}
+
+static void report(struct restore_run *run, struct offsite_restore *next, bool is_result)
+{
+    struct daemon *d = run->daemon;
+    const struct change_offsite_restore change = {
+        .operation = RESTORE_OP_REPORT, .node_id = d->id, .restores = next, .restores_n = 1};
+    run->proposing = true;
+    run->proposes_result = is_result;
+    propose_change(d->member->propose, CHANGE_OFFSITE_RESTORE, &change, NULL, PROPOSE_TIMEOUT_MS,
+                   on_reported, run);
+}
+
+static void report_phase(struct restore_run *run, const struct offsite_restore *row,
+                         enum offsite_restore_phase phase, int64_t percent)
+{
+    struct offsite_restore next = *row; /* borrows */
+    next.phase = phase;
+    next.percent = percent;
+    report(run, &next, false);
+}
+
+static void report_progress(struct restore_run *run, const struct offsite_restore *row)
+{
+    int64_t percent = atomic_load(&run->work->percent);
+    if (run->repository) {
+        const int64_t total = atomic_load(&run->repository->total_bytes);
+        percent = total > 0 ? atomic_load(&run->repository->done_bytes) / (total / 100 + 1) : 0;
+    }
+    if (percent <= row->percent || percent > 99)
+        return;
+    run->report_ms = clock_boot_ms() + PROGRESS_MS;
+    report_phase(run, row, row->phase, percent);
+}
+
+static void set_text(char **field, const char *text)
+{
+    free(*field);
+    *field = str_copy(text);
+}
+
+static bool is_hopeless(const struct offsite_restore *row, const struct err *err)
+{
+    if (row->phase != RESTORE_FETCHING)
+        return row->origin == ORIGIN_MOVE; /* its tasks can run again at once */
+    if (row->origin == ORIGIN_BACKUP)
+        return err->code == ERR_NOTFOUND || err->code == ERR_NOSPACE;
+    return err->code != ERR_UNAVAILABLE || err->reason == REASON_STORAGE_MISSING;
+}
+
+void restore_run_apply_failure(struct offsite_restore *row, const struct err *err)
+{
+    row->failures++;
+    row->percent = 0;
+    const bool gives_up =
+        !row->fresh && (is_hopeless(row, err) ||
+                        row->failures >= (row->phase == RESTORE_LOADING ? LOAD_TRIES : TRIES));
+    offsite_restore_set_error(row, err);
+    if (row->phase == RESTORE_LOADING) {
+        cleanup_free char *text =
+            str_printf("%s; to get the live files instead, restore with --files-only", err->msg);
+        set_text(&row->error, text);
+    }
+    if (row->phase == RESTORE_FETCHING || row->origin == ORIGIN_MOVE) {
+        row->phase = gives_up ? RESTORE_FAILED : RESTORE_FETCHING;
+        return;
+    }
+    row->phase = RESTORE_SWAPPING;
+    row->undoing |= gives_up;
+}
+
+static void apply_success(const struct restore_run *run, struct offsite_restore *row)
+{
+    const struct restore_work *work = run->work;
+    if (row->phase == RESTORE_FETCHING && !work->loads)
+        free(steal(&row->service));
+    if (row->phase == RESTORE_FETCHING || work->next == RESTORE_DONE) {
+        free(steal(&row->error));
+        free(steal(&row->reason));
+        row->failures = row->code = 0;
+    }
+    if (work->note)
+        set_text(&row->note, work->note);
+    if (work->has_kept)
+        set_text(&row->kept, run->name);
+    /* The phase of a move changes when its whole group is ready. */
+    row->percent = work->next == RESTORE_DONE || row->origin == ORIGIN_MOVE ? 100 : 0;
+    if (row->origin != ORIGIN_MOVE)
+        row->phase = work->next;
+}
+
+static void on_file_recorded(void *arg, const struct change_result *result)
+{
+    struct restore_run *run = arg;
+    run->proposing = false;
+    if (result->err.code == 0)
+        record_release(&change_file_written_type, &run->work->in.file);
+    else
+        run->report_ms = clock_boot_ms() + REPORT_AGAIN_MS;
+    on_idle(run);
+}
+
+static void report_result(struct restore_run *run, const struct offsite_restore *row)
+{
+    struct change_file_written *file = &run->work->in.file;
+    if (run->err.code == 0 && row->phase == RESTORE_FETCHING && row->origin != ORIGIN_MOVE &&
+        offsite_restore_awaits_backup(run->daemon->store, row)) {
+        if (row->percent < 100)
+            report_phase(run, row, RESTORE_FETCHING, 100);
+        return;
+    }
+    if (run->err.code == 0 && file->digest && !run->work->note) {
+        file->node_id = run->daemon->id;
+        run->proposing = true;
+        propose_change(run->daemon->member->propose, CHANGE_FILE_WRITTEN, file, NULL,
+                       PROPOSE_TIMEOUT_MS, on_file_recorded, run);
+        return;
+    }
+    cleanup_of(offsite_restore) struct offsite_restore next;
+    record_copy(&offsite_restore_type, row, &next);
+    if (run->err.code == 0) {
+        apply_success(run, &next);
+    } else {
+        restore_run_apply_failure(&next, &run->err);
+        const int64_t delay_ms = (int64_t)RETRY_FIRST_MS << (row->failures < 8 ? row->failures : 8);
+        if (next.undoing == row->undoing)
+            run->retry_ms = clock_boot_ms() + (delay_ms < RETRY_MAX_MS ? delay_ms : RETRY_MAX_MS);
+    }
+    report(run, &next, true);
+}
+
+/* --- jobs ------------------------------------------------------------------------------------- */
+
+static void on_work(void *arg)
+{
+    struct restore_run *run = arg;
+    const enum offsite_restore_phase phase = run->work->in.row.phase;
+    if (phase == RESTORE_FETCHING)
+        restore_work_fetch(run->work, &run->err);
+    else if (phase == RESTORE_SWAPPING)
+        restore_work_swap(run->work, &run->err);
+    else
+        restore_work_load(run->work, &run->err);
+}
+
+static void on_done(void *arg)
+{
+    struct restore_run *run = arg;
+    const struct restore_work *work = run->work;
+    run->busy = false;
+    run->report_ms = 0;
+    run->emptied = run->err.code == 0 && work->next == RESTORE_LOADING;
+    offsite_repository_free(steal(&run->repository));
+    run->ended_ms = clock_boot_ms();
+    if (run->err.code != 0 || work->in.row.origin != ORIGIN_MOVE)
+        transfer_free(steal(&run->transfer), !run->abandoned);
+    if (run->err.code != 0 && atomic_load(&run->cancel))
+        drop_work(run);
+    else if (run->err.code != 0)
+        log_warn("restore", "%s: %s", work->in.row.destination, run->err.msg);
+    on_idle(run);
+}
+
+static struct restore_input *prepare(struct restore_run *run, const struct offsite_restore *row)
+{
+    struct store *store = run->daemon->store;
+    cleanup_of(service) struct service loader = {0};
+    run->work = mem_alloc(1, sizeof(*run->work));
+    run->work->rt = run->daemon->runtime;
+    run->work->exchanges = blobs_exchanges(run->daemon->images->blobs);
+    run->work->transfer = &run->transfer;
+    run->work->cancel = &run->cancel;
+    run->err = (struct err){0};
+    atomic_store(&run->cancel, false);
+    struct restore_input *in = &run->work->in;
+    record_copy(&offsite_restore_type, row, &in->row);
+    store_find(store, TABLE_VOLUME, str_or_empty(row->storage), &in->volume);
+    in->entry = file_volume_entry(store, &in->volume);
+    if (row->kind == OFFSITE_IMAGE)
+        offsite_images_find(store, row->destination, &in->image);
+    if (row->kind == OFFSITE_FILE)
+        offsite_file_find(store, row->destination, &in->file);
+    if (store_find(store, TABLE_SERVICE, str_or_empty(row->service), &loader) == 0 &&
+        !loader.removed &&
+        offsite_restore_is_mounted(row, loader.stack, loader.name, 0, &loader.spec))
+        offsite_dump_loader(&loader.spec.backup, &in->loader);
+    return in;
+}
+
+static void start(struct restore_run *run)
+{
+    run->busy = true;
+    run->emptied = false;
+    offsite_jobs_run(run->daemon, on_work, on_done, run);
+}
+
+static void list_images(struct store *store, struct restore_input *in)
+{
+    cleanup_of(moving_services) struct moving_services moving;
+    volume_move_services(store, in->row.destination, &moving);
+    for (size_t i = 0; i < moving.list_n; i++)
+        if (volume_move_interrupts(store, &moving.list[i]))
+            image_prefetch_list(&moving.list[i].spec, &in->images, &in->images_n);
+}
+
+static void start_fetch(struct restore_run *run, const struct offsite_restore *row)
+{
+    struct daemon *d = run->daemon;
+    cleanup_of(offsite_target) struct offsite_target target = {0};
+    struct restore_input *in = prepare(run, row);
+    if (row->origin == ORIGIN_MOVE && !run->transfer)
+        list_images(d->store, in);
+    if (row->origin != ORIGIN_BACKUP) {
+        start(run);
+        return;
+    }
+    if (store_find(d->store, TABLE_OFFSITE_TARGET, str_or_empty(row->target), &target) < 0)
+        err_set_reason(&run->err, ERR_NOTFOUND, REASON_NO_SUCH_TARGET, row->target,
+                       "no such backup target: %.64s", str_or_empty(row->target));
+    if (run->err.code != 0 ||
+        offsite_repository_open(d, &target, 0, &run->repository, &run->err) < 0) {
+        report_result(run, row);
+        return;
+    }
+    run->work->restic = &run->repository->restic;
+    start(run);
+}
+
+static bool may_swap(struct daemon *d, const struct offsite_restore *row)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    if (row->origin != ORIGIN_MOVE &&
+        store_find(d->store, TABLE_VOLUME, str_or_empty(row->storage), &volume) == 0 &&
+        !volume_gate_is_open(d, &volume))
+        return false;
+    return !offsite_restore_awaits_backup(d->store, row) && restore_gate_is_quiet(d, row->id);
+}
+
+/* The task on this node that has started on the emptied directory. One that has just begun to
+ * start again counts too, or a crash loop would never be noticed. */
+static const struct agent *find_loader(struct daemon *d, const struct offsite_restore *row)
+{
+    for (const struct agent *a = reconcile_agents(d->task->reconcile); a; a = a->next) {
+        const struct task *t = &a->task;
+        cleanup_free char *title = str_printf("%s.%s", t->stack, t->service);
+        const bool is_starting = a->phase == AGENT_START && a->run > 0;
+        if (str_equal(title, row->service) && !a->row_gone && t->desired == DESIRED_RUN &&
+            !a->ending && a->phase <= AGENT_DONE && a->phase != AGENT_RETRY &&
+            (a->phase >= AGENT_RUN || (is_starting && a->busy)) &&
+            offsite_restore_is_mounted(row, t->stack, t->service, t->slot, &a->spec))
+            return a;
+    }
+    return NULL;
+}
+
+static enum dump_load_task condition_of(const struct agent *a)
+{
+    if (!a || a->phase != AGENT_RUN || a->state != TASK_RUNNING || a->health == HEALTH_STARTING)
+        return LOADER_STARTING;
+    if (a->health == HEALTH_NONE)
+        return LOADER_RUNNING;
+    return a->health == HEALTH_HEALTHY ? LOADER_HEALTHY : LOADER_UNHEALTHY;
+}
+
+static void start_load(struct restore_run *run, const struct offsite_restore *row)
+{
+    const struct agent *a = find_loader(run->daemon, row);
+    if (!a)
+        return;
+    struct restore_input *in = prepare(run, row);
+    in->container = str_copy(a->id);
+    run->work->mask = secret_mask_new(run->daemon, &a->spec);
+    if (!a->spec.options.network_host && a->task.network_task == 0)
+        in->netns = str_copy(a->netns);
+    start(run);
+}
+
+/* --- steps ------------------------------------------------------------------------------------ */
+
+static bool is_current(const struct restore_work *work, const struct offsite_restore *row)
+{
+    return work->in.row.phase == row->phase && work->in.row.undoing == row->undoing;
+}
+
+static void start_next(struct restore_run *run, const struct offsite_restore *row, bool may_fetch)
+{
+    const bool waits_for_group = row->origin == ORIGIN_MOVE && row->percent == 100;
+    if (waits_for_group &&
+        (row->phase == RESTORE_SWAPPING || clock_boot_ms() < run->ended_ms + TREE_PASSES_REST_MS))
+        return;
+    if (row->phase == RESTORE_FETCHING) {
+        if (may_fetch)
+            start_fetch(run, row);
+    } else if (row->phase == RESTORE_LOADING && run->emptied) {
+        start_load(run, row);
+    } else if (row->phase == RESTORE_LOADING || !run->confirmed) {
+        report_phase(run, row, RESTORE_SWAPPING, 0);
+    } else if (may_swap(run->daemon, row)) {
+        prepare(run, row);
+        start(run);
+    }
+}
+
+void restore_run_step(struct restore_run *run, const struct offsite_restore *row, bool may_fetch)
+{
+    const int64_t now = clock_boot_ms();
+    /* The last pass of a move continues the one that is running. */
+    if (run->work && run->busy && row->origin != ORIGIN_MOVE &&
+        (!is_current(run->work, row) ||
+         (row->phase == RESTORE_LOADING && !find_loader(run->daemon, row))))
+        cancel_job(run);
+    if (run->work && run->busy && row->phase == RESTORE_LOADING)
+        atomic_store(&run->work->task, condition_of(find_loader(run->daemon, row)));
+    if (run->proposing || now < run->report_ms)
+        return;
+    if (run->work && !run->busy && !is_current(run->work, row))
+        drop_work(run);
+    if (run->work && run->busy && is_current(run->work, row))
+        report_progress(run, row);
+    else if (run->work && !run->busy)
+        report_result(run, row);
+    else if (!run->work && now >= run->retry_ms)
+        start_next(run, row, may_fetch);
+}
+
+struct restore_run *restore_run_new(struct daemon *d, const struct offsite_restore *row,
+                                    restore_wake_cb wake)
+{
+    struct restore_run *run = mem_alloc(1, sizeof(*run));
+    run->daemon = d;
+    run->wake = wake;
+    run->name = restore_work_name(row);
+    return run;
+}
+
+const char *restore_run_name(const struct restore_run *run)
+{
+    return run->name;
+}
+
+bool restore_run_is_fetching(const struct restore_run *run)
+{
+    return run->repository != NULL;
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * offsite_image - an image or file set (store/offsite/offsite_images.h) as the content of a
+ * snapshot.
+ *
+ * It is a directory in the OCI image layout, with one file for each blob, so restic stores a shared
+ * layer once. Any node can save any image: it gets the blobs that it lacks from the other nodes.
+ * Blocking; any thread.
+ */
+#ifndef WHERRY_NODE_BACKUP_STATE_OFFSITE_IMAGE_H
+#define WHERRY_NODE_BACKUP_STATE_OFFSITE_IMAGE_H
+
+#include "store/offsite/offsite_images.h"
+
+#include <stdatomic.h>
+
+struct err;
+struct runtime;
+
+#define OFFSITE_IMAGE_ENTRY "image" /* the directory's name in the snapshot */
+
+/* True when this node has @image, so that there is no need to load it. */
+bool offsite_image_is_here(struct runtime *rt, const struct offsite_image *image);
+
+/* Create the directory @dir with @image in it, and verify every blob. Below the data directory it
+ * takes no space for blobs that are on this node. The caller removes it, also after a failure.
+ * ERR_NOTFOUND: no reachable node has the image. @cancel may be NULL. */
+int offsite_image_save(struct runtime *rt, const struct offsite_image *image, const char *dir,
+                       const atomic_bool *cancel, int64_t *ret_bytes, struct err *err);
+
+/* Verify and load the image in @dir, from where the other nodes can fetch it. It gets the name that
+ * it was saved with, and @tag (may be "") unless another image has that. */
+int offsite_image_load(struct runtime *rt, const char *dir, const char *tag,
+                       const atomic_bool *cancel, struct err *err);
+
+#endif

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * stream - what the long answers of the Engine API share. Loop thread.
+ */
+#ifndef WHERRY_NODE_FRONTEND_DOCKER_COMMON_STREAM_H
+#define WHERRY_NODE_FRONTEND_DOCKER_COMMON_STREAM_H
+
+#include "node/frontend/docker/common/request.h"
+
+#define DOCKER_SECOND_NS 1000000000LL
+
+enum docker_stream {
+    DOCKER_STDOUT = 1,
+    DOCKER_STDERR = 2,
+    DOCKER_FAILURE = 3, /* clients show it as an error of the daemon */
+};
+
+enum {
+    DOCKER_WAIT_MS = 20000, /* of one call that waits for news */
+    DOCKER_RETRY_MS = 1000,
+    DOCKER_RETRIES = 50, /* so a stream outlives the restart of another member's daemon */
+};
+
+/* Append output of @stream: in a frame, or as it is if it comes from a @tty. */
+void docker_frame(struct buf *out, bool tty, int stream, const void *data, size_t len);
+
+/* Begin such output on a watched request. With @raw the connection is taken over, both ways. */
+void docker_begin_output(struct docker_request *q, bool tty, bool raw);
+
+/* True when a member could not be reached, and may be soon. */
+bool docker_may_pass(const struct err *err);
+
+/* Read "1700000000.5" or an RFC 3339 time, as nanoseconds. "" is 0. */
+bool docker_parse_time(const char *text, int64_t *ret_ns);
+
+/* Read the parameters since and until. False: @q was refused. */
+bool docker_read_period(struct docker_request *q, int64_t *ret_since_ns, int64_t *ret_until_ns);
+
+/* The first request behind @after (NULL: of all) whose release function is @kind, or NULL. */
+struct docker_request *docker_next_of(const struct docker_request *q,
+                                      const struct docker_request *after, docker_step_cb kind);
+
+/* True when both have the same rights. */
+bool docker_same_caller(const struct docker_request *a, const struct docker_request *b);
+
+#endif

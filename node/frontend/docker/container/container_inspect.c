@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* GET /containers/{id}/json: the state's view, completed by the container's member. */
+#include "base/legacy_errors.h"
+#include "base/reason.h"
+#include "node/frontend/docker/common/routes.h"
+#include "node/frontend/docker/container/container.h"
+#include "node/frontend/docker/container/inspect_defaults.h"
+#include "node/frontend/docker/container/task_config.h"
+#include "node/task/agent/task_container.h"
+
+static bool member_is_down(struct daemon *d, const struct docker_container *c)
+{
+    cleanup_of(node) struct node node = {0};
+    return store_get(d->store, TABLE_NODE, c->task.node_id, &node) == 0 && node.status != NODE_UP;
+}
+
+const char *docker_container_status(struct daemon *d, const struct docker_container *c)
+{
+    const struct task *t = &c->task;
+    const char *seen = str_equal(c->info.state, "lost") ? "exited" : c->info.state;
+    /* Its member says "running" a moment before a command can be run in it. */
+    if (t->id != 0 && (t->run == 0 || (t->run == 1 && t->state == TASK_STARTING)))
+        return "created";
+    if (t->run == 1 && t->ready &&
+        reason_is_failed_start(legacy_task_reason(t->reason, str_or_empty(t->message))))
+        return "created";
+    if (t->id == 0 || str_equal(seen, "paused") || str_equal(seen, "running"))
+        return seen ? seen : "dead";
+    if (t->ready || task_is_terminal(t->state))
+        return "exited";
+    if (member_is_down(d, c))
+        return "dead";
+    if (t->state == TASK_RUNNING)
+        return seen && !docker_container_sleeps(c, seen) ? seen : "running";
+    return "restarting";
+}
+
+static json_t *show_state(struct daemon *d, const struct docker_container *c)
+{
+    const struct task *t = &c->task;
+    const char *status = docker_container_status(d, c), *message = str_or_empty(t->message);
+    bool paused = str_equal(status, "paused"), restarting = str_equal(status, "restarting");
+    bool runs = paused || str_equal(status, "running"), dead = str_equal(status, "dead");
+    bool failed = reason_is_failed_start(legacy_task_reason(t->reason, message)) ||
+                  (t->run == 0 && t->attempts > 0);
+    int64_t code = t->id == 0 || t->state == TASK_RUNNING ? c->info.exit_code : t->exit_code;
+    json_t *state = json_pack(
+        "{ss sb sb sb sb sb sI sI so so so}", "Status", status, "Running", runs || restarting,
+        "Paused", paused, "Restarting", restarting, "OOMKilled", c->info.oom_killed, "Dead", dead,
+        "Pid", (json_int_t)c->info.pid, "ExitCode", (json_int_t)(runs ? 0 : code), "Error",
+        dead        ? json_sprintf("its node %s is down", c->node)
+        : !*c->node ? json_string("waiting for a node: see 'wherry ps " SOLO_STACK "'")
+                    : docker_text(failed ? message : ""),
+        "StartedAt", docker_time(c->info.started_ms), "FinishedAt",
+        docker_time(c->info.finished_ms));
+    if (!str_equal(status, "created"))
+        swarm_put(state, "Health", docker_health_show(c, runs));
+    return state;
+}
+
+static void set_default(json_t *object, const char *key, const char *text)
+{
+    if (!*docker_string(object, key))
+        json_object_set_new(object, key, docker_text(text));
+}
+
+static void add_image(json_t *config, const struct spec *spec, const struct image_record *image)
+{
+    for (size_t i = 0; i < image->env_n; i++) {
+        const char *text = str_or_empty(image->env[i]);
+        bool own = false;
+        for (size_t k = 0; k < spec->environment_n; k++)
+            own |= strncmp(spec->environment[k], text, strcspn(text, "=") + 1) == 0;
+        for (size_t k = 0; k < spec->options.unset_env_n; k++) {
+            const char *name = str_or_empty(spec->options.unset_env[k]);
+            own |= str_starts(text, name) && text[strlen(name)] == '=';
+        }
+        if (!own)
+            json_array_append_new(docker_get(config, "Env"), docker_text(text));
+    }
+    for (size_t i = 0; i < image->exposed_n; i++)
+        json_object_set_new(docker_get(config, "ExposedPorts"), image->exposed[i], json_object());
+    if (!spec->entrypoint_set)
+        json_object_set_new(config, "Entrypoint",
+                            docker_strings(image->entrypoint, image->entrypoint_n));
+    if (!spec->entrypoint_set && !spec->command_set)
+        json_object_set_new(config, "Cmd", docker_strings(image->cmd, image->cmd_n));
+    set_default(config, "User", image->user);
+    set_default(config, "WorkingDir", image->working_dir);
+}
+
+void docker_size_show(const struct docker_container *c, json_t *json)
+{
+    if (!c->measured)
+        return;
+    json_object_set_new(json, "SizeRw", json_integer(c->size_bytes));
+    json_object_set_new(json, "SizeRootFs", json_integer(c->size_bytes + c->image_bytes));
+}
+
+/* The node knows what the image adds. Compose waits for health only if this is set. */
+static void add_healthcheck(json_t *config, const struct docker_container *c)
+{
+    json_t *check = docker_healthcheck_show(health_is_checked(&c->details.check) ? &c->details.check
+                                                                                 : &c->spec.health);
+    const json_t *given = docker_get(config, "Healthcheck");
+    if (!check && !given && c->task.health != HEALTH_NONE)
+        check = json_object(); /* its node does not tell; to Docker this means "the image's" */
+    if (check && json_array_size(docker_get(given, "Test")) == 0)
+        json_object_set(config, "Healthcheck", check);
+    json_decref(check);
+}
+
+/* The file of the last run. A path of another node would only mislead. */
+static json_t *log_path(struct daemon *d, const struct docker_container *c)
+{
+    if (!str_equal(c->node, d->name) || c->info.run == 0 ||
+        str_equal(c->spec.options.logging.driver, "none"))
+        return json_string("");
+    return json_sprintf("%s/containers/%s/log/%" PRId64 ".log", d->data_dir, c->local, c->info.run);
+}
+
+json_t *docker_container_show(struct daemon *d, const struct docker_container *c,
+                              const struct image_record *image)
+{
+    const struct task *t = &c->task;
+    json_t *config = docker_config_show(&c->spec), *args = json_array();
+    json_t *host = json_incref(json_object_get(config, "HostConfig"));
+    cleanup_free char *hostname = t->id ? container_hostname(&c->spec, t) : str_copy(c->name);
+    json_object_del(config, "HostConfig");
+    json_object_set_new(config, "Labels", docker_container_labels(d, c));
+    set_default(config, "Hostname", hostname);
+    add_healthcheck(config, c);
+    if (image)
+        add_image(config, &c->spec, image);
+    json_array_extend(args, docker_get(config, "Entrypoint"));
+    json_array_extend(args, docker_get(config, "Cmd"));
+    json_t *path = docker_text(docker_string(json_array_get(args, 0), ""));
+    json_array_remove(args, 0);
+    json_t *net = docker_networks_show(d, c, t->ready ? NULL : docker_get(config, "ExposedPorts"));
+    const char *first = json_object_iter_key(json_object_iter(docker_get(net, "Networks")));
+    set_default(host, "NetworkMode", first ? first : "none");
+    int64_t since = !spec_is_solo(&c->spec) ? 1
+                    : c->spec.solo.run      ? c->spec.solo.run
+                                            : c->details.first_run;
+    int64_t run = t->id ? t->run : c->info.run;
+    const char *digest =
+        image ? image->digest : strstr(str_or_empty(c->spec.image_digest), "sha256:");
+    return json_pack("{ss so so so so so so sI ss ss so s[] s{ss s{}} so so so so}", "Id", c->id,
+                     "Name", json_sprintf("/%s", c->name), "Created",
+                     docker_time(t->created_ms ? t->created_ms : c->info.started_ms), "Path", path,
+                     "Args", args, "State", show_state(d, c), "Image", docker_text(digest),
+                     "RestartCount", (json_int_t)(since > 0 && run > since ? run - since : 0),
+                     "Driver", "overlay2", "Platform", "linux", "LogPath", log_path(d, c),
+                     "ExecIDs", "GraphDriver", "Name", "overlay2", "Data", "HostConfig", host,
+                     "Config", config, "Mounts", docker_mounts_of(d, c), "NetworkSettings", net);
+}
+
+/* Ansible recreates a container that has labels which the playbook does not name. Other clients
+ * keep the label that reports the node: 0.9.0 offered it. */
+static void hide_added_labels(const struct docker_request *q, json_t *labels)
+{
+    const struct docker_container *c = q->container;
+    if (!spec_is_solo(&c->spec) ||
+        !str_starts(str_or_empty(http_header(q->http, "User-Agent")), "ansible"))
+        return;
+    json_object_del(labels, DOCKER_SCHEDULED_LABEL);
+    if (!pair_get(c->spec.labels, c->spec.labels_n, SOLO_NODE_LABEL))
+        json_object_del(labels, SOLO_NODE_LABEL);
+}
+
+static void on_image(struct docker_request *q, const struct err *err, const void *reply, void *arg)
+{
+    const struct image_record *image = reply;
+    struct docker_container *c = q->container;
+    (void)arg;
+    if (!err && image)
+        c->image_bytes = image->unpacked_bytes ? image->unpacked_bytes : image->size_bytes;
+    json_t *json = docker_container_show(q->daemon, c, image);
+    docker_task_show(q->daemon, c, image, json);
+    docker_size_show(c, json);
+    json_object_set_new(json, "AppArmorProfile", docker_text(c->details.apparmor_profile));
+    docker_inspect_add_defaults(json, image);
+    hide_added_labels(q, docker_get(json, "Config.Labels"));
+    docker_answer(q, 200, json);
+}
+
+static void on_measured(struct docker_request *q, const struct err *err, const void *reply,
+                        void *arg)
+{
+    const struct container_diff_reply *diff = reply;
+    struct docker_container *c = q->container;
+    (void)arg;
+    c->measured = !err && diff;
+    c->size_bytes = c->measured ? diff->size_bytes : 0;
+    docker_call(q, "image.inspect", &(struct image_request){c->info.image, c->node}, on_image,
+                NULL);
+}
+
+static void on_info(struct docker_request *q, const struct err *err, const void *reply, void *arg)
+{
+    const struct container_list_reply *list = reply;
+    struct docker_container *c = q->container;
+    if (err || list->containers_n != 1) {
+        on_image(q, err, NULL, arg);
+        return;
+    }
+    record_release(&container_info_type, &c->info);
+    record_copy(&container_info_type, list->containers, &c->info);
+    record_copy(&container_details_type, &list->details, &c->details);
+    if (docker_flag(q, "size"))
+        docker_call(q, "container.diff", &(struct container_request){c->node, c->local},
+                    on_measured, NULL);
+    else
+        on_measured(q, NULL, NULL, NULL);
+}
+
+static void inspect(struct docker_request *q)
+{
+    struct docker_container *c = q->container;
+    if (!*c->node || member_is_down(q->daemon, c))
+        on_image(q, NULL, NULL, NULL);
+    else
+        docker_call(q, "container.list", &(struct container_request){c->node, c->local}, on_info,
+                    NULL);
+}
+
+const struct docker_route docker_container_inspect_routes[] = {
+    {"GET", "/containers/{}/json", inspect, "container.inspect", DOCKER_CONTAINER},
+    {0},
+};

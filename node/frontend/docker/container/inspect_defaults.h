@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* inspect_defaults - what Docker's inspect shows although no client has sent it. Pure. */
+#ifndef WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_INSPECT_DEFAULTS_H
+#define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_INSPECT_DEFAULTS_H
+
+#include "node/frontend/docker/common/find.h"
+
+/* Complete @json, the inspect of a container, so that templates and tools find every key. @image
+ * may be NULL. */
+void docker_inspect_add_defaults(json_t *json, const struct image_record *image);
+
+#endif

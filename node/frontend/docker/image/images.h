@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * images - the list of images, as Docker shows and filters it. Loop thread.
+ */
+#ifndef WHERRY_NODE_FRONTEND_DOCKER_IMAGE_IMAGES_H
+#define WHERRY_NODE_FRONTEND_DOCKER_IMAGE_IMAGES_H
+
+#include "node/frontend/docker/image/catalog.h"
+
+/* The entries of /images/json that pass q->filters, newest first, from a described catalog. NULL:
+ * @q was refused. */
+json_t *docker_images_of(struct docker_request *q);
+
+/* Config.Healthcheck of @image, or NULL if it has none. The caller owns it. */
+json_t *docker_image_healthcheck(const struct image_record *image);
+
+#endif

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * assets - the files of the web page, which build.sh compiles into the program.
+ */
+#ifndef WHERRY_NODE_FRONTEND_UI_ASSETS_H
+#define WHERRY_NODE_FRONTEND_UI_ASSETS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct asset {
+    const char *path; /* "/page/main.js" */
+    const char *type;
+    const char *etag; /* with its quotes */
+    bool gzipped;
+    const unsigned char *data;
+    size_t len;
+};
+
+/* Ends with one whose path is NULL. That is the first in a program built without the page. */
+extern const struct asset assets[];
+
+#define ASSETS_MISSING                                                                             \
+    "this wherry binary was built without the web UI: run 'sudo make deps', then rebuild it"
+
+#endif

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * csrf - keeps other sites from using the API through a visitor's browser.
+ *
+ * Host    A site can point its own name at our address (DNS rebinding), and then read whatever
+ *         needs no token. So a browser must call us by an address or by one of our names.
+ * Origin  Changes and websockets must come from our own page. Another port of this host is another
+ *         site: applications are published there.
+ *
+ * Programs may send any Host, as they could in release 0.8.0. Loop thread.
+ */
+#ifndef WHERRY_NODE_FRONTEND_WEB_CSRF_H
+#define WHERRY_NODE_FRONTEND_WEB_CSRF_H
+
+struct err;
+struct http_request;
+struct site;
+
+/* ERR_DENIED when @r breaks one of the rules. */
+int csrf_check(const struct site *site, const struct http_request *r, struct err *err);
+
+#endif

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * diagnose_files - report tasks that run away from their changes to a project file
+ * (store/storage/written_file.h). That happens when the first write comes after the task was moved:
+ * as it shuts down, or just before its node fails. Pure.
+ */
+#ifndef WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_FILES_H
+#define WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_FILES_H
+
+#include "node/monitor/status/diagnose.h"
+
+/* Add at most one finding for @service. It lasts until the task has gone back, or the home is
+ * forgotten. */
+void diagnose_files(const struct view *view, const struct data_index *index,
+                    const struct service *service, struct health_reply *to);
+
+#endif

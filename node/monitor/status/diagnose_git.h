@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * diagnose_git - the findings of `wherry status` about git sources and their previews.
+ */
+#ifndef WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_GIT_H
+#define WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_GIT_H
+
+#include <stdint.h>
+
+struct caller;
+struct health_reply;
+struct store;
+
+/* Add those that @caller may see. One cause gives one finding. Reads the store; loop thread. */
+void diagnose_git(struct store *store, const struct caller *caller, int64_t now_ms,
+                  struct health_reply *to);
+
+#endif

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * diagnose_jobs - report jobs whose work does not get done. Pure.
+ */
+#ifndef WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_JOBS_H
+#define WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_JOBS_H
+
+#include "node/monitor/status/diagnose.h"
+
+/* Add a finding if the last run of @job failed or was missed, or if its runs are replaced before
+ * they finish. Returns true if it did. */
+bool diagnose_job_result(const struct view *view, const struct service *job,
+                         struct health_reply *to);
+
+/* Add a finding if a run of @job takes unusually long and keeps later runs from starting. Returns
+ * true if it did. */
+bool diagnose_job_overrun(const struct view *view, const struct service *job,
+                          struct health_reply *to);
+
+/* The newest run of @job that was not skipped, or NULL. */
+const struct job_run *diagnose_job_last_run(const struct view *view, const struct service *job);
+
+#endif

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * dns_zone - members as the name servers of one small zone, for DNS-01 without a DNS provider's
+ * API.
+ *
+ *     NAME.ZONE  TXT  the proofs of the orders for NAME and *.NAME that are under way
+ *     ZONE       TXT  the start of the cluster's id, by which the leader checks the delegation
+ *
+ * It listens on UDP port 53 of the machine's addresses while a zone is set. It faces the internet,
+ * so it shares nothing with the containers' DNS and refuses all other names. Loop thread.
+ */
+#ifndef WHERRY_NODE_NETWORK_ACME_DNS_ZONE_H
+#define WHERRY_NODE_NETWORK_ACME_DNS_ZONE_H
+
+#include <stddef.h>
+
+struct acme_zone;
+struct buf;
+struct daemon;
+struct store;
+
+/* Begin. */
+struct acme_zone *acme_zone_new(struct daemon *d);
+
+/* Why it does not listen although it should, or NULL. Borrowed. */
+const char *acme_zone_problem(const struct acme_zone *zone);
+
+/* Append the answer of the zone @apex to the hostile message @query; nothing if it deserves none.
+ */
+void acme_zone_answer(struct store *store, const char *apex, const char *cluster, const void *query,
+                      size_t len, struct buf *out);
+
+#endif

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * jws - the signed JSON of ACME: RFC 7515 in its flattened form, with ES256 and HS256 (RFC 7518).
+ *
+ * Keys are ECDSA P-256. The caller frees every string. Any thread.
+ */
+#ifndef WHERRY_NODE_NETWORK_ACME_JWS_H
+#define WHERRY_NODE_NETWORK_ACME_JWS_H
+
+#include <openssl/types.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+/* SHA-256 of @text in base64url. Of jws_public_key() that is the key's thumbprint (RFC 7638). */
+char *jws_hash(const char *text);
+
+/* The public half of @key as a JWK, in the form that RFC 7638 hashes. */
+char *jws_public_key(const EVP_PKEY *key);
+
+/* The body of a request to @url. Without an @account it carries the public key. */
+char *jws_sign(EVP_PKEY *key, const char *account, const char *nonce, const char *url,
+               const char *payload);
+
+/* The proof that @key belongs to the external account @id (RFC 8555, section 7.3.4). */
+char *jws_bind(const EVP_PKEY *key, const char *id, const void *mac_key, size_t mac_key_len,
+               const char *url);
+
+#endif

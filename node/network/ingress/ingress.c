@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/network/ingress/ingress.h"
+
+#include "base/base.h"
+#include "base/fs/file.h"
+#include "base/log.h"
+#include "cluster/pki/seal.h"
+#include "node/common/controller.h"
+#include "node/common/daemon.h"
+#include "node/network/acme/sites.h"
+#include "node/network/ingress/haproxy_sync.h"
+#include "node/task/agent/task_drain.h"
+#include "node/task/daemon_parts.h"
+#include "node/task/network/netsync.h"
+#include "store/network/route.h"
+
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+static const uint64_t OF_SITES = TABLE_BIT(TABLE_CLUSTER) | TABLE_BIT(TABLE_SERVICE) |
+                                 TABLE_BIT(TABLE_CERTIFICATE) | TABLE_BIT(TABLE_ISSUER);
+
+enum {
+    GATHER_MS = 5,
+    RESTART_MS = 100,
+    RETRY_MS = 2000,
+};
+
+struct ingress {
+    struct daemon *daemon;
+    struct controller *controller;
+    struct haproxy_memory memory;
+    pid_t watched_pid; /* of the HAProxy whose end @pid_fd tells; 0: none */
+    int pid_fd;
+    struct buf challenges; /* lines "HOST THUMBPRINT" */
+    bool in_use;           /* there are routes, or a HAProxy to end */
+    bool sites_due;        /* certificates are to be read again */
+    bool due, running;
+    int64_t index;              /* of the state at the last sync */
+    struct haproxy_usage usage; /* … and what it found */
+    struct err problem;
+};
+
+struct ingress_job {
+    struct ingress *ingress;
+    struct routes routes;
+    struct haproxy_memory memory;
+    struct haproxy_certificate *certificates; /* NULL: they stay as they are */
+    size_t certificates_n;
+    int64_t index;
+    struct haproxy_usage usage;
+    struct err err;
+};
+
+static void sync_within(struct ingress *ingress, int64_t ms)
+{
+    ingress->due = true;
+    controller_wake_in(ingress->controller, ms);
+}
+
+/* --- watching the process -------------------------------------------------------------------- */
+
+static void unwatch(struct ingress *ingress)
+{
+    if (!ingress->watched_pid)
+        return;
+    ingress->watched_pid = 0;
+    controller_unwatch_fd(ingress->controller, ingress->pid_fd);
+    close(ingress->pid_fd);
+}
+
+static void on_ended(void *arg)
+{
+    struct ingress *ingress = arg;
+    if (!ingress->running) { /* else it may be a reload */
+        log_warn("ingress", "HAProxy exited; restarting it");
+        ingress->memory.pid = 0;
+    }
+    unwatch(ingress);
+    sync_within(ingress, RESTART_MS);
+}
+
+static void watch_process(struct ingress *ingress, pid_t pid)
+{
+    if (ingress->watched_pid == pid)
+        return;
+    unwatch(ingress);
+    ingress->pid_fd = pid ? (int)syscall(SYS_pidfd_open, pid, 0) : -1;
+    if (ingress->pid_fd < 0)
+        return;
+    ingress->watched_pid = pid;
+    controller_watch_fd(ingress->controller, ingress->pid_fd, on_ended, ingress);
+}
+
+/* --- one sync -------------------------------------------------------------------------------- */
+
+static void read_sites(struct ingress *ingress, struct ingress_job *job)
+{
+    buf_reset(&ingress->challenges);
+    job->certificates = mem_alloc(job->routes.n, sizeof(*job->certificates));
+    for (size_t i = 0; i < job->routes.n; i++) {
+        const struct route_spec *spec = job->routes.items[i].spec;
+        cleanup_of(certificate) struct certificate own = {0}, row = {0};
+        if (spec->tls == ROUTE_TLS_NONE ||
+            (i > 0 && str_equal(job->routes.items[i - 1].spec->host, spec->host)))
+            continue;
+        struct haproxy_certificate *to = &job->certificates[job->certificates_n++];
+        to->host = spec->host;
+        if (store_find(ingress->daemon->store, TABLE_CERTIFICATE, spec->host, &own) == 0 &&
+            *str_or_empty(own.thumbprint))
+            buf_printf(&ingress->challenges, "%s %s\n", spec->host, own.thumbprint);
+        sites_served(ingress->daemon, spec, &row);
+        if (*str_or_empty(row.chain) && sites_pem(ingress->daemon, &row, &to->pem, &job->err) < 0)
+            seal_wipe(&to->pem);
+    }
+}
+
+static void work(void *arg)
+{
+    struct ingress_job *job = arg;
+    const struct runtime *rt = job->ingress->daemon->runtime;
+    setpriority(PRIO_PROCESS, 0, 0); /* this thread began with the loop's, and HAProxy would too */
+    if (job->routes.n == 0) {
+        job->memory.pid = 0;
+        haproxy_remove(rt, &job->err);
+        return;
+    }
+    haproxy_sync(rt, &job->memory, &job->routes, &job->ingress->challenges, &job->usage, &job->err);
+    if (job->memory.pid && job->certificates)
+        haproxy_sync_certificates(rt, job->certificates, job->certificates_n, &job->err);
+}
+
+/* Egress rules open the sites only while it is the ingress that answers at their ports. */
+static void tell_network(const struct ingress *ingress)
+{
+    struct task_parts *parts = ingress->daemon->task;
+    if (parts->has_ingress == ingress_serves(ingress))
+        return;
+    parts->has_ingress = ingress_serves(ingress);
+    if (parts->netsync && !ingress->daemon->stopping)
+        netsync_request(parts->netsync);
+}
+
+static void note_result(struct ingress *ingress, struct ingress_job *job)
+{
+    if (job->err.code != 0 && strcmp(job->err.msg, ingress->problem.msg) != 0)
+        log_warn("ingress", "%s", job->err.msg);
+    else if (job->err.code == 0 && ingress->problem.code != 0)
+        log_info("ingress", "working again");
+    ingress->problem = job->err;
+    ingress->memory = job->memory;
+    ingress->index = job->index;
+    haproxy_usage_release(&ingress->usage);
+    ingress->usage = job->usage;
+    job->usage = (struct haproxy_usage){0};
+    ingress->in_use = job->routes.n > 0 || job->err.code != 0 || ingress->due;
+    ingress->sites_due |= job->err.code != 0;
+    watch_process(ingress, job->memory.pid);
+    tell_network(ingress);
+    if (ingress->due || job->err.code != 0 || (job->memory.pid && !ingress->watched_pid))
+        sync_within(ingress, ingress->due ? GATHER_MS : RETRY_MS);
+}
+
+static void done(void *arg)
+{
+    struct ingress_job *job = arg;
+    job->ingress->running = false;
+    if (!controller_is_stopped(job->ingress->controller))
+        note_result(job->ingress, job);
+    for (size_t i = 0; i < job->certificates_n; i++)
+        seal_wipe(&job->certificates[i].pem);
+    free(job->certificates);
+    haproxy_usage_release(&job->usage);
+    routes_release(&job->routes);
+    free(job);
+}
+
+static bool is_wanted(struct daemon *d)
+{
+    cleanup_free char *owner = store_web_port_owner(d->store);
+    return !owner && !d->removed && !d->is_copy;
+}
+
+static void step(void *self)
+{
+    struct ingress *ingress = self;
+    struct daemon *d = ingress->daemon;
+    if (ingress->running || store_count(d->store, TABLE_CLUSTER) == 0)
+        return; /* the job's end, or the state's arrival, wakes us */
+    struct ingress_job *job = mem_alloc(1, sizeof(*job));
+    *job = (struct ingress_job){
+        .ingress = ingress, .memory = ingress->memory, .index = store_index(d->store)};
+    if (is_wanted(d))
+        routes_init(&job->routes, d);
+    if (ingress->sites_due)
+        read_sites(ingress, job);
+    ingress->due = ingress->sites_due = false;
+    ingress->running = true;
+    controller_job(ingress->controller, POOL_INGRESS, work, done, job);
+}
+
+/* --- for others ------------------------------------------------------------------------------ */
+
+void ingress_on_change(struct ingress *ingress, uint64_t tables)
+{
+    if (!ingress)
+        return;
+    if (!ingress->in_use && (tables & TABLE_BIT(TABLE_SERVICE)) && is_wanted(ingress->daemon)) {
+        struct service *services;
+        size_t n;
+        store_routed(ingress->daemon->store, &services, &n);
+        record_free_list(&service_type, services, n);
+        ingress->in_use = n > 0;
+    }
+    ingress->sites_due |= (tables & OF_SITES) != 0;
+    if (ingress->in_use)
+        sync_within(ingress, GATHER_MS);
+}
+
+static void on_change(void *self, uint64_t tables)
+{
+    ingress_on_change(self, tables);
+}
+
+static void release(void *self)
+{
+    struct ingress *ingress = self;
+    unwatch(ingress);
+    haproxy_usage_release(&ingress->usage);
+    buf_release(&ingress->challenges);
+    free(ingress);
+}
+
+static const struct controller_ops ops = {
+    .tables = ANY_TABLE,
+    .step = step,
+    .on_change = on_change,
+    .release = release,
+};
+
+void ingress_start(struct daemon *d)
+{
+    struct ingress *ingress = d->ingress = mem_alloc(1, sizeof(*ingress));
+    cleanup_free char *folder = haproxy_path(d->runtime, "");
+    *ingress = (struct ingress){.daemon = d, .in_use = file_exists(folder)};
+    ingress->controller = controller_new(d, &ops, ingress);
+    d->task->ask_ingress = ingress_answer_drain;
+    ingress_on_change(ingress, OF_SITES);
+}
+
+bool ingress_answer_drain(struct daemon *d, const struct drain_message *question,
+                          struct drain_message *answer)
+{
+    struct ingress *ingress = d->ingress;
+    if (!ingress || !ingress->in_use)
+        return true;
+    if (ingress->index < question->index)
+        return false;
+    const struct task_usage *usage = haproxy_usage_find(&ingress->usage, question->task_id);
+    if (!usage)
+        return true;
+    if (usage->requests > 0) /* count again for the next question */
+        sync_within(ingress, GATHER_MS);
+    answer->requests = usage->requests;
+    answer->stream_ports =
+        (struct bytes){mem_alloc(usage->stream_ports_n, 2), 2 * usage->stream_ports_n};
+    for (size_t i = 0; i < usage->stream_ports_n; i++) {
+        answer->stream_ports.data[2 * i] = (unsigned char)(usage->stream_ports[i] >> 8);
+        answer->stream_ports.data[2 * i + 1] = (unsigned char)usage->stream_ports[i];
+    }
+    return true;
+}
+
+bool ingress_serves(const struct ingress *ingress)
+{
+    return ingress && ingress->memory.pid > 0;
+}
+
+const char *ingress_problem(const struct ingress *ingress)
+{
+    return ingress ? ingress->problem.msg : "";
+}

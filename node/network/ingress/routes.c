@@ -1,0 +1,390 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/network/ingress/routes.h"
+
+#include "base/base.h"
+#include "base/net/hostport.h"
+#include "base/text/text_decode.h"
+#include "node/common/daemon.h"
+#include "node/network/ingress/auth_routes.h"
+#include "node/network/mesh/mesh.h"
+#include "node/network/mesh/routing.h"
+#include "node/security/trust/contents.h"
+#include "node/task/daemon_parts.h"
+#include "node/task/gates/restore_gate.h"
+#include "node/task/network/netsync.h"
+#include "node/task/network/own_site.h"
+#include "runtime/net/netname.h"
+#include "store/network/forward_auth.h"
+#include "store/network/route.h"
+#include "store/offsite/offsite_restores.h"
+#include "store/task/task_serving.h"
+
+/* --- weights --------------------------------------------------------------------------------- */
+
+static void set_percents(struct route *route)
+{
+    int64_t given = 0, sum = 0;
+    for (size_t i = 0; i < route->shares_n; i++)
+        given += route->shares[i].weight > 0 ? route->shares[i].weight : 0;
+    for (size_t i = 0; i < route->shares_n; i++) {
+        struct route_share *share = &route->shares[i];
+        int64_t weight = share->weight ? share->weight : 100 - given;
+        share->percent = weight > 0 ? weight : 0;
+        sum += share->percent;
+    }
+    /* Weights need not add up, as when a canary was removed. If all are 0, all serve alike. */
+    for (size_t i = 0; i < route->shares_n; i++) {
+        struct route_share *share = &route->shares[i];
+        share->percent =
+            sum ? (share->percent * 100 + sum / 2) / sum : 100 / (int64_t)route->shares_n;
+    }
+}
+
+static void leave_out_silent(struct route *route)
+{
+    bool others = false;
+    for (size_t i = 0; i < route->shares_n; i++)
+        for (size_t k = 0; k < route->shares[i].tasks_n; k++)
+            others |= route->shares[i].percent > 0 && !route->shares[i].tasks[k].silent;
+    for (size_t i = 0; i < route->shares_n && others; i++) {
+        struct route_share *share = &route->shares[i];
+        size_t kept = 0;
+        for (size_t k = 0; k < share->tasks_n; k++)
+            if (!share->tasks[k].silent)
+                share->tasks[kept++] = share->tasks[k];
+        share->tasks_n = kept;
+    }
+}
+
+/* Mark the backups of @share. Returns how many other tasks it has. */
+static size_t choose_backups(struct route_share *share)
+{
+    size_t near = 0;
+    for (size_t k = 0; k < share->tasks_n; k++)
+        near += share->tasks[k].near;
+    for (size_t k = 0; k < share->tasks_n; k++)
+        share->tasks[k].backup = near > 0 && share->percent > 0 && !share->tasks[k].near;
+    return near > 0 && share->percent > 0 ? near : share->tasks_n;
+}
+
+void route_weigh(struct route *route)
+{
+    double scale = 0; /* weight for each percent, as much as the busiest task allows */
+    set_percents(route);
+    leave_out_silent(route);
+    for (size_t i = 0; i < route->shares_n; i++) {
+        struct route_share *share = &route->shares[i];
+        const size_t active = choose_backups(share);
+        if (share->percent == 0 || active == 0)
+            continue;
+        double most = ROUTES_WEIGHT_MAX * (double)active / (double)share->percent;
+        scale = scale == 0 || most < scale ? most : scale;
+    }
+    for (size_t i = 0; i < route->shares_n; i++) {
+        struct route_share *share = &route->shares[i];
+        const size_t active = choose_backups(share);
+        size_t total = ((size_t)(2 * scale * (double)share->percent) + 1) / 2, seen = 0;
+        for (size_t k = 0; k < share->tasks_n && active > 0; k++)
+            share->tasks[k].weight =
+                share->tasks[k].backup ? 0 : (int)(total / active + (seen++ < total % active));
+    }
+}
+
+/* --- users and pages ------------------------------------------------------------------------- */
+
+int route_read_users(const char *text, size_t len, struct buf *out, struct err *err)
+{
+    cleanup_buf struct buf plain = BUF_INIT;
+    text_decode(str_or_empty(text), len, &plain);
+    char *rest = plain.data;
+    int rv = 0, users = 0;
+    for (int number = 1; rest; number++) {
+        char *line = strsep(&rest, "\n");
+        struct err why;
+        line += strspn(line, " \t");
+        line[strcspn(line, " \t")] = '\0';
+        if (*line == '\0' || *line == '#')
+            continue;
+        if (++users > ROUTE_LIST_MAX)
+            return err_set(err, ERR_INVALID, "too many users (limit %d)", ROUTE_LIST_MAX);
+        if (route_user_validate(line, &why) == 0)
+            buf_printf(out, "%s\n", line);
+        else if (rv == 0)
+            rv = err_set(err, ERR_INVALID, "line %d: %s", number, why.msg);
+    }
+    return users ? rv : err_set(err, ERR_INVALID, "no USER:HASH line found");
+}
+
+static void open_users(struct daemon *d, struct route *route)
+{
+    const struct route_rules *rules = &route->spec->rules;
+    struct content_ref ref = {.source = rules->auth};
+    struct content_files files;
+    for (size_t i = 0; i < rules->users_n; i++)
+        buf_printf(&route->users, "%s\n", rules->users[i]);
+    if (!*str_or_empty(ref.source))
+        return;
+    if (contents_of(d, &(struct spec){.secrets = &ref, .secrets_n = 1}, &files, &route->problem) ==
+            0 &&
+        route_read_users(files.files->data.data, files.files->data.len, &route->users,
+                         &route->problem) < 0)
+        err_wrap(&route->problem, "secret %s", ref.source);
+    content_files_release(&files);
+}
+
+static void open_page(struct daemon *d, struct route *route)
+{
+    struct content_ref ref = {.source = route->spec->rules.page};
+    struct content_files files;
+    if (!*str_or_empty(ref.source))
+        return;
+    int rv =
+        contents_of(d, &(struct spec){.configs = &ref, .configs_n = 1}, &files, &route->problem);
+    if (rv == 0 && files.files->data.len > ROUTE_PAGE_MAX)
+        err_set(&route->problem, ERR_TOOBIG, "maintenance page %s is too large (limit %d bytes)",
+                ref.source, ROUTE_PAGE_MAX);
+    else if (rv == 0)
+        buf_append(&route->page, files.files->data.data, files.files->data.len);
+    content_files_release(&files);
+}
+
+/* --- tasks ----------------------------------------------------------------------------------- */
+
+static enum reachability reachability(struct daemon *d, const struct node *node)
+{
+    if (d->witness)
+        return node->status == NODE_UP ? PEER_REACHABLE : PEER_LOST;
+    return netsync_reachability(d->task->netsync, node);
+}
+
+/* Its first address that machines have a route to: a macvlan network is closed to its own host. */
+static const char *routed_address(struct store *store, const struct task *task)
+{
+    for (size_t i = 0; i < task->addresses_n; i++) {
+        cleanup_of(network) struct network network = {0};
+        if (store_get(store, TABLE_NETWORK, task->addresses[i].network_id, &network) == 0 &&
+            !network.lan.on)
+            return str_or_empty(task->addresses[i].address);
+    }
+    return "";
+}
+
+/* Where we reach @node itself: by IPv4 if both have that. "" if they have no family in common. */
+static const char *node_address(const struct daemon *d, const struct node *node)
+{
+    const char *first = str_or_empty(node->address);
+    if (node->id == d->id)
+        return str_or_empty(d->listen);
+    if (*first != '[')
+        return daemon_has_only_ipv6(d) ? str_or_empty(node->address6) : first;
+    return netip_is_none(&d->ip6) ? "" : first;
+}
+
+/* Where we reach a service on the network of @node: inside the tunnel if there is no other path. */
+static bool host_address(const struct daemon *d, const struct node *node, struct in6_addr *ret)
+{
+    if (!routing_is_hidden(d->mesh, node->id) && hostport_parse(node_address(d, node), ret, NULL))
+        return true;
+    *ret = netip_from4(netname_mesh_address((uint32_t)node->id));
+    return mesh_view(d->mesh, node->id).encrypted;
+}
+
+static void add_task(struct daemon *d, const struct task *task, struct route_share *share)
+{
+    cleanup_of(node) struct node node = {0};
+    cleanup_of(task) struct task holder = {0};
+    struct route_task *to = &share->tasks[share->tasks_n];
+    struct in6_addr parsed;
+    if (!task_takes_requests(task) ||
+        restore_waits_is_loader(restore_gate_waits(d), task, &share->service->spec) ||
+        store_get(d->store, TABLE_NODE, task->node_id, &node) < 0 ||
+        reachability(d, &node) == PEER_LOST ||
+        (task->network_task && store_get(d->store, TABLE_TASK, task->network_task, &holder) < 0))
+        return;
+    const char *address = routed_address(d->store, task->network_task ? &holder : task);
+    const bool on_host = !*address && share->service->spec.options.network_host;
+    if (!(on_host ? host_address(d, &node, &parsed) : hostport_parse(address, &parsed, NULL)))
+        return;
+    *to = (struct route_task){.id = task->id,
+                              .slot = task->slot,
+                              .node_id = node.id,
+                              .silent = reachability(d, &node) == PEER_SILENT};
+    netip_text(&parsed, to->address);
+    share->tasks_n++;
+}
+
+static struct route_share share_of(struct daemon *d, const struct own_site *site,
+                                   const struct service *service)
+{
+    struct task *tasks;
+    size_t n;
+    store_list(d->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
+    struct route_share all = {.service = service, .tasks = mem_alloc(n, sizeof(*all.tasks))};
+    for (size_t i = 0; i < n; i++)
+        if (task_may_serve(&tasks[i]))
+            add_task(d, &tasks[i], &all);
+    if (all.tasks_n == 0) /* one of them may be listening by now */
+        for (size_t i = 0; i < n; i++)
+            if (task_is_healthy(&tasks[i]))
+                add_task(d, &tasks[i], &all);
+    /* The check of an image only says which tasks are preferred, as for published ports. */
+    if (all.tasks_n == 0 && service->spec.health.image_check == IMAGE_CHECK_ON)
+        for (size_t i = 0; i < n; i++)
+            add_task(d, &tasks[i], &all);
+    for (size_t i = 0; i < all.tasks_n && service->spec.prefer_site; i++)
+        all.tasks[i].near = own_site_has(site, all.tasks[i].node_id);
+    record_free_list(&task_type, tasks, n);
+    return all;
+}
+
+void route_find_tasks(struct daemon *d, struct route_share *share)
+{
+    struct own_site site;
+    own_site_init(&site, d->store, d->id);
+    struct route_share all = share_of(d, &site, share->service);
+    own_site_release(&site);
+    share->tasks = all.tasks;
+    share->tasks_n = all.tasks_n;
+}
+
+static void add_shares(struct routes *routes, struct daemon *d, const struct own_site *site,
+                       const struct service *service)
+{
+    struct route_share all = share_of(d, site, service);
+    routes->shares =
+        mem_resize(routes->shares, routes->shares_n + service->spec.routes_n, sizeof(all));
+    for (size_t i = 0; i < service->spec.routes_n; i++) {
+        struct route_share *share = &routes->shares[routes->shares_n++];
+        *share = all;
+        share->spec = &service->spec.routes[i];
+        share->weight = route_weight_of(service, share->spec);
+        share->tasks = mem_copy(all.tasks, all.tasks_n * sizeof(*all.tasks));
+    }
+    free(all.tasks);
+}
+
+static void find_lost(struct routes *routes, struct daemon *d)
+{
+    struct node *nodes;
+    size_t n;
+    store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
+    routes->lost = mem_alloc(n, sizeof(*routes->lost));
+    for (size_t i = 0; i < n; i++)
+        if (reachability(d, &nodes[i]) != PEER_REACHABLE)
+            routes->lost[routes->lost_n++] = nodes[i].id;
+    record_free_list(&node_type, nodes, n);
+}
+
+/* --- routes ---------------------------------------------------------------------------------- */
+
+static int by_address(const void *left, const void *right)
+{
+    const struct route_share *a = left, *b = right;
+    int order = route_compare(a->spec, b->spec);
+    return order ? order : strcmp(a->service->name, b->service->name);
+}
+
+static const char *pause_of(const struct route *route)
+{
+    for (size_t i = 0; i < route->shares_n; i++) {
+        const struct service *service = route->shares[i].service;
+        for (size_t k = 0; k < service->paused_n; k++)
+            if (str_equal(service->paused[k].key, route->spec->host))
+                return str_or_empty(service->paused[k].value);
+    }
+    return NULL;
+}
+
+/* Settle what holds for the whole host of @first. Returns how many of the @left routes it has. */
+static size_t settle_host(struct route *first, size_t left)
+{
+    const char *paused = NULL;
+    bool closed = false;
+    size_t n = 0;
+    for (; n < left && str_equal(first[n].spec->host, first->spec->host); n++) {
+        const struct route_rules *rules = &first[n].spec->rules;
+        paused = paused ? paused : pause_of(&first[n]);
+        closed |= rules->allow_n > 0 || rules->users_n > 0 || *str_or_empty(rules->auth) ||
+                  forward_auth_is_on(first[n].spec);
+    }
+    for (size_t i = 0; i < n; i++) {
+        first[i].paused = paused;
+        first[i].guarded = closed && n > 1;
+    }
+    first->whole_host = n == 1 && !*str_or_empty(first->spec->path) && !first->spec->exact;
+    return n;
+}
+
+static void find_container_ranges(struct routes *routes, struct daemon *d)
+{
+    struct network *networks;
+    size_t n, i = 0;
+    while (i < routes->n && routes->items[i].spec->rules.allow_n == 0)
+        i++;
+    if (i == routes->n)
+        return;
+    LIST_ADD(routes->container_ranges) = str_copy(routes->cluster.pool);
+    store_list(d->store, TABLE_NETWORK, BY_NONE, 0, &networks, &n);
+    for (i = 0; i < n; i++)
+        if (networks[i].own_range && !networks[i].lan.on)
+            LIST_ADD(routes->container_ranges) = str_copy(networks[i].prefix);
+    record_free_list(&network_type, networks, n);
+}
+
+void routes_init(struct routes *routes, struct daemon *d)
+{
+    *routes = (struct routes){0};
+    store_routed(d->store, &routes->services, &routes->services_n);
+    if (routes->services_n == 0 || store_get(d->store, TABLE_CLUSTER, 1, &routes->cluster) < 0)
+        return;
+    find_lost(routes, d);
+    struct own_site site;
+    own_site_init(&site, d->store, d->id);
+    for (size_t i = 0; i < routes->services_n; i++)
+        add_shares(routes, d, &site, &routes->services[i]);
+    own_site_release(&site);
+    qsort(routes->shares, routes->shares_n, sizeof(*routes->shares), by_address);
+    routes->items = mem_alloc(routes->shares_n, sizeof(*routes->items));
+    for (size_t i = 0; i < routes->shares_n; i++) {
+        struct route_share *share = &routes->shares[i];
+        if (i == 0 || route_compare(share[-1].spec, share->spec) != 0)
+            routes->items[routes->n++] = (struct route){.spec = share->spec, .shares = share};
+        routes->items[routes->n - 1].shares_n++;
+    }
+    for (size_t i = 0; i < routes->n; i++) {
+        route_weigh(&routes->items[i]);
+        open_page(d, &routes->items[i]);
+        open_users(d, &routes->items[i]);
+    }
+    for (size_t i = 0; i < routes->n;)
+        i += settle_host(&routes->items[i], routes->n - i);
+    find_container_ranges(routes, d);
+    auth_routes_add(routes, d);
+}
+
+const struct route *routes_at(const struct routes *routes, size_t i)
+{
+    if (i < routes->n)
+        return &routes->items[i];
+    return i - routes->n < routes->auth_n ? &routes->auth[i - routes->n] : NULL;
+}
+
+void routes_release(struct routes *routes)
+{
+    auth_routes_release(routes);
+    for (size_t i = 0; i < routes->n; i++) {
+        seal_wipe(&routes->items[i].users);
+        buf_release(&routes->items[i].page);
+    }
+    for (size_t i = 0; i < routes->shares_n; i++)
+        free(routes->shares[i].tasks);
+    for (size_t i = 0; i < routes->container_ranges_n; i++)
+        free(routes->container_ranges[i]);
+    free(routes->container_ranges);
+    free(routes->items);
+    free(routes->shares);
+    free(routes->lost);
+    record_free_list(&service_type, routes->services, routes->services_n);
+    record_release(&cluster_type, &routes->cluster);
+    *routes = (struct routes){0};
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * pin_architectures - the architectures of a registry's image, for placement.
+ *
+ * Registries limit how many manifests may be read, and a deploy is planned first, so the last
+ * answers are remembered by digest. Blocks; any thread.
+ */
+#ifndef WHERRY_NODE_PLAN_PIN_ARCHITECTURES_H
+#define WHERRY_NODE_PLAN_PIN_ARCHITECTURES_H
+
+#include "runtime/image/image.h"
+
+/* As image_architectures(). A failure is logged and gives "": any member may then try the image. */
+void pin_architectures(struct runtime *rt, const char *image, const char *digest,
+                       char ret[IMAGE_ARCHITECTURES_SIZE]);
+
+#endif

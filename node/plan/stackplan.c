@@ -1,0 +1,322 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/plan/stackplan.h"
+
+#include "base/base.h"
+#include "base/time/clock.h"
+#include "node/plan/dangers.h"
+#include "node/plan/foresee.h"
+#include "node/plan/pin_rules.h"
+#include "node/plan/sleep_plan.h"
+#include "node/plan/storage_plan.h"
+#include "node/plan/survival.h"
+#include "store/level.h"
+#include "store/network/route.h"
+#include "store/replication/replication.h"
+#include "store/spec/lifecycle.h"
+#include "store/spec/options.h"
+#include "store/spec/sidecars.h"
+#include "store/spec/spec_change.h"
+
+static void add(struct plan_reply *reply, const char *action, char *object, const char *node,
+                const char *detail)
+{
+    LIST_ADD(reply->items) = (struct plan_item){.action = str_copy(action),
+                                                .object = object,
+                                                .node = str_copy(node),
+                                                .detail = str_copy(detail)};
+}
+
+/* The name is the same, the bits are others. */
+static void describe_digest(const struct spec *a, const struct spec *b, struct buf *out)
+{
+    char digest[32];
+    pin_short(str_or_empty(b->image_digest), digest);
+    if (*str_or_empty(b->built.source))
+        buf_printf(out, "%sa new build", out->len ? ", " : "");
+    else if (str_equal(a->image, b->image))
+        buf_printf(out, "%simage %s is now %s", out->len ? ", " : "", b->image,
+                   *str_or_empty(b->image_digest) ? digest : "resolved by each node");
+}
+
+/* "command" and "command_set", which says that there is one, are one thing, and are neighbours. */
+static void add_name(struct buf *out, const char *name)
+{
+    static const char set[] = "_set";
+    size_t len = strlen(name);
+    if (len > strlen(set) && strcmp(name + len - strlen(set), set) == 0)
+        len -= strlen(set);
+    bool said = out->len >= len && memcmp(out->data + out->len - len, name, len) == 0 &&
+                (out->len == len || out->data[out->len - len - 1] == ' ');
+    if (!said)
+        buf_printf(out, "%s%.*s", out->len ? ", " : "", (int)len, name);
+}
+
+/* Mounts that differ only in their content are named: "files at /srv". */
+static void describe_mounts(const struct spec *a, const struct spec *b, struct buf *out)
+{
+    bool other = a->mounts_n != b->mounts_n;
+    for (size_t i = 0; i < a->mounts_n && !other; i++) {
+        struct mount_spec mount = a->mounts[i];
+        mount.digest = b->mounts[i].digest;
+        other = !record_equal(&mount_spec_type, &mount, &b->mounts[i]);
+        if (!other && !record_equal(&mount_spec_type, &mount, &a->mounts[i]))
+            buf_printf(out, "%sfiles at %s", out->len ? ", " : "", mount.target);
+    }
+    if (other)
+        add_name(out, "mounts");
+}
+
+/* Names of the fields in which two records differ, "image, environment"; of the options of a
+ * container each by its own. */
+static void differences(const struct record_type *type, const void *a, const void *b,
+                        struct buf *out)
+{
+    for (size_t i = 0; i < type->fields_n; i++) {
+        const struct field *f = &type->fields[i];
+        if (record_field_equal(f, a, b) || strcmp(f->name, "image_architectures") == 0 ||
+            f->type == &built_image_type || f->type == &lifecycle_type)
+            continue;
+        if (type == &spec_type && strcmp(f->name, "image_digest") == 0)
+            describe_digest(a, b, out);
+        else if (f->type == &mount_spec_type)
+            describe_mounts(a, b, out);
+        else if (f->type == &container_options_type)
+            differences(f->type, (const char *)a + f->offset, (const char *)b + f->offset, out);
+        else
+            add_name(out, f->name);
+    }
+}
+
+void spec_differences(const struct spec *a, const struct spec *b, struct buf *out)
+{
+    differences(&spec_type, a, b, out);
+}
+
+static const struct spec *given_spec(const struct change_stack_deploy *deploy, const char *service)
+{
+    for (size_t i = 0; i < deploy->services_n; i++)
+        if (str_equal(deploy->services[i].name, service))
+            return &deploy->services[i].spec;
+    return NULL;
+}
+
+/* Earlier releases did not store container_name, expose or a written-out stop-first, and an
+ * unchanged file is no update. */
+static bool only_gains_description(const struct spec *old, const struct spec *new)
+{
+    struct spec named = lifecycle_adopt(old, new); /* shallow */
+    if (!*str_or_empty(old->container_name))
+        named.container_name = new->container_name;
+    named.stops_first |= new->stops_first;
+    if (old->exposed_n == 0) {
+        named.exposed = new->exposed;
+        named.exposed_n = new->exposed_n;
+    }
+    return !record_equal(&spec_type, old, new) && record_equal(&spec_type, &named, new);
+}
+
+static bool has_changed_sidecar(const struct plan_states *states, const struct service *service)
+{
+    struct sidecars sidecars = sidecars_of(states->after, service);
+    bool found = false;
+    for (size_t i = 0; i < sidecars.n; i++)
+        found |= spec_needs_sidecar(&service->spec, sidecars.items[i].name) &&
+                 sidecars.items[i].modified_index == service->modified_index;
+    sidecars_release(&sidecars);
+    return found;
+}
+
+static void compare_service(struct plan_reply *reply, const struct change_stack_deploy *deploy,
+                            const struct service *old, const struct service *new,
+                            const struct plan_states *states)
+{
+    char *object = str_printf("%s.%s", new->stack, new->name);
+    const struct spec *given = given_spec(deploy, new->name);
+    char detail[64];
+    if (!old || old->removed) {
+        add(reply, "create", object, "", new->spec.image);
+    } else if (new->removed) {
+        add(reply, "remove", object, "", "");
+    } else if (!given) {
+        add(reply, "leave", object, "", "not in the file; use --prune to remove it");
+        return;
+    } else if (new->revision != old->revision) {
+        cleanup_buf struct buf changed = BUF_INIT;
+        cleanup_buf struct buf causes = BUF_INIT;
+        struct spec spec = new->spec; /* borrowed */
+        /* That it has turned out to be a worker is no change of its file. */
+        spec.restart.implicit = given->restart.implicit;
+        if (spec.restarts != old->spec.restarts)
+            storage_plan_restart_causes(states, old, deploy->renew_volumes, &causes);
+        if (spec.restarts != old->spec.restarts && causes.len == 0 && spec_is_hook(&spec))
+            buf_puts(&causes, "a new run");
+        if (spec.restarts != old->spec.restarts && causes.len == 0 &&
+            has_changed_sidecar(states, new))
+            buf_puts(&causes, "a changed sidecar");
+        if (causes.len > 0)
+            spec.restarts = old->spec.restarts;
+        differences(&spec_type, &old->spec, &spec, &changed);
+        if (causes.len > 0)
+            buf_printf(&changed, "%s%s", changed.len > 0 ? ", " : "", causes.data);
+        if (spec_change_at(LEVEL_KNOWN, &old->spec, &new->spec) < SPEC_REPLACE)
+            buf_puts(&changed, "; no tasks are replaced");
+        add(reply, "update", object, "", changed.data);
+    } else if (new->spec.replicas != old->spec.replicas) {
+        snprintf(detail, sizeof(detail), "%lld -> %lld replicas", (long long)old->spec.replicas,
+                 (long long)new->spec.replicas);
+        add(reply, "scale", object, "", detail);
+    } else if (new->weights_n != old->weights_n) {
+        add(reply, "update", object, "", "weight from the file; no tasks are replaced");
+    } else if (new->modified_index != old->modified_index &&
+               !only_gains_description(&old->spec, &new->spec)) {
+        add(reply, "update", object, "", "settings that need no restart");
+        reply->items[reply->items_n - 1].settings_only = true;
+    } else {
+        add(reply, "keep", object, "", "");
+        return;
+    }
+    reply->changes = true;
+}
+
+/* Say when the hook @new runs, if the deploy gives it a revision. @old may be NULL. */
+static void describe_hook(struct plan_reply *reply, const struct service *old,
+                          const struct service *new)
+{
+    const enum hook_turn turn = new->spec.lifecycle.hook.turn;
+    if (turn != TURN_NONE && (!old || old->revision != new->revision))
+        add(reply, "hook", str_printf("%s.%s", new->stack, new->name), "",
+            turn == TURN_SKIPPED ? "does not run in this deploy" : hook_turn_names[turn]);
+}
+
+static bool has_address(const struct service *service, const struct route_spec *route)
+{
+    for (size_t i = 0; service && !service->removed && i < service->spec.routes_n; i++)
+        if (route_compare(&service->spec.routes[i], route) == 0)
+            return true;
+    return false;
+}
+
+/* The web addresses of @service that @but, which may be NULL, does not have. */
+static void add_addresses(struct plan_reply *reply, const char *action,
+                          const struct service *service, const struct service *but)
+{
+    for (size_t i = 0; service && !service->removed && i < service->spec.routes_n; i++) {
+        const struct route_spec *route = &service->spec.routes[i];
+        cleanup_free char *url = route_url(route);
+        cleanup_buf struct buf detail = BUF_INIT;
+        if (*str_or_empty(route->redirect))
+            buf_printf(&detail, "%s -> %s", url, route->redirect);
+        else
+            buf_printf(&detail, "%s -> port %" PRId64, url, route->port);
+        if (route->weight != 0)
+            buf_printf(&detail, ", weight %" PRId64, route->weight > 0 ? route->weight : 0);
+        if (!has_address(but, route))
+            add(reply, action, str_printf("%s.%s", service->stack, service->name), "", detail.data);
+    }
+}
+
+static void compare_services(struct plan_reply *reply, struct store *old, struct store *new,
+                             const struct change_stack_deploy *deploy)
+{
+    const struct plan_states states = {.before = old, .after = new};
+    struct service *services;
+    size_t n;
+    store_list(new, TABLE_SERVICE, BY_NONE, 0, &services, &n);
+    for (size_t i = 0; i < n; i++) {
+        struct service before;
+        if (!str_equal(services[i].stack, deploy->name))
+            continue;
+        bool known = store_get(old, TABLE_SERVICE, services[i].id, &before) == 0;
+        compare_service(reply, deploy, known ? &before : NULL, &services[i], &states);
+        describe_hook(reply, known ? &before : NULL, &services[i]);
+        add_addresses(reply, "serve", &services[i], NULL);
+        add_addresses(reply, "withdraw", known ? &before : NULL, &services[i]);
+        if (known)
+            record_release(&service_type, &before);
+    }
+    record_free_list(&service_type, services, n);
+    dangers_compare(&states, deploy->name, reply);
+}
+
+static const char *describe_conversion(const struct volume *volume)
+{
+    const bool waits = !volume_is_replicated(volume) && volume->home_node_id != 0 &&
+                       volume->copies == REPLICATION_COPIES;
+    if (waits || volume->replication.phase == REPLICATION_PREPARING)
+        return "when its two copies are ready, its files are copied, and its services stop once";
+    if (replication_has_data(&volume->replication) && replication_converts_to(volume))
+        return "it loses its second copy; its files are copied, and its services stop once";
+    return volume->copies == REPLICATION_COPIES ? "it has two copies from now on"
+                                                : "it keeps its one copy";
+}
+
+static void compare_volume(struct plan_reply *reply, const struct volume *old,
+                           const struct volume *new)
+{
+    const struct replication *was = &old->replication, *is = &new->replication;
+    size_t before = reply->items_n;
+    if (is->phase != was->phase ||
+        (old->copies == REPLICATION_COPIES) != (new->copies == REPLICATION_COPIES) ||
+        !str_equal(str_or_empty(is->conversion_error), str_or_empty(was->conversion_error)))
+        add(reply, "convert", str_copy(new->name), "", describe_conversion(new));
+    if (volume_size(old->options, old->options_n) != volume_size(new->options, new->options_n))
+        add(reply, "resize", str_copy(new->name), "", "its size limit changes");
+    if (old->min_bytes != new->min_bytes)
+        add(reply, "resize", str_copy(new->name), "", "its min-size changes");
+    if (!str_equal(str_or_empty(old->backup), str_or_empty(new->backup)))
+        add(reply, "update", str_copy(new->name), "", "backup schedule");
+    reply->changes |= reply->items_n > before;
+}
+
+static void compare_volumes(struct plan_reply *reply, struct store *old, struct store *new)
+{
+    struct volume *volumes;
+    size_t n;
+    store_list(new, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);
+    for (size_t i = 0; i < n; i++) {
+        cleanup_of(volume) struct volume before = {0};
+        if (store_get(old, TABLE_VOLUME, volumes[i].id, &before) == 0)
+            compare_volume(reply, &before, &volumes[i]);
+    }
+    record_free_list(&volume_type, volumes, n);
+}
+
+static int make_plan(struct store *store, const struct change_stack_deploy *deploy, bool brief,
+                     const struct plan_order *order, struct plan_reply *ret_reply, struct err *err)
+{
+    const struct plan_facts *facts = order->facts;
+    struct store *copy;
+    int64_t now_ms = clock_wall_ms();
+    int rv = foresee_copy(store, &copy, err);
+    if (rv < 0)
+        return rv;
+    rv = foresee_apply(copy, now_ms, CHANGE_STACK_DEPLOY, deploy, err);
+    if (rv == 0) {
+        compare_services(ret_reply, store, copy, deploy);
+        compare_volumes(ret_reply, store, copy);
+        if (order->request)
+            dangers_find_unset(&(struct plan_states){store, copy}, order->request, ret_reply);
+        bool rests = facts && foresee_rest(copy, facts);
+        if (!brief) {
+            foresee_tasks(store, copy, deploy->name, ret_reply);
+            sleep_plan(copy, deploy->name, ret_reply);
+        }
+        if (facts)
+            survival_plan(&(struct plan_states){store, copy}, rests, deploy->name, facts,
+                          ret_reply);
+    }
+    store_free(copy);
+    return rv;
+}
+
+int stack_plan(struct store *store, const struct change_stack_deploy *deploy, bool brief,
+               struct plan_reply *ret_reply, struct err *err)
+{
+    return make_plan(store, deploy, brief, &(struct plan_order){0}, ret_reply, err);
+}
+
+int stack_plan_request(struct store *store, const struct plan_order *order,
+                       struct plan_reply *reply, struct err *err)
+{
+    return make_plan(store, order->change, !order->facts, order, reply, err);
+}

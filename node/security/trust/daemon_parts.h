@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * daemon_parts - keys, certificates and passwords of registries.
+ */
+#ifndef WHERRY_NODE_SECURITY_TRUST_DAEMON_PARTS_H
+#define WHERRY_NODE_SECURITY_TRUST_DAEMON_PARTS_H
+
+struct trust_parts {
+    struct keys *keys;
+    struct keychange *keychange; /* NULL: none is under way */
+    struct certs *certs;
+    struct issuing *issuing; /* of the certificates of sites; NULL of a witness */
+    struct acme_zone *zone;  /* likewise */
+    struct registries *registries;
+};
+
+#endif

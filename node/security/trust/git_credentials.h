@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * git_credentials - the token, deploy key and webhook secret of a git source, sealed by the cluster
+ * key. Loop thread.
+ */
+#ifndef WHERRY_NODE_SECURITY_TRUST_GIT_CREDENTIALS_H
+#define WHERRY_NODE_SECURITY_TRUST_GIT_CREDENTIALS_H
+
+#include "cluster/api/git_job.h"
+
+struct change_key_set;
+struct daemon;
+struct seal_key;
+
+/* Seal @credentials into @source, and set its has_ fields. Fails while this node lacks the key. */
+int git_credentials_seal(struct daemon *d, const struct git_credentials *credentials,
+                         struct git_source *source, struct err *err);
+
+/* Open those of @source, which may have none, into the zeroed *@ret. */
+int git_credentials_open(struct daemon *d, const struct git_source *source,
+                         struct git_credentials *ret, struct err *err);
+
+/* Add those of all sources to @change, sealed by @fresh. */
+int git_credentials_reseal(struct daemon *d, const struct seal_key *fresh,
+                           struct change_key_set *change, struct err *err);
+
+#endif

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * notifiers - their addresses, sealed by the cluster key: a webhook's URL is a password. Loop
+ * thread.
+ */
+#ifndef WHERRY_NODE_SECURITY_TRUST_NOTIFIERS_H
+#define WHERRY_NODE_SECURITY_TRUST_NOTIFIERS_H
+
+#include "cluster/api/api_notify.h"
+
+struct change_key_set;
+struct daemon;
+struct seal_key;
+
+/* Seal @address for the notifier @name into @ret. */
+void notifier_seal(const struct seal_key *key, const char *name,
+                   const struct notify_address *address, struct sealed *ret);
+
+/* ERR_UNAVAILABLE, with what to do, when a restore has left @notifier without its address. */
+int notifier_check_address(const struct notifier *notifier, struct err *err);
+
+/* Open the address of @notifier. Fails while this member lacks the key. */
+int notifier_open(struct daemon *d, const struct notifier *notifier, struct notify_address *ret,
+                  struct err *err);
+
+/* Add all addresses to @change, sealed by @fresh. */
+int notifiers_seal_anew(struct daemon *d, const struct seal_key *fresh,
+                        struct change_key_set *change, struct err *err);
+
+#endif

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * offsite_targets - their credentials and recovery keys, sealed by the cluster key. Loop thread.
+ */
+#ifndef WHERRY_NODE_SECURITY_TRUST_OFFSITE_TARGETS_H
+#define WHERRY_NODE_SECURITY_TRUST_OFFSITE_TARGETS_H
+
+#include "base/offsite/offsite_access.h"
+#include "store/offsite/offsite.h"
+
+struct change_key_set;
+struct daemon;
+struct seal_key;
+
+/* Seal @access for the target @name into @ret. Any thread. */
+void offsite_target_seal(const struct seal_key *key, const char *name,
+                         const struct offsite_access *access, struct sealed *ret);
+
+/* Open the access of @target. Fails while this node lacks the cluster key, and after a restore from
+ * a file. The caller wipes @ret. */
+int offsite_target_open(struct daemon *d, const struct offsite_target *target,
+                        struct offsite_access *ret, struct err *err);
+
+/* Add the access of all targets to @change, sealed by @fresh. */
+int offsite_targets_seal_anew(struct daemon *d, const struct seal_key *fresh,
+                              struct change_key_set *change, struct err *err);
+
+#endif

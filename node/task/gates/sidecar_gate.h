@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * sidecar_gate - the order in which a task and its sidecars start and become ready
+ * (store/spec/lifecycle_spec.h).
+ *
+ * An early sidecar needs the network namespace and the volumes of its host, but not its program.
+ * So the host passes all other gates first, and then waits at this one before the init container or
+ * program that comes after the sidecar. Only that lets the sidecar begin. Loop thread.
+ */
+#ifndef WHERRY_NODE_TASK_GATES_SIDECAR_GATE_H
+#define WHERRY_NODE_TASK_GATES_SIDECAR_GATE_H
+
+#include <stdbool.h>
+
+struct agent;
+
+/* Return the place of @a among the early sidecars of its host, from 1, or 0 if it is none. */
+int sidecar_gate_place(const struct agent *a);
+
+/* Return the name of a sidecar that has to be healthy before @a is, or NULL. It is borrowed. */
+const char *sidecar_gate_find_unready(const struct agent *a);
+
+#endif

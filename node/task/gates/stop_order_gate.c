@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Tasks that this node stops together, as for a shutdown or a backup, stop before those that they
+ * need. Services that a person stops or removes are ordered by scheduler/rollout/stop_order.h.
+ * Early sidecars (sidecar_gate.h) stop last in either case.
+ */
+#include "base/base.h"
+#include "node/common/daemon.h"
+#include "node/task/daemon_parts.h"
+#include "node/task/gates/sidecar_gate.h"
+#include "node/task/reconcile.h"
+#include "store/spec/stops_before.h"
+#include "store/task/task_standing.h"
+
+/* True if @sidecar has started before @a, which is its host or another sidecar of that. */
+static bool is_earlier_sidecar(const struct agent *sidecar, const struct agent *a)
+{
+    if (sidecar->task.network_task != (a->task.network_task ?: a->task_id))
+        return false;
+    const int place = sidecar_gate_place(sidecar), own = sidecar_gate_place(a);
+    return place > 0 && (own == 0 || own > place);
+}
+
+/* The scheduler may end a sidecar before its host if their service is stopped or scaled down. */
+static bool ends_with_host(const struct agent *sidecar)
+{
+    const struct agent *host = agent_host(sidecar);
+    cleanup_of(service) struct service service = {0};
+    return !host || agent_should_end(host) ||
+           (store_get(host->daemon->store, TABLE_SERVICE, host->task.service_id, &service) == 0 &&
+            slot_is_unwanted(&service, host->task.slot));
+}
+
+static bool are_suspended_together(const struct agent *a, const struct agent *b)
+{
+    const struct ruling of_a = gates_judge_run(a), of_b = gates_judge_run(b);
+    return of_a.verdict == GATE_SUSPEND && of_b.verdict == GATE_SUSPEND &&
+           of_a.reason == of_b.reason;
+}
+
+static bool task_stops_before(const void *items, size_t first_at, size_t then_at)
+{
+    const struct agent *const *agents = items;
+    const struct agent *first = agents[first_at], *then = agents[then_at];
+    if (!agent_is_running(first))
+        return false;
+    if (is_earlier_sidecar(then, first))
+        return ends_with_host(then) || are_suspended_together(first, then);
+    const bool is_same_stack = str_equal(first->task.stack, then->task.stack);
+    if ((!is_same_stack && !*str_or_empty(spec_beside(&first->spec))) ||
+        !are_suspended_together(first, then))
+        return false;
+    cleanup_of(needs) struct needs needs =
+        needs_read(first->daemon->store, first->task.stack, &first->spec);
+    return spec_stops_before(&first->spec, &needs, first->task.stack, then->task.stack,
+                             then->task.service);
+}
+
+static bool waits_for_other_stop(const struct agent *a)
+{
+    cleanup_free const struct agent **agents = NULL;
+    size_t n = 0;
+    ARRAY_ADD(agents, n) = a;
+    for (const struct agent *b = reconcile_agents(a->daemon->task->reconcile); b; b = b->next)
+        if (b != a)
+            ARRAY_ADD(agents, n) = b;
+    return stop_must_wait(agents, n, 0, task_stops_before);
+}
+
+/* True if a sidecar is still stopping that stops last, or that uses a scratch directory of @host.
+ */
+static bool has_stopping_sidecar(const struct agent *host)
+{
+    for (const struct agent *b = reconcile_agents(host->daemon->task->reconcile); b; b = b->next)
+        if (b->task.network_task == host->task_id && agent_is_running(b) &&
+            (b->spec.scratch_n > 0 || sidecar_gate_place(b) > 0) &&
+            (agent_should_end(b) || host->task.desired == DESIRED_END))
+            return true;
+    return false;
+}
+
+static struct ruling check_stop_order(const struct agent *a, enum gate_stage stage)
+{
+    if (stage == STAGE_REMOVE && has_stopping_sidecar(a))
+        return RULING_WAIT;
+    return stage == STAGE_STOP && waits_for_other_stop(a) ? RULING_WAIT : RULING_GO;
+}
+
+const struct gate stop_order_gate = {.ask = check_stop_order};

@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/task/health/check.h"
+
+#include "base/base.h"
+#include "base/time/clock.h"
+#include "node/common/daemon.h"
+#include "node/common/job_pools.h"
+#include "node/task/agent/agent.h"
+#include "node/task/daemon_parts.h"
+#include "node/task/health/probe.h"
+#include "node/task/reconcile.h"
+#include "node/task/secret_mask.h"
+#include "runtime/container/oci/vm_guest.h"
+
+enum {
+    INTERVAL_DEFAULT_MS = 30000,
+    TIMEOUT_DEFAULT_MS = 30000,
+    RETRIES_DEFAULT = 3,
+    EXIT_CANNOT_RUN = 126,
+    EXIT_NOT_FOUND = 127,
+};
+
+struct check_job {
+    struct agent *agent;
+    struct runtime *runtime;
+    char id[24];
+    int64_t run;
+    const char *name;
+    check_cb done;
+    char **argv;              /* NULL-terminated, owned; NULL: @probe asks */
+    struct probe probe;       /* owned */
+    struct secret_mask *mask; /* of a command; owned */
+    int64_t timeout_ms;
+    int64_t started_ms; /* wall time */
+    struct buf output;
+    int exit_code;
+    struct err err;
+};
+
+int64_t check_interval_ms(const struct health_spec *health)
+{
+    return health->interval_ms ? health->interval_ms : INTERVAL_DEFAULT_MS;
+}
+
+int64_t check_retries(const struct health_spec *health)
+{
+    return health->retries ? health->retries : RETRIES_DEFAULT;
+}
+
+static void work(void *arg)
+{
+    struct check_job *job = arg;
+    struct container_state state;
+    struct err ignored;
+    if (job->argv)
+        secret_mask_exec(job->mask, job->runtime, job->id, (const char *const *)job->argv, true,
+                         job->timeout_ms, &job->output, &job->exit_code, &job->err);
+    else
+        probe_run(&job->probe, job->timeout_ms, &job->err);
+    /* A restart for its health would end a pause that a backup relies on. */
+    if ((job->err.code != 0 || job->exit_code != 0) &&
+        container_state(job->runtime, job->id, &state, &ignored) == 0 && state.paused)
+        err_set(&job->err, ERR_BUSY, "it is paused");
+}
+
+/* Tools print progress and stack traces first, and the error last. */
+static char *last_line(const struct buf *output)
+{
+    const char *text = str_or_empty(output->data);
+    size_t end = strlen(text);
+    while (end > 0 && (unsigned char)text[end - 1] <= ' ')
+        end--;
+    size_t start = end;
+    while (start > 0 && text[start - 1] != '\n' && text[start - 1] != '\r')
+        start--;
+    char *line = str_printf("%.*s", (int)(end - start), text + start);
+    for (char *tab = line; (tab = strchr(tab, '\t'));)
+        *tab = ' ';
+    return line;
+}
+
+static char *describe_failure(const struct check_job *job)
+{
+    cleanup_free char *line = last_line(&job->output);
+    char *text =
+        job->argv && job->err.code == ERR_TIMEOUT
+            ? str_printf("%s: timed out after %g s", job->name, (double)job->timeout_ms / 1000)
+        : job->err.code != 0 ? str_printf("%s: %.150s", job->name, job->err.msg)
+                             : str_printf("%s exited with code %d%s%.120s", job->name,
+                                          job->exit_code, *line ? ": " : "", line);
+    text[strcspn(text, "\n")] = '\0';
+    return text;
+}
+
+static void hand_over(struct agent *a, const struct check_job *job)
+{
+    const int code = job->err.code;
+    const enum check_verdict verdict = code == ERR_BUSY                   ? CHECK_SKIPPED
+                                       : code == 0 && job->exit_code == 0 ? CHECK_PASSED
+                                                                          : CHECK_FAILED;
+    cleanup_free char *message = verdict == CHECK_FAILED ? describe_failure(job) : NULL;
+    job->done(
+        a, &(struct check_result){.verdict = verdict,
+                                  .is_missing = job->exit_code == EXIT_CANNOT_RUN ||
+                                                job->exit_code == EXIT_NOT_FOUND,
+                                  .message = message,
+                                  .started_ms = job->started_ms,
+                                  .exit_code = code ? -1 : job->exit_code,
+                                  .output = code ? job->err.msg : str_or_empty(job->output.data)});
+}
+
+static void on_done(void *arg)
+{
+    struct check_job *job = arg;
+    struct agent *a = job->agent;
+    a->checking = false;
+    if (!a->daemon->stopping && a->phase == AGENT_RUN && a->run == job->run)
+        hand_over(a, job);
+    for (size_t i = 0; job->argv && job->argv[i]; i++)
+        free(job->argv[i]);
+    free(job->argv);
+    probe_release(&job->probe);
+    secret_mask_free(job->mask);
+    buf_release(&job->output);
+    free(job);
+    if (!a->daemon->stopping)
+        reconcile_wake(a->daemon->task->reconcile);
+}
+
+/* At the task's own address, in its own namespace. */
+static void aim(const struct agent *a, const struct health_spec *health, struct probe *probe)
+{
+    bool own = a->task.addresses_n > 0 && !a->spec.options.network_host;
+    *probe = (struct probe){
+        .kind = health->probe,
+        .netns = a->spec.options.network_host ? NULL : str_copy(a->netns),
+        .guest = vm_guest_dir(a->daemon->runtime, a->id),
+        .address = str_copy(own ? a->task.addresses[0].address : "127.0.0.1"),
+        .port = health->port,
+        .path = str_copy(str_or_empty(health->path)),
+        .host = str_copy(str_or_empty(health->host)),
+        .service = str_copy(str_or_empty(health->service)),
+        .https = health->https,
+    };
+    for (size_t i = 0; i < health->headers_n; i++)
+        record_copy(&pair_type, &health->headers[i], &LIST_ADD(probe->headers));
+}
+
+void check_run(struct agent *a, const struct health_spec *health, const char *name, check_cb done)
+{
+    check(!a->checking);
+    struct check_job *job = mem_alloc(1, sizeof(*job));
+    *job = (struct check_job){.agent = a,
+                              .runtime = a->daemon->runtime,
+                              .run = a->run,
+                              .name = name,
+                              .done = done,
+                              .timeout_ms =
+                                  health->timeout_ms ? health->timeout_ms : TIMEOUT_DEFAULT_MS,
+                              .started_ms = clock_wall_ms()};
+    memcpy(job->id, a->id, sizeof(job->id));
+    if (health->probe == PROBE_COMMAND) {
+        job->mask = secret_mask_new(a->daemon, &a->spec);
+        job->argv = mem_alloc(health->test_n + 1, sizeof(char *));
+        for (size_t i = 0; i < health->test_n; i++)
+            job->argv[i] = str_copy(health->test[i]);
+    } else {
+        aim(a, health, &job->probe);
+    }
+    a->checking = true;
+    daemon_job(a->daemon, POOL_CHECKS, work, on_done, job);
+}

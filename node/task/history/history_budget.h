@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * history_budget - decides which earlier tasks a node forgets.
+ *
+ * While there is too much, the stack that has the most gives up the oldest task of its service that
+ * has the most. So a service that logs a lot or is replaced often only displaces itself. The last
+ * log of a service loses its beginning before it is deleted. Pure.
+ */
+#ifndef WHERRY_NODE_TASK_HISTORY_HISTORY_BUDGET_H
+#define WHERRY_NODE_TASK_HISTORY_HISTORY_BUDGET_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+enum {
+    HISTORY_SLOT_TASKS_MAX = 20,
+    HISTORY_TASKS_MAX = 1000,
+    HISTORY_MIN_BYTES = 1 << 20, /* deleting so little would not help a full disk */
+};
+
+struct history_share {
+    int64_t stack_id;
+    int64_t service_id;
+    int64_t task_id; /* a lower one is older */
+    int64_t slot;
+    int64_t bytes; /* 0: it is to be deleted */
+    void *owner;   /* the caller's */
+};
+
+/* Return how much a history of @held_bytes may keep on a disk with @free_bytes. That is a tenth of
+ * what would be free without it, but at least HISTORY_MIN_BYTES. */
+int64_t history_disk_limit(int64_t held_bytes, int64_t free_bytes);
+
+/* Lower the bytes of the @n @shares until they fit @budget_bytes and the limits above. This changes
+ * their order. */
+void history_fit(struct history_share *shares, size_t n, int64_t budget_bytes);
+
+#endif

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * open_requests - which of a task's TCP connections have a request under way, in any protocol.
+ *
+ * The kernel's counters tell who spoke last. A connection is busy while the server owes a response
+ * or is sending one. Each connection gets one request: once it is idle, or its client has sent the
+ * next request, it never counts again. Otherwise a pool that is in steady use would never be done.
+ *
+ * Some messages get no response, and some wait for an event. So a request only counts until it is
+ * OPEN_REQUEST_MS old, or OPEN_QUERY_MS on the ports of databases and brokers, where such messages
+ * are usual.
+ *
+ * A response may pause for OPEN_PAUSE_MS. One that was trickling when the drain began may pause for
+ * twice its average, up to OPEN_STREAM_PAUSE_MS. Not seen: a longer pause, and a request after
+ * which the server has sent something else, as HTTP/2 and a TLS handshake do. Pure.
+ */
+#ifndef WHERRY_NODE_TASK_NETWORK_OPEN_REQUESTS_H
+#define WHERRY_NODE_TASK_NETWORK_OPEN_REQUESTS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct tcp_connection;
+
+enum {
+    OPEN_REQUEST_MS = 30000,
+    OPEN_QUERY_MS = 5000,
+    OPEN_PAUSE_MS = 500,
+    OPEN_STREAM_PAUSE_MS = 3000,
+};
+
+/* Zeroed at first. */
+struct open_requests {
+    struct open_request *seen; /* by connection id */
+    size_t seen_n;
+    bool started;
+    bool is_patient; /* set by the caller: a response may go on beyond OPEN_REQUEST_MS */
+};
+
+/* Take in the task's @n connections as they are now, @elapsed_ms after it began to drain. Returns
+ * how many are busy. */
+size_t open_requests_update(struct open_requests *requests, const struct tcp_connection *now,
+                            size_t n, int64_t elapsed_ms);
+
+/* True if the client of @c spoke last, however long ago. */
+bool open_request_is_unanswered(const struct tcp_connection *c);
+
+/* Free what @requests owns. */
+void open_requests_release(struct open_requests *requests);
+
+#endif

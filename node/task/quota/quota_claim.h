@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * quota_claim - what a node has to tell the cluster after a round (quota_round.h). While its tasks'
+ * use stays about the same that is nothing, so an idle cluster writes nothing. Pure functions.
+ */
+#ifndef WHERRY_NODE_TASK_QUOTA_QUOTA_CLAIM_H
+#define WHERRY_NODE_TASK_QUOTA_QUOTA_CLAIM_H
+
+#include "node/task/quota/quota_round.h"
+
+/* Add a claim to @change for each grant that is out of date after @round. */
+void quota_claims_make(const struct quota_round *round, struct change_quota_claim *change);
+
+/* @change is being proposed, so from now on the node stays within what it asks for. */
+void quota_claims_note(struct quota_round *round, const struct change_quota_claim *change);
+
+#endif

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * wake_order - which tasks may wake when more want to than fit into the node's memory.
+ *
+ * Those that fit wake at once. With swap, the others follow one at a time, since the kernel can
+ * make room for them. Without swap they wait, since it could only kill. Pure.
+ */
+#ifndef WHERRY_NODE_TASK_SLEEP_WAKE_ORDER_H
+#define WHERRY_NODE_TASK_SLEEP_WAKE_ORDER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct memory_room;
+
+enum {
+    WAKE_RESERVE_PART = 20, /* of the node's memory, which no wake-up may take */
+    WAKE_SHORT_PART = 10,   /* with less than this left, idle tasks sleep early */
+};
+
+struct wake_request {
+    void *owner;
+    int64_t since_ms;
+    int64_t bytes;  /* that it is expected to take */
+    bool is_needed; /* a task of its stack is awake, and may be waiting for it */
+    /* The result. */
+    bool admitted;
+    bool forced; /* it was admitted though it does not fit */
+};
+
+/* Sort @requests by their turn, and admit some. @room is without what earlier ones are still to
+ * take. With @may_force, one may be forced. Returns true if memory is short afterwards. */
+bool wake_order_admit(struct wake_request *requests, size_t n, const struct memory_room *room,
+                      bool may_force);
+
+#endif

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * slot_copy - copy the volumes of a slot from another node, or from another generation on this one.
+ *
+ *     slot_copier_new() → slot_copier_catch_up() ... → (its task stops) → slot_copier_finish()
+ *
+ * The files are gathered in DATA_DIR/volumes/.moves, and become volumes only once all of them are
+ * complete. Blocking, unless said otherwise; one thread at a time.
+ */
+#ifndef WHERRY_NODE_TASK_STORAGE_SLOT_COPY_H
+#define WHERRY_NODE_TASK_STORAGE_SLOT_COPY_H
+
+#include "node/storage/transfer/transfer.h"
+#include "node/task/storage/slot_mounts.h"
+
+#define SLOT_COPIES_DIR ".moves"
+
+enum {
+    SLOT_CATCH_UP_MS = 60000, /* between passes, or the source would forget the transfer */
+};
+
+struct slot_copier;
+
+struct slot_source {
+    struct runtime *runtime;
+    struct exchanges *exchanges;
+    int64_t node_id; /* 0: this node */
+    int level;       /* of the cluster; older nodes send archives */
+    struct transfer_watch watch;
+};
+
+/* Return true if volumes can be copied from @source while a task writes to them. Pure. */
+bool slot_source_is_live(const struct slot_source *source);
+
+/* Prepare to copy the volumes of @from, at @source, to those of @owner. This does not block. */
+struct slot_copier *slot_copier_new(const struct slot_source *source, const struct slot_copy *from,
+                                    const struct slot_owner *owner);
+
+/* Copy from a live source while its task runs, as transfer_catch_up() does. A failure deletes what
+ * was copied, and then the copier can only be freed. */
+int slot_copier_catch_up(struct slot_copier *copier, struct err *err);
+
+/* Copy the rest, or everything if the source has forgotten the earlier passes, and replace the
+ * owner's volumes, which nothing may have open. If a volume is missing at the source, the reason
+ * is REASON_NO_SUCH_VOLUME or REASON_STORAGE_MISSING. */
+int slot_copier_finish(struct slot_copier *copier, struct err *err);
+
+/* Free @copier without blocking, with @tells_source as for transfer_free(). Returns the directory
+ * in which files may be left, which the caller deletes and frees. */
+char *slot_copier_free(struct slot_copier *copier, bool tells_source);
+
+#endif

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * slot_move - runs the copy of a slot's volumes (slot_copy.h) for the task that is to get them.
+ *
+ *     COPYING ──► CAUGHT_UP ──slot_move_finish()──► COPYING ──► DONE
+ *        └────────────┴────────────────────────────────┴──────► FAILED
+ *
+ * Nothing of it is durable. What an unfinished move has copied is deleted when it ends, or else
+ * when the next daemon starts. Loop thread.
+ */
+#ifndef WHERRY_NODE_TASK_STORAGE_SLOT_MOVE_H
+#define WHERRY_NODE_TASK_STORAGE_SLOT_MOVE_H
+
+#include "base/err.h"
+#include "node/task/storage/slot_mounts.h"
+
+struct daemon;
+struct slot_move;
+
+enum slot_move_state {
+    SLOT_MOVE_COPYING,
+    SLOT_MOVE_CAUGHT_UP, /* little is left to copy, and further passes keep it so */
+    SLOT_MOVE_DONE,
+    SLOT_MOVE_FAILED,
+};
+
+struct slot_move_status {
+    enum slot_move_state state;
+    struct slot_copy from;
+    int64_t percent;
+    struct err err; /* why it has failed */
+};
+
+/* Called when the status of a move has changed. It must end one that is done or has failed. */
+typedef void (*slot_move_cb)(void *arg);
+
+/* Begin to copy the volumes of @from, on the node @node_id, to those of @owner. Unless that is
+ * another node at TRANSFER_LEVEL, call slot_move_finish() at once. It fails when the daemon
+ * stops. */
+struct slot_move *slot_move_new(struct daemon *d, int64_t node_id, const struct slot_copy *from,
+                                const struct slot_owner *owner, slot_move_cb on_status, void *arg);
+
+/* Return the status of @move, which is borrowed. */
+const struct slot_move_status *slot_move_status(const struct slot_move *move);
+
+/* Nothing writes to the old volumes any more: copy the rest, and make volumes of the copies. */
+void slot_move_finish(struct slot_move *move);
+
+/* Cancel @move, which may be NULL, unless it is over. There are no more callbacks, and it is freed
+ * once the caller has returned to the loop. */
+void slot_move_end(struct slot_move *move);
+
+/* Delete what the moves of an earlier daemon have left. Call it before the first move. */
+void slot_move_sweep(struct daemon *d);
+
+#endif

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * watch_mounts - notice directories that were replaced, deleted or mounted over under this node's
+ * running tasks.
+ *
+ * Such a task reports REASON_STORAGE_REPLACED, and the next deploy replaces it. The check runs
+ * every ten seconds while a task has storage, and whenever a caller needs a current answer. Loop
+ * thread.
+ */
+#ifndef WHERRY_NODE_TASK_STORAGE_WATCH_MOUNTS_H
+#define WHERRY_NODE_TASK_STORAGE_WATCH_MOUNTS_H
+
+struct daemon;
+
+enum {
+    STORAGE_REFRESH_MS = 1000,
+};
+
+/* Add the mounts to the watcher (data_watch.h). @d must have the state. */
+void watch_mounts_start(struct daemon *d);
+
+/* The tasks of this node have changed. */
+void watch_mounts_wake(struct daemon *d);
+
+/* Check now, and call @done once the cluster's state has the result, or after STORAGE_REFRESH_MS.
+ * With nothing to check, it is called before this returns. */
+void watch_mounts_refresh(struct daemon *d, void (*done)(void *arg), void *arg);
+
+#endif

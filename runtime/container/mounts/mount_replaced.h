@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * mount_replaced - notice that a container has a file or directory that is no longer at its path.
+ *
+ * A bind mount keeps what it was made from, also when that is deleted, renamed or
+ * covered by another mount on the host. Blocking; any thread.
+ */
+#ifndef WHERRY_RUNTIME_CONTAINER_MOUNTS_MOUNT_REPLACED_H
+#define WHERRY_RUNTIME_CONTAINER_MOUNTS_MOUNT_REPLACED_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+struct runtime;
+
+/* What a container was last seen to have. Zero it for each new run. */
+struct mounted_directory {
+    dev_t device;
+    ino_t inode;
+    bool is_file;
+};
+
+/* True when the running container @id has a file or directory at @target that is not the one at
+ * @source on the host. False when that cannot be told. While @source is as in @seen, the container
+ * is not looked at. */
+bool mount_is_replaced(struct runtime *rt, const char *id, const char *source, const char *target,
+                       struct mounted_directory *seen);
+
+#endif

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * drbd_shutdown - detach the copies before the machine shuts down.
+ *
+ * A primary that is still mounted when the network stops would freeze, and then the last sync of
+ * the shutdown would hang. Any attached copy keeps the disk from being unmounted.
+ */
+#ifndef WHERRY_RUNTIME_DRBD_DRBD_SHUTDOWN_H
+#define WHERRY_RUNTIME_DRBD_DRBD_SHUTDOWN_H
+
+struct runtime;
+
+/* Remove and seal the devices of this node's copies, and kill the containers that still use them.
+ * Blocks for about 15 s at most, and logs failures. */
+void replica_release_at_shutdown(struct runtime *rt);
+
+#endif

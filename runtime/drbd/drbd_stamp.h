@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * drbd_stamp - a counter beside a copy's image, which shows that its disk has gone back in time.
+ *
+ * Steps 7 and 8 in store/replication/replication.h say how it is used. Blocking; any thread.
+ */
+#ifndef WHERRY_RUNTIME_DRBD_DRBD_STAMP_H
+#define WHERRY_RUNTIME_DRBD_DRBD_STAMP_H
+
+#include "runtime/drbd/drbd_copy.h"
+
+struct replica_stamp {
+    int64_t number; /* 0: there is none; -1: it cannot be read */
+    bool sealed;    /* the copy was shut down cleanly, and has not been attached since */
+};
+
+/* Return the stamp of @replica. */
+struct replica_stamp replica_stamp_read(const struct runtime *rt, const struct replica *replica);
+
+/* Store @stamp durably. Only the first one needs free space. */
+int replica_stamp_write(const struct runtime *rt, const struct replica *replica,
+                        struct replica_stamp stamp, struct err *err);
+
+/* Flush @replica, which has just been detached, and seal its stamp if it has one. */
+int replica_stamp_seal(const struct runtime *rt, const struct replica *replica, struct err *err);
+
+#endif

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * volume_exchange - replace the contents of a directory, or one entry in it, and keep the old ones.
+ *
+ * The directory itself stays, so it may be a mount point, a user's own, or have a size limit. Files
+ * are renamed where that is possible, and else copied. Each call may be repeated after a crash, and
+ * continues where the last one stopped:
+ *
+ *     DIRECTORY ──► DIRECTORY/.wherry-restore-TOKEN.old ──► WORK/old
+ *     WORK/new  ──► DIRECTORY/.wherry-restore-TOKEN.new ──► DIRECTORY
+ *
+ * Disks that are mounted inside stay mounted. Their files are replaced too, by copying.
+ *
+ * Nothing else may use the directory from the first call until the last. Links in it are not
+ * followed. Blocking; any thread.
+ */
+#ifndef WHERRY_RUNTIME_VOLUME_VOLUME_EXCHANGE_H
+#define WHERRY_RUNTIME_VOLUME_VOLUME_EXCHANGE_H
+
+#include <stdbool.h>
+
+struct err;
+
+#define VOLUME_SWAP_NEW "new"
+#define VOLUME_SWAP_OLD "old"
+
+struct volume_swap {
+    const char *directory;
+    const char *work; /* a private directory, for one swap */
+    /* The relative path of the only entry to replace; "": all. The new and the old directory then
+     * have just its last component. */
+    const char *entry;
+};
+
+/* Fail if the swap would, for lack of space or because of a mount. This changes nothing. Space is
+ * checked only once WORK/new exists. */
+int volume_swap_check(const struct volume_swap *swap, struct err *err);
+
+/* Return the suffixes of the files that are replaced together with the entry whose new version is
+ * at
+ * @path, followed by NULL. SQLite would replay the journals of the old database onto the new one.
+ */
+const char *const *volume_swap_journals(const char *path);
+
+/* True once volume_swap_run() may have changed something. */
+bool volume_swap_has_begun(const char *work);
+
+/* Move the old contents to WORK/old, and those of WORK/new in, durably. Without an entry, the
+ * directory also gets the owner and mode of WORK/new. */
+int volume_swap_run(const struct volume_swap *swap, struct err *err);
+
+/* Put the old contents back and delete the new ones, however far the swap got. It cannot be run
+ * again afterwards. */
+int volume_swap_undo(const struct volume_swap *swap, struct err *err);
+
+/* Delete what is in the directory @relative ("." for itself) below @directory, durably. */
+int volume_swap_clear(const char *directory, const char *relative, struct err *err);
+
+#endif

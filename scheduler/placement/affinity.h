@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * affinity - the nodes that a service's host paths, devices and ties (colocation.h) leave it.
+ *
+ * Of the nodes that meet its constraints and have its volumes, each rule keeps some:
+ *
+ *     1. its own homes (store/storage/host_path.h, store/storage/written_file.h)
+ *     2. the homes that other services have for the same paths
+ *     3. those that have its paths and devices
+ *     4. those where its paths have data
+ *     5. the homes of overlapping paths
+ *     6. those that run the services it is tied to
+ *     7. those that these services could run on
+ *
+ * Rules 1 and 3 may leave none, and the task waits. The others are passed over if they would, or if
+ * the replicas cannot all run on the nodes that they keep. No rule ends a task, and rules 2 and 5
+ * to 7 never refuse a node that the service already runs on: only new tasks are affected.
+ */
+#ifndef WHERRY_SCHEDULER_PLACEMENT_AFFINITY_H
+#define WHERRY_SCHEDULER_PLACEMENT_AFFINITY_H
+
+#include "scheduler/placement/colocation.h"
+
+enum {
+    PATH_REPORT_WAIT_MS = 10000, /* a changed service waits so long for all nodes to report */
+};
+
+/* Why a node is refused. Strings are borrowed from the view and its tenants. */
+struct verdict {
+    enum refusal refusal; /* REFUSED_MAX: it is not */
+    const char *path;
+    bool devices;               /* REFUSED_PATH: it lacks a requested device (device_fit.h) */
+    enum path_state state;      /* REFUSED_PATH: what the node has there */
+    const char *data_node;      /* REFUSED_PATH_DATA: a node that has the data */
+    bool is_home;               /* ... and is the path's home */
+    const struct service *peer; /* REFUSED_TOGETHER */
+};
+
+/* The verdict on each node of the view, by all rules. Valid until the next placement. */
+struct verdict *affinity_verdicts(struct tenant *tenant);
+
+/* The same by rules 1 to 4, which do not look at other services' tasks. */
+const struct verdict *affinity_own_verdicts(struct tenant *tenant);
+
+/* The plan has placed a task of @tenant on node @node_id. */
+void affinity_on_placed(struct tenant *tenant, int64_t node_id);
+
+/* True when @use, which is one of @tenant, gives it a home. */
+bool affinity_stays_with(const struct tenant *tenant, const struct path_use *use);
+
+/* True when @tenant writes to a path that gives it a home. */
+bool affinity_writes_locally(const struct tenant *tenant);
+
+/* True when the running tasks of @service must not be moved for balance. */
+bool affinity_keeps_in_place(const struct lookup *lookup, const struct service *service);
+
+/* A path that has yet to be reported by a node before @tenant can be placed. */
+struct awaited_report {
+    const char *path; /* NULL: there is none */
+    const char *node;
+    int64_t until_ms;
+};
+
+/* The first report that @tenant, or one that it is placed with, waits for. */
+struct awaited_report affinity_awaited_report(struct tenant *tenant);
+
+#endif

@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "scheduler/placement/companion.h"
+
+#include "base/base.h"
+#include "scheduler/rollout/supervise.h"
+#include "scheduler/storage/slot_home.h"
+#include "store/spec/lifecycle.h"
+#include "store/spec/pre_start.h"
+#include "store/task/task_standing.h"
+
+bool service_is_companion(const struct service *service)
+{
+    return *spec_beside(&service->spec) != '\0';
+}
+
+bool companion_is_with(const struct service *companion, const struct service *host)
+{
+    const struct spec *spec = &companion->spec;
+    if (!str_equal(spec_beside(spec), host->name))
+        return false;
+    if (!*str_or_empty(spec->network_stack))
+        return companion->stack_id == host->stack_id;
+    /* Only services that have a container_name are checked for companions in other stacks
+     * (node/security/auth/shared_access.c). */
+    bool named = *str_or_empty(host->spec.container_name) || spec_is_solo(&host->spec);
+    return str_equal(spec->network_stack, host->stack) && (named || spec_is_solo(spec)) &&
+           !host->spec.options.network_host && !*str_or_empty(host->spec.network_of);
+}
+
+static const struct service_tasks *find_host(const struct lookup *lookup,
+                                             const struct service *service)
+{
+    if (!*str_or_empty(service->spec.network_stack))
+        return lookup_service(lookup, service, spec_beside(&service->spec));
+    for (size_t i = 0; i < lookup->view->services_n; i++)
+        if (companion_is_with(service, lookup->services[i].service))
+            return &lookup->services[i];
+    return NULL;
+}
+
+/* True when the plan, as far as it is made, has an end for @task. */
+static bool is_ended(const struct planner *planner, const struct task *task)
+{
+    for (size_t i = 0; i < planner->plan->steps_n; i++)
+        if (planner->plan->steps[i].kind == STEP_END && planner->plan->steps[i].task_id == task->id)
+            return true;
+    return false;
+}
+
+const struct task *companion_host(const struct planner *planner, const struct service *service,
+                                  int64_t slot)
+{
+    const struct lookup *lookup = &planner->lookup;
+    const struct service_tasks *host = find_host(lookup, service);
+    const struct task *found = NULL;
+    size_t place;
+    for (size_t i = 0; host && i < host->n; i++) {
+        const struct task *task = host->tasks[i];
+        if (task->slot == slot && task->desired == DESIRED_RUN &&
+            (pre_start_is_over(task) || spec_is_solo(&service->spec) ||
+             (service->spec.sidecar &&
+              spec_early_sidecar(lookup_spec(lookup, host->service, task), service->name))) &&
+            lookup_node(lookup, task->node_id, &place) && !is_ended(planner, task))
+            found = task; /* they are in order of their ids */
+    }
+    return found;
+}
+
+static int compare_id(const void *key, const void *element)
+{
+    int64_t id = *(const int64_t *)key;
+    const struct task *task = element;
+    return (id > task->id) - (id < task->id);
+}
+
+bool companion_stays(const struct lookup *lookup, const struct task *task)
+{
+    const struct view *view = lookup->view;
+    const int64_t id = task_beside(task);
+    if (id == 0)
+        return true;
+    const struct task *host =
+        view->tasks_n ? bsearch(&id, view->tasks, view->tasks_n, sizeof(*host), compare_id) : NULL;
+    return host && host->desired == DESIRED_RUN;
+}
+
+static bool is_needed_by(const struct service *companion, const struct service *host)
+{
+    return companion->spec.sidecar && !companion->removed && companion_is_with(companion, host) &&
+           spec_needs_sidecar(&host->spec, companion->name);
+}
+
+/* A sidecar that its host needs follows the order of that. */
+static bool can_run_twice(const struct lookup *lookup, const struct service *service, int64_t slot)
+{
+    const struct service_tasks *host = find_host(lookup, service);
+    const bool starts_first = service->spec.update.order == ORDER_START_FIRST ||
+                              (host && is_needed_by(service, host->service) &&
+                               host->service->spec.update.order == ORDER_START_FIRST);
+    bool writes = false;
+    for (size_t i = 0; i < service->spec.mounts_n; i++)
+        writes |= !service->spec.mounts[i].read_only;
+    return (!writes || starts_first) && !slot_has_data(lookup, service, slot);
+}
+
+bool companions_can_overlap(const struct lookup *lookup, const struct service *host, int64_t slot)
+{
+    for (size_t i = 0; i < lookup->companions_n; i++)
+        if (is_needed_by(lookup->companions[i], host) &&
+            !can_run_twice(lookup, lookup->companions[i], slot))
+            return false;
+    return true;
+}
+
+bool companion_goes_with_host(const struct lookup *lookup, const struct service *service,
+                              const struct task *task)
+{
+    const struct service_tasks *host = service->spec.sidecar ? find_host(lookup, service) : NULL;
+    if (!host || (rollout_is_paused(host->service) && !is_needed_by(service, host->service)))
+        return false;
+    for (size_t i = 0; i < host->n; i++)
+        if (host->tasks[i]->id == task->network_task)
+            return task_is_outdated(host->service, host->tasks[i]) && task_is_healthy(task);
+    return false;
+}
+
+bool companion_is_behind(const struct planner *planner, const struct service *service,
+                         const struct task *task)
+{
+    if (task->network_task == 0 || spec_is_solo(&service->spec) || task->desired != DESIRED_RUN)
+        return false;
+    if (!can_run_twice(&planner->lookup, service, task->slot))
+        return false;
+    const struct task *host = companion_host(planner, service, task->slot);
+    return host && host->id > task->network_task && companion_stays(&planner->lookup, task);
+}
+
+void companion_waits_for(const struct lookup *lookup, const struct service *service, int64_t slot,
+                         char *out, size_t size)
+{
+    const char *stack = spec_network_stack(&service->spec, str_or_empty(service->stack));
+    const char *name = spec_beside(&service->spec);
+    const char *what = *str_or_empty(service->spec.partner) ? "namespace" : "network";
+    size_t place;
+    if (!mode_is_global(service->spec.mode))
+        snprintf(out, size, "%.24s.%.24s.%" PRId64 ", whose %s it shares, to run", stack, name,
+                 slot, what);
+    else
+        snprintf(out, size, "%.24s.%.24s on %.20s, whose %s it shares, to run", stack, name,
+                 lookup_node(lookup, slot, &place) ? str_or_empty(lookup->view->nodes[place].name)
+                                                   : "its node",
+                 what);
+}

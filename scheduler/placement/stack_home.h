@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * stack_home - choose a node not only for a task, but for what has to or should follow it.
+ *
+ * The first task of a group (colocation.h) decides for the whole group. And a stack whose data is
+ * on several nodes fails when any of them does, so new data goes where the stack's other data is or
+ * can be. This is only a preference among the nodes that fit: it never makes a task wait.
+ */
+#ifndef WHERRY_SCHEDULER_PLACEMENT_STACK_HOME_H
+#define WHERRY_SCHEDULER_PLACEMENT_STACK_HOME_H
+
+#include "scheduler/placement/filter.h"
+
+/* Refuse all but the best nodes for @demand until its next task is placed. @ledger must have its
+ * service in focus. */
+void stack_home_prefer(const struct demand *demand, const struct ledger *ledger);
+
+#endif

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * hook_order - when the run of a deploy's hook begins (store/apply/service/deploy_hooks.h).
+ *
+ * It begins after its dependencies, so that its deadline counts from then. A post-install or
+ * post-upgrade hook also waits until the services of its stack are rolled out and ready. But some
+ * programs become ready only through such a hook, so a service whose new tasks have been trying for
+ * HOOK_PATIENCE_MS holds it back no longer.
+ */
+#ifndef WHERRY_SCHEDULER_ROLLOUT_HOOK_ORDER_H
+#define WHERRY_SCHEDULER_ROLLOUT_HOOK_ORDER_H
+
+#include "scheduler/planner.h"
+
+enum {
+    HOOK_PATIENCE_MS = 120000,
+};
+
+/* Return true if the next run of @job must not begin now. What it waits for is noted. */
+bool hook_order_holds(struct planner *planner, const struct service_tasks *job);
+
+#endif

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * replication - where the copies of a replicated volume belong, and when the second takes over.
+ *
+ * This is only policy: whatever it decides, the rules of store/replication/replication.h keep the
+ * data safe. Volumes that one service mounts, directly or through others, form a group that moves
+ * together.
+ */
+#ifndef WHERRY_SCHEDULER_STORAGE_REPLICATION_H
+#define WHERRY_SCHEDULER_STORAGE_REPLICATION_H
+
+#include "scheduler/planner.h"
+
+enum {
+    COPY_REPLACE_MS = 10 * 60 * 1000, /* a second copy waits so long for its node */
+    COPY_RETRY_MS = 60 * 1000,        /* one that failed is not replaced sooner */
+};
+
+/* Add the next step for each replicated volume. */
+void replication_plan(struct planner *planner);
+
+/* True when tasks of @spec wait for a volume that needs no user to become usable again. */
+bool replication_is_busy(const struct lookup *lookup, const struct spec *spec);
+
+/* True when @task of @service must stop because of a replicated volume; why, to @out. */
+bool replication_evicts(const struct lookup *lookup, const struct service *service,
+                        const struct task *task, char *out, size_t size);
+
+#endif

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * saved_labels - a node gets the assigned labels of the one whose place it takes.
+ *
+ * A restore deletes all nodes, so their labels wait in the cluster's row until nodes of the same
+ * names join. So do those of a node that is removed while it is down. Inside store/ only.
+ */
+#ifndef WHERRY_STORE_APPLY_CLUSTER_SAVED_LABELS_H
+#define WHERRY_STORE_APPLY_CLUSTER_SAVED_LABELS_H
+
+#include "store/apply/apply.h"
+
+/* Keep the assigned labels of @node in @cluster for the next node called @name. */
+void saved_labels_add(struct cluster *cluster, const char *name, const struct node *node);
+
+/* The same in the stored row, for the name of @node. Does nothing below feature level 10. */
+void saved_labels_keep(struct apply *apply, const struct node *node);
+
+/* Give @node, which is joining, the labels that were kept for its name. */
+void saved_labels_return(struct apply *apply, struct node *node);
+
+#endif

@@ -1,0 +1,388 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Git sources: what users change, and what the leader's polls report. */
+#include "store/apply/git/apply_git.h"
+
+#include "base/base.h"
+#include "base/reason.h"
+#include "store/git/git_state.h"
+#include "store/git/git_version.h"
+#include "store/level.h"
+#include "store/quota/preview_yield.h"
+
+void git_set_text(char **field, const char *text)
+{
+    char *copy = str_copy(text);
+    free(*field);
+    *field = copy;
+}
+
+static bool is_same(const char *a, const char *b)
+{
+    return str_equal(str_or_empty(a), str_or_empty(b));
+}
+
+/* A poll that began before this change must not be reported. */
+static void request_poll(struct git_source *source)
+{
+    source->requests++;
+    source->reports++;
+    free(steal(&source->listing));
+}
+
+/* --- add and set ------------------------------------------------------------------------------ */
+
+static int check_set(struct apply *apply, const struct change_git_set *change,
+                     const struct git_source *old, struct err *err)
+{
+    const struct git_source *given = &change->source;
+    const char *name = str_or_empty(given->name);
+    cleanup_of(cluster) struct cluster cluster = {0};
+    cleanup_of(git_stack) struct git_stack row = {0};
+    cleanup_of(stack) struct stack stack = {0};
+    cleanup_free char *project = git_project(name);
+    if (!name_is_valid(name))
+        return err_set(err, ERR_INVALID,
+                       "invalid name '%.64s': use lowercase letters, digits, '_' and '-'", name);
+    if (git_settings_check(&given->settings, err) < 0 ||
+        apply_get(apply, TABLE_CLUSTER, 1, &cluster, err) < 0)
+        return err->code;
+    if (given->credentials.data.len > GIT_CREDENTIALS_MAX)
+        return err_set(err, ERR_TOOBIG, "the key or token is too large (limit %d KiB)",
+                       GIT_CREDENTIALS_MAX >> 10);
+    if (given->credentials.data.len > 0 && given->credentials.generation != cluster.keys.generation)
+        return err_set(err, ERR_CONFLICT, "the cluster key was changed concurrently; try again");
+    if (old->id && change->expected_revision == 0)
+        return err_set(err, ERR_EXISTS,
+                       "git source %s already exists; change it with 'wherry git set %s'", name,
+                       name);
+    if (old->revision != change->expected_revision)
+        return err_set(err, ERR_CONFLICT, "git source %s was modified concurrently; try again",
+                       name);
+    if (old->id)
+        return 0;
+    if (store_count(apply->store, TABLE_GIT_SOURCE) >= GIT_SOURCES_MAX)
+        return err_set(err, ERR_TOOBIG, "too many git sources (limit %d)", GIT_SOURCES_MAX);
+    if (store_find(apply->store, TABLE_GIT_STACK, name, &row) == 0)
+        return err_set(err, ERR_EXISTS, "%s is a preview of %s; choose another name", name,
+                       row.source);
+    if (!change->adopt && store_find(apply->store, TABLE_STACK, name, &stack) == 0 &&
+        !str_equal(stack.project, project))
+        return err_set_reason(err, ERR_EXISTS, REASON_STACK_EXISTS, name,
+                              "stack %s was deployed from another project; choose another name, or "
+                              "take it over with --adopt",
+                              name);
+    return 0;
+}
+
+static bool follows_same_ref(const struct git_settings *a, const struct git_settings *b)
+{
+    return is_same(a->url, b->url) && is_same(a->branch, b->branch) && is_same(a->tag, b->tag);
+}
+
+/* A new key or interval must not undo a rollback. */
+static bool deploys_the_same(const struct git_settings *a, const struct git_settings *b)
+{
+    struct git_settings like = *a; /* borrows */
+    like.interval_ms = b->interval_ms;
+    like.max_bytes = b->max_bytes;
+    like.username = b->username;
+    like.ca = b->ca;
+    like.known_hosts = b->known_hosts;
+    like.previews = b->previews;
+    like.preview_domain = b->preview_domain;
+    like.preview_limit = b->preview_limit;
+    like.preview_ttl_ms = b->preview_ttl_ms;
+    return record_equal(&git_settings_type, &like, b);
+}
+
+static bool is_active(const struct git_stack *row)
+{
+    return row->state != GIT_REMOVING && row->state != GIT_EXPIRED;
+}
+
+static void restart_stacks(struct apply *apply, const struct change_git_set *change,
+                           const struct git_source *old)
+{
+    const struct git_settings *settings = &change->source.settings;
+    bool same = deploys_the_same(&old->settings, settings);
+    struct git_stack *rows;
+    size_t n;
+    git_stacks_of(apply->store, old->name, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        struct git_stack *row = &rows[i];
+        bool own = !git_stack_is_preview(row), again = !same || (own && change->adopt);
+        if (!is_active(row) || (!again && row->applied))
+            continue;
+        row->applied &= !again;
+        if (again && row->attempt == GIT_RECHECK)
+            row->attempt = GIT_NEW_COMMIT;
+        row->adopt |= own && change->adopt;
+        if (own && !follows_same_ref(&old->settings, settings)) {
+            free(steal(&row->commit));
+            free(steal(&row->deployed_ref));
+        }
+        /* A poll keeps the source at the tag in @ref, unless the user has asked for other tags. */
+        if (own && !is_same(old->settings.tag, settings->tag) &&
+            store_level(apply->store) >= GIT_VERSION_LEVEL)
+            free(steal(&row->ref));
+        git_stack_enter(apply, row, GIT_PENDING);
+        apply_put(apply, TABLE_GIT_STACK, row);
+    }
+    record_free_list(&git_stack_type, rows, n);
+}
+
+int apply_git_set(struct apply *apply, const struct change_git_set *change, struct err *err)
+{
+    const struct git_source *given = &change->source;
+    cleanup_of(git_source) struct git_source old = {0};
+    store_find(apply->store, TABLE_GIT_SOURCE, str_or_empty(given->name), &old);
+    if (check_set(apply, change, &old, err) < 0)
+        return err->code;
+    struct git_source row = *given; /* borrows */
+    row.id = apply->made = old.id ? old.id : apply_next_id(apply);
+    row.revision = old.revision + 1;
+    row.paused = old.paused;
+    row.safe_defaults = old.id ? old.safe_defaults : given->safe_defaults;
+    row.requests = old.requests;
+    row.answered = old.answered;
+    row.reports = old.reports;
+    row.problem = old.problem;
+    row.waiting = old.waiting;
+    row.listing = NULL;
+    row.created_ms = old.id ? old.created_ms : apply->now_ms;
+    row.created_index = old.created_index;
+    request_poll(&row);
+    apply_put(apply, TABLE_GIT_SOURCE, &row);
+    if (old.id)
+        restart_stacks(apply, change, &old);
+    else
+        apply_put(apply, TABLE_GIT_STACK,
+                  &(struct git_stack){.id = apply_next_id(apply),
+                                      .name = row.name,
+                                      .source = row.name,
+                                      .since_ms = apply->now_ms,
+                                      .adopt = change->adopt});
+    apply_event(apply, "stack", row.name, "git source %s", old.id ? "changed" : "added");
+    return 0;
+}
+
+/* --- actions ---------------------------------------------------------------------------------- */
+
+static bool follows_a_tag(struct apply *apply, const struct git_stack *row)
+{
+    cleanup_of(git_source) struct git_source source = {0};
+    cleanup_of(stack) struct stack stack = {0};
+    struct service *services;
+    size_t n;
+    bool found = false;
+    if (store_find(apply->store, TABLE_GIT_SOURCE, row->source, &source) < 0 ||
+        store_find(apply->store, TABLE_STACK, row->name, &stack) < 0 ||
+        !*str_or_empty(row->deployed))
+        return false;
+    store_list(apply->store, TABLE_SERVICE, BY_STACK_ID, stack.id, &services, &n);
+    for (size_t i = 0; i < n; i++)
+        found |=
+            !services[i].removed && git_spec_follows_tag(&services[i].spec, source.safe_defaults);
+    record_free_list(&service_type, services, n);
+    return found;
+}
+
+bool git_stack_look_again(struct apply *apply, struct git_stack *row)
+{
+    if (store_level(apply->store) < GIT_RECHECK_LEVEL || row->state == GIT_PENDING ||
+        !is_active(row) || (row->state == GIT_DEPLOYING && row->is_called))
+        return false;
+    if (row->state == GIT_DEPLOYING)
+        return row->is_called = true;
+    if (row->applied ? !follows_a_tag(apply, row) || preview_has_yielded(apply->store, row)
+                     : row->held)
+        return false;
+    if (row->applied)
+        row->attempt = GIT_RECHECK;
+    row->applied = false;
+    git_stack_enter(apply, row, GIT_PENDING);
+    return true;
+}
+
+/* True if the source has stopped before its commit was checked, as after a force push or when a tag
+ * was deleted. Whoever then follows the advice to force it has not seen its findings. */
+static bool is_unchecked(struct store *store, const struct git_source *source,
+                         const struct git_stack *row)
+{
+    return store_level(store) >= GIT_RECHECK_LEVEL && !row->held &&
+           (row->rewritten || *str_or_empty(source->problem));
+}
+
+static void act_on_stack(struct apply *apply, const struct git_source *source,
+                         struct git_stack *row, enum git_action action)
+{
+    bool own = !git_stack_is_preview(row);
+    if (action == GIT_REMOVE && own) {
+        git_stack_enter(apply, row, GIT_REMOVING);
+        apply_delete(apply, TABLE_GIT_STACK, row->id);
+        return;
+    }
+    const bool syncs = action == GIT_SYNC || action == GIT_FORCE;
+    bool forced = action == GIT_FORCE && own;
+    bool missing = own && git_stack_presence(apply->store, row) == GIT_STACK_REMOVED;
+    cleanup_free char *setback = syncs ? git_stack_setback(apply->store, row) : NULL;
+    bool retried = syncs && (row->state == GIT_FAILED || missing || setback);
+    if (!forced && !retried && !(action == GIT_PAUSE && row->state == GIT_DEPLOYING)) {
+        if ((syncs || action == GIT_POLL) && git_stack_look_again(apply, row))
+            apply_put(apply, TABLE_GIT_STACK, row);
+        return;
+    }
+    if (forced)
+        free(steal(&row->deployed_ref));
+    if ((forced || setback) && store_level(apply->store) >= GIT_RECHECK_LEVEL)
+        row->attempt = GIT_RETRY;
+    row->forced |= forced && !is_unchecked(apply->store, source, row);
+    row->applied &= action == GIT_PAUSE;
+    git_stack_enter(apply, row, GIT_PENDING);
+    apply_put(apply, TABLE_GIT_STACK, row);
+}
+
+int apply_git_act(struct apply *apply, const struct change_git_act *change, struct err *err)
+{
+    const enum git_action action = change->action;
+    const char *name = str_or_empty(change->name);
+    cleanup_of(git_source) struct git_source source = {0};
+    struct git_stack *rows;
+    size_t n;
+    if (store_find(apply->store, TABLE_GIT_SOURCE, name, &source) < 0)
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_GIT_SOURCE, name,
+                              "no such git source: %.64s (see 'wherry git ls')", name);
+    if (source.paused && (action == GIT_POLL || action == GIT_SYNC || action == GIT_FORCE))
+        return err_set_reason(err, ERR_CONFLICT, REASON_GIT_PAUSED, name,
+                              "git source %s is paused; run 'wherry git resume %s'", name, name);
+    git_stacks_of(apply->store, name, &rows, &n);
+    for (size_t i = 0; i < n; i++)
+        act_on_stack(apply, &source, &rows[i], action);
+    record_free_list(&git_stack_type, rows, n);
+    if (action == GIT_REMOVE) {
+        git_previews_follow(apply, &source, NULL, 0);
+        apply_delete(apply, TABLE_GIT_SOURCE, source.id);
+        apply_event(apply, "stack", name, "git source removed");
+        return 0;
+    }
+    if (source.paused != (action == GIT_PAUSE))
+        apply_event(apply, "stack", name, "git source %s", source.paused ? "resumed" : "paused");
+    source.paused = action == GIT_PAUSE;
+    if (action == GIT_POLL) /* a stream of webhooks must not void every poll */
+        source.requests++;
+    else
+        request_poll(&source);
+    apply_put(apply, TABLE_GIT_SOURCE, &source);
+    return 0;
+}
+
+/* --- reports ---------------------------------------------------------------------------------- */
+
+/* When the newest tag is deleted, the one before it must not be deployed again. */
+static char *find_downgrade(struct store *store, const char *pattern, const struct git_stack *row,
+                            const struct git_ref *ref)
+{
+    const char *before = git_ref_short(row->deployed_ref), *now = git_ref_short(ref->name);
+    if (!str_starts(str_or_empty(row->deployed_ref), "refs/tags/") ||
+        !(store_level(store) >= GIT_VERSION_LEVEL ? git_version_is_downgrade(pattern, before, now)
+                                                  : git_tag_compare(now, before) < 0))
+        return NULL;
+    return str_printf("tag %.60s is gone, and %.60s is older; to deploy it, run 'wherry git sync "
+                      "--force %s'",
+                      before, now, row->name);
+}
+
+int apply_git_report(struct apply *apply, const struct change_git_report *change, struct err *err)
+{
+    cleanup_of(git_source) struct git_source source = {0};
+    cleanup_of(git_stack) struct git_stack row = {0};
+    if (apply_get(apply, TABLE_GIT_SOURCE, change->source_id, &source, err) < 0)
+        return err->code;
+    if (source.reports != change->expected_reports ||
+        store_find(apply->store, TABLE_GIT_STACK, source.name, &row) < 0)
+        return err_set(err, ERR_CONFLICT, "git source %s was modified during the poll",
+                       source.name);
+    bool listed = !*str_or_empty(change->problem);
+    cleanup_free char *problem =
+        listed ? find_downgrade(apply->store, str_or_empty(source.settings.tag), &row, &change->ref)
+               : str_copy(change->problem);
+    if (problem && !*str_or_empty(source.problem))
+        apply_event_as(apply, EVENT_ERROR, "stack", source.name, "git poll failed: %s", problem);
+    if (!problem && !is_same(row.commit, change->ref.commit))
+        git_stack_want(apply, &row, &change->ref);
+    else if (!problem && !is_same(row.ref, change->ref.name)) {
+        /* Another name for the same commit, such as a release candidate that became the release. */
+        git_set_text(&row.ref, change->ref.name);
+        if (row.applied && *str_or_empty(row.deployed_ref))
+            git_set_text(&row.deployed_ref, row.ref);
+        apply_put(apply, TABLE_GIT_STACK, &row);
+    }
+    if (listed)
+        git_previews_follow(apply, &source, change->branches, change->branches_n);
+    if (!*str_or_empty(source.settings.known_hosts))
+        git_set_text(&source.settings.known_hosts, change->known_hosts);
+    git_set_text(&source.problem, problem);
+    git_set_text(&source.listing, change->listing);
+    source.answered = change->requests;
+    source.reports++;
+    apply_put(apply, TABLE_GIT_SOURCE, &source);
+    return 0;
+}
+
+/* --- keys and restores ------------------------------------------------------------------------ */
+
+static const struct sealed *find_resealed(const struct change_key_set *change,
+                                          const struct git_source *row)
+{
+    const struct bytes *now = &row->credentials.data;
+    for (size_t i = 0; i < change->git_sources_n; i++) {
+        const struct git_resealed *r = &change->git_sources[i];
+        if (r->source_id == row->id && r->before.len == now->len &&
+            memcmp(r->before.data, now->data, now->len) == 0 &&
+            r->credentials.generation == change->keys.generation)
+            return &r->credentials;
+    }
+    return NULL;
+}
+
+int git_sources_reseal(struct apply *apply, const struct change_key_set *change, struct err *err)
+{
+    struct git_source *rows;
+    size_t n;
+    int rv = 0;
+    store_list(apply->store, TABLE_GIT_SOURCE, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        struct git_source row = rows[i]; /* borrows */
+        if (row.credentials.data.len == 0)
+            continue;
+        const struct sealed *credentials = find_resealed(change, &row);
+        if (!credentials) {
+            rv = err_set(err, ERR_CONFLICT, "git source %s was modified concurrently; try again",
+                         row.name);
+            break;
+        }
+        row.credentials = *credentials;
+        apply_put(apply, TABLE_GIT_SOURCE, &row);
+    }
+    record_free_list(&git_source_type, rows, n);
+    return rv;
+}
+
+/* A newer commit must not be deployed before the data is back. */
+void git_sources_refound(struct apply *apply, bool has_key)
+{
+    struct git_source *rows;
+    struct err ignored;
+    size_t n;
+    store_list(apply->store, TABLE_GIT_SOURCE, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        if (!has_key) {
+            record_release(&sealed_type, &rows[i].credentials);
+            free(steal(&rows[i].public_key));
+            rows[i].has_key = rows[i].has_token = rows[i].has_webhook = false;
+            apply_put(apply, TABLE_GIT_SOURCE, &rows[i]);
+        }
+        apply_git_act(apply, &(struct change_git_act){rows[i].name, GIT_PAUSE}, &ignored);
+    }
+    record_free_list(&git_source_type, rows, n);
+}

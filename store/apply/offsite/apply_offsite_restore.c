@@ -1,0 +1,508 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Restores from off-site backups: what users do with them, and what other changes do to them. */
+#include "store/apply/offsite/apply_offsite.h"
+
+#include "base/base.h"
+#include "base/reason.h"
+#include "store/apply/refound/restored_globals.h"
+#include "store/apply/refound/surviving_data.h"
+#include "store/apply/storage/apply_host_path.h"
+#include "store/apply/storage/apply_replication.h"
+#include "store/apply/storage/storage_marks.h"
+#include "store/level.h"
+#include "store/offsite/offsite_paths.h"
+#include "store/offsite/offsite_restores.h"
+#include "store/replication/replication.h"
+#include "store/storage/volume_operation.h"
+#include "store/storage/volume_users.h"
+
+enum {
+    TEXT_MAX = 1024,
+    KEEP_ENDED_MS = 7 * 24 * 3600 * 1000,
+};
+
+bool offsite_restore_reads(struct apply *apply, const char *target)
+{
+    struct offsite_restore *rows;
+    size_t n;
+    bool reads = false;
+    store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++)
+        reads |= str_equal(rows[i].target, target) && rows[i].phase <= RESTORE_FETCHING;
+    record_free_list(&offsite_restore_type, rows, n);
+    return reads;
+}
+
+/* Only what a user does ends a restore here. */
+static struct err canceled_by(const char *error)
+{
+    struct err why;
+    err_set_reason(&why, ERR_CANCELED, REASON_CANCELED, NULL, "%s", error);
+    return why;
+}
+
+static void fail(struct apply *apply, struct offsite_restore *row, struct err why)
+{
+    offsite_restore_set_error(row, &why);
+    row->phase = RESTORE_FAILED;
+    offsite_restore_save(apply, row);
+    if (row->origin == ORIGIN_MOVE)
+        volume_move_fail(apply, row->group, &why);
+}
+
+/* --- create ----------------------------------------------------------------------------------- */
+
+/* A relative path without empty, "." or ".." components. */
+static bool is_clean_entry(const char *entry)
+{
+    cleanup_free char *framed = str_printf("/%s/", entry);
+    return !strstr(framed, "//") && !strstr(framed, "/./") && !strstr(framed, "/../");
+}
+
+static bool has_valid_source(const struct offsite_restore *given)
+{
+    const char *source = str_or_empty(given->source), *snapshot = str_or_empty(given->snapshot);
+    if (given->origin == ORIGIN_BACKUP)
+        return *source && *snapshot && !snapshot[strspn(snapshot, "0123456789abcdef")];
+    return given->origin != ORIGIN_MOVE && given->origin != ORIGIN_CONVERSION &&
+           given->kind == OFFSITE_VOLUME && *source && *source != '.' && !strchr(source, '/') &&
+           (given->origin == ORIGIN_OLD_DATA || !*str_or_empty(given->entry));
+}
+
+static int check_given(const struct offsite_restore *given, struct err *err)
+{
+    const char *texts[] = {given->destination, given->source,  given->snapshot, given->entry,
+                           given->stack,       given->service, given->note};
+    const char *entry = str_or_empty(given->entry);
+    for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+        if (strlen(str_or_empty(texts[i])) > TEXT_MAX)
+            return err_set(err, ERR_TOOBIG, "'%.60s...' is too long", texts[i]);
+    if (given->kind != OFFSITE_VOLUME && given->kind != OFFSITE_FILE &&
+        given->kind != OFFSITE_IMAGE)
+        return err_set(err, ERR_INVALID, "only volumes, files and images can be restored");
+    if (!*str_or_empty(given->destination) || !has_valid_source(given) ||
+        given->phase > RESTORE_FETCHING)
+        return err_set(err, ERR_INVALID, "a restore needs a source, a destination and a snapshot");
+    if (*entry && (given->kind != OFFSITE_VOLUME || !is_clean_entry(entry)))
+        return err_set(err, ERR_INVALID, "invalid path '%.150s': it must be inside the volume",
+                       entry);
+    if (given->kind != OFFSITE_VOLUME || offsite_is_host_path(given->destination))
+        return 0;
+    cleanup_free char *volume = offsite_item_volume(given->destination);
+    return volume_name_check(volume + slot_volume_is_name(volume), err); /* without its '_' */
+}
+
+/* The tasks that mount the destination of @row and are not on the node @node_id would go on with
+ * the old copy when their node is back, and no backup would have what they write. */
+static void end_tasks_elsewhere(struct apply *apply, const struct offsite_restore *row,
+                                int64_t node_id)
+{
+    struct task *tasks;
+    size_t n;
+    struct err ignored;
+    tasks_mentioning(apply->store, MENTION_VOLUME, row->destination, &tasks, &n);
+    for (size_t i = 0; i < n; i++) {
+        const struct task *task = &tasks[i];
+        cleanup_of(spec) struct spec spec = {0};
+        const struct change_task_end end = {.task_id = task->id,
+                                            .reason = "its volume is restored on another node"};
+        if (task->node_id != node_id && !task_is_terminal(task->state) &&
+            store_task_spec(apply->store, task, &spec) == 0 && !mode_is_global(spec.mode) &&
+            offsite_restore_is_mounted(row, task->stack, task->service, task->slot, &spec))
+            apply_task_end(apply, &end, &ignored);
+    }
+    record_free_list(&task_type, tasks, n);
+}
+
+/* No task could start if @spec had another volume on a different node that is up. */
+static int check_siblings(struct apply *apply, const struct spec *spec, int64_t node_id,
+                          struct err *err)
+{
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        const struct mount_spec *mount = &spec->mounts[i];
+        cleanup_of(volume) struct volume sibling = {0};
+        cleanup_of(node) struct node home = {0};
+        if (mount->kind == MOUNT_VOLUME &&
+            store_find(apply->store, TABLE_VOLUME, str_or_empty(mount->source), &sibling) == 0 &&
+            !volume_is_anywhere(&sibling) && !volume_is_replicated(&sibling) &&
+            store_get(apply->store, TABLE_NODE, sibling.home_node_id, &home) == 0 &&
+            home.status == NODE_UP && home.id != node_id)
+            return err_set(
+                err, ERR_INVALID,
+                "its service also mounts volume %.80s, which is on %.40s: use --node %.40s",
+                sibling.name, home.name, home.name);
+    }
+    return 0;
+}
+
+static int check_new_home(struct apply *apply, const struct offsite_restore *row, int64_t node_id,
+                          struct err *err)
+{
+    struct service *services;
+    size_t n;
+    int rv = 0;
+    volume_users_list(apply->store, row->destination, &services, &n);
+    for (size_t i = 0; i < n && rv == 0; i++) {
+        const struct service *s = &services[i];
+        if (!s->removed && !mode_is_global(s->spec.mode) &&
+            offsite_restore_is_mounted(row, s->stack, s->name, 0, &s->spec))
+            rv = check_siblings(apply, &s->spec, node_id, err);
+    }
+    record_free_list(&service_type, services, n);
+    return rv;
+}
+
+/* Its data is lost with its home, or it never had any. */
+static int move_home(struct apply *apply, struct volume *volume, int64_t node_id, struct err *err)
+{
+    cleanup_of(node) struct node node = {0};
+    if (node_id != 0 && task_node_get(apply, node_id, &node, err) < 0)
+        return err->code;
+    storage_marks_leave_home(apply, volume);
+    volume->home_node_id = node_id;
+    free(steal(&volume->home_name));
+    free(steal(&volume->folder));
+    apply_put(apply, TABLE_VOLUME, volume);
+    return 0;
+}
+
+static int check_home(const struct volume *volume, const struct node *home,
+                      const struct offsite_restore *row, int64_t node_id, struct err *err)
+{
+    const char *name = home->id ? home->name : str_or_empty(volume->home_name);
+    const bool is_lost = home->id ? home->status != NODE_UP : *name != '\0';
+    if (volume_is_anywhere(volume))
+        return err_set(err, ERR_UNSUPPORTED,
+                       "volume %.100s is on a file server or in memory: use 'wherry backup get'",
+                       volume->name);
+    if (!is_lost && home->id && node_id != 0 && node_id != home->id)
+        return err_set(err, ERR_INVALID,
+                       "volume %.80s is on %.40s: restore it there, then run 'wherry volume move'",
+                       volume->name, name);
+    if (!is_lost || (node_id != 0 && !volume_is_replicated(volume) && !*str_or_empty(row->entry)))
+        return 0;
+    return err_set_reason(err, ERR_CONFLICT, REASON_VOLUME_UNAVAILABLE, volume->name,
+                          "volume %.60s is on %.40s, which is %s: %s", volume->name, name,
+                          home->id ? "down" : "no longer in the cluster",
+                          volume_is_replicated(volume)
+                              ? "run 'wherry volume promote' first"
+                              : "to restore all of it on another node, add --node NAME");
+}
+
+static int prepare_volume(struct apply *apply, struct offsite_restore *row, int64_t node_id,
+                          struct err *err)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    cleanup_of(node) struct node home = {0};
+    if (store_find(apply->store, TABLE_VOLUME, row->destination, &volume) < 0) {
+        if (row->phase == RESTORE_HELD)
+            return 0; /* a deploy follows */
+        /* As the volume of a stack that is gone, which the next deploy takes over. */
+        volume.id = volume.stack_id = apply_next_id(apply);
+        volume.name = str_copy(row->destination);
+        apply_put(apply, TABLE_VOLUME, &volume);
+    }
+    store_get(apply->store, TABLE_NODE, volume.home_node_id, &home);
+    /* A stack's restore cannot name a node for each volume. */
+    const bool moves = row->phase == RESTORE_HELD && !volume_is_replicated(&volume) &&
+                       (home.id == 0 || home.status != NODE_UP);
+    if (!moves && check_home(&volume, &home, row, node_id, err) < 0)
+        return err->code;
+    if (home.id != 0 && home.status == NODE_UP)
+        return 0;
+    if (!moves && node_id != 0 && check_new_home(apply, row, node_id, err) < 0)
+        return err->code;
+    row->fresh = true;
+    if (home.id != 0)
+        end_tasks_elsewhere(apply, row, node_id);
+    return move_home(apply, &volume, node_id, err);
+}
+
+static int check_host_path(struct apply *apply, const struct offsite_restore *row, const char *path,
+                           int64_t node_id, struct err *err)
+{
+    cleanup_of(host_path) struct host_path known = {0};
+    cleanup_of(node) struct node node = {0};
+    if (store_level(apply->store) < OFFSITE_PATHS_LEVEL)
+        return volume_name_check(path, err);
+    if (store_find(apply->store, TABLE_HOST_PATH, path, &known) < 0 ||
+        host_path_kind(path) != PATH_KIND_DATA)
+        return err_set(err, ERR_NOTFOUND,
+                       "no service keeps data at %.130s (see 'wherry volume path ls')", path);
+    if (node_id != 0 || store_find(apply->store, TABLE_NODE,
+                                   str_or_empty(offsite_restore_node_name(row)), &node) < 0)
+        return err_set(err, ERR_INVALID, "name a node of the cluster with the path: %.130s@NODE",
+                       path);
+    return 0;
+}
+
+static int prepare(struct apply *apply, struct offsite_restore *row, int64_t node_id,
+                   struct err *err)
+{
+    cleanup_of(slot_data) struct slot_data data = {0};
+    cleanup_of(volume) struct volume volume = {0};
+    cleanup_free char *name = offsite_item_volume(row->destination);
+    if (offsite_is_host_path(name))
+        return check_host_path(apply, row, name, node_id, err);
+    if (!slot_volume_is_name(name) && !offsite_restore_node_name(row))
+        return prepare_volume(apply, row, node_id, err);
+    if (node_id != 0)
+        return err_set(err, ERR_INVALID,
+                       "this volume is restored where its task runs: omit --node");
+    if (slot_volume_is_name(name))
+        row->fresh |= offsite_restore_find_slot(apply->store, row->destination, &data) < 0;
+    else if (row->phase != RESTORE_HELD &&
+             store_find(apply->store, TABLE_VOLUME, name, &volume) < 0)
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, name,
+                              "no such volume: %.130s", name);
+    return 0;
+}
+
+/* One that is stuck gives way to another, but what it has closed stays closed. */
+static int replace_old(struct apply *apply, struct offsite_restore *row, struct err *err)
+{
+    cleanup_of(offsite_restore) struct offsite_restore old = {0};
+    cleanup_of(node) struct node node = {0};
+    struct err why;
+    if (row->kind == OFFSITE_VOLUME &&
+        volume_operation_check_none(apply->store, row->destination, &why) < 0 &&
+        why.reason != REASON_RESTORING)
+        return err_set_from(err, &why, why.code, "%s", why.msg);
+    if (store_find(apply->store, TABLE_OFFSITE_RESTORE, row->name, &old) < 0)
+        return 0;
+    const bool is_stuck = old.failures > 0 || offsite_restore_waits_for_user(apply->store, &old) ||
+                          store_get(apply->store, TABLE_NODE, old.node_id, &node) < 0 ||
+                          node.status != NODE_UP;
+    if (offsite_restore_is_active(&old) && (!is_stuck || *str_or_empty(row->entry)))
+        return err_set_reason(err, ERR_EXISTS, REASON_RESTORING, old.destination,
+                              "%.130s is already being restored (see 'wherry status')",
+                              old.destination);
+    row->fresh |= offsite_restore_data_is_incomplete(&old);
+    apply_delete(apply, TABLE_OFFSITE_RESTORE, old.id);
+    return 0;
+}
+
+/* Stacks that are restored together may need the same one. */
+static bool is_loading_image(struct apply *apply, const struct offsite_restore *given)
+{
+    cleanup_of(offsite_restore) struct offsite_restore old = {0};
+    return given->kind == OFFSITE_IMAGE &&
+           offsite_restore_find_active(apply->store, OFFSITE_IMAGE, given->destination, &old) &&
+           old.phase == RESTORE_FETCHING && old.failures == 0;
+}
+
+static int create(struct apply *apply, const struct offsite_restore *given, int64_t node_id,
+                  struct err *err)
+{
+    cleanup_of(offsite_target) struct offsite_target target = {0};
+    cleanup_free char *name = offsite_restore_name(given->kind, given->destination);
+    struct offsite_restore row = *given; /* borrows */
+    row.name = name;
+    row.storage = row.kept = row.reason = row.error = NULL;
+    row.node_id = row.percent = row.failures = row.created_index = 0;
+    row.undoing = false;
+    row.created_ms = apply->now_ms;
+    if (is_loading_image(apply, given))
+        return 0;
+    if (check_given(given, err) < 0 ||
+        (row.origin == ORIGIN_BACKUP &&
+         offsite_target_get(apply, given->target, &target, err) < 0) ||
+        replace_old(apply, &row, err) < 0)
+        return err->code;
+    if (row.kind == OFFSITE_VOLUME && prepare(apply, &row, node_id, err) < 0)
+        return err->code;
+    if (store_count(apply->store, TABLE_OFFSITE_RESTORE) >= OFFSITE_RESTORES_MAX)
+        return err_set(err, ERR_TOOBIG, "too many restores (limit %d)", OFFSITE_RESTORES_MAX);
+    row.id = apply->made = apply_next_id(apply);
+    if (row.kind == OFFSITE_FILE && row.phase == RESTORE_HELD)
+        host_paths_on_file_restore(apply, row.destination);
+    restored_globals_hand_over(apply, &row);
+    offsite_restore_save(apply, &row);
+    cleanup_free char *origin = offsite_restore_origin(&row);
+    if (row.kind == OFFSITE_VOLUME)
+        apply_event(apply, "volume", row.destination, "is being restored from %s", origin);
+    return 0;
+}
+
+void offsite_restores_forget_ended(struct apply *apply)
+{
+    struct offsite_restore *rows;
+    size_t n;
+    store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++)
+        if (!offsite_restore_is_active(&rows[i]) &&
+            rows[i].updated_ms < apply->now_ms - KEEP_ENDED_MS)
+            apply_delete(apply, TABLE_OFFSITE_RESTORE, rows[i].id);
+    record_free_list(&offsite_restore_type, rows, n);
+}
+
+static int create_all(struct apply *apply, const struct change_offsite_restore *change,
+                      struct err *err)
+{
+    offsite_restores_forget_ended(apply);
+    for (size_t i = 0; i < change->restores_n; i++)
+        if (create(apply, &change->restores[i], change->node_id, err) < 0)
+            return err->code;
+    return 0;
+}
+
+/* --- release, cancel and remove --------------------------------------------------------------- */
+
+static bool is_named(const struct change_offsite_restore *change, const char *name)
+{
+    for (size_t i = 0; i < change->restores_n; i++)
+        if (str_equal(change->restores[i].name, name))
+            return true;
+    return change->restores_n == 0;
+}
+
+static void release(struct apply *apply, struct offsite_restore *row)
+{
+    row->phase = row->kind == OFFSITE_STATE ? RESTORE_DONE : RESTORE_FETCHING;
+    if (row->kind == OFFSITE_STATE)
+        restored_globals_stop(apply, row);
+    row->created_ms = apply->now_ms;
+    offsite_restore_save(apply, row);
+}
+
+static void release_or_remove(struct apply *apply, const struct change_offsite_restore *change)
+{
+    struct offsite_restore *rows;
+    size_t n;
+    store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        struct offsite_restore *row = &rows[i];
+        if (!is_named(change, row->name))
+            continue;
+        if (change->operation == RESTORE_OP_REMOVE && !offsite_restore_is_active(row))
+            apply_delete(apply, TABLE_OFFSITE_RESTORE, row->id);
+        else if (change->operation == RESTORE_OP_RELEASE && row->phase == RESTORE_HELD)
+            release(apply, row);
+    }
+    record_free_list(&offsite_restore_type, rows, n);
+}
+
+static int cancel(struct apply *apply, const struct offsite_restore *given, struct err *err)
+{
+    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    if (given->origin == ORIGIN_CONVERSION)
+        return replication_cancel(apply, str_or_empty(given->destination), err);
+    if (store_find(apply->store, TABLE_OFFSITE_RESTORE, str_or_empty(given->name), &row) < 0 ||
+        !offsite_restore_is_active(&row) || row.kind == OFFSITE_STATE)
+        return err_set(err, ERR_NOTFOUND, "%.130s is not being restored",
+                       str_or_empty(given->name));
+    if (row.fresh && !given->fresh)
+        return err_set_reason(err, ERR_CONFLICT, REASON_RESTORING, row.destination,
+                              "the volume has no other data: restore another backup, or start "
+                              "without it with 'wherry volume abandon --force %.110s'",
+                              row.destination);
+    if (row.phase <= RESTORE_FETCHING || row.origin == ORIGIN_MOVE) {
+        fail(apply, &row, canceled_by("canceled"));
+        return 0;
+    }
+    const struct err why = canceled_by("canceled");
+    offsite_restore_set_error(&row, &why);
+    row.phase = RESTORE_SWAPPING;
+    row.undoing = true;
+    offsite_restore_save(apply, &row);
+    return 0;
+}
+
+int apply_offsite_restore(struct apply *apply, const struct change_offsite_restore *change,
+                          struct err *err)
+{
+    switch (change->operation) {
+    case RESTORE_OP_CREATE:
+        return create_all(apply, change, err);
+    case RESTORE_OP_RELEASE:
+        if (change->restores_n > 0 || !surviving_data_ask(apply))
+            release_or_remove(apply, change);
+        break;
+    case RESTORE_OP_REMOVE:
+        release_or_remove(apply, change);
+        break;
+    case RESTORE_OP_CANCEL:
+        for (size_t i = 0; i < change->restores_n; i++)
+            if (cancel(apply, &change->restores[i], err) < 0)
+                return err->code;
+        break;
+    case RESTORE_OP_REPORT:
+    case RESTORE_OP_CLAIM:
+        return offsite_restore_progress(apply, change, err);
+    }
+    return 0;
+}
+
+/* --- other changes ---------------------------------------------------------------------------- */
+
+void offsite_restore_on_volume_removed(struct apply *apply, const char *volume)
+{
+    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    if (offsite_restore_find_active(apply->store, OFFSITE_VOLUME, volume, &row))
+        fail(apply, &row, canceled_by("the volume was removed"));
+}
+
+/* The volume was to be replaced as a whole, so nothing is gained by waiting for its node. */
+static void start_elsewhere(struct apply *apply, struct offsite_restore *row)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    struct err ignored;
+    if (row->kind == OFFSITE_VOLUME &&
+        store_find(apply->store, TABLE_VOLUME, row->destination, &volume) == 0 &&
+        volume.home_node_id == 0 && !volume_is_replicated(&volume))
+        move_home(apply, &volume, 0, &ignored);
+    row->fresh = true;
+    row->phase = RESTORE_FETCHING;
+    row->node_id = row->percent = 0;
+    offsite_restore_save(apply, row);
+}
+
+void offsite_restores_on_node_lost(struct apply *apply, const struct node *node)
+{
+    struct offsite_restore *rows;
+    size_t n;
+    struct err why;
+    err_set_reason(&why, ERR_UNAVAILABLE, REASON_VOLUME_UNAVAILABLE, node->name,
+                   "node %s went down", node->name);
+    store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        cleanup_of(offsite_restore) struct offsite_restore row = {0};
+        /* It may just have failed with its group. */
+        if (rows[i].origin != ORIGIN_BACKUP &&
+            (rows[i].node_id == node->id || rows[i].from_node_id == node->id) &&
+            offsite_restore_find_active(apply->store, OFFSITE_VOLUME, rows[i].destination, &row) &&
+            (row.origin == ORIGIN_MOVE || !offsite_restore_data_is_incomplete(&row)))
+            fail(apply, &row, why);
+    }
+    record_free_list(&offsite_restore_type, rows, n);
+}
+
+void offsite_restores_on_node_removed(struct apply *apply, const struct node *node)
+{
+    struct offsite_restore *rows;
+    size_t n;
+    offsite_restores_on_node_lost(apply, node);
+    store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        struct offsite_restore *row = &rows[i];
+        if (row->node_id != node->id || !offsite_restore_is_active(row))
+            continue;
+        if (row->origin == ORIGIN_BACKUP && offsite_restore_data_is_incomplete(row) &&
+            !row->undoing && !*str_or_empty(row->entry))
+            start_elsewhere(apply, row);
+        else
+            fail(apply, row, canceled_by("its node was removed"));
+    }
+    record_free_list(&offsite_restore_type, rows, n);
+}
+
+void offsite_restores_on_deploy(struct apply *apply, const char *stack)
+{
+    struct offsite_restore *rows;
+    size_t n;
+    store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++)
+        if (rows[i].phase == RESTORE_HELD && str_equal(rows[i].stack, stack))
+            release(apply, &rows[i]);
+    record_free_list(&offsite_restore_type, rows, n);
+}

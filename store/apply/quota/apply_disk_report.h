@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * apply_disk_report - what other changes do to the rows of store/quota/disk_report.h. Inside store/
+ * only.
+ */
+#ifndef WHERRY_STORE_APPLY_QUOTA_APPLY_DISK_REPORT_H
+#define WHERRY_STORE_APPLY_QUOTA_APPLY_DISK_REPORT_H
+
+#include "store/apply/apply.h"
+
+/* The data on the node @node_id no longer counts against any quota. */
+void disk_report_on_node_removed(struct apply *apply, int64_t node_id);
+
+#endif

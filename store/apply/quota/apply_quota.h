@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * apply_quota - what other changes do to quotas, and quotas to them. Inside store/ only.
+ *
+ * Every change passes quota_gate_open() before its handler and quota_gate_close() after it, so no
+ * handler can forget the check, and two changes cannot both take the last of a quota.
+ */
+#ifndef WHERRY_STORE_APPLY_QUOTA_APPLY_QUOTA_H
+#define WHERRY_STORE_APPLY_QUOTA_APPLY_QUOTA_H
+
+#include "store/apply/apply.h"
+#include "store/quota/quota_cover.h"
+
+struct quota_gate {
+    const char *stack;
+    struct quota_cover cover; /* the last one has no ID if it stands for the default shares */
+    struct quota_amounts before[QUOTA_COVER_MAX + 1];
+};
+
+/* Note the demand on the quotas of the stack that @change can make grow, if there is one. */
+void quota_gate_open(struct apply *apply, const struct change *change, struct quota_gate *ret_gate);
+
+/* Free @gate and return @rv, the handler's result, or ERR_DENIED if the handler has raised a
+ * demand beyond its quota. What stays the same or shrinks always passes. */
+int quota_gate_close(struct apply *apply, struct quota_gate *gate, int rv, struct err *err);
+
+/* True when another run of the job @service does not fit. Then @ret_why is a new string. */
+bool quota_refuses_run(struct apply *apply, const struct service *service, char **ret_why);
+
+/* @token is new: a quota that was left by a token of its name covers its stacks too from now on.
+ * ERR_CONFLICT, ERR_TOOBIG, or ERR_INVALID for a token that is not limited to stacks. */
+int quota_follow_token(struct apply *apply, const struct token *token, struct err *err);
+
+#endif

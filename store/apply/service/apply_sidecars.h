@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* apply_sidecars - pass a change of a service on to its sidecars (store/spec/sidecars.h). */
+#ifndef WHERRY_STORE_APPLY_SERVICE_APPLY_SIDECARS_H
+#define WHERRY_STORE_APPLY_SERVICE_APPLY_SIDECARS_H
+
+#include "store/apply/apply.h"
+
+/* Give @sidecar the replica count of @partner, and write it if that is a change. */
+void sidecar_follow_count(struct apply *apply, struct service *sidecar,
+                          const struct service *partner);
+
+/* The same for all sidecars of @partner. */
+void sidecars_follow_count(struct apply *apply, const struct service *partner);
+
+/* ERR_INVALID if @service is a sidecar, and @replicas is not the count that it has. */
+int sidecar_check_scale(const struct service *service, int64_t replicas, struct err *err);
+
+#endif

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * apply_replication - what deploys and other changes of a volume mean for its copies.
+ *
+ * Inside store/ only.
+ */
+#ifndef WHERRY_STORE_APPLY_STORAGE_APPLY_REPLICATION_H
+#define WHERRY_STORE_APPLY_STORAGE_APPLY_REPLICATION_H
+
+#include "store/apply/apply.h"
+
+/* Make @copies the default of @cluster, and write it. 0 changes nothing. */
+int replication_set_default(struct apply *apply, struct cluster *cluster, int64_t copies,
+                            struct err *err);
+
+/* Give the volumes of stack @stack_id the copies that @change asks for. Call it after the volumes
+ * and services are written; the volumes from id @first_new_id on are new. */
+int replication_deploy(struct apply *apply, const struct change_stack_deploy *change,
+                       int64_t stack_id, int64_t first_new_id, struct err *err);
+
+/* A user wants the primary of @volume on @node_id. Writes the row. */
+int replication_move(struct apply *apply, struct volume *volume, int64_t node_id, struct err *err);
+
+/* Have the nodes delete the copies of @volume. Returns false when there are none, so that the row
+ * can go at once. */
+bool replication_remove(struct apply *apply, struct volume *volume);
+
+/* The volume @name has been restored as an ordinary one. If it had two copies, it gets them again;
+ * in a cluster that cannot give it two, it is to have one from now on, and the error says why. */
+int replication_resume(struct apply *apply, const char *name, struct err *err);
+
+/* A move or restore of the volume @name has ended. Begin the conversion that has waited for it. */
+void replication_begin_awaited(struct apply *apply, const char *name);
+
+/* A user gives up the conversion of the volume @name, or dismisses one that has failed. The volume
+ * keeps the copies that it has, until a deploy asks again. */
+int replication_cancel(struct apply *apply, const char *name, struct err *err);
+
+/* replication_distrust() for all volumes. With @forget, they are created again instead. */
+void replication_distrust_all(struct apply *apply, bool forget);
+
+#endif

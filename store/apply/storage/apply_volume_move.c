@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Moves of volumes (store/storage/volume_move.h): how they begin, go on together, and end. */
+#include "store/apply/offsite/apply_offsite.h"
+
+#include "base/base.h"
+#include "base/reason.h"
+#include "store/apply/storage/storage_marks.h"
+#include "store/offsite/offsite_restores.h"
+#include "store/replication/replication.h"
+#include "store/storage/volume_move.h"
+#include "store/storage/volume_operation.h"
+
+static void list_group(struct apply *apply, int64_t group, struct change_offsite_restore *ret)
+{
+    struct offsite_restore *rows;
+    size_t n;
+    store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    *ret = (struct change_offsite_restore){0};
+    for (size_t i = 0; i < n; i++)
+        if (rows[i].origin == ORIGIN_MOVE && offsite_restore_is_active(&rows[i]) &&
+            rows[i].group == group)
+            record_copy(&offsite_restore_type, &rows[i], &LIST_ADD(ret->restores));
+    record_free_list(&offsite_restore_type, rows, n);
+}
+
+static int check_no_container(struct apply *apply, const char *volume, struct err *err)
+{
+    cleanup_of(moving_services) struct moving_services moving;
+    volume_move_services(apply->store, volume, &moving);
+    for (size_t i = 0; i < moving.list_n; i++)
+        if (spec_is_solo(&moving.list[i].spec))
+            return err_set_reason(err, ERR_CONFLICT, REASON_IN_USE, volume,
+                                  "volume %.100s is in use by a container of 'docker run', which "
+                                  "cannot move: remove the container first",
+                                  volume);
+    return 0;
+}
+
+/* Get the volume @name if it can move. A deploy may change that, so it is asked in each phase. */
+static int get_movable(struct apply *apply, const char *name, struct volume *ret, struct err *err)
+{
+    cleanup_of(node) struct node home = {0};
+    if (store_find(apply->store, TABLE_VOLUME, name, ret) < 0 ||
+        store_get(apply->store, TABLE_NODE, ret->home_node_id, &home) < 0)
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, name,
+                              "volume '%.100s' not found, or it has no home node", name);
+    if (home.status != NODE_UP)
+        return err_set_reason(err, ERR_NOTFOUND, REASON_VOLUME_UNAVAILABLE, name,
+                              "volume %.100s is on %.60s, which is down", name, home.name);
+    if (*str_or_empty(ret->folder))
+        return err_set(err, ERR_UNSUPPORTED,
+                       "volume %.70s is the host directory %.100s: copy it with your own tools",
+                       name, ret->folder);
+    if (pair_get(ret->options, ret->options_n, "type"))
+        return err_set(err, ERR_UNSUPPORTED,
+                       "volume %.130s has a 'type' option: its data is in the mounted file system, "
+                       "not in the volume",
+                       name);
+    if (volume_is_replicated(ret))
+        return err_set(err, ERR_UNSUPPORTED,
+                       "volume %.100s has two copies, so it moves alone: if its services have "
+                       "volumes with one copy too, stop them first",
+                       name);
+    return check_no_container(apply, name, err);
+}
+
+/* --- the end ---------------------------------------------------------------------------------- */
+
+void volume_move_fail(struct apply *apply, int64_t group, const struct err *why)
+{
+    cleanup_of(change_offsite_restore) struct change_offsite_restore moves;
+    list_group(apply, group, &moves);
+    for (size_t i = 0; i < moves.restores_n; i++) {
+        offsite_restore_set_error(&moves.restores[i], why);
+        moves.restores[i].phase = RESTORE_FAILED;
+        offsite_restore_save(apply, &moves.restores[i]);
+    }
+}
+
+static void end_moving_tasks(struct apply *apply, const struct offsite_restore *row)
+{
+    cleanup_of(moving_services) struct moving_services moving;
+    struct task *tasks;
+    size_t n;
+    struct err ignored;
+    volume_move_services(apply->store, row->destination, &moving);
+    store_list(apply->store, TABLE_TASK, BY_NODE_ID, row->from_node_id, &tasks, &n);
+    for (size_t i = 0; i < n; i++) {
+        const struct task *t = &tasks[i];
+        cleanup_of(spec) struct spec spec = {0};
+        /* It may have an older revision than its service. */
+        bool moves = store_task_spec(apply->store, t, &spec) == 0 && !mode_is_global(spec.mode) &&
+                     offsite_restore_is_mounted(row, t->stack, t->service, t->slot, &spec);
+        for (size_t k = 0; k < moving.list_n; k++)
+            moves |= moving.list[k].id == t->service_id;
+        if (moves && !task_is_terminal(t->state))
+            apply_task_end(
+                apply,
+                &(struct change_task_end){.task_id = t->id, .reason = "its volume has moved"},
+                &ignored);
+    }
+    record_free_list(&task_type, tasks, n);
+}
+
+static void arrive(struct apply *apply, struct offsite_restore *row)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    check(store_find(apply->store, TABLE_VOLUME, row->destination, &volume) == 0);
+    storage_marks_leave_home(apply, &volume);
+    volume.home_node_id = row->node_id;
+    apply_put(apply, TABLE_VOLUME, &volume);
+    offsite_restore_keep_files(apply, row);
+    row->phase = RESTORE_DONE;
+    offsite_restore_save(apply, row);
+    end_moving_tasks(apply, row);
+}
+
+void volume_move_advance(struct apply *apply, int64_t group)
+{
+    cleanup_of(change_offsite_restore) struct change_offsite_restore moves;
+    struct err why;
+    list_group(apply, group, &moves);
+    for (size_t i = 0; i < moves.restores_n; i++) {
+        const struct offsite_restore *row = &moves.restores[i];
+        cleanup_of(volume) struct volume volume = {0};
+        if (row->percent < 100)
+            return;
+        cleanup_free char *work = volume_move_awaited_work(apply->store, row->destination);
+        if (get_movable(apply, row->destination, &volume, &why) < 0 ||
+            (volume.home_node_id != row->from_node_id &&
+             err_set(&why, ERR_CONFLICT, "the volume has got another home meanwhile") < 0)) {
+            volume_move_fail(apply, group, &why);
+            return;
+        }
+        if (work && row->phase == RESTORE_FETCHING)
+            return;
+    }
+    for (size_t i = 0; i < moves.restores_n; i++) {
+        struct offsite_restore *row = &moves.restores[i];
+        if (row->phase == RESTORE_SWAPPING) {
+            arrive(apply, row);
+        } else {
+            row->phase = RESTORE_SWAPPING;
+            row->percent = 0;
+            offsite_restore_save(apply, row);
+        }
+    }
+}
+
+/* --- the beginning ---------------------------------------------------------------------------- */
+
+static void add_name(struct change_volume_move *all, const char *name)
+{
+    for (size_t i = 0; i < all->volumes_n; i++)
+        if (str_equal(all->volumes[i], name))
+            return;
+    LIST_ADD(all->volumes) = str_copy(name);
+}
+
+/* A service runs only where all its volumes are. */
+static void add_siblings(struct apply *apply, const char *name, struct change_volume_move *all)
+{
+    cleanup_of(moving_services) struct moving_services moving;
+    volume_move_services(apply->store, name, &moving);
+    for (size_t i = 0; i < moving.list_n; i++) {
+        const struct spec *spec = &moving.list[i].spec;
+        for (size_t k = 0; k < spec->mounts_n && !moving.list[i].stopped; k++) {
+            cleanup_of(volume) struct volume sibling = {0};
+            if (spec->mounts[k].kind == MOUNT_VOLUME &&
+                store_find(apply->store, TABLE_VOLUME, str_or_empty(spec->mounts[k].source),
+                           &sibling) == 0 &&
+                !volume_is_anywhere(&sibling) && sibling.home_node_id != 0 &&
+                sibling.home_node_id != all->node_id)
+                add_name(all, sibling.name);
+        }
+    }
+}
+
+/* @row is a template, which this completes. */
+static int begin_move(struct apply *apply, struct offsite_restore row, const struct node *to,
+                      bool is_foreseen, struct err *err)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    cleanup_of(offsite_restore) struct offsite_restore old = {0};
+    cleanup_free char *name = offsite_restore_name(OFFSITE_VOLUME, row.destination);
+    if (volume_operation_check_none(apply->store, row.destination, err) < 0 ||
+        get_movable(apply, row.destination, &volume, err) < 0)
+        return row.came_along ? err_wrap(err, "its services have another volume") : err->code;
+    if (volume.home_node_id == to->id)
+        return err_set(err, ERR_INVALID, "volume %s is already on %s", volume.name, to->name);
+    if (store_find(apply->store, TABLE_OFFSITE_RESTORE, name, &old) == 0)
+        apply_delete(apply, TABLE_OFFSITE_RESTORE, old.id);
+    row.id = apply_next_id(apply);
+    row.name = name;
+    row.source = row.storage = row.destination;
+    row.from_node_id = volume.home_node_id;
+    apply_event(apply, "volume", volume.name, "is being moved to %s", to->name);
+    if (is_foreseen)
+        arrive(apply, &row);
+    else
+        offsite_restore_save(apply, &row);
+    return 0;
+}
+
+int apply_volume_move(struct apply *apply, const struct change_volume_move *change, struct err *err)
+{
+    cleanup_of(change_volume_move) struct change_volume_move all = {.node_id = change->node_id};
+    cleanup_of(node) struct node to = {0};
+    if (apply_get(apply, TABLE_NODE, change->node_id, &to, err) < 0)
+        return err->code;
+    if (to.witness)
+        return err_set(err, ERR_INVALID, "node %s is a witness and cannot store volumes", to.name);
+    if (to.status != NODE_UP)
+        return err_set(err, ERR_UNAVAILABLE, "node %s is down", to.name);
+    for (size_t i = 0; i < change->volumes_n && i <= VOLUME_MOVE_MAX; i++)
+        add_name(&all, str_or_empty(change->volumes[i]));
+    const size_t named = all.volumes_n;
+    for (size_t i = 0; i < all.volumes_n && i < VOLUME_MOVE_MAX; i++)
+        add_siblings(apply, all.volumes[i], &all);
+    if (change->volumes_n > VOLUME_MOVE_MAX || all.volumes_n > VOLUME_MOVE_MAX)
+        return err_set(err, ERR_TOOBIG, "too many volumes for one move (limit %d)",
+                       VOLUME_MOVE_MAX);
+    offsite_restores_forget_ended(apply);
+    struct offsite_restore row = {.kind = OFFSITE_VOLUME,
+                                  .origin = ORIGIN_MOVE,
+                                  .phase = RESTORE_FETCHING,
+                                  .group = apply_next_id(apply),
+                                  .node_id = to.id,
+                                  .needs_empty = !change->force,
+                                  .created_ms = apply->now_ms};
+    for (size_t i = 0; i < all.volumes_n; i++) {
+        row.destination = all.volumes[i];
+        row.came_along = i >= named;
+        if (begin_move(apply, row, &to, change->foreseen, err) < 0)
+            return err->code;
+    }
+    apply->made = row.group;
+    return 0;
+}

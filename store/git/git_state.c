@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/git/git_state.h"
+
+#include "base/base.h"
+#include "base/reason.h"
+#include "store/db/internal.h"
+#include "store/quota/preview_yield.h"
+
+void git_stacks_of(struct store *store, const char *name, struct git_stack **ret, size_t *ret_n)
+{
+    struct git_stack *rows;
+    size_t n, kept = 0;
+    store_list(store, TABLE_GIT_STACK, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        if (str_equal(rows[i].source, name))
+            rows[kept++] = rows[i];
+        else
+            record_release(&git_stack_type, &rows[i]);
+    }
+    *ret = rows;
+    *ret_n = kept;
+}
+
+char *git_preview_source(struct store *store, const char *stack)
+{
+    cleanup_of(git_stack) struct git_stack row = {0};
+    const bool found = store_find(store, TABLE_GIT_STACK, str_or_empty(stack), &row) == 0;
+    return found && git_stack_is_live_preview(&row) ? steal(&row.source) : NULL;
+}
+
+int git_source_owner(struct store *store, const struct git_source *source, int64_t now_ms,
+                     struct token *ret, struct err *err)
+{
+    struct token token = {.kind = TOKEN_CALL, .role = TOKEN_ADMIN};
+    bool exists =
+        source->owner_id == 0 || store_get(store, TABLE_TOKEN, source->owner_id, &token) == 0;
+    /* As in token_end_ms(): where the state's time ran ahead, only a clock can tell the end. */
+    if (exists && (token.expires_ms == 0 || token_end_ms(&token) > now_ms)) {
+        *ret = token;
+        return 0;
+    }
+    if (exists)
+        record_release(&token_type, &token);
+    return err_set_reason(err, ERR_DENIED, REASON_GIT_TOKEN_REVOKED, source->name,
+                          "it deploys with token %.63s, which was revoked or has expired",
+                          str_or_empty(source->owner));
+}
+
+enum git_presence git_stack_presence(struct store *store, const struct git_stack *row)
+{
+    cleanup_of(stack) struct stack stack = {0};
+    if (row->state != GIT_DEPLOYED)
+        return GIT_STACK_PRESENT;
+    if (store_find(store, TABLE_STACK, row->name, &stack) < 0)
+        return GIT_STACK_REMOVED;
+    cleanup_free char *project = git_project(row->source);
+    return str_equal(stack.project, project) ? GIT_STACK_PRESENT : GIT_STACK_TAKEN_OVER;
+}
+
+static bool has_failed_at(struct store *store, const struct service *service, const char *commit)
+{
+    const char *message = str_or_empty(service->rollout_message);
+    struct revision *revisions;
+    bool found = false;
+    size_t n;
+    if ((service->rollout != ROLLOUT_ROLLING_BACK && service->rollout != ROLLOUT_ROLLED_BACK) ||
+        !*message || str_equal(message, CAUSE_MANUAL))
+        return false;
+    store_list(store, TABLE_REVISION, BY_SERVICE_ID, service->id, &revisions, &n);
+    for (size_t i = 0; i < n; i++)
+        found |= revisions[i].revision == service->revision - 1 &&
+                 str_equal(revisions[i].author.commit, commit);
+    record_free_list(&revision_type, revisions, n);
+    return found;
+}
+
+char *git_stack_rollback(struct store *store, const struct git_stack *row)
+{
+    cleanup_of(git_source) struct git_source source = {0};
+    cleanup_of(stack) struct stack stack = {0};
+    struct service *services;
+    char *message = NULL;
+    size_t n;
+    if (!row->applied || (row->state != GIT_DEPLOYED && row->state != GIT_FAILED) ||
+        store_find(store, TABLE_GIT_SOURCE, row->source, &source) < 0 || !source.safe_defaults ||
+        store_find(store, TABLE_STACK, row->name, &stack) < 0)
+        return NULL;
+    store_list(store, TABLE_SERVICE, BY_STACK_ID, stack.id, &services, &n);
+    for (size_t i = 0; i < n && !message; i++)
+        if (has_failed_at(store, &services[i], row->deployed))
+            message = str_printf("%s.%s was rolled back: %s", row->name, services[i].name,
+                                 services[i].rollout_message);
+    record_free_list(&service_type, services, n);
+    return message;
+}
+
+char *git_stack_setback(struct store *store, const struct git_stack *row)
+{
+    if (row->applied && row->state <= GIT_FAILED && preview_has_yielded(store, row))
+        return str_printf("%s; its next commit or 'wherry git sync %s' starts it again",
+                          row->yielded, row->source);
+    return git_stack_rollback(store, row);
+}
+
+bool git_spec_follows_tag(const struct spec *spec, bool latest)
+{
+    const char *image = str_or_empty(spec->image);
+    image += str_starts(image, "docker.io/") ? strlen("docker.io/") : 0;
+    if (*str_or_empty(spec->built.source) || strchr(image, '@'))
+        return false;
+    return spec->pull_policy == PULL_ALWAYS ||
+           (latest && spec->pull_policy == PULL_MISSING && str_ends(image, ":latest") &&
+            strchr(image, '/') && !str_starts(image, "library/"));
+}
+
+int64_t git_preview_expiry_ms(const struct git_source *source, const struct git_stack *preview)
+{
+    int64_t ttl_ms = source->settings.preview_ttl_ms;
+    return preview->commit_ms + (ttl_ms ? ttl_ms : GIT_PREVIEW_TTL_MS);
+}
+
+static void add_slot_volumes(struct store *store, const char *stack, char ***names, size_t *n)
+{
+    struct slot_data *rows;
+    size_t rows_n;
+    store_list(store, TABLE_SLOT_DATA, BY_NONE, 0, &rows, &rows_n);
+    for (size_t i = 0; i < rows_n; i++) {
+        const struct slot_copy *copies[] = {&rows[i].current, &rows[i].previous};
+        for (size_t c = 0; c < ARRAY_SIZE(copies) && str_equal(rows[i].stack, stack); c++)
+            for (size_t k = 0; k < copies[c]->targets_n; k++)
+                ARRAY_ADD(*names, *n) =
+                    slot_volume_name(stack, rows[i].service, rows[i].slot, copies[c]->generation,
+                                     copies[c]->targets[k]);
+    }
+    record_free_list(&slot_data_type, rows, rows_n);
+}
+
+bool git_stack_has_slot_data(struct store *store, const char *name)
+{
+    cleanup_free char **names = NULL;
+    size_t n = 0;
+    add_slot_volumes(store, name, &names, &n);
+    for (size_t i = 0; i < n; i++)
+        free(names[i]);
+    return n > 0;
+}
+
+static bool is_mounted(struct store *store, const char *volume)
+{
+    struct service *services;
+    size_t n;
+    bool mounted = false;
+    rows_mentioning(store, TABLE_SERVICE, MENTION_VOLUME, volume, &services, &n);
+    for (size_t i = 0; i < n; i++)
+        for (size_t k = 0; k < services[i].spec.mounts_n; k++)
+            mounted |= str_equal(services[i].spec.mounts[k].source, volume);
+    record_free_list(&service_type, services, n);
+    return mounted;
+}
+
+void git_preview_volumes(struct store *store, const struct git_stack *preview, char ***names,
+                         size_t *names_n)
+{
+    if (!preview->owns_stack)
+        return;
+    for (size_t i = 0; i < preview->volumes_n; i++) {
+        cleanup_of(volume) struct volume volume = {0};
+        cleanup_of(stack) struct stack owner = {0};
+        if (store_find(store, TABLE_VOLUME, preview->volumes[i], &volume) == 0 &&
+            volume.stack_id != 0 && store_get(store, TABLE_STACK, volume.stack_id, &owner) < 0 &&
+            !is_mounted(store, volume.name))
+            ARRAY_ADD(*names, *names_n) = str_copy(volume.name);
+    }
+    add_slot_volumes(store, preview->name, names, names_n);
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * cluster_network - the network that connects stacks without anybody creating it first.
+ *
+ * The first deploy that joins it creates it, and no stack owns it. Everything in it reaches
+ * everything else, so tokens that are limited to some stacks stay out (cluster_network_rights.h).
+ */
+#ifndef WHERRY_STORE_NETWORK_CLUSTER_NETWORK_H
+#define WHERRY_STORE_NETWORK_CLUSTER_NETWORK_H
+
+#define CLUSTER_NETWORK "wherry-cluster"
+
+enum {
+    CLUSTER_NETWORK_LEVEL = 10,
+};
+
+#endif

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * encryption - the cluster's setting for traffic between nodes (enum encryption). Pure.
+ */
+#ifndef WHERRY_STORE_NETWORK_ENCRYPTION_H
+#define WHERRY_STORE_NETWORK_ENCRYPTION_H
+
+#include "store/model.h"
+
+enum {
+    ENCRYPTION_LEVEL = 10,
+};
+
+/* Parse "auto", "on", "wan" or "off". ERR_INVALID for anything else. */
+int encryption_parse(const char *text, enum encryption *ret, struct err *err);
+
+/* True if every node must be able to encrypt. */
+static inline bool encryption_is_strict(enum encryption setting)
+{
+    return setting == ENCRYPTION_ON || setting == ENCRYPTION_WAN;
+}
+
+#endif

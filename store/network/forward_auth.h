@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * forward_auth - what makes a route's single sign-on valid, and which service it names. Pure.
+ */
+#ifndef WHERRY_STORE_NETWORK_FORWARD_AUTH_H
+#define WHERRY_STORE_NETWORK_FORWARD_AUTH_H
+
+#include "store/network/route_spec.h"
+
+enum {
+    FORWARD_AUTH_LIST_MAX = 32, /* headers, or exempt paths */
+};
+
+/* True if @route asks a service about its requests. */
+bool forward_auth_is_on(const struct route_spec *route);
+
+/* ERR_INVALID says what is wrong with that of @route. As in route.h, every valid text can stand
+ * between single quotes in HAProxy's configuration. */
+int forward_auth_validate(const struct route_spec *route, struct err *err);
+
+/* "STACK.SERVICE" of the service that @auth names in a route of @stack. The caller frees it. */
+char *forward_auth_service(const struct forward_auth *auth, const char *stack);
+
+#endif

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * route_spec - the web addresses of a service, and the cluster's settings for serving them.
+ *
+ * Part of the model (model.h). route.h checks these records; node/network/ingress serves them.
+ */
+#ifndef WHERRY_STORE_NETWORK_ROUTE_SPEC_H
+#define WHERRY_STORE_NETWORK_ROUTE_SPEC_H
+
+#include "base/record/record.h"
+
+/* Where a host's certificate comes from. */
+enum route_tls {
+    ROUTE_TLS_ACME WORD("acme"),
+    ROUTE_TLS_CLUSTER WORD("cluster"),
+    ROUTE_TLS_SECRET WORD("secret"),
+    ROUTE_TLS_NONE WORD("none"), /* plain http only */
+} WORDS(route_tls);
+
+/* What the tasks speak. */
+enum route_protocol {
+    ROUTE_HTTP,
+    ROUTE_H2C,
+    ROUTE_HTTPS, /* their certificates are not verified */
+} WORDS(route_protocol);
+
+/* Single sign-on: another service decides about each request. All empty: it is off. */
+struct forward_auth {
+    char *service; /* "authelia" in the route's own stack, or "auth.authelia" */
+    int64_t port;
+    char *path;     /* that is requested for the check; it may have a query */
+    char *callback; /* this path of the site is served by that service; "": none */
+    char **headers; /* copied from its response to the request; "X-Name-*" is a prefix */
+    size_t headers_n;
+    char **exempt; /* these paths, and all below them, need no sign-in */
+    size_t exempt_n;
+} RECORD(forward_auth);
+
+/* How requests are treated. Services that share an address have the same rules. */
+struct route_rules {
+    bool strip;      /* the task gets the path without the route's prefix */
+    bool allow_http; /* port 80 serves too, instead of redirecting to https */
+    bool compress;
+    char *sticky; /* name of the cookie that keeps a client with one task; "": none */
+    char *hsts;   /* value of Strict-Transport-Security; "": none is added */
+    char *auth;   /* version of a secret with lines USER:HASH, "shop_users@3" */
+    char **users; /* more such lines */
+    size_t users_n;
+    char **allow; /* clients' addresses and ranges; none: everybody */
+    size_t allow_n;
+    char *page;             /* version of a config: HTML shown while paused or without tasks */
+    int64_t timeout_ms;     /* how long a task may stay silent; 0: 10 min */
+    int64_t max_body_bytes; /* 0: no limit */
+    int64_t rate_limit;     /* requests a minute from one address to one member; 0: no limit */
+
+    bool strip_auth FIELD(.since = 10); /* the task gets no Authorization header */
+    bool add_slash FIELD(.since = 10);  /* the route's own path redirects to PATH/ */
+    struct forward_auth forward_auth FIELD(.since = 10);
+} RECORD(route_rules);
+
+struct route_spec {
+    char *host;     /* in lower case; "*.example.com" covers one label */
+    char *path;     /* "/api", without a final slash; "": all paths */
+    bool exact;     /* nothing below @path */
+    char *redirect; /* send clients to this host instead of a task */
+    int64_t port;
+    enum route_protocol protocol;
+    bool proxy_protocol; /* connections to tasks begin with a PROXY header, version 2 */
+    int64_t weight;      /* percent of the address's requests; 0: what others leave; -1: none */
+    enum route_tls tls;
+    char *certificate; /* ROUTE_TLS_SECRET: version of a secret with chain and key */
+    struct route_rules rules;
+} RECORD_AS(route_spec, "route");
+
+/* Overrides the weight of a service's route at this address, until the next deploy. */
+struct route_weight {
+    char *host;
+    char *path;
+    bool exact;
+    int64_t weight; /* percent; -1: none */
+} RECORD(route_weight);
+
+struct ingress_settings {
+    char **trust; /* proxies in front whose X-Forwarded-For and -Proto count */
+    size_t trust_n;
+    char **proxy_protocol; /* proxies in front whose connections begin with a PROXY header */
+    size_t proxy_protocol_n;
+    bool syslog; /* requests are also written to each machine's system log */
+    /* The most that the headers of one message may have, with its URL. 0: the default, or in a
+     * change: as before. */
+    int64_t header_bytes FIELD(.since = 10);
+} RECORD(ingress_settings);
+
+enum {
+    INGRESS_HEADER_BYTES_MIN = 15 << 10, /* a maintenance page must fit into the same buffer */
+    INGRESS_HEADER_BYTES_DEFAULT = 31 << 10,
+    INGRESS_HEADER_BYTES_MAX = 1 << 20,
+};
+
+#endif

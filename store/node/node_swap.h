@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * node_swap - what a node reports about its swap, and how much of their reservations tasks that may
+ * sleep are counted at.
+ *
+ * The report is part of the node's row. It holds nothing that changes with the load, so an idle
+ * cluster writes nothing.
+ */
+#ifndef WHERRY_STORE_NODE_NODE_SWAP_H
+#define WHERRY_STORE_NODE_NODE_SWAP_H
+
+#include "base/record/record.h"
+
+enum {
+    SLEEP_RESERVATION_DEFAULT = 20, /* percent */
+};
+
+struct node_swap {
+    int64_t bytes;      /* of all swap areas that are on */
+    int64_t zram_bytes; /* the part of them that is kept in memory, compressed */
+    char *unusable;     /* why sleeping tasks cannot be moved there; "": they can */
+} RECORD(node_swap);
+
+/* True if the node can move the memory of a sleeping task to swap. */
+static inline bool node_swap_is_usable(const struct node_swap *swap)
+{
+    return swap->bytes > 0 && !(swap->unusable && *swap->unusable);
+}
+
+#endif

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * offsite_database - guess whether a service is a database, and which of its mounts have its files.
+ *
+ * Pure functions; any thread.
+ */
+#ifndef WHERRY_STORE_OFFSITE_OFFSITE_DATABASE_H
+#define WHERRY_STORE_OFFSITE_OFFSITE_DATABASE_H
+
+#include "store/spec/spec.h"
+
+struct service;
+
+/* How likely a mount is to hold a service's data. Higher is more likely. */
+enum data_rank {
+    DATA_RANK_UNLIKELY, /* configuration, logs, sockets, dumps */
+    DATA_RANK_POSSIBLE,
+    DATA_RANK_DATABASE, /* a well-known data directory */
+};
+
+/* The rank of the mount at @target in the containers of @spec. */
+enum data_rank offsite_data_rank(const struct spec *spec, const char *target);
+
+/* The database that @spec seems to keep at @target: "postgres", "mysql", "mariadb", "mongo",
+ * "mssql", "clickhouse", "elasticsearch", "influxdb", "redis" or "". @is_main: no other mount of it
+ * has a higher rank. The result is static. */
+const char *offsite_database_at(const struct spec *spec, const char *target, bool is_main);
+
+/* The files of some storage that a container sees without their own neighbours. SQLite puts a WAL
+ * beside the path that it has opened, so no one backup has both parts of such a database. */
+struct split_files {
+    char **paths; /* relative to the storage */
+    size_t paths_n;
+} RECORD(split_files);
+
+/* Add to @files what @service mounts by itself out of @storage, and what it covers there with
+ * another mount. @storage is a host path, or the name of a volume on its node. */
+void offsite_find_split_files(const struct service *service, const char *storage,
+                              struct split_files *files);
+
+#endif

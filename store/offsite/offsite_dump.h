@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * offsite_dump - the command that loads a service's dump again.
+ *
+ * A service can name it (backup_spec.restore). Otherwise it is inferred from a dump command that is
+ * one plain call of pg_dumpall, pg_dump, mysqldump, mariadb-dump or mongodump, with that call's
+ * user, password and address. Pure functions; any thread.
+ */
+#ifndef WHERRY_STORE_OFFSITE_OFFSITE_DUMP_H
+#define WHERRY_STORE_OFFSITE_OFFSITE_DUMP_H
+
+#include "store/spec/spec.h"
+
+/* Commands for a task's container. */
+struct dump_loader {
+    char **load; /* reads the dump from stdin; fails if any of it was not loaded */
+    size_t load_n;
+    char **ready; /* exits with 0 once the server accepts connections; none: not known */
+    size_t ready_n;
+    bool is_given;   /* @load is the service's own restore command */
+    bool is_partial; /* the dump is known to have only the databases that its command names */
+} RECORD(dump_loader);
+
+/* True when the dump of @backup can be loaded; the commands go to @ret unless that is NULL. False
+ * without a dump command, and when there is no restore command and none can be inferred. */
+bool offsite_dump_loader(const struct backup_spec *backup, struct dump_loader *ret);
+
+#endif

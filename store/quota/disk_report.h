@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * disk_report - how much of one node's disk the stacks with a disk quota use.
+ *
+ * A node updates its row only when a figure has changed noticeably, so an idle cluster writes
+ * nothing. The row stays while the node is down, as the data does. disk_balance.h adds the rows up.
+ */
+#ifndef WHERRY_STORE_QUOTA_DISK_REPORT_H
+#define WHERRY_STORE_QUOTA_DISK_REPORT_H
+
+#include "base/record/record.h"
+
+enum {
+    DISK_REPORT_STACKS_MAX = 10000,
+};
+
+struct disk_use {
+    char *stack;
+    int64_t bytes;
+    int64_t files;
+    int64_t stops; /* times that the node stopped tasks since the stack exceeded its quota */
+    bool watched;  /* it has data here that the kernel does not limit */
+} RECORD(disk_use);
+
+struct disk_report {
+    int64_t id;          /* the node's */
+    bool project_quotas; /* its file system has them */
+    struct disk_use *stacks;
+    size_t stacks_n;
+    int64_t created_index;
+    int64_t modified_index;
+} RECORD(disk_report);
+
+/* A node replaces its row. */
+struct change_disk_report {
+    struct disk_report report;
+} RECORD(change_disk_report);
+
+#endif

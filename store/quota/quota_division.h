@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * quota_division - how the nodes that run a quota's tasks share it.
+ *
+ * A node gets what its tasks declare, or for memory what they use if that is more. The rest goes
+ * to the nodes by their number of tasks without a limit. Every node works this out from the same
+ * state, so the parts add up to at most the quota. Nodes see a new state at different times, so
+ * memory also has to be granted before it is used (change_quota_claim).
+ */
+#ifndef WHERRY_STORE_QUOTA_QUOTA_DIVISION_H
+#define WHERRY_STORE_QUOTA_QUOTA_DIVISION_H
+
+#include "store/quota/stack_quota.h"
+
+struct store;
+
+enum {
+    QUOTA_PROCESSES_DEFAULT = 4096, /* on each node, if the quota names no number */
+    QUOTA_ERROR_MAX = 200,          /* bytes of a grant's error */
+};
+
+/* One of those who share an amount. */
+struct quota_sharer {
+    int64_t declared;
+    int64_t used;
+    int64_t tasks;     /* weighted */
+    int64_t unlimited; /* of those tasks */
+    int64_t part;      /* the result */
+};
+
+/* Set the part of each of @sharers. Together they are at most @total. If the declared amounts do
+ * not fit they are ignored, and then the used ones too. Pure. */
+void quota_divide(int64_t total, struct quota_sharer *sharers, size_t n);
+
+/* The lowest memory limit that tasks which use @used_bytes are given: a limit at their very use
+ * would kill them at the next page. Pure. */
+int64_t quota_memory_kept(int64_t used_bytes);
+
+/* The same for tasks whose own limits add up to @most_bytes, beyond which they need nothing. */
+int64_t quota_memory_kept_within(int64_t used_bytes, int64_t most_bytes);
+
+struct quota_node_part {
+    struct quota_amounts limits; /* memory, CPU and processes; each only if the quota limits it */
+    int64_t memory_left;         /* what the other nodes' grants leave of the quota */
+    int64_t memory_declared;     /* by its tasks; 0 if all nodes' together exceed the quota */
+    int64_t memory_most;         /* that their own limits allow; above any quota if one has none */
+    size_t nodes;                /* that have tasks */
+};
+
+/* The part of @quota that falls to @node_id. Only reads the store. */
+struct quota_node_part quota_node_part(struct store *store, const struct stack_quota *quota,
+                                       int64_t node_id);
+
+#endif

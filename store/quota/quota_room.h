@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * quota_room - whether a memory quota has room for a task to run twice while it moves.
+ *
+ * If it has not, the kernel would kill the new task or a neighbor, although the stack is within
+ * its quota. Only the use of whole nodes is known, so the answer errs towards "no room".
+ */
+#ifndef WHERRY_STORE_QUOTA_QUOTA_ROOM_H
+#define WHERRY_STORE_QUOTA_QUOTA_ROOM_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct store;
+
+/* A service under a memory quota. One that is under two has an entry for each. */
+struct quota_room {
+    int64_t service_id;
+    bool fits_twice;
+};
+
+/* The entries of all services, as a new array. Only reads the store. */
+struct quota_room *quota_rooms_read(struct store *store, size_t *ret_n);
+
+#endif

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * quota_shares - how much a stack holds of what the whole cluster has only so much of.
+ *
+ * Subnets, the room for secrets, ports and certificates run out for everybody. So a stack that a
+ * limited token deploys has a share of each, even without a quota. Unlike tasks, these count while
+ * a service is stopped. The functions only read the store, so apply may call them too.
+ */
+#ifndef WHERRY_STORE_QUOTA_QUOTA_SHARES_H
+#define WHERRY_STORE_QUOTA_QUOTA_SHARES_H
+
+#include "store/quota/quota_cover.h"
+
+/* Add what @stack holds to @sum. */
+void quota_shares_add(struct store *store, const char *stack, struct quota_amounts *sum);
+
+/* True if @limits has a share. */
+bool quota_has_shares(const struct quota_amounts *limits);
+
+/* Return the default of each share that no quota of @cover names. */
+struct quota_amounts quota_default_shares(const struct quota_cover *cover);
+
+#endif

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * replication_text - the state of a replicated volume in words that users and scripts see.
+ *
+ * Pure functions; any thread.
+ */
+#ifndef WHERRY_STORE_REPLICATION_REPLICATION_TEXT_H
+#define WHERRY_STORE_REPLICATION_REPLICATION_TEXT_H
+
+#include "store/replication/replication.h"
+
+struct buf;
+
+#define COPIES_CURRENT     "current"
+#define COPIES_CATCHING_UP "catching up"
+#define COPIES_BEHIND      "behind"
+#define COPIES_NO_SECOND   "no second copy"
+#define COPIES_CREATING    "creating"
+#define COPIES_CONVERTING  "converting"
+#define COPIES_UNCONVERTED "conversion failed"
+#define COPIES_SWITCHING   "switching"
+#define COPIES_REMOVING    "removing"
+#define COPIES_UNDECIDED   "undecided"
+
+/* One of the above; "" for an ordinary volume. */
+const char *replication_state_text(const struct replication *r);
+
+/* Append @ms as "2026-01-31 14:02:00 UTC". */
+void replication_put_time(int64_t ms, struct buf *out);
+
+/* Append how far a second copy that is not current lags: "behind since 2026-01-31 14:02:00 UTC, and
+ * catching up (61%)", or "not complete yet". */
+void replication_put_lag(const struct replication *r, struct buf *out);
+
+#endif

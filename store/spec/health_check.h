@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * health_check - what makes the checks of a spec valid: its health or readiness check, its
+ * liveness check and its startup check. Pure functions; any thread.
+ */
+#ifndef WHERRY_STORE_SPEC_HEALTH_CHECK_H
+#define WHERRY_STORE_SPEC_HEALTH_CHECK_H
+
+#include "store/spec/spec.h"
+
+enum {
+    PROBE_HEADERS_MAX = 16,
+    PROBE_HEADER_MAX = 4096, /* bytes of a header's value */
+};
+
+/* ERR_INVALID unless @header can be sent as it is in the request of an HTTP probe. */
+int probe_header_check(const struct pair *header, struct err *err);
+
+/* Check all checks of @spec. @object begins the message. */
+int health_checks_validate(const struct spec *spec, const char *object, struct err *err);
+
+/* True if a task of @spec runs a command as one of its checks. */
+bool health_checks_run_commands(const struct spec *spec);
+
+#endif

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/spec/lifecycle.h"
+
+#include "base/base.h"
+
+static bool are_names(char *const *names, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (!name_is_valid(str_or_empty(names[i])))
+            return false;
+    return true;
+}
+
+int lifecycle_validate(const struct spec *spec, const char *object, struct err *err)
+{
+    const struct lifecycle *life = &spec->lifecycle;
+    int64_t steps = 0;
+    if (life->early_sidecars_n > LISTED_SIDECARS_MAX || life->ready_with_n > LISTED_SIDECARS_MAX)
+        return err_set(err, ERR_INVALID, "%s: too many sidecars (limit %d)", object,
+                       LISTED_SIDECARS_MAX);
+    if (life->awaited_hooks_n > DEPLOY_HOOKS_MAX ||
+        !are_names(life->awaited_hooks, life->awaited_hooks_n) ||
+        !are_names(life->ready_with, life->ready_with_n))
+        return err_set(err, ERR_INVALID, "%s: invalid list of hooks or sidecars", object);
+    for (size_t i = 0; i < life->early_sidecars_n; i++) {
+        const struct early_sidecar *early = &life->early_sidecars[i];
+        if (!are_names(&early->service, 1) || spec_early_sidecar(spec, early->service) != early)
+            return err_set(err, ERR_INVALID, "%s: invalid or repeated sidecar '%.64s'", object,
+                           str_or_empty(early->service));
+        if (early->after_steps < steps || early->after_steps > (int64_t)spec->pre_start_n)
+            return err_set(err, ERR_INVALID,
+                           "%s: 'after-steps' of sidecar '%s' must be from %" PRId64 " to %zu",
+                           object, early->service, steps, spec->pre_start_n);
+        steps = early->after_steps;
+    }
+    return 0;
+}
+
+bool lifecycle_drop(struct spec *spec)
+{
+    struct restart_policy *restart = &spec->restart;
+    const bool any = restart->implicit || restart->max_delay_ms != 0 ||
+                     !record_equal(&lifecycle_type, &spec->lifecycle, &(struct lifecycle){0});
+    if (restart->max_delay_ms != 0)
+        restart->delay_ms = restart->max_delay_ms = 0;
+    restart->implicit = false;
+    record_release(&lifecycle_type, &spec->lifecycle);
+    return any;
+}
+
+struct spec lifecycle_adopt(const struct spec *old, const struct spec *new)
+{
+    struct spec spec = *old;
+    spec.lifecycle = new->lifecycle;
+    if (mode_is_job(old->mode) && old->restart.delay_ms == 0 && old->restart.max_delay_ms == 0 &&
+        new->restart.max_delay_ms != 0) {
+        spec.restart.delay_ms = new->restart.delay_ms;
+        spec.restart.max_delay_ms = new->restart.max_delay_ms;
+    }
+    return spec;
+}
+
+bool spec_is_hook(const struct spec *spec)
+{
+    const struct deploy_hook *hook = &spec->lifecycle.hook;
+    return mode_is_job(spec->mode) && !*str_or_empty(spec->job.schedule) &&
+           (hook->pre_install || hook->post_install || hook->pre_upgrade || hook->post_upgrade);
+}
+
+bool hook_turn_is_post(enum hook_turn turn)
+{
+    return turn == TURN_POST_INSTALL || turn == TURN_POST_UPGRADE;
+}
+
+size_t spec_dependencies_n(const struct spec *spec)
+{
+    return spec->depends_on_n + spec->lifecycle.awaited_hooks_n;
+}
+
+struct depends_spec spec_dependency(const struct spec *spec, size_t i)
+{
+    if (i < spec->depends_on_n)
+        return spec->depends_on[i];
+    return (struct depends_spec){.service = spec->lifecycle.awaited_hooks[i - spec->depends_on_n],
+                                 .condition = DEPENDS_COMPLETED};
+}
+
+const struct early_sidecar *spec_early_sidecar(const struct spec *host, const char *name)
+{
+    for (size_t i = 0; i < host->lifecycle.early_sidecars_n; i++)
+        if (str_equal(host->lifecycle.early_sidecars[i].service, name))
+            return &host->lifecycle.early_sidecars[i];
+    return NULL;
+}
+
+bool spec_needs_sidecar(const struct spec *host, const char *name)
+{
+    for (size_t i = 0; i < host->lifecycle.ready_with_n; i++)
+        if (str_equal(host->lifecycle.ready_with[i], name))
+            return true;
+    return spec_early_sidecar(host, name) != NULL;
+}

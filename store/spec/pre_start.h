@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * pre_start - what each container of a task gets of its service's spec (pod_spec.h).
+ *
+ * A step is 0 for the main container, or from 1 to spec->pre_start_n. Pure functions; any thread.
+ */
+#ifndef WHERRY_STORE_SPEC_PRE_START_H
+#define WHERRY_STORE_SPEC_PRE_START_H
+
+#include "store/spec/spec.h"
+
+struct err;
+struct task;
+
+/* Make *@ret_spec a copy of @spec with the image, process and options of @step, which is not 0. Its
+ * mounts, configs and secrets stay those of all steps, in their places: see pre_start_has(). */
+void pre_start_spec(const struct spec *spec, int64_t step, struct spec *ret_spec);
+
+/* True when @step gets the mount or file at @target that belongs to step @owner. A step's own mount
+ * hides the one that it would inherit there. */
+bool pre_start_has(const struct spec *spec, int64_t step, int64_t owner, const char *target);
+
+/* The same for a config or secret, which may be a variable. */
+bool pre_start_has_content(const struct spec *spec, int64_t step, const struct content_ref *ref);
+
+/* Take the steps out of @spec, with all that only they mount. */
+void pre_start_drop(struct spec *spec);
+
+/* True when one task runs @step for all tasks of its revision. */
+bool pre_start_is_shared(const struct spec *spec, int64_t step);
+
+/* A spec with nothing but the image of @step and how it is pulled, borrowed from @spec. The image
+ * is NULL if the step uses the service's. For step 0 it is all of @spec. */
+struct spec pre_start_image(const struct spec *spec, size_t step);
+
+/* True when the main container of @task runs, or has run and is about to be restarted. */
+bool pre_start_is_over(const struct task *task);
+
+/* Write what messages call @step: "pre_start 2 of 3 (migrate)". */
+void pre_start_title(const struct spec *spec, int64_t step, char *out, size_t size);
+
+/* True for the name of a step or a scratch directory. */
+bool pod_name_is_valid(const char *name);
+
+/* Check the steps, the scratch directories and the owners of mounts (pod_check.c). */
+int pod_validate(const struct spec *spec, struct err *err);
+
+#endif

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * sidecars - services that are part of the service whose network they share (spec.sidecar).
+ *
+ * A sidecar has a row, revisions and tasks of its own, but always the replica count of its partner.
+ * It is stopped, started, rolled back and removed with that (apply/apply_sidecars.h). The functions
+ * only read the store, so apply may call them too.
+ */
+#ifndef WHERRY_STORE_SPEC_SIDECARS_H
+#define WHERRY_STORE_SPEC_SIDECARS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct service;
+struct store;
+
+struct sidecars {
+    struct service *items;
+    size_t n;
+};
+
+/* True when @service is a sidecar of @partner, and neither is being removed. Pure. */
+bool sidecar_is_of(const struct service *service, const struct service *partner);
+
+/* The sidecars of @partner. */
+struct sidecars sidecars_of(struct store *store, const struct service *partner);
+
+/* Free the list that sidecars_of() returned. */
+void sidecars_release(struct sidecars *sidecars);
+
+/* The revision that @sidecar had when @revision of @partner was replaced. 0: it still has that. */
+int64_t sidecar_revision_with(struct store *store, const struct service *sidecar,
+                              const struct service *partner, int64_t revision);
+
+#endif

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * sleep_spec - a service whose idle tasks sleep until the next request. Part of model.h.
+ *
+ * Each node decides which of its tasks sleep. In the state, a sleeping task is running and healthy.
+ */
+#ifndef WHERRY_STORE_SPEC_SLEEP_SPEC_H
+#define WHERRY_STORE_SPEC_SLEEP_SPEC_H
+
+#include "base/record/record.h"
+
+struct err;
+struct spec;
+
+enum {
+    SLEEP_AFTER_MIN_MS = 100,
+    SLEEP_IGNORED_PORTS_MAX = 16,
+};
+
+enum sleep_mode {
+    SLEEP_FREEZE, /* and move its memory to swap, if the node has any */
+    SLEEP_STOP,
+} WORDS(sleep_mode);
+
+struct sleep_port {
+    int64_t port;
+} RECORD(sleep_port);
+
+struct sleep_spec {
+    int64_t after_ms; /* without traffic; 0: it never sleeps */
+    enum sleep_mode mode;
+    struct sleep_port *ignored; /* traffic to these container ports does not count */
+    size_t ignored_n;
+} RECORD(sleep_spec);
+
+/* Why tasks of @spec cannot sleep, such as "a job", or NULL if they can. */
+const char *sleep_obstacle(const struct spec *spec);
+
+/* Check spec->sleep. @object begins the message. */
+int sleep_spec_validate(const struct spec *spec, const char *object, struct err *err);
+
+#endif

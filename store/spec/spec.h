@@ -1,0 +1,491 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * spec - what a service runs: an element of Compose's "services".
+ *
+ * These are records, with the units and defaults that model.h describes.
+ */
+#ifndef WHERRY_STORE_SPEC_SPEC_H
+#define WHERRY_STORE_SPEC_SPEC_H
+
+#include "base/container/container_options.h"
+#include "base/record/pair.h"
+#include "base/record/record.h"
+#include "store/network/route_spec.h"
+#include "store/spec/auto_update.h"
+#include "store/spec/autoscale.h"
+#include "store/spec/lifecycle_spec.h"
+#include "store/spec/pod_spec.h"
+#include "store/spec/sleep_spec.h"
+#include "store/spec/stateful.h"
+
+enum protocol {
+    PROTOCOL_TCP,
+    PROTOCOL_UDP,
+} WORDS(protocol);
+
+enum port_mode {
+    PORT_INGRESS, /* every member answers on it and hands on to a healthy task anywhere */
+    PORT_HOST,    /* only the task's own node does */
+} WORDS(port_mode);
+
+/* A published port: @target of a task, as @published of members. */
+struct port_spec {
+    enum protocol protocol;
+    int64_t published;
+    int64_t target;
+    enum port_mode mode;
+    char *host_ip FIELD(.since = 9); /* on this address alone, in its shortest form; "": on all */
+    /* The file gave no number: @published is picked from this range, and is 0 until then. */
+    int64_t pick_from FIELD(.since = 9);
+    int64_t pick_to FIELD(.since = 9);
+} RECORD_AS(port_spec, "port");
+
+/* Connections to @port of the service's address go to @target of a task. */
+struct service_port {
+    char *name; /* "_NAME._tcp.SERVICE" has SRV records; may be "" */
+    enum protocol protocol;
+    int64_t port;
+    int64_t target;
+} RECORD(service_port);
+
+enum name_scope {
+    NAME_OF_SERVICE WORD("service"),     /* the service's address */
+    NAME_OF_TASKS WORD("tasks"),         /* those of its healthy tasks */
+    NAME_OF_ALL_TASKS WORD("all-tasks"), /* … and of those that are not healthy, or not started */
+} WORDS(name_scope);
+
+/* Another DNS name of a service, in all its networks. */
+struct service_name {
+    char *name; /* in lower case */
+    enum name_scope answer;
+    char *cname; /* it stands for this name instead; may be "" */
+} RECORD(service_name);
+
+/* A network that the tasks are in. */
+struct attachment {
+    char *network;  /* of the same stack by its short name ("default"); with @full by its row's */
+    char **aliases; /* more names in that network's DNS */
+    size_t aliases_n;
+    bool full;
+    char *address;                /* that the one task has in it; "": one is given out */
+    char *address6;               /* the same of IPv6 */
+    char *mac FIELD(.since = 10); /* "02:42:ac:11:00:02"; "": derived */
+} RECORD(attachment);
+
+/* How off-site backups treat the volumes that a service writes to. */
+struct backup_spec {
+    /* Of those that have none of their own: by base/time/cron.h, or "off". "": the target's. */
+    char *schedule;
+    /* Commands in a task's container. One writes a dump to stdout, the other reads it from stdin.
+     * A string in the Compose file is "/bin/sh", "-c" and that string. */
+    char **dump;
+    size_t dump_n;
+    char **restore;
+    size_t restore_n;
+    bool stop; /* its tasks stop while the files are copied */
+} RECORD(backup_spec);
+
+enum mount_kind {
+    MOUNT_VOLUME, /* a named volume; source is its full name, "stack_data"; "" is anonymous */
+    MOUNT_BIND,   /* an absolute path on the task's own node, unless mount_travels() */
+    MOUNT_FILES,  /* a relative path, as the Compose reader leaves it; never stored */
+} WORDS(mount_kind);
+
+struct mount_spec {
+    enum mount_kind kind FIELD(.newer = MOUNT_FILES, .newer_since = 9);
+    char *source;
+    char *target; /* absolute path in the container */
+    bool read_only;
+    char *propagation;  /* of a bind mount: "rshared", "rslave" and their like; "": rprivate */
+    bool create_source; /* of a bind mount: make the folder on the node when nothing is there */
+    char *subpath;      /* of a volume: this folder of it is mounted; "": all */
+    /* In place of @source: a volume of its replica (stateful.h), or of the one it is a companion
+     * of. */
+    char *per_replica FIELD(.since = 10);
+    bool no_copy; /* an empty volume is not filled with what the image has at @target */
+    /* Of a volume: what its directory gets (runtime/container/mounts/mount_owner.h). "" and 0:
+     * nothing. */
+    char *uid FIELD(.since = 10);
+    char *gid FIELD(.since = 10);
+    int64_t mode FIELD(.since = 10);
+    int64_t step FIELD(.since = 10); /* the init container that alone has it (pod_spec.h) */
+    /* Of files: their set (base/fs/fileset.h). Of a volume: changes when a deploy changes files in
+     * it.
+     */
+    char *digest FIELD(.since = 9);
+    bool in_place FIELD(.since = 9); /* the volume is a user's folder (volume.folder) */
+} RECORD_AS(mount_spec, "mount");
+
+/* A config or secret as a file of the container, or a secret as one of its variables. */
+struct content_ref {
+    char *source; /* which version of it: the name of its row, "app_site@3" */
+    char *target; /* absolute path in the container */
+    char *uid;    /* "": 0 */
+    char *gid;    /* "": 0 */
+    int64_t mode; /* permission bits; 0: 0444 */
+    /* In place of @target: the variable's name, and the text around it (secret_variable.h). */
+    char *variable FIELD(.since = 10);
+    char *format FIELD(.since = 10);
+    int64_t step FIELD(.since = 10); /* as of a mount */
+} RECORD_AS(content_ref, "content");
+
+enum restart_condition {
+    RESTART_ANY, /* the default: always restart */
+    RESTART_ON_FAILURE,
+    RESTART_NONE,
+} WORDS(restart_condition);
+
+struct restart_policy {
+    enum restart_condition condition;
+    int64_t delay_ms;     /* before the first restart; it doubles each time. 0: 1 s */
+    int64_t max_attempts; /* 0: no limit */
+    int64_t window_ms;    /* a run this long resets attempts and delay. 0: 10 s */
+    int64_t max_delay_ms FIELD(.since = 11); /* 0: 60 s */
+    bool implicit FIELD(.since = 11);        /* its file has no restart setting (run_once.h) */
+} RECORD_AS(restart_policy, "restart");
+
+enum depends_condition {
+    DEPENDS_STARTED WORD("service_started"),
+    DEPENDS_HEALTHY WORD("service_healthy"),
+    DEPENDS_COMPLETED WORD("service_completed_successfully"),
+} WORDS(depends_condition);
+
+struct depends_spec {
+    char *service; /* short name, same stack */
+    enum depends_condition condition;
+    bool restart FIELD(.since = 9); /* restart this service when that one is updated or restarted */
+    bool optional FIELD(.since = 9); /* stop waiting when that one has failed */
+} RECORD_AS(depends_spec, "depends_on");
+
+enum probe_kind {
+    PROBE_COMMAND, /* health_spec.test, in the container */
+    PROBE_HTTP,    /* GET answers 200 to 399 */
+    PROBE_TCP,     /* a connection is taken */
+    PROBE_GRPC,    /* grpc.health.v1.Health/Check says SERVING */
+} WORDS(probe_kind);
+
+enum {
+    PROBE_PATH_MAX = 500, /* bytes */
+    PROBE_NAME_MAX = 120, /* bytes of a probe's host or service */
+};
+
+enum unhealthy_action {
+    UNHEALTHY_RESTART, /* the container is restarted, as restart_policy says */
+    UNHEALTHY_KEEP,    /* it runs on, out of sight of those who look for the service */
+} WORDS(unhealthy_action);
+
+/* Whether a service without a check of its own runs the HEALTHCHECK of its image. */
+enum image_check_use {
+    IMAGE_CHECK_UNSET
+        WORD("unset"), /* no; in a deploy: the member decides (node/plan/stable_order.h) */
+    IMAGE_CHECK_ON WORD("on"),
+    IMAGE_CHECK_OFF WORD("off"),
+} WORDS(image_check_use);
+
+/* What tells whether a task is healthy; a command without a test: nothing does. */
+struct health_spec {
+    char **test; /* argv to exec in the container */
+    size_t test_n;
+    int64_t interval_ms;       /* 0: 30 s */
+    int64_t timeout_ms;        /* 0: 30 s */
+    int64_t retries;           /* 0: 3 */
+    int64_t start_period_ms;   /* failures in it do not count */
+    int64_t start_interval_ms; /* between checks until the first success. 0: 1 s */
+    enum probe_kind probe;
+    int64_t port;  /* of PROBE_HTTP, PROBE_TCP and PROBE_GRPC, at the task's own address */
+    char *path;    /* of PROBE_HTTP; "": "/" */
+    char *host;    /* of PROBE_HTTP: the header Host; "": the address */
+    char *service; /* of PROBE_GRPC: the service asked for; "": the server */
+    enum unhealthy_action on_unhealthy;
+    enum image_check_use image_check FIELD(.since = 9);
+    bool https FIELD(.since = 10);           /* of PROBE_HTTP; the certificate is not verified */
+    struct pair *headers FIELD(.since = 10); /* of PROBE_HTTP */
+    size_t headers_n;
+    int64_t delay_ms FIELD(.since = 10);  /* from the start of a run to its first check */
+    int64_t successes FIELD(.since = 10); /* in a row that make it healthy; 0: 1 */
+    bool readiness FIELD(.since = 10);    /* a run is starting until it has passed, however long */
+} RECORD_AS(health_spec, "healthcheck");
+
+enum service_mode {
+    MODE_REPLICATED,
+    MODE_GLOBAL,         /* one task on every node that fits */
+    MODE_REPLICATED_JOB, /* `replicas` tasks, each runs to success once */
+    MODE_GLOBAL_JOB,     /* one such task on every node that fits */
+} WORDS(service_mode);
+
+enum endpoint_mode {
+    ENDPOINT_DEFAULT,
+    ENDPOINT_DNSRR, /* the service's name has the addresses of its tasks */
+    ENDPOINT_VIP,   /* … one address of its own */
+} WORDS(endpoint_mode);
+
+/* "node.labels.zone == a" and its like. */
+struct constraint {
+    /* "node.id", "node.hostname" (the node's name), "node.platform.os", "node.platform.arch" or
+     * "node.labels.KEY" */
+    char *key;
+    bool negated;
+    char *value;
+} RECORD(constraint);
+
+struct resources {
+    int64_t cpu_milli;
+    int64_t memory_bytes;
+    int64_t pids;
+} RECORD(resources);
+
+enum {
+    SPREAD_MAX = 8, /* labels that tasks are spread over, one within the other */
+};
+
+enum {
+    RESOURCES_MAX = 8, /* kinds of what a node lends, or a task takes */
+    RESOURCE_COUNT_MAX = 1000000000,
+};
+
+/* So many of what a node has to lend beside processors and memory: GPUs, licences. */
+struct resource {
+    char *name;
+    int64_t count;
+} RECORD(resource);
+
+enum update_failure {
+    FAILURE_PAUSE, /* the rollout stops where it is until somebody decides */
+    FAILURE_CONTINUE,
+    FAILURE_ROLLBACK, /* the revision before comes back; of a rollback: as FAILURE_PAUSE */
+} WORDS(update_failure);
+
+enum update_order {
+    ORDER_STOP_FIRST,
+    ORDER_START_FIRST,
+} WORDS(update_order);
+
+/* How tasks of one revision take the place of another's. */
+struct update_policy {
+    int64_t parallelism; /* 0: 1 */
+    int64_t delay_ms;    /* between two steps */
+    enum update_failure failure;
+    int64_t monitor_ms;           /* a task that fails so soon after it came up counts; 0: 5 s */
+    int64_t max_failure_permille; /* more of the slots failing are a failed rollout */
+    enum update_order order;
+    /* Its file has no order: see scheduler/rollout/replace.h. */
+    bool prefers_start_first FIELD(.since = 11);
+} RECORD_AS(update_policy, "update");
+
+enum concurrency {
+    CONCURRENCY_FORBID, /* a run that is due while one is under way is skipped */
+    CONCURRENCY_ALLOW,
+    CONCURRENCY_REPLACE, /* … ends that one */
+} WORDS(concurrency);
+
+/* What MODE_REPLICATED_JOB and MODE_GLOBAL_JOB say of their runs. */
+struct job_spec {
+    int64_t parallelism; /* tasks of a run at once; 0: all */
+    int64_t deadline_ms; /* a run that takes longer has failed; 0: none */
+    char *schedule;      /* crontab(5), "0 3 * * *"; "": one run for each revision */
+    char *time_zone;     /* "Europe/Berlin"; "": UTC */
+    enum concurrency concurrency;
+    int64_t catch_up_ms; /* a run missed by no more than this is made up for; 0: 60 s; -1: never */
+    int64_t history;     /* ended runs that are kept; 0: 5 */
+} RECORD_AS(job_spec, "job");
+
+enum pull_policy {
+    PULL_MISSING, /* what is on the node is used */
+    PULL_ALWAYS,  /* each deploy asks the registry what the name stands for */
+    PULL_NEVER,   /* it must be on a member already */
+} WORDS(pull_policy);
+
+enum {
+    HOOKS_MAX = 16, /* of each kind */
+};
+
+/* A command that is run in a task's container after its start, or before its stop signal. */
+struct hook_spec {
+    char **command;
+    size_t command_n;
+    char **environment; /* "K=V", over the container's */
+    size_t environment_n;
+    char *user;        /* "": the container's */
+    char *working_dir; /* "": the container's */
+    bool privileged;
+} RECORD_AS(hook_spec, "hook");
+
+/* Set when the cluster built a service's image, which no registry has then. */
+struct built_image {
+    char *source; /* the digest of its recipe (base/dockerfile/recipe.h) */
+    int64_t at_ms;
+    bool whole_context; /* as in its recipe */
+} RECORD(built_image);
+
+#define SOLO_STACK "docker-run"
+
+/* Set when a service is a single container, as `docker run` makes it (docker_run.h). */
+struct solo_spec {
+    char *name;
+    char *id;                /* 64 hexadecimal digits */
+    int64_t run;             /* it is to be in this run or a later one; 0: it is to rest */
+    int64_t grace_ms;        /* of the last stop; 0: the spec's; -1: it is killed at once */
+    int64_t remove_ms;       /* it is removed so long after its end; 0: it stays */
+    struct port_spec *ports; /* the spec has them only while it runs */
+    size_t ports_n;
+    bool stdin_once;
+    char *given; /* JSON that Docker's clients want to see again */
+} RECORD_AS(solo_spec, "solo");
+
+/* What a mounted docker.sock allows (docker_access.h). */
+enum docker_role {
+    DOCKER_ROLE_DEFAULT WORD("default"), /* the same as admin, but nobody chose it */
+    DOCKER_ROLE_VIEWER WORD("viewer"),
+    DOCKER_ROLE_ADMIN WORD("admin"),
+} WORDS(docker_role);
+
+struct spec {
+    char *image;
+    char **entrypoint; /* with entrypoint_set: instead of the image's */
+    size_t entrypoint_n;
+    bool entrypoint_set;
+    char **command; /* with command_set: instead of the image's cmd */
+    size_t command_n;
+    bool command_set;
+    char **environment; /* "K=V", sorted by key */
+    size_t environment_n;
+    struct pair *labels; /* sorted by key */
+    size_t labels_n;
+    /* What a Docker client wrote and no other field gives back
+     * (node/frontend/docker/swarm/swarm_spec.h). */
+    struct pair *swarm FIELD(.since = 9);
+    size_t swarm_n;
+    char *user;
+    char *working_dir;
+    char *hostname;
+    char *stop_signal;
+    int64_t stop_grace_ms; /* 0: 10 s */
+    bool read_only;
+    struct port_spec *ports;
+    size_t ports_n;
+    struct route_spec *routes FIELD(.since = 9);
+    size_t routes_n;
+    struct attachment *networks; /* empty: no network but loopback */
+    size_t networks_n;
+    struct pair *links FIELD(.since = 9); /* for its own tasks each key means the name in value */
+    size_t links_n;
+    struct service_port *service_ports FIELD(.since = 10);
+    size_t service_ports_n;
+    struct service_name *names FIELD(.since = 10);
+    size_t names_n;
+    char **domains FIELD(.since = 10); /* in which its tasks' lookups try those names first */
+    size_t domains_n;
+    struct mount_spec *mounts;
+    size_t mounts_n;
+    struct restart_policy restart;
+    struct depends_spec *depends_on;
+    size_t depends_on_n;
+    struct health_spec health;
+    enum service_mode mode;
+    int64_t replicas; /* of replicated services and jobs */
+    struct constraint *constraints;
+    size_t constraints_n;
+    int64_t max_per_node; /* 0: no limit */
+    struct resources reservations;
+    struct resources limits;
+    struct update_policy update;
+    /* What the name stood for when the service was deployed, "docker.io/library/web@sha256:…"; "":
+     * nobody knew. Every task runs these bits. */
+    char *image_digest;
+    /* The processors that those bits are for, "amd64,arm64"; "": not known. */
+    char *image_architectures FIELD(.since = 9);
+    struct built_image built FIELD(.since = 9);
+    enum pull_policy pull_policy;
+    char *platform; /* "linux/arm64"; "": the node's own */
+    struct container_options options;
+    struct update_policy rollback;
+    struct auto_update auto_update FIELD(.since = 9);
+    struct job_spec job;
+    struct pre_start *pre_start FIELD(.since = 10);
+    size_t pre_start_n;
+    struct scratch_mount *scratch FIELD(.since = 10);
+    size_t scratch_n;
+    struct hook_spec *post_start FIELD(.since = 9);
+    size_t post_start_n;
+    struct hook_spec *pre_stop FIELD(.since = 9);
+    size_t pre_stop_n;
+    struct resource *resources; /* taken from the node's */
+    size_t resources_n;
+    char **spread; /* labels, "node.labels.zone": as many tasks for each value, the first first */
+    size_t spread_n;
+    enum endpoint_mode endpoint_mode;
+    bool single;         /* never two tasks of a slot at once, whatever is cut off or frozen */
+    int64_t lease_ms;    /* of a single service; 0: 15 s */
+    int64_t failover_ms; /* tasks of a lost node wait so long for it; 0: not; -1: for ever */
+    int64_t drain_ms;    /* from leaving DNS and ports to the signal; 0: the default; -1: none */
+    int64_t rollout_deadline_ms; /* a rollout without progress for so long failed. 0: 10 min */
+    bool no_rebalance;           /* a task that runs stays where it is */
+    int64_t restarts;            /* counts `restart` by hand, each of which is a rollout */
+    struct content_ref *configs;
+    size_t configs_n;
+    struct content_ref *secrets;
+    size_t secrets_n;
+    /* A changed config or secret is put in its place and the process gets this signal ("SIGHUP"),
+     * instead of new tasks. "": new tasks. */
+    char *on_change;
+    /* Each task is in the network of the task in the same slot of this service of the stack, on its
+     * node, and has none of its own. "": not so. */
+    char *network_of;
+    struct solo_spec solo FIELD(.since = 9);
+    /* Its host paths give it no home, and it is not kept with other services or their volumes. */
+    bool no_affinity FIELD(.since = 10);
+    enum docker_role docker FIELD(.since = 10);
+    char *container_name FIELD(.since = 10); /* another name of its task in Docker's API */
+    /* The stack of @network_of; "": its own. A deploy request may have SPEC_ANY_STACK. */
+    char *network_stack FIELD(.since = 10);
+    /* It is part of the service @network_of, and is scaled and stopped with that (sidecars.h). */
+    bool sidecar FIELD(.since = 10);
+    /* Where its tasks may connect (base/net/egress_rule.h); empty: anywhere. */
+    char **egress FIELD(.since = 10);
+    size_t egress_n;
+    /* Like @network_of, but each task keeps its own network: it is there for @pid_of or @ipc_of. */
+    char *partner FIELD(.since = 10);
+    /* The container whose PID or IPC namespace it joins: its ID on the node ("t42"),
+     * SPEC_NETWORK_TASK or SPEC_PARTNER_TASK. "": none. */
+    char *pid_of FIELD(.since = 10);
+    char *ipc_of FIELD(.since = 10);
+    char **exposed FIELD(.since = 10); /* "80/tcp": Compose's expose, for Docker's API */
+    size_t exposed_n;
+    struct backup_spec backup FIELD(.since = 10);
+    struct autoscale autoscale FIELD(.since = 10);
+    struct stateful stateful FIELD(.since = 10);
+    /* A run is restarted when one of these fails. The other checks wait until @startup has passed.
+     */
+    struct health_spec liveness FIELD(.since = 10);
+    struct health_spec startup FIELD(.since = 10);
+    /* Its node expands $(NAME) in @environment, @entrypoint and @command (task_facts.h). */
+    bool expand FIELD(.since = 10);
+    struct sleep_spec sleep FIELD(.since = 10);
+    bool prefer_site FIELD(.since = 10); /* connections go to tasks at the client's site if any */
+    bool stops_first FIELD(.since = 11); /* its file says stop-first, which then applies to moves */
+    struct lifecycle lifecycle FIELD(.since = 11);
+} RECORD(spec);
+
+#define SPEC_ANY_STACK    "*"       /* network_of is a container's name, still to be looked up */
+#define SPEC_NETWORK_TASK "network" /* the task whose network it shares */
+#define SPEC_PARTNER_TASK "partner" /* the task of spec.partner in its slot */
+
+/* The service that the tasks of @spec run beside, or "". Borrowed. */
+static inline const char *spec_beside(const struct spec *spec)
+{
+    return spec->network_of && *spec->network_of ? spec->network_of : spec->partner ?: "";
+}
+
+/* The stack of spec->network_of, for a service of @own_stack. Borrowed. */
+static inline const char *spec_network_stack(const struct spec *spec, const char *own_stack)
+{
+    return spec->network_stack && *spec->network_stack ? spec->network_stack : own_stack;
+}
+
+/* True for a single container. */
+static inline bool spec_is_solo(const struct spec *spec)
+{
+    return spec->solo.name && *spec->solo.name;
+}
+
+#endif

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * stateful - a service whose replicas are numbered and keep their data. Part of model.h.
+ *
+ * Replica N is in slot N + 1 and has the hostname NAME-N. Its per-replica volumes are slot volumes
+ * (slot_data.h) that are known by a name in place of a path, so that its init containers and
+ * companions can mount them anywhere. scheduler/rollout/ordered.h has the rules for starts and
+ * updates.
+ *
+ * Pure functions; any thread.
+ */
+#ifndef WHERRY_STORE_SPEC_STATEFUL_H
+#define WHERRY_STORE_SPEC_STATEFUL_H
+
+#include "base/record/record.h"
+
+struct err;
+struct spec;
+
+enum {
+    STATEFUL_FIRST_MAX = 1000000,
+    STATEFUL_VOLUMES_MAX = 64,
+    STATEFUL_VOLUME_NAME_MAX = 128, /* bytes */
+    STATEFUL_BASE_MAX = 55,         /* bytes of NAME, so that NAME-N is one label in DNS */
+};
+
+enum stateful_start {
+    START_ORDERED, /* a replica starts when those before it are healthy */
+    START_PARALLEL,
+} WORDS(stateful_start);
+
+struct stateful {
+    bool on; /* the rest is empty otherwise */
+    enum stateful_start start;
+    int64_t first;  /* the number of the replica in slot 1 */
+    char **volumes; /* that each replica has, sorted; see mount_spec.per_replica */
+    size_t volumes_n;
+} RECORD(stateful);
+
+/* The hostname of the replica in @slot of @service, which runs @spec, as a new string: "db-0".
+ * NULL unless the service is stateful. */
+char *stateful_hostname(const struct spec *spec, const char *service, int64_t slot);
+
+/* True if each replica of @spec has the volume @name. */
+bool stateful_has_volume(const struct spec *spec, const char *name);
+
+/* True if a task of @spec never starts without its slot's data, however long that takes. */
+bool stateful_waits_for_data(const struct spec *spec);
+
+/* Check spec->stateful and the per-replica mounts. @object begins the message. */
+int stateful_validate(const struct spec *spec, const char *object, struct err *err);
+
+#endif

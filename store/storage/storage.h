@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * storage - the classes of storage that a task can mount.
+ *
+ * Placement, planned moves, plans and status all decide by a mount's class, so that they agree on
+ * what has to be kept. docs/guides/volumes.md describes the classes for users.
+ *
+ * Pure functions; any thread.
+ */
+#ifndef WHERRY_STORE_STORAGE_STORAGE_H
+#define WHERRY_STORE_STORAGE_STORAGE_H
+
+#include "store/model.h"
+
+enum storage_class {
+    STORAGE_VOLUME, /* a named volume or a writable project directory: it has a home node */
+    STORAGE_HOST,   /* an absolute path on the task's node */
+    STORAGE_SLOT,   /* an anonymous volume: it belongs to the task's slot */
+    STORAGE_REMOTE, /* a volume on a file server, which every node can mount */
+    STORAGE_MEMORY, /* a tmpfs volume: each node has its own, and nothing in it lasts */
+    STORAGE_COPY,   /* files from the project, copied to every node that runs a task */
+};
+
+/* The class of the named volume @volume: STORAGE_VOLUME, STORAGE_REMOTE or STORAGE_MEMORY. */
+enum storage_class storage_of_volume(const struct volume *volume);
+
+/* The class of @mount. @volume is the named volume that it mounts; with NULL, a named volume counts
+ * as STORAGE_VOLUME. */
+enum storage_class storage_of_mount(const struct mount_spec *mount, const struct volume *volume);
+
+/* True when a task of @spec can write to a volume or to data at a host path. */
+bool spec_writes_storage(const struct spec *spec);
+
+/* Storage that tasks of both @a and @b can write to, as a new string for people ("volume app_data"
+ * or a host path), or NULL. */
+char *storage_written_by_both(const struct spec *a, const struct spec *b);
+
+/* True when two descriptions of a volume mount the same file system in the same way, or none. */
+bool storage_same_mount(const struct volume *a, const struct volume *b);
+
+/* The key under which a node remembers that storage has held data (storage_mark.h): the absolute
+ * path for a host path, a project directory or a volume that binds one, and else the volume's name.
+ * NULL for storage that has no such identity. The caller frees the result. */
+char *storage_key(const struct mount_spec *mount, const struct volume *volume);
+
+/* The same for the named volume @volume. */
+char *storage_key_of_volume(const struct volume *volume);
+
+/* The same for the host path @path. */
+char *storage_key_of_path(const char *path);
+
+/* True for a key in a directory that the system empties when it boots, such as /tmp. */
+bool storage_key_is_temporary(const char *key);
+
+#endif

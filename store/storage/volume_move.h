@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * volume_move - which services go along when a volume moves to another node.
+ *
+ * A move is a restore (offsite.h) from ORIGIN_MOVE, which the new home carries out. In each phase,
+ * a row waits at 100 percent until all rows of its group are there:
+ *
+ *     FETCHING   the volume is copied while its tasks run
+ *     SWAPPING   the tasks are held, and the last changes are copied
+ *     DONE       the volume has its new home, and its tasks are replaced
+ *
+ * The old copy is never changed, so a failure only has to release the tasks. It is given up as soon
+ * as one of its two nodes is down. Pure functions; the store's thread.
+ */
+#ifndef WHERRY_STORE_STORAGE_VOLUME_MOVE_H
+#define WHERRY_STORE_STORAGE_VOLUME_MOVE_H
+
+#include "store/offsite/offsite.h"
+
+enum {
+    VOLUME_MOVE_MAX = 64, /* volumes that move together */
+};
+
+struct moving_services {
+    struct service *list;
+    size_t list_n;
+} RECORD(moving_services);
+
+/* List the services that have to run where @volume is: those that mount it, and those that share a
+ * pod or a network namespace with one of them. Global services stay where they are. */
+void volume_move_services(struct store *store, const char *volume, struct moving_services *ret);
+
+/* Return true if @service has a task that runs, and is meant to. */
+bool volume_move_interrupts(struct store *store, const struct service *service);
+
+/* Get a service that is doing work that runs once, which a move or conversion of @volume has to
+ * wait for. The caller frees the name. Returns NULL if there is none. */
+char *volume_move_awaited_work(struct store *store, const char *volume);
+
+#endif

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/task/task_serving.h"
+
+#include "base/base.h"
+
+#include "store/task/held_task.h"
+
+int64_t task_steady_ms(const struct task *task)
+{
+    return task->health == HEALTH_NONE ? task->state_ms + TASK_STEADY_MS : 1;
+}
+
+bool task_takes_requests(const struct task *task)
+{
+    return task->desired == DESIRED_RUN && task->state == TASK_RUNNING &&
+           !(task->reason && *task->reason && reason_withdraws(reason_parse(task->reason)));
+}
+
+bool task_is_known_to_serve(const struct task *task)
+{
+    return task_is_healthy(task) && (task->health == HEALTH_HEALTHY || task->ports.open > 0);
+}
+
+bool task_works(const struct task *task)
+{
+    return task_is_healthy(task) && !*str_or_empty(task->last_failure);
+}
+
+bool task_is_silent(const struct task *task)
+{
+    return task->ports.open == 0 && task->ports.closed > 0;
+}
+
+bool task_may_serve(const struct task *task)
+{
+    return task_is_healthy(task) && !task_is_silent(task);
+}
+
+bool task_listens_like(const struct task *task, const struct task *old)
+{
+    /* Once a port is reported as a problem, it is no longer expected to open. */
+    const bool may_stay_closed = old->ports.closed > 0 || task->problem.port != 0;
+    return task->ports.closed == 0 || (task->ports.open >= old->ports.open && may_stay_closed);
+}

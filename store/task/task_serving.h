@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * task_serving - whether a task can take requests, as far as its node can tell.
+ *
+ * A health check decides that if there is one. Otherwise the task's published and ingress ports do.
+ * Many programs never open some of theirs, so a task is measured against the one it replaces. Pure.
+ */
+#ifndef WHERRY_STORE_TASK_TASK_SERVING_H
+#define WHERRY_STORE_TASK_TASK_SERVING_H
+
+#include "store/model.h"
+
+enum {
+    TASK_PORTS_LEVEL = 11, /* the feature level from which nodes report task.ports */
+    TASK_STEADY_MS = 700,  /* that a task without a health check must run to show that it starts */
+};
+
+/* Return the time from which the healthy @task has shown that its program does not exit at once. */
+int64_t task_steady_ms(const struct task *task);
+
+/* Return true if new requests may be sent to @task: it runs, and is not about to stop. */
+bool task_takes_requests(const struct task *task);
+
+/* Return true if @task has passed a health check or listens on a port. */
+bool task_is_known_to_serve(const struct task *task);
+
+/* Return true if @task is healthy, and has recovered from its last failure. One that keeps crashing
+ * is running now and then. */
+bool task_works(const struct task *task);
+
+/* Return true if @task has ports to listen on, and has opened none of them. */
+bool task_is_silent(const struct task *task);
+
+/* Return true if @task is healthy and not silent. */
+bool task_may_serve(const struct task *task);
+
+/* Return true if @task has opened enough of its ports to take over from @old. */
+bool task_listens_like(const struct task *task, const struct task *old);
+
+#endif

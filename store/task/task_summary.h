@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * task_summary - what a task is doing now, together with why it last failed. Pure.
+ */
+#ifndef WHERRY_STORE_TASK_TASK_SUMMARY_H
+#define WHERRY_STORE_TASK_TASK_SUMMARY_H
+
+#include <stdbool.h>
+
+struct task;
+
+/* Return a new string: @now, which describes @task and may be empty or NULL, followed by the task's
+ * last failure. The failure is left out if @now begins with it. */
+char *task_summary(const struct task *task, const char *now);
+
+/* Return true if the last pull of the image of @task has failed, also while it is retried. */
+bool task_cannot_pull(const struct task *task);
+
+#endif

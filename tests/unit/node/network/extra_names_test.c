@@ -1,0 +1,229 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The names that specs give their services, within a stack and between stacks. */
+#include "../store/world.h"
+
+#include "node/network/dns/names.h"
+#include "store/network/cluster_network.h"
+
+#include <arpa/inet.h>
+
+static struct attachment networks[] = {{.network = CLUSTER_NETWORK, .full = true},
+                                       {.network = "default"}};
+static char *domains[] = {"ns.svc.test", "svc.test"};
+static struct name_answer found;
+static const struct in_addr node;
+
+static struct deploy_service service_of(char *name, struct service_name *entry)
+{
+    return (struct deploy_service){.name = name,
+                                   .spec = {.image = "i",
+                                            .replicas = 3,
+                                            .networks = networks,
+                                            .networks_n = 2,
+                                            .names = entry,
+                                            .names_n = entry != NULL,
+                                            .domains = domains,
+                                            .domains_n = 2}};
+}
+
+static void deploy_as(struct world *w, char *stack, struct deploy_service service, bool by_deployer)
+{
+    cleanup_of(stack) struct stack row = {0};
+    store_find(w->store, TABLE_STACK, stack, &row);
+    must(w, CHANGE_STACK_DEPLOY,
+         &(struct change_stack_deploy){.name = stack,
+                                       .project = "p",
+                                       .expected_revision = row.revision,
+                                       .by_deployer = by_deployer,
+                                       .services = &service,
+                                       .services_n = 1,
+                                       .networks = (char *[]){"default"},
+                                       .networks_n = 1});
+}
+
+static void deploy(struct world *w, char *stack, struct deploy_service service)
+{
+    deploy_as(w, stack, service, false);
+}
+
+static struct in_addr parse(const char *text)
+{
+    struct in_addr address;
+    assert_int_equal(inet_pton(AF_INET, text, &address), 1);
+    return address;
+}
+
+/* Its first address. Unless it @runs, it is only placed. */
+static struct in_addr task_in(struct world *w, const char *service, int64_t slot, bool runs,
+                              enum task_health health)
+{
+    const struct change_result placed = place(w, service, slot, 1);
+    assert_int_equal(placed.err.code, 0);
+    if (runs)
+        report(w, 1,
+               (struct task_observation){.task_id = placed.id,
+                                         .state = TASK_RUNNING,
+                                         .health = health,
+                                         .run = 1,
+                                         .sequence = 1});
+    cleanup_of(task) struct task task = get_task(w, placed.id);
+    return parse(task.addresses[0].address);
+}
+
+static struct in_addr run(struct world *w, const char *service, int64_t slot)
+{
+    return task_in(w, service, slot, true, HEALTH_NONE);
+}
+
+static enum reachability is_up(void *arg, const struct node *row)
+{
+    (void)arg;
+    (void)row;
+    return PEER_REACHABLE;
+}
+
+/* -1: unknown. */
+static int ask(struct world *w, struct in_addr from, const char *name, bool ports)
+{
+    struct names *names = names_new(w->store, is_up, NULL);
+    const bool known = (ports ? names_services : names_lookup)(names, from, name, &found);
+    names_free(names);
+    return known ? (int)found.n : -1;
+}
+
+static bool leads_to(struct world *w, struct in_addr from, const char *name, const char *service)
+{
+    cleanup_of(service) struct service row = get_service(w, service);
+    return ask(w, from, name, false) == 1 &&
+           found.items[0].address.s_addr == parse(row.addresses[0].address).s_addr;
+}
+
+static int setup(void **state)
+{
+    world_setup(state);
+    init_cluster(*state);
+    must(*state, CHANGE_LEVEL_RAISE, &(struct change_level_raise){.level = LEVEL_KNOWN});
+    deploy(*state, "app", service_of("client", NULL));
+    return 0;
+}
+
+static struct service_name db = {.name = "db.ns.svc.test"};
+
+static void domains_shorten_a_name_and_come_before_services(void **state)
+{
+    struct world *w = *state;
+    deploy(w, "app", service_of("db", NULL));
+    deploy(w, "app", service_of("proxy", &db));
+    const struct in_addr client = run(w, "app.client", 1);
+    static const char *const names[] = {"db", "db.ns", "DB.ns.svc.test."};
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+        assert_true(leads_to(w, client, names[i], "app.proxy"));
+    assert_true(leads_to(w, client, "db.app", "app.db"));
+    assert_int_equal(ask(w, client, "db.other", false), -1);
+    assert_int_equal(ask(w, client, "x.db.ns", false), -1);
+}
+
+static void a_stack_finds_its_own_and_others_the_oldest(void **state)
+{
+    struct world *w = *state;
+    deploy(w, "old", service_of("pg", &db));
+    deploy(w, "a-new", service_of("pg", &db));
+    assert_true(leads_to(w, run(w, "a-new.pg", 1), "db", "a-new.pg"));
+    assert_true(leads_to(w, run(w, "app.client", 1), "db", "old.pg"));
+    const struct in_addr client = run(w, "app.client", 2);
+    assert_int_equal(ask(w, client, "pg", false), -1);
+    assert_true(leads_to(w, client, "pg.old", "old.pg"));
+}
+
+static void a_name_stays_in_its_networks(void **state)
+{
+    struct world *w = *state;
+    struct deploy_service apart = service_of("pg", &db);
+    apart.spec.networks = &networks[1];
+    apart.spec.networks_n = 1;
+    deploy_as(w, "tenant", apart, true);
+    assert_int_equal(ask(w, run(w, "app.client", 1), "db", false), -1);
+    assert_int_equal(ask(w, node, db.name, false), -1);
+    deploy(w, "other", apart);
+    assert_true(leads_to(w, node, db.name, "other.pg"));
+}
+
+static void of_services_that_share_a_name_those_with_tasks_answer(void **state)
+{
+    struct world *w = *state;
+    deploy(w, "app", service_of("blue", &db));
+    deploy(w, "app", service_of("green", &db));
+    const struct in_addr client = run(w, "app.client", 1);
+    assert_int_equal(ask(w, client, "db", false), 2);
+    run(w, "app.green", 1);
+    assert_true(leads_to(w, client, "db", "app.green"));
+}
+
+static void names_of_tasks_and_replicas(void **state)
+{
+    struct world *w = *state;
+    struct service_name names[] = {{.name = "ready.ns.svc.test", .answer = NAME_OF_TASKS},
+                                   {.name = "all.ns.svc.test", .answer = NAME_OF_ALL_TASKS}};
+    struct service_port port = {.name = "gossip", .port = 7946, .target = 7946};
+    struct deploy_service pg = service_of("pg", names);
+    pg.spec.names_n = 2;
+    pg.spec.service_ports = &port;
+    pg.spec.service_ports_n = 1;
+    pg.spec.stateful = (struct stateful){.on = true, .start = START_PARALLEL, .first = 5};
+    deploy(w, "app", pg);
+    const struct in_addr client = run(w, "app.client", 1), first = run(w, "app.pg", 1);
+    const struct in_addr sick = task_in(w, "app.pg", 2, true, HEALTH_UNHEALTHY);
+    task_in(w, "app.pg", 3, false, HEALTH_NONE);
+    assert_int_equal(ask(w, client, "all", false), 3);
+    assert_int_equal(ask(w, client, "ready", false), 1);
+    assert_int_equal(found.items[0].address.s_addr, first.s_addr);
+    assert_int_equal(ask(w, client, "pg-6.all.ns", false), 1);
+    assert_int_equal(found.items[0].address.s_addr, sick.s_addr);
+    assert_int_equal(ask(w, client, "pg-6.ready", false), 0);
+    assert_int_equal(ask(w, sick, "pg-6.ready", false), 1);
+    assert_int_equal(ask(w, client, "pg-4.all", false), -1);
+    assert_int_equal(ask(w, client, "pg-99999999999999999999.all", false), -1);
+    assert_int_equal(ask(w, client, "_gossip._tcp.ready", true), 1);
+    assert_int_equal(found.items[0].port, 7946);
+    assert_string_equal(found.items[0].target, "pg-5.ready.ns.svc.test");
+    assert_int_equal(ask(w, client, "_gossip._udp.ready", true), 0);
+    assert_int_equal(ask(w, client, "all", true), 3);
+}
+
+static void a_name_can_stand_for_another(void **state)
+{
+    struct world *w = *state;
+    deploy(w, "app",
+           service_of("x", &(struct service_name){.name = db.name, .cname = "a.example"}));
+    const struct in_addr client = run(w, "app.client", 1);
+    assert_int_equal(ask(w, client, "db", false), 0);
+    assert_string_equal(found.cname, "a.example");
+    assert_int_equal(ask(w, client, "x", false), 1);
+    assert_string_equal(found.cname, "");
+}
+
+static void a_lone_task_needs_its_service_address_for_translated_ports(void **state)
+{
+    struct world *w = *state;
+    struct deploy_service web = service_of("web", NULL);
+    web.spec.replicas = 1;
+    web.spec.service_ports = &(struct service_port){.port = 80, .target = 8080};
+    web.spec.service_ports_n = 1;
+    deploy(w, "app", web);
+    assert_true(leads_to(w, run(w, "app.web", 1), "web", "app.web"));
+}
+
+int main(void)
+{
+#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, world_teardown)
+    const struct CMUnitTest tests[] = {
+        TEST(domains_shorten_a_name_and_come_before_services),
+        TEST(a_stack_finds_its_own_and_others_the_oldest),
+        TEST(a_name_stays_in_its_networks),
+        TEST(of_services_that_share_a_name_those_with_tasks_answer),
+        TEST(names_of_tasks_and_replicas),
+        TEST(a_name_can_stand_for_another),
+        TEST(a_lone_task_needs_its_service_address_for_translated_ports),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
