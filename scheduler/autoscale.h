@@ -109,7 +109,7 @@ struct autoscale_decision autoscale_decide(const struct autoscale_input *in,
                                            const struct autoscale_sample *sample,
                                            struct autoscale_history *history);
 
-/* --- autoscale_explain.c ---------------------------------------------------------------------- */
+/* --- in words --------------------------------------------------------------------------------- */
 
 /* Append the figures of @sample beside their targets: "CPU at 95% in each of 2 tasks (target 70% of
  * one core)". */

@@ -13,7 +13,7 @@ node/task/agent/hooks.c                | attach_receive shim_frames_next | lines
 node/backup/offsite/dump.c             | attach_receive shim_frames_next | lines
 node/backup/offsite/dump_load.c        | attach_receive shim_frames_next | lines
 node/backup/offsite/dump_load.c        | container_processes             | it only looks for the entrypoint
-node/task/sleep/sleep_jobs.c           | container_processes             | it only looks for PostgreSQL
+node/task/sleep/sleep.c                | container_processes             | it only looks for PostgreSQL
 node/api/service/api_logs.c            | log_read_cri                    | logs are not masked
 node/api/container/api_container.c     | log_read_cri                    | logs are not masked
 node/frontend/session/session.c        | attach_receive                  | sessions are not masked

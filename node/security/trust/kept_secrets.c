@@ -3,10 +3,13 @@
 
 #include "base/base.h"
 #include "base/text/drawn_secret.h"
+#include "base/text/random_word.h"
 #include "node/common/daemon.h"
 #include "node/security/trust/contents.h"
 #include "node/security/trust/daemon_parts.h"
 #include "node/security/trust/keys.h"
+
+#include <ctype.h>
 
 enum {
     NAMES_SHOWN_MAX = 12,
@@ -106,4 +109,232 @@ int kept_secrets_apply(struct daemon *d, struct deploy_request *request, struct 
         seal_wipe(&secrets[i].result);
     }
     return rv;
+}
+
+/* --- which values give way to stored ones ----------------------------------------------------- */
+
+enum {
+    CONTEXT_MAX = 32, /* bytes before a word that say what it is, such as "secret_key: " */
+    WORDS_MAX = 1024, /* looked up in one deploy, since each takes a pass over a text */
+};
+
+/* A value that the deploy brings, and the stored one that takes its place. */
+struct swap {
+    struct secret_text given, stored;
+    bool is_unique; /* the given value cannot be in a text by chance */
+};
+
+struct merge {
+    struct kept_secret *secrets;
+    size_t n;
+    struct swap swaps[KEPT_VALUES_MAX + 1];
+    size_t swaps_n;
+    size_t words_n;
+};
+
+static struct secret_text whole(const struct buf *b)
+{
+    return (struct secret_text){str_or_empty(b->data), b->len};
+}
+
+/* A value is used without the line ending that its file has. */
+static struct secret_text trimmed(const struct buf *b)
+{
+    return drawn_secret_trim(str_or_empty(b->data), b->len);
+}
+
+static bool equals(struct secret_text a, struct secret_text b)
+{
+    return a.len == b.len && memcmp(a.data, b.data, a.len) == 0;
+}
+
+/* The first @value in @text from offset @from on that is no part of a longer word, or NULL. */
+static const char *find(struct secret_text text, size_t from, struct secret_text value)
+{
+    const char *end = text.data + text.len;
+    for (const char *at = text.data + from;
+         value.len > 0 && (at = memmem(at, (size_t)(end - at), value.data, value.len));
+         at += value.len)
+        if ((at == text.data || !isalnum((unsigned char)at[-1])) &&
+            (at + value.len == end || !isalnum((unsigned char)at[value.len])))
+            return at;
+    return NULL;
+}
+
+static bool is_wanted(const struct merge *m, struct secret_text value)
+{
+    for (size_t i = 0; i < m->n; i++)
+        if (m->secrets[i].rule == KEPT_REPLACED && equals(trimmed(&m->secrets[i].given), value))
+            return true;
+    return false;
+}
+
+/* A connection string, say, must follow a password that is replaced. */
+static bool embeds_wanted(const struct merge *m, const struct kept_secret *s)
+{
+    for (size_t i = 0; i < m->n; i++)
+        if (m->secrets[i].rule == KEPT_REPLACED &&
+            !equals(whole(&m->secrets[i].given), whole(&m->secrets[i].stored)) &&
+            find(whole(&s->given), 0, trimmed(&m->secrets[i].given)) &&
+            find(whole(&s->stored), 0, trimmed(&m->secrets[i].stored)))
+            return true;
+    return is_wanted(m, trimmed(&s->given));
+}
+
+static bool differs(const struct kept_secret *s)
+{
+    return s->rule == KEPT_STAYS && s->stored.len > 0 &&
+           !equals(whole(&s->given), whole(&s->stored));
+}
+
+static enum drawn_verdict judge(const struct merge *m, const struct kept_secret *s)
+{
+    const struct secret_text given = trimmed(&s->given), stored = trimmed(&s->stored);
+    if (s->rule != KEPT_STAYS || s->stored.len == 0)
+        return DRAWN_NOT;
+    enum drawn_verdict verdict = drawn_secret_is_document(given) ? DRAWN_WORDS : DRAWN_WHOLE;
+    if (s->key && !equals(given, stored))
+        verdict = drawn_secret_judge(s->key, given, stored);
+    return verdict == DRAWN_WHOLE && differs(s) && embeds_wanted(m, s) ? DRAWN_WORDS : verdict;
+}
+
+static bool has_swap(const struct merge *m, struct secret_text given, struct secret_text stored)
+{
+    for (size_t i = 0; i < m->swaps_n; i++)
+        if (equals(m->swaps[i].given, given) || equals(m->swaps[i].stored, stored))
+            return true;
+    return false;
+}
+
+static void add_swap(struct merge *m, struct secret_text given, struct secret_text stored,
+                     bool is_unique)
+{
+    if (m->swaps_n <= KEPT_VALUES_MAX && !equals(given, stored) && !is_wanted(m, given))
+        m->swaps[m->swaps_n++] = (struct swap){given, stored, is_unique};
+}
+
+/* A Compose file may keep any value, but only a drawn one is replaced in other secrets. */
+static void swap_whole(struct merge *m, const struct kept_secret *s)
+{
+    const struct secret_text given = trimmed(&s->given), stored = trimmed(&s->stored);
+    if (s->key || drawn_secret_judge("password", given, stored) != DRAWN_NOT)
+        add_swap(m, given, stored,
+                 given.len >= RANDOM_WORD_MIN && random_word_bits(given.data, given.len) > 0);
+}
+
+/* Look in the stored text for the word that stood where @word does now, after @context. */
+static void match_word(struct merge *m, const struct kept_secret *s, struct secret_text context,
+                       struct secret_text word)
+{
+    const struct secret_text given = whole(&s->given), stored = whole(&s->stored);
+    size_t at = 0;
+    for (size_t len; (len = random_word_next(stored.data, stored.len, &at)); at += len) {
+        const struct secret_text old = {stored.data + at, len};
+        if (at < context.len ||
+            !equals((struct secret_text){old.data - context.len, context.len}, context) ||
+            has_swap(m, word, old) ||
+            !random_word_is_redrawn(word.data, word.len, old.data, old.len))
+            continue;
+        if (!find(given, 0, old)) {
+            add_swap(m, word, old, true);
+            return;
+        }
+        if (++m->words_n > WORDS_MAX)
+            return;
+    }
+}
+
+/* The end of @context that names the word after it, such as "Password=" of "Host=db;Password=". */
+static struct secret_text last_name(struct secret_text context)
+{
+    size_t start = context.len;
+    while (start > 0 && !isalnum((unsigned char)context.data[start - 1]))
+        start--;
+    while (start > 0 && (isalnum((unsigned char)context.data[start - 1]) ||
+                         strchr("_-.", context.data[start - 1])))
+        start--;
+    return (struct secret_text){context.data + start, context.len - start};
+}
+
+/* @by_name is for a second pass, which finds the words whose line has changed before their name. */
+static void match_words(struct merge *m, const struct kept_secret *s, bool by_name)
+{
+    const struct secret_text given = whole(&s->given), stored = whole(&s->stored);
+    size_t at = 0, after_last = 0;
+    for (size_t len;
+         m->words_n <= WORDS_MAX && (len = random_word_next(given.data, given.len, &at));
+         at += len) {
+        const struct secret_text word = {given.data + at, len};
+        size_t start = at;
+        m->words_n += !by_name;
+        if (find(stored, 0, word))
+            continue;
+        while (start > after_last && at - start < CONTEXT_MAX && given.data[start - 1] != '\n')
+            start--;
+        const struct secret_text context = {given.data + start, at - start};
+        match_word(m, s, by_name ? last_name(context) : context, word);
+        after_last = at + len;
+    }
+}
+
+/* A password such as "database" may be an ordinary word of a text. It is the password if it has
+ * taken the stored one's place. */
+static bool applies(const struct swap *swap, const struct kept_secret *s)
+{
+    const struct secret_text stored = whole(&s->stored);
+    return swap->is_unique || (find(stored, 0, swap->stored) && !find(stored, 0, swap->given));
+}
+
+static void substitute(const struct swap *swap, struct buf *text)
+{
+    struct buf out = BUF_INIT;
+    size_t done = 0;
+    for (const char *at;
+         out.len <= CONTENT_BYTES_MAX && (at = find(whole(text), done, swap->given));
+         done = (size_t)(at - text->data) + swap->given.len) {
+        buf_append(&out, text->data + done, (size_t)(at - text->data) - done);
+        buf_append(&out, swap->stored.data, swap->stored.len);
+    }
+    if (done == 0)
+        return;
+    buf_append(&out, text->data + done, text->len - done);
+    explicit_bzero(text->data, text->len);
+    buf_release(text);
+    *text = out;
+}
+
+static void fill_result(const struct merge *m, struct kept_secret *s)
+{
+    const bool stays = judge(m, s) == DRAWN_WHOLE;
+    const struct secret_text start = whole(stays ? &s->stored : &s->given);
+    buf_append(&s->result, start.data, start.len);
+    for (size_t i = 0; i < m->swaps_n && !stays; i++)
+        if (applies(&m->swaps[i], s) && s->result.len <= CONTENT_BYTES_MAX)
+            substitute(&m->swaps[i], &s->result);
+}
+
+int kept_secrets_merge(struct kept_secret *secrets, size_t n, struct err *err)
+{
+    struct merge m = {.secrets = secrets, .n = n};
+    for (size_t i = 0; i < n && m.swaps_n <= KEPT_VALUES_MAX; i++)
+        if (differs(&secrets[i]) && judge(&m, &secrets[i]) == DRAWN_WHOLE)
+            swap_whole(&m, &secrets[i]);
+    for (size_t i = 0; i < n && m.swaps_n <= KEPT_VALUES_MAX; i++)
+        if (differs(&secrets[i]) && judge(&m, &secrets[i]) == DRAWN_WORDS) {
+            match_words(&m, &secrets[i], false);
+            match_words(&m, &secrets[i], true);
+        }
+    if (m.swaps_n > KEPT_VALUES_MAX || m.words_n > WORDS_MAX)
+        return err_set(err, ERR_TOOBIG,
+                       "too many values in changed secrets may have to be kept (limits: %d values, "
+                       "%d random words); use --replace-secret for the largest",
+                       KEPT_VALUES_MAX, WORDS_MAX);
+    for (size_t i = 0; i < n; i++) {
+        fill_result(&m, &secrets[i]);
+        if (secrets[i].result.len > CONTENT_BYTES_MAX)
+            return err_set(err, ERR_TOOBIG,
+                           "with the values that are kept, a secret is too large (limit %d bytes)",
+                           CONTENT_BYTES_MAX);
+    }
+    return 0;
 }

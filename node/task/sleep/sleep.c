@@ -1,17 +1,969 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/task/sleep/sleeper.h"
+#include "node/task/sleep/sleep.h"
 
 #include "base/base.h"
+#include "base/fs/file.h"
 #include "base/log.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
+#include "node/common/controller.h"
 #include "node/common/daemon.h"
+#include "node/common/job_pools.h"
+#include "node/task/agent/agent.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/gates/depends_gate.h"
+#include "node/task/health/port_check.h"
 #include "node/task/reconcile.h"
+#include "node/task/sleep/idle.h"
+#include "node/task/sleep/sleep_status.h"
+#include "node/task/sleep/wake_order.h"
+#include "runtime/container/exec/attach.h"
+#include "runtime/container/inspect/processes.h"
+#include "runtime/container/inspect/stats.h"
 #include "runtime/container/lifecycle/sleep.h"
+#include "runtime/net/listeners.h"
 #include "runtime/net/netns.h"
+#include "runtime/net/packet_hold.h"
+#include "runtime/net/tcp_connections.h"
+#include "runtime/net/traffic_watch.h"
+#include "runtime/swap/swap_out.h"
+#include "runtime/swap/working_set.h"
 #include "store/storage/storage.h"
+
+#include <sys/resource.h>
+#include <unistd.h>
+#include <uv.h>
+
+enum sleep_state {
+    SLEEPER_AWAKE,
+    SLEEPER_FROZEN,
+    SLEEPER_STOPPING,
+    SLEEPER_STOPPED,
+    SLEEPER_STARTING,
+};
+
+/* Times are boot times, and 0 is none. */
+struct sleeper {
+    struct agent *agent;
+    struct sleepers *all;
+    enum sleep_state state;
+    enum sleep_mode mode; /* of its spec when it fell asleep */
+    bool ending;
+    int64_t since_ms; /* of @state */
+    int64_t due_ms;   /* of the next attempt to sleep, look at its ports, or recheck */
+    int64_t save_ms;  /* when it is thawed to save its data; 0: it is not */
+    int saves;        /* how often that was done since its last request */
+
+    struct traffic_watch *watch;  /* NULL: not open yet, or it is stopped */
+    int guard_fd;                 /* to its shim; -1: none */
+    struct traffic_filter filter; /* that @watch has while it is awake */
+    struct packet_hold *hold;
+    struct held_ports ports;
+    bool owes_release; /* the rules of a hold and the stop note may still be there */
+    int awaited_fd;    /* of @watch or @hold, while it rests; 0: none */
+
+    int64_t traffic_ms;
+    int64_t cpu_ms, cpu_ns; /* the first of two readings; health checks pause in between */
+    bool was_working;       /* at that reading; see container_is_working() */
+    enum awake_cause cause;
+    int64_t listening_ms; /* STARTING: since when it listens on any of @ports */
+    int64_t check_ms;     /* STARTING: when a health check was last brought forward */
+
+    int64_t wanted_ms;     /* since when it waits to wake or start */
+    bool admitted;         /* there is memory for that */
+    int64_t depends_ms;    /* when it last woke what it depends on */
+    int64_t warm_until_ms; /* until then, it is expected to take @warm_bytes more */
+    int64_t warm_bytes;
+    int64_t size_bytes; /* its memory when it last fell asleep */
+    int64_t held_bytes; /* the same with its caches, which a swap-out frees too */
+    bool early;         /* it is to sleep as soon as it can, to free memory */
+    bool swapped;       /* FROZEN: its memory goes to swap */
+    bool postponed;     /* but not yet, because others are waking */
+    int64_t learn_ms;   /* when its working set is noted, after a wake-up */
+    struct swap_job *swapping;
+};
+
+/* All of this node. It exists from the first task with sleep. */
+struct sleepers {
+    struct daemon *daemon;
+    struct controller *controller;
+    int64_t status_ms; /* when the other nodes are told of a change */
+    struct memory_room room;
+    int64_t room_ms;            /* of that reading */
+    int64_t forced_ms;          /* before which nobody else is admitted who does not fit */
+    int64_t woke_task, woke_ms; /* the last thaw */
+    int64_t busy_until_ms;      /* several tasks have just woken, and more are expected */
+    bool is_short;
+};
+
+/* What a job has found. */
+struct sleep_result {
+    struct err err;
+    enum sleep_state state; /* that the container is in now */
+    struct idle_verdict verdict;
+    int64_t cpu_ns, size_bytes, held_bytes;
+    bool is_working;
+    bool listens_on_any, listens_on_all;
+};
+
+static void sleeper_want(struct sleeper *s);
+static void sleeper_on_admitted(struct sleeper *s);
+static int64_t sleeper_idle_ms(const struct sleeper *s);
+static void sleeper_on_watching(struct sleeper *s, const struct sleep_result *result);
+static void sleeper_on_measured(struct sleeper *s, const struct sleep_result *result);
+static void sleeper_on_attempted(struct sleeper *s, const struct sleep_result *result);
+static void sleeper_on_rechecked(struct sleeper *s, const struct sleep_result *result);
+static void sleeper_on_holding(struct sleeper *s, const struct sleep_result *result);
+static void sleeper_on_ports(struct sleeper *s, const struct sleep_result *result);
+static void sleeper_swap_out(struct sleeper *s);
+static void sleeper_cancel_swap(struct sleeper *s);
+static void sleeper_drop_watch(struct sleeper *s);
+static void sleepers_share_memory(struct sleepers *all);
+static void sleeper_stop_awaiting(struct sleeper *s);
+static void sleeper_on_tick(struct sleeper *s);
+
+/* --- the clock, and the descriptors that are waited for --------------------------------------- */
+
+/* While all sleepers rest, no timer runs. */
+
+enum {
+    TICK_MS = 1000,
+    TICK_SHORT_MS = 250, /* while memory is short */
+    TICK_MIN_MS = 25,
+    ADMISSION_MS = 50,
+    STATUS_MS = 100,
+    FILES_WANTED = 65536, /* each sleeper takes four descriptors */
+};
+
+/* The sleeper after @s, or with NULL the first. NULL after the last. */
+static struct sleeper *sleepers_next(const struct sleepers *all, const struct sleeper *s)
+{
+    const struct agent *a = s ? s->agent->next : reconcile_agents(all->daemon->task->reconcile);
+    while (a && !a->sleeper)
+        a = a->next;
+    return a ? a->sleeper : NULL;
+}
+
+/* --- the clock -------------------------------------------------------------------------------- */
+
+static void arm(struct sleepers *all, int64_t due_ms)
+{
+    if (due_ms == 0)
+        return;
+    const int64_t now = clock_boot_ms();
+    uv_update_time(&all->daemon->loop);
+    controller_wake_in(all->controller, due_ms > now ? due_ms - now + 1 : 1);
+}
+
+/* At multiples of the period, so that all tasks share one tick. */
+static int64_t next_tick_ms(int64_t period_ms)
+{
+    return (clock_boot_ms() / period_ms + 1) * period_ms;
+}
+
+/* Have the clock come by when @s next needs it. */
+static void sleeper_arm(const struct sleeper *s)
+{
+    struct sleepers *all = s->all;
+    const int64_t now = clock_boot_ms(), quarter_ms = s->agent->spec.sleep.after_ms / 4;
+    if (s->due_ms > now ||
+        (s->due_ms && !s->agent->busy && s->state == SLEEPER_FROZEN && !s->wanted_ms))
+        arm(all, s->due_ms);
+    if (s->learn_ms > now)
+        arm(all, s->learn_ms);
+    if (s->wanted_ms && (!s->admitted || s->state == SLEEPER_FROZEN || s->state == SLEEPER_STOPPED))
+        arm(all, next_tick_ms(ADMISSION_MS));
+    else if (s->state == SLEEPER_AWAKE && quarter_ms < TICK_SHORT_MS)
+        arm(all, next_tick_ms(quarter_ms > TICK_MIN_MS ? quarter_ms : TICK_MIN_MS));
+    else if (s->postponed)
+        arm(all, next_tick_ms(TICK_SHORT_MS));
+    else if (!sleep_is_resting(s->agent))
+        arm(all, next_tick_ms(all->is_short || quarter_ms < TICK_MS ? TICK_SHORT_MS : TICK_MS));
+}
+
+enum sleep_shown sleeper_shown(const struct sleeper *s)
+{
+    static const enum sleep_shown shown[] = {
+        [SLEEPER_AWAKE] = SHOWN_AWAKE,       [SLEEPER_FROZEN] = SHOWN_FROZEN,
+        [SLEEPER_STOPPING] = SHOWN_STOPPED,  [SLEEPER_STOPPED] = SHOWN_STOPPED,
+        [SLEEPER_STARTING] = SHOWN_STARTING,
+    };
+    if (s->wanted_ms && !s->admitted)
+        return SHOWN_QUEUED;
+    if (s->wanted_ms && s->state == SLEEPER_FROZEN) /* it waits for a dependency */
+        return SHOWN_STARTING;
+    return s->swapped ? SHOWN_SWAPPED : shown[s->state];
+}
+
+static void publish(struct sleepers *all)
+{
+    struct sleep_status status = {0};
+    const int64_t offset_ms = clock_wall_ms() - clock_boot_ms();
+    for (const struct sleeper *s = NULL; (s = sleepers_next(all, s));)
+        if (s->state != SLEEPER_AWAKE || s->cause != AWAKE_TRAFFIC)
+            LIST_ADD(status.tasks) = (struct sleep_entry){.task_id = s->agent->task_id,
+                                                          .state = sleeper_shown(s),
+                                                          .cause = s->cause,
+                                                          .since_ms = s->since_ms + offset_ms};
+    all->status_ms = sleep_status_publish(all->daemon, &status) ? 0 : clock_boot_ms() + TICK_MS;
+}
+
+static void step(void *self)
+{
+    struct sleepers *all = self;
+    const int64_t now = clock_boot_ms();
+    sleepers_share_memory(all);
+    for (struct sleeper *next, *s = sleepers_next(all, NULL); s; s = next) {
+        const struct agent *a = s->agent;
+        next = sleepers_next(all, s);
+        if (!sleep_is_resting(a) || (s->due_ms && now >= s->due_ms))
+            sleeper_on_tick(s);
+        if (a->sleeper)
+            sleeper_arm(a->sleeper);
+    }
+    if (all->status_ms && now >= all->status_ms)
+        publish(all);
+    arm(all, all->status_ms);
+}
+
+/* What `ps` and `why` say of a sleeper has changed. */
+static void sleepers_announce(struct sleepers *all)
+{
+    if (all->status_ms == 0)
+        all->status_ms = clock_boot_ms() + STATUS_MS;
+    arm(all, all->status_ms);
+}
+
+/* --- descriptors ------------------------------------------------------------------------------ */
+
+static void on_readable(void *arg)
+{
+    sleeper_want(arg);
+}
+
+/* Call sleeper_want() once @fd is readable. Replaces an earlier wait. */
+static void sleeper_await(struct sleeper *s, int fd)
+{
+    sleeper_stop_awaiting(s);
+    check(fd > 0);
+    s->awaited_fd = fd;
+    controller_watch_fd(s->all->controller, fd, on_readable, s);
+}
+
+/* Cancel that wait, if there is one. */
+static void sleeper_stop_awaiting(struct sleeper *s)
+{
+    if (s->awaited_fd)
+        controller_unwatch_fd(s->all->controller, s->awaited_fd);
+    s->awaited_fd = 0;
+}
+
+/* --- beginning and end ------------------------------------------------------------------------ */
+
+static void stop(void *self)
+{
+    for (struct sleeper *s = NULL; (s = sleepers_next(self, s));) {
+        sleeper_stop_awaiting(s);
+        sleeper_cancel_swap(s);
+        /* From here on its shim wakes it, however long the daemon takes to exit. */
+        sleeper_drop_watch(s);
+    }
+}
+
+static const struct controller_ops ops = {
+    .step = step,
+    .stop = stop,
+    .release = free,
+};
+
+/* Those of @d, created at the first call. */
+static struct sleepers *sleepers_of(struct daemon *d)
+{
+    struct rlimit files;
+    if (d->task->sleepers)
+        return d->task->sleepers;
+    if (getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < FILES_WANTED) {
+        files.rlim_cur = files.rlim_max < FILES_WANTED ? files.rlim_max : FILES_WANTED;
+        setrlimit(RLIMIT_NOFILE, &files);
+    }
+    struct sleepers *all = d->task->sleepers = mem_alloc(1, sizeof(*all));
+    all->daemon = d;
+    all->controller = controller_new(d, &ops, all);
+    return all;
+}
+
+/* --- memory: who may wake, who sleeps early, and who goes to swap ----------------------------- */
+
+enum {
+    ROOM_FRESH_MS = 100,
+    THAW_MS = 100,         /* until a thawed task has what it needs for its first request */
+    THAW_PART = 4,         /* of its memory that this is */
+    START_MS = 10000,      /* the same for a start, unless it is seen to listen earlier */
+    SLOW_START_MS = 50000, /* more, while its health check has not passed */
+    FORCED_START_MS = 500, /* between starts that do not fit */
+    START_DEFAULT_BYTES = 64 << 20,
+    START_MAX_PART = 4, /* of the node's memory */
+    EARLY_AT_ONCE = 4,
+    BUSY_GAP_MS = 2000, /* between the thaws of two tasks, which makes the node busy */
+    BUSY_MS = 5000,
+    POSTPONE_MAX_MS = 300000,
+    POSTPONE_PART = 3, /* of the node's memory, which must be available for that */
+};
+
+/* The node's memory, as of the last tenth of a second. */
+static const struct memory_room *sleepers_room(struct sleepers *all)
+{
+    const int64_t now = clock_boot_ms();
+    if (now - all->room_ms >= ROOM_FRESH_MS) {
+        all->room = memory_room_read(all->daemon->runtime);
+        all->room_ms = now;
+    }
+    return &all->room;
+}
+
+static int64_t cost_of(const struct sleeper *s, const struct memory_room *room)
+{
+    const int64_t most = room->total_bytes / START_MAX_PART;
+    const int64_t size = s->size_bytes ? s->size_bytes : START_DEFAULT_BYTES;
+    if (s->state == SLEEPER_FROZEN)
+        return s->swapped && !s->postponed ? (size < most ? size : most) / THAW_PART : 0;
+    return size < most ? size : most;
+}
+
+static bool is_needed(const struct sleeper *s)
+{
+    for (const struct sleeper *o = NULL; (o = sleepers_next(s->all, o));)
+        if (o != s && !o->awaited_fd && (!o->wanted_ms || o->admitted) &&
+            str_equal(o->agent->task.stack, s->agent->task.stack))
+            return true;
+    return false;
+}
+
+static bool frees_memory(const struct sleeper *s, const struct memory_room *room)
+{
+    return s->agent->spec.sleep.mode == SLEEP_STOP || room->swap_free_bytes > 0;
+}
+
+/* Mark the @count tasks that have been without traffic for longest. */
+static void choose_early(struct sleepers *all, size_t count)
+{
+    for (struct sleeper *s = NULL; (s = sleepers_next(all, s));) {
+        s->early &= count > 0 && s->cpu_ms != 0; /* one that is being measured goes on */
+        count -= s->early;
+    }
+    for (; count > 0; count--) {
+        struct sleeper *oldest = NULL;
+        for (struct sleeper *s = NULL; (s = sleepers_next(all, s));)
+            if (s->state == SLEEPER_AWAKE && s->agent->phase == AGENT_RUN && !s->early &&
+                s->due_ms <= all->room_ms + ROOM_FRESH_MS && frees_memory(s, &all->room) &&
+                (!oldest || s->traffic_ms < oldest->traffic_ms))
+                oldest = s;
+        if (!oldest)
+            return;
+        oldest->early = true;
+    }
+}
+
+/* --- when memory goes to swap ----------------------------------------------------------------- */
+
+static void note_thaw(struct sleeper *s, int64_t now)
+{
+    struct sleepers *all = s->all;
+    if (all->woke_task != s->agent->task_id && now - all->woke_ms < BUSY_GAP_MS)
+        all->busy_until_ms = now + BUSY_MS;
+    all->woke_task = s->agent->task_id;
+    all->woke_ms = now;
+}
+
+static bool may_postpone(const struct sleeper *s, int64_t now)
+{
+    return now < s->all->busy_until_ms && !s->all->is_short && now - s->since_ms < POSTPONE_MAX_MS;
+}
+
+/* Swap out a frozen task: now, or later if that would compete with others that are waking. */
+static void sleeper_give_back_memory(struct sleeper *s)
+{
+    if (may_postpone(s, clock_boot_ms()))
+        s->postponed = true;
+    else
+        sleeper_swap_out(s);
+}
+
+/* While memory is wanted but not short, one at a time goes, and the largest first. */
+static void resume_postponed(struct sleepers *all, int64_t now)
+{
+    struct sleeper *largest = NULL;
+    bool any_swapping = false;
+    for (struct sleeper *s = NULL; (s = sleepers_next(all, s));) {
+        if (s->postponed && !may_postpone(s, now))
+            sleeper_swap_out(s);
+        if (s->postponed && (!largest || s->held_bytes > largest->held_bytes))
+            largest = s;
+        any_swapping |= s->swapping != NULL;
+    }
+    if (largest && !any_swapping &&
+        all->room.available_bytes < all->room.total_bytes / POSTPONE_PART)
+        sleeper_swap_out(largest);
+}
+
+/* --- who may wake ----------------------------------------------------------------------------- */
+
+/* Admit those that are wanted and fit, resume postponed swap-outs, and choose those that sleep
+ * early. */
+static void sleepers_share_memory(struct sleepers *all)
+{
+    struct memory_room room = *sleepers_room(all);
+    cleanup_free struct wake_request *requests = NULL;
+    const int64_t now = clock_boot_ms();
+    size_t n = 0, waiting = 0;
+    for (struct sleeper *s = NULL; (s = sleepers_next(all, s));) {
+        const bool is_slow = s->warm_until_ms && s->agent->health == HEALTH_STARTING;
+        if (now < s->warm_until_ms + (is_slow ? SLOW_START_MS : 0))
+            room.available_bytes -= s->warm_bytes;
+        if (s->wanted_ms && !s->admitted && s->state <= SLEEPER_STOPPED &&
+            s->state != SLEEPER_STOPPING)
+            ARRAY_ADD(requests, n) = (struct wake_request){.owner = s,
+                                                           .since_ms = s->wanted_ms,
+                                                           .bytes = cost_of(s, &room),
+                                                           .is_needed = is_needed(s)};
+    }
+    all->is_short = wake_order_admit(requests, n, &room, now >= all->forced_ms);
+    for (size_t i = 0; i < n; i++) {
+        struct sleeper *s = requests[i].owner;
+        const bool frozen = s->state == SLEEPER_FROZEN;
+        if (!requests[i].admitted) {
+            waiting++;
+            sleeper_arm(s);
+            continue;
+        }
+        if (requests[i].forced)
+            all->forced_ms = now + (frozen ? THAW_MS / 2 : FORCED_START_MS);
+        s->warm_bytes = requests[i].bytes;
+        s->warm_until_ms = now + (frozen ? THAW_MS : START_MS);
+        if (frozen)
+            note_thaw(s, now);
+        sleeper_on_admitted(s);
+    }
+    resume_postponed(all, now);
+    choose_early(all, all->is_short ? EARLY_AT_ONCE + waiting : 0);
+}
+
+/* --- jobs: the blocking parts ----------------------------------------------------------------- */
+
+/* A job that makes its agent busy owns the sleeper's watch, and ends with its handler and
+ * agent_step(). */
+
+enum {
+    UNIX_TABLE_MAX = 4 << 20,
+    PORT_FIRST_CLIENT = 32768,
+    PORT_POSTGRES = 5432,
+    LEARN_STEP_US = 50000, /* while it is still answering its first request */
+    LEARN_STEPS_MAX = 40,
+};
+
+struct sleep_job {
+    struct sleeper *sleeper;
+    struct runtime *runtime;
+    char id[24];
+    char *netns;
+    int64_t run;
+    struct spec spec; /* of an attempt */
+    char **shared;    /* likewise: the targets of mounts that others may have too */
+    size_t shared_n;
+    struct traffic_watch *watch;
+    int guard_fd;
+    struct traffic_filter filter;
+    struct packet_hold *hold;
+    struct held_ports ports;
+    bool too_many_ports;
+    /* Open connections get all of @after_ms, even under memory pressure: the server would close
+     * them for their age as it wakes, and with them the request that woke it. */
+    int64_t idle_ms, after_ms;
+    int64_t cpu_ms, cpu_ns;
+    bool was_working;
+    struct sleep_result result;
+    void (*done)(struct sleeper *s, const struct sleep_result *result);
+};
+
+static void free_job(void *arg)
+{
+    struct sleep_job *job = arg;
+    record_release(&spec_type, &job->spec);
+    free(job->shared);
+    free(job->netns);
+    free(job);
+}
+
+static void on_done(void *arg)
+{
+    struct sleep_job *job = arg;
+    struct sleeper *s = job->sleeper;
+    struct agent *a = s->agent;
+    a->busy = false;
+    s->watch = job->watch;
+    s->guard_fd = job->guard_fd;
+    s->hold = job->hold;
+    s->ports = job->ports;
+    if (!a->daemon->stopping && job->done)
+        job->done(s, &job->result);
+    free_job(job);
+    agent_step(a);
+}
+
+static struct sleep_job *new_job(const struct sleeper *s)
+{
+    struct sleep_job *job = mem_alloc(1, sizeof(*job));
+    job->runtime = s->agent->daemon->runtime;
+    memcpy(job->id, s->agent->id, sizeof(job->id));
+    return job;
+}
+
+static void begin(struct sleeper *s, struct sleep_job *job, job_work_cb work,
+                  void (*done)(struct sleeper *, const struct sleep_result *))
+{
+    struct agent *a = s->agent;
+    check(!a->busy);
+    a->busy = true;
+    job->sleeper = s;
+    job->netns = str_copy(a->netns);
+    job->run = a->run;
+    job->watch = steal(&s->watch);
+    job->guard_fd = steal_fd(&s->guard_fd);
+    job->hold = steal(&s->hold);
+    job->filter = s->filter;
+    job->ports = s->ports;
+    job->idle_ms = sleeper_idle_ms(s);
+    job->after_ms = a->spec.sleep.after_ms;
+    job->cpu_ms = s->cpu_ms;
+    job->cpu_ns = s->cpu_ns;
+    job->was_working = s->was_working;
+    job->result.state = s->state;
+    job->done = done;
+    daemon_job(a->daemon, POOL_SLEEP, work, on_done, job);
+}
+
+/* --- what the task does ----------------------------------------------------------------------- */
+
+/* Fill in the verdict. Returns true if the task is idle. */
+static bool judge(struct sleep_job *job)
+{
+    cleanup_free struct tcp_connection *connections = NULL;
+    struct idle_sample sample = {.filter = &job->filter,
+                                 .idle_ms = job->after_ms,
+                                 .cpu_ns = job->result.cpu_ns - job->cpu_ns,
+                                 .has_work = job->was_working && job->result.is_working,
+                                 .window_ms = clock_boot_ms() - job->cpu_ms};
+    if (tcp_connections_read_all(job->netns, &connections, &sample.connections_n,
+                                 &job->result.err) < 0)
+        return false;
+    sample.connections = connections;
+    job->result.verdict = idle_judge(&sample);
+    return job->result.verdict.idle;
+}
+
+static bool has_port(const struct held_ports *ports, struct held_port port)
+{
+    for (size_t i = 0; i < ports->n; i++)
+        if (ports->list[i].protocol == port.protocol && ports->list[i].port == port.port)
+            return true;
+    return false;
+}
+
+static void add_port(struct sleep_job *job, struct held_ports *ports, struct held_port port)
+{
+    if (traffic_filter_ignores(&job->filter, port.port) || has_port(ports, port))
+        return;
+    if (ports->n == HELD_PORTS_MAX)
+        job->too_many_ports = true;
+    else
+        ports->list[ports->n++] = port;
+}
+
+static bool is_localhost(const struct in6_addr *address)
+{
+    return IN6_IS_ADDR_LOOPBACK(address) ||
+           (IN6_IS_ADDR_V4MAPPED(address) && address->s6_addr[12] == IN_LOOPBACKNET);
+}
+
+/* The ports that it can be reached on. With @unix_table, also read its Unix sockets. */
+static int read_ports(struct sleep_job *job, struct held_ports *ret, struct buf *unix_table)
+{
+    cleanup_free struct listener *list = NULL;
+    size_t n = 0;
+    int home, rv = netns_enter(job->netns, &home, &job->result.err);
+    if (rv < 0)
+        return rv;
+    rv = listeners_read(&list, &n, &job->result.err);
+    if (rv == 0 && unix_table)
+        rv = file_read("/proc/thread-self/net/unix", UNIX_TABLE_MAX, unix_table, &job->result.err);
+    netns_leave(home);
+    ret->n = 0;
+    for (size_t i = 0; i < n; i++)
+        if (!is_localhost(&list[i].address))
+            add_port(job, ret, (struct held_port){list[i].protocol, list[i].port});
+    return rv;
+}
+
+/* listeners.h takes these for the ports of clients. */
+static bool is_unlisted(struct held_port port)
+{
+    return port.protocol == IPPROTO_UDP && port.port >= PORT_FIRST_CLIENT;
+}
+
+/* One that is frozen before it has opened a port would refuse the first request for it. */
+static bool has_opened_all(const struct sleep_job *job)
+{
+    struct port_check *expected = port_check_new(&job->spec, NULL, 0, job->netns);
+    bool all = true;
+    for (size_t i = 0; expected && !job->too_many_ports && i < expected->ports_n; i++)
+        all &= has_port(&job->ports, (struct held_port){IPPROTO_TCP, expected->ports[i]}) ||
+               traffic_filter_ignores(&job->filter, expected->ports[i]);
+    port_check_free(expected);
+    return all;
+}
+
+/* True if only requests that we would see can come. */
+static bool can_be_woken(struct sleep_job *job)
+{
+    cleanup_buf struct buf table = BUF_INIT;
+    if (read_ports(job, &job->ports, job->shared_n ? &table : NULL) < 0)
+        return false;
+    for (size_t i = 0; i < job->spec.ports_n; i++) {
+        const struct held_port port = {IPPROTO_UDP, (uint16_t)job->spec.ports[i].target};
+        if (job->spec.ports[i].protocol == PROTOCOL_UDP && is_unlisted(port))
+            add_port(job, &job->ports, port);
+    }
+    job->result.verdict.cause = AWAKE_UNIX_SOCKET;
+    for (size_t i = 0; i < job->shared_n; i++)
+        if (idle_has_socket_in(str_or_empty(table.data), job->shared[i]))
+            return false;
+    job->result.verdict.cause = job->ports.n > 0 ? AWAKE_NOT_WELL : AWAKE_NO_PORT;
+    return job->ports.n > 0 && has_opened_all(job);
+}
+
+static void work_measure(void *arg)
+{
+    struct sleep_job *job = arg;
+    struct container_stats stats;
+    if (container_stats(job->runtime, job->id, &stats, &job->result.err) < 0)
+        return;
+    job->result.cpu_ns = stats.cpu_ns;
+    job->result.is_working = container_is_working(job->runtime, job->id);
+    job->result.size_bytes = stats.memory_anon_bytes;
+    job->result.held_bytes = stats.memory_bytes;
+}
+
+/* Read its CPU time. */
+static void sleeper_run_measure(struct sleeper *s)
+{
+    begin(s, new_job(s), work_measure, sleeper_on_measured);
+}
+
+/* --- falling asleep --------------------------------------------------------------------------- */
+
+/* Once nothing can slip past any more, see whether something just has. */
+static bool is_still_idle(struct sleep_job *job)
+{
+    if (!traffic_watch_take(job->watch))
+        return judge(job);
+    job->result.verdict = (struct idle_verdict){.cause = AWAKE_TRAFFIC};
+    return false;
+}
+
+static void attempt_freeze(struct sleep_job *job)
+{
+    struct err *err = &job->result.err;
+    struct traffic_filter asleep = job->filter;
+    struct err ignored;
+    /* One that should stop does so once its connections are closed. */
+    asleep.kind = job->spec.sleep.mode == SLEEP_STOP ? TRAFFIC_CLOSE : TRAFFIC_DATA;
+    if (traffic_watch_set(job->watch, &asleep, err) == 0 && is_still_idle(job) &&
+        container_freeze_idle(job->runtime, job->id, job->idle_ms, err) == 0)
+        job->result.state = SLEEPER_FROZEN;
+    else
+        traffic_watch_set(job->watch, &job->filter, &ignored);
+}
+
+static void release(struct sleep_job *job)
+{
+    struct err err;
+    if (packet_hold_release(job->netns, job->hold, &err) < 0 && err.code != ERR_NOTFOUND)
+        log_warn("node", "%s: deliver its requests: %s", job->id, err.msg);
+    packet_hold_free(steal(&job->hold));
+}
+
+static void attempt_stop(struct sleep_job *job)
+{
+    struct err *err = &job->result.err;
+    if (packet_hold_begin(job->netns, &job->ports, &job->hold, err) < 0)
+        return;
+    if (is_still_idle(job) && !job->result.verdict.has_peers &&
+        container_note_stop(job->runtime, job->id, job->run, &job->ports, job->idle_ms, err) == 0)
+        job->result.state = SLEEPER_STOPPING;
+    else
+        release(job);
+}
+
+static void work_attempt(void *arg)
+{
+    struct sleep_job *job = arg;
+    work_measure(job);
+    if (job->result.err.code != 0 || !can_be_woken(job) || !judge(job))
+        return;
+    /* A stop would break the connections of a pool, and with them the next request. A worker would
+     * no longer hear of its next job. */
+    if (job->spec.sleep.mode == SLEEP_STOP && !job->result.verdict.has_peers &&
+        !job->too_many_ports)
+        attempt_stop(job);
+    else
+        attempt_freeze(job);
+}
+
+static bool is_shared(const struct agent *a, const struct mount_spec *mount)
+{
+    if (mount->kind != MOUNT_VOLUME)
+        return true;
+    for (const struct agent *other = reconcile_agents(a->daemon->task->reconcile); other;
+         other = other->next)
+        for (size_t i = 0; other->task.service_id != a->task.service_id && i < other->spec.mounts_n;
+             i++)
+            if (*str_or_empty(mount->source) &&
+                str_equal(other->spec.mounts[i].source, mount->source))
+                return true;
+    return false;
+}
+
+/* If it is idle, freeze it, or hold its ports for a stop. */
+static void sleeper_run_attempt(struct sleeper *s)
+{
+    struct sleep_job *job = new_job(s);
+    record_copy(&spec_type, &s->agent->spec, &job->spec);
+    s->mode = job->spec.sleep.mode;
+    for (size_t i = 0; i < job->spec.mounts_n; i++)
+        if (is_shared(s->agent, &job->spec.mounts[i]))
+            LIST_ADD(job->shared) = job->spec.mounts[i].target;
+    begin(s, job, work_attempt, sleeper_on_attempted);
+}
+
+/* --- the watch -------------------------------------------------------------------------------- */
+
+static void work_watch(void *arg)
+{
+    struct sleep_job *job = arg;
+    const bool frozen = job->result.state == SLEEPER_FROZEN;
+    int fds[1 + TRAFFIC_DEVICES_MAX];
+    struct err err;
+    /* Already now, so that the kernel can make room for a crowd rather than kill it. */
+    if (job->spec.sleep.mode == SLEEP_FREEZE)
+        container_allow_swap(job->runtime, job->id);
+    if (frozen)
+        job->filter.kind = job->spec.sleep.mode == SLEEP_STOP ? TRAFFIC_CLOSE : TRAFFIC_DATA;
+    if (traffic_watch_open(job->netns, &job->filter, &job->watch, &job->result.err) < 0)
+        return;
+    fds[0] = job->watch->fd;
+    memcpy(fds + 1, job->watch->sockets, job->watch->sockets_n * sizeof(*fds));
+    if (attach_hand_over(job->runtime, job->id, fds, 1 + job->watch->sockets_n, &job->guard_fd,
+                         &err) < 0)
+        log_debug("node", "%s: %s", job->id, err.msg);
+    if (frozen)
+        judge(job);
+}
+
+/* Open s->watch, and hand it to the shim. Of a frozen task, also judge its connections. */
+static void sleeper_run_watch(struct sleeper *s)
+{
+    struct sleep_job *job = new_job(s);
+    job->spec.sleep.mode = s->state == SLEEPER_FROZEN ? s->mode : s->agent->spec.sleep.mode;
+    begin(s, job, work_watch, sleeper_on_watching);
+}
+
+static void work_drop_watch(void *arg)
+{
+    struct sleep_job *job = arg;
+    traffic_watch_free(job->watch);
+    if (job->guard_fd >= 0)
+        close(job->guard_fd);
+}
+
+/* Close s->watch and s->guard_fd. */
+static void sleeper_drop_watch(struct sleeper *s)
+{
+    if (!s->watch)
+        return;
+    struct sleep_job *job = new_job(s);
+    job->watch = steal(&s->watch);
+    job->guard_fd = steal_fd(&s->guard_fd);
+    if (!s->agent->daemon->stopping) {
+        daemon_job(s->agent->daemon, POOL_SLEEP, work_drop_watch, free_job, job);
+        return;
+    }
+    work_drop_watch(job);
+    free_job(job);
+}
+
+/* --- a stopped task --------------------------------------------------------------------------- */
+
+static void work_hold(void *arg)
+{
+    struct sleep_job *job = arg;
+    packet_hold_begin(job->netns, &job->ports, &job->hold, &job->result.err);
+}
+
+/* Open s->hold for a task that was found stopped. */
+static void sleeper_run_hold(struct sleeper *s)
+{
+    begin(s, new_job(s), work_hold, sleeper_on_holding);
+}
+
+/* PostgreSQL opens its port early, and refuses clients until it has one of these processes. */
+static bool is_postgres_starting(struct sleep_job *job)
+{
+    struct container_process *processes;
+    size_t n;
+    bool is_postgres = false, is_ready = false;
+    if (container_processes(job->runtime, job->id, &processes, &n, &(struct err){0}) < 0)
+        return false;
+    for (size_t i = 0; i < n; i++) {
+        const char *command = processes[i].command;
+        const char *end = command + strcspn(command, " :");
+        is_postgres |= end - command >= 8 && str_starts(end - 8, "postgres");
+        is_ready |= str_starts(command, "postgres: ") &&
+                    (strstr(command, "walwriter") || strstr(command, "walreceiver"));
+    }
+    container_processes_free(processes, n);
+    return is_postgres && !is_ready;
+}
+
+static void work_ports(void *arg)
+{
+    struct sleep_job *job = arg;
+    struct held_ports now = {0};
+    job->result.listens_on_all = read_ports(job, &now, NULL) == 0;
+    for (size_t i = 0; i < job->ports.n; i++) {
+        const bool listens = has_port(&now, job->ports.list[i]);
+        job->result.listens_on_any |= listens || is_unlisted(job->ports.list[i]);
+        job->result.listens_on_all &= listens;
+    }
+    if (has_port(&now, (struct held_port){IPPROTO_TCP, PORT_POSTGRES}) && is_postgres_starting(job))
+        job->result.listens_on_any = job->result.listens_on_all = false;
+}
+
+/* See which of s->ports it listens on. */
+static void sleeper_run_ports(struct sleeper *s)
+{
+    begin(s, new_job(s), work_ports, sleeper_on_ports);
+}
+
+static void work_release(void *arg)
+{
+    struct sleep_job *job = arg;
+    release(job);
+    container_drop_stop_note(job->runtime, job->id);
+}
+
+/* Deliver what is held, and remove the stop note. It has no handler. */
+static void sleeper_run_release(struct sleeper *s)
+{
+    s->owes_release = false;
+    begin(s, new_job(s), work_release, NULL);
+}
+
+/* --- a frozen task ---------------------------------------------------------------------------- */
+
+static void work_recheck(void *arg)
+{
+    judge(arg);
+}
+
+/* Judge the connections of a frozen task again. It may wake meanwhile. */
+static void sleeper_run_recheck(struct sleeper *s)
+{
+    s->due_ms = 0;
+    begin(s, new_job(s), work_recheck, sleeper_on_rechecked);
+}
+
+static void work_thaw(void *arg)
+{
+    struct sleep_job *job = arg;
+    container_wake(job->runtime, job->id);
+}
+
+static void work_thaw_from_swap(void *arg)
+{
+    struct sleep_job *job = arg;
+    container_wake(job->runtime, job->id);
+    container_swap_in(job->runtime, job->id);
+}
+
+/* Thaw it, and with @from_swap read ahead what it will need. This and the functions below do not
+ * make the agent busy. */
+static void sleeper_thaw(struct sleeper *s, bool from_swap)
+{
+    sleeper_cancel_swap(s);
+    daemon_job(s->agent->daemon, POOL_SLEEP, from_swap ? work_thaw_from_swap : work_thaw, free_job,
+               new_job(s));
+}
+
+static void work_learn(void *arg)
+{
+    struct sleep_job *job = arg;
+    for (int i = 0; i < LEARN_STEPS_MAX && container_is_working(job->runtime, job->id); i++)
+        usleep(LEARN_STEP_US);
+    working_set_note(job->runtime, job->id);
+}
+
+/* Record its working set. */
+static void sleeper_learn(struct sleeper *s)
+{
+    s->learn_ms = 0;
+    daemon_job(s->agent->daemon, POOL_SLEEP, work_learn, free_job, new_job(s));
+}
+
+struct swap_job {
+    struct sleeper *sleeper; /* NULL once it is canceled */
+    struct runtime *runtime;
+    char id[24];
+    atomic_bool cancel;
+};
+
+static void work_swap_out(void *arg)
+{
+    struct swap_job *job = arg;
+    container_swap_out(job->runtime, job->id, &job->cancel);
+}
+
+static void done_swap_out(void *arg)
+{
+    struct swap_job *job = arg;
+    if (job->sleeper)
+        job->sleeper->swapping = NULL;
+    free(job);
+}
+
+/* Begin to move its memory to swap. */
+static void sleeper_swap_out(struct sleeper *s)
+{
+    struct daemon *d = s->agent->daemon;
+    sleeper_cancel_swap(s);
+    s->swapping = mem_alloc(1, sizeof(*s->swapping));
+    s->swapping->sleeper = s;
+    s->swapping->runtime = d->runtime;
+    memcpy(s->swapping->id, s->agent->id, sizeof(s->swapping->id));
+    daemon_job(d, POOL_SWAP, work_swap_out, done_swap_out, s->swapping);
+}
+
+/* Cancel a swap-out, if one is running or postponed. Does not wait for it. */
+static void sleeper_cancel_swap(struct sleeper *s)
+{
+    struct swap_job *job = steal(&s->swapping);
+    s->postponed = false;
+    if (!job)
+        return;
+    job->sleeper = NULL;
+    atomic_store(&job->cancel, true);
+}
+
+/* --- the states of one task ------------------------------------------------------------------- */
 
 enum {
     EARLY_IDLE_MS = 2000,
@@ -42,7 +994,8 @@ static int64_t at_most(int64_t value, int64_t limit)
     return value < limit ? value : limit;
 }
 
-int64_t sleeper_idle_ms(const struct sleeper *s)
+/* The time without traffic after which @s sleeps now. */
+static int64_t sleeper_idle_ms(const struct sleeper *s)
 {
     return at_most(s->agent->spec.sleep.after_ms, s->early ? EARLY_IDLE_MS : INT64_MAX);
 }
@@ -156,7 +1109,8 @@ static void step_awake(struct sleeper *s, int64_t now)
     }
 }
 
-void sleeper_on_measured(struct sleeper *s, const struct sleep_result *result)
+/* Begin the window in which its CPU use is judged. */
+static void sleeper_on_measured(struct sleeper *s, const struct sleep_result *result)
 {
     if (result->err.code != 0) {
         on_failure(s, &result->err);
@@ -181,7 +1135,8 @@ static void rest_frozen(struct sleeper *s, const struct idle_verdict *verdict)
         sleeper_give_back_memory(s);
 }
 
-void sleeper_on_attempted(struct sleeper *s, const struct sleep_result *result)
+/* Enter the state that the attempt reached, or schedule another attempt. */
+static void sleeper_on_attempted(struct sleeper *s, const struct sleep_result *result)
 {
     const struct idle_verdict *verdict = &result->verdict;
     const int64_t again_ms = at_most(sleeper_idle_ms(s), ATTEMPT_AGAIN_MS);
@@ -244,7 +1199,8 @@ static void wake_frozen(struct sleeper *s)
     on_thawed(s);
 }
 
-void sleeper_want(struct sleeper *s)
+/* Somebody needs @s: wake it as soon as memory allows. */
+static void sleeper_want(struct sleeper *s)
 {
     sleeper_stop_awaiting(s);
     s->saves = 0;
@@ -280,7 +1236,8 @@ static bool may_thaw(const struct sleeper *s)
            !depends_gate_has_stopped(s->agent);
 }
 
-void sleeper_on_admitted(struct sleeper *s)
+/* There is memory for @s to wake. */
+static void sleeper_on_admitted(struct sleeper *s)
 {
     s->admitted = true;
     if (s->state == SLEEPER_FROZEN && may_thaw(s))
@@ -298,8 +1255,9 @@ static void let_timers_fire(struct sleeper *s)
     s->due_ms = now + WINDOW_MAX_MS;
 }
 
-/* A client may be waiting for a timer of the task. */
-void sleeper_on_rechecked(struct sleeper *s, const struct sleep_result *result)
+/* Wake the frozen task for a moment if a client still waits for it.
+ * A client may be waiting for a timer of the task. */
+static void sleeper_on_rechecked(struct sleeper *s, const struct sleep_result *result)
 {
     if (s->state != SLEEPER_FROZEN)
         reset_filter(s); /* it woke while the job had its watch */
@@ -335,7 +1293,8 @@ static void step_frozen(struct sleeper *s, bool ending, int64_t now)
         sleeper_run_recheck(s);
 }
 
-void sleeper_on_watching(struct sleeper *s, const struct sleep_result *result)
+/* The watch is open: begin to count idle time, or wake a frozen task that has unread data. */
+static void sleeper_on_watching(struct sleeper *s, const struct sleep_result *result)
 {
     if (s->state == SLEEPER_FROZEN && (result->err.code != 0 || result->verdict.has_unread))
         wake_frozen(s);
@@ -381,7 +1340,8 @@ void sleep_give_up(struct agent *a)
         end_hiding(a->sleeper);
 }
 
-void sleeper_on_holding(struct sleeper *s, const struct sleep_result *result)
+/* Wait for the first held packet. If packets cannot be held, stop treating it as asleep. */
+static void sleeper_on_holding(struct sleeper *s, const struct sleep_result *result)
 {
     if (result->err.code != 0) {
         log_warn("node", "%s: %s", s->agent->id, result->err.msg);
@@ -392,7 +1352,8 @@ void sleeper_on_holding(struct sleeper *s, const struct sleep_result *result)
     }
 }
 
-void sleeper_on_ports(struct sleeper *s, const struct sleep_result *result)
+/* Finish the start once it listens and is past its first health check. */
+static void sleeper_on_ports(struct sleeper *s, const struct sleep_result *result)
 {
     struct agent *a = s->agent;
     const int64_t now = clock_boot_ms();
@@ -508,7 +1469,8 @@ static void on_sleep_start(struct agent *a)
 const struct gate sleep_gate = {
     .ask = check_sleep, .step = step_sleep, .on_wait = on_sleep_wait, .on_start = on_sleep_start};
 
-void sleeper_on_tick(struct sleeper *s)
+/* Do what is due by the clock. */
+static void sleeper_on_tick(struct sleeper *s)
 {
     struct agent *a = s->agent;
     const bool was_measuring = s->cpu_ms != 0;

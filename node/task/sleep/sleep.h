@@ -18,9 +18,12 @@
 #ifndef WHERRY_NODE_TASK_SLEEP_SLEEP_H
 #define WHERRY_NODE_TASK_SLEEP_SLEEP_H
 
+#include "node/task/sleep/sleep_status.h"
+
 #include <stdbool.h>
 
 struct agent;
+struct sleeper;
 struct container_state;
 struct daemon;
 
@@ -55,6 +58,12 @@ bool sleep_pauses_checks(const struct agent *a);
 
 /* True while it must first answer the requests that have woken it, before it ends. */
 bool sleep_delays_end(const struct agent *a);
+
+/* A task that depends on @s is starting or waking, which counts as a request. */
+void sleeper_on_needed(struct sleeper *s);
+
+/* Return what other nodes are told of @s. */
+enum sleep_shown sleeper_shown(const struct sleeper *s);
 
 /* Free what @a has for sleeping. A sleeper sleeps on. */
 void sleep_release(struct agent *a);

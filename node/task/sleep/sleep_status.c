@@ -4,9 +4,10 @@
 #include "base/base.h"
 #include "cluster/bus/bus.h"
 #include "node/common/daemon.h"
+#include "node/task/agent/agent.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
-#include "node/task/sleep/sleeper.h"
+#include "node/task/sleep/sleep.h"
 
 #include <utlist.h>
 
