@@ -562,7 +562,7 @@ int node_run(const struct node_options *options, struct err *err)
     while (uv_run(&d->loop, UV_RUN_DEFAULT) != 0 && !d->stopping) {
     }
     if (shutdown_is_under_way(d))
-        replica_release_at_shutdown(d->runtime);
+        drbd_release_at_shutdown(d->runtime);
     const bool again = (d->join->again || d->join->left) && !signalled;
     if (jobs_abandoned && !again)
         fd_release_all();

@@ -74,27 +74,26 @@ static void remove_namespaces(struct undoing *u)
 }
 
 /* A frozen primary keeps its containers from dying, and they keep its device from being removed. */
-static void remove_containers_and_replicas(struct undoing *u, struct runtime *rt)
+static void remove_containers_and_copies(struct undoing *u, struct runtime *rt)
 {
-    cleanup_free struct replica *replicas = NULL;
+    cleanup_free struct drbd_copy *copies = NULL;
     size_t n;
     struct err err;
-    drbd_list(rt, &replicas, &n);
+    drbd_list(rt, &copies, &n);
     for (size_t i = 0; i < n; i++) {
-        const struct replica *replica = &replicas[i];
-        if (drbd_status_get(replica->minor).primary &&
-            (replica_fs_kill_users(rt, replica, &err) < 0 ||
-             drbd_abandon(rt, replica->minor, &err) < 0 ||
-             replica_fs_unmount(rt, replica, &err) < 0))
+        const struct drbd_copy *copy = &copies[i];
+        if (drbd_status_get(copy->minor).primary &&
+            (drbd_copy_fs_kill_users(rt, copy, &err) < 0 ||
+             drbd_abandon(rt, copy->minor, &err) < 0 || drbd_copy_fs_unmount(rt, copy, &err) < 0))
             note(u, &err);
     }
     remove_containers(u, rt);
     for (size_t i = 0; i < n; i++)
-        if (drbd_remove(rt, replicas[i].minor, &err) < 0)
+        if (drbd_remove(rt, copies[i].minor, &err) < 0)
             note(u, &err);
     cleanup_free char *devices = str_printf("%s/drbd", u->run_dir);
     if (file_exists(devices))
-        replica_guard_stop();
+        drbd_guard_stop();
 }
 
 /* An entry that is missing here is left behind, where it is harmless. */
@@ -262,7 +261,7 @@ int uninstall(const struct uninstall_options *options, struct err *err)
         return rc;
     if (haproxy_remove(rt, &failed) < 0)
         note(&u, &failed);
-    remove_containers_and_replicas(&u, rt);
+    remove_containers_and_copies(&u, rt);
     remove_namespaces(&u);
     if (wireguard_remove(u.run_dir, &failed) < 0)
         note(&u, &failed);

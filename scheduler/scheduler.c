@@ -47,7 +47,7 @@ static void wind_up(struct planner *planner, const struct service_tasks *service
 static bool stays_put(const struct planner *planner, const struct service_tasks *service)
 {
     size_t place;
-    return spec_is_solo(&service->service->spec) && service->n == 1 &&
+    return spec_is_standalone(&service->service->spec) && service->n == 1 &&
            !task_is_terminal(service->tasks[0]->state) &&
            lookup_node(&planner->lookup, service->tasks[0]->node_id, &place);
 }

@@ -70,7 +70,7 @@ static void list_replicas(struct slots *slots)
 {
     int64_t replicas = slots_service(slots)->spec.replicas;
     if (replicas < 0 ||
-        (slots_service(slots)->stopped && !spec_is_solo(&slots_service(slots)->spec)))
+        (slots_service(slots)->stopped && !spec_is_standalone(&slots_service(slots)->spec)))
         replicas = 0;
     slots->n = replicas < SERVICE_SLOTS_MAX ? (size_t)replicas : SERVICE_SLOTS_MAX;
     slots->list = mem_alloc(slots->n, sizeof(*slots->list));

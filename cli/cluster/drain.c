@@ -60,7 +60,7 @@ static bool stays(struct draining *d, const struct task_info *t)
     if (!d->knows_solo && cli_call(d->cli, "service.inspect",
                                    &(struct name_request){.name = t->service}, &info, &err) == 0) {
         d->knows_solo = true;
-        d->solo = spec_is_solo(&info.spec);
+        d->solo = spec_is_standalone(&info.spec);
     }
     return d->solo;
 }

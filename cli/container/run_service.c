@@ -89,7 +89,7 @@ static void take_text(char **to, char **from)
     *to = steal(from);
 }
 
-static void swap_words(char ***a, size_t *a_n, char ***b, size_t *b_n)
+static void exchange_words(char ***a, size_t *a_n, char ***b, size_t *b_n)
 {
     char **words = *a;
     size_t n = *a_n;
@@ -135,10 +135,10 @@ static void take_mount(struct compose_project *project, struct spec *spec,
 static void take_given(struct compose_project *project, struct spec *spec, struct spec *given)
 {
     if (given->entrypoint_set)
-        swap_words(&spec->entrypoint, &spec->entrypoint_n, &given->entrypoint,
-                   &given->entrypoint_n);
+        exchange_words(&spec->entrypoint, &spec->entrypoint_n, &given->entrypoint,
+                       &given->entrypoint_n);
     if (given->command_set)
-        swap_words(&spec->command, &spec->command_n, &given->command, &given->command_n);
+        exchange_words(&spec->command, &spec->command_n, &given->command, &given->command_n);
     spec->entrypoint_set |= given->entrypoint_set;
     spec->command_set |= given->command_set;
     spec->options.tty = given->options.tty;

@@ -263,7 +263,7 @@ static int try_mkfs(struct runtime *rt, struct err *err)
     cleanup_close int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0 || ftruncate(fd, XFS_BYTES) < 0)
         return err_errno(err, errno, "create %s", path);
-    return replica_fs_format(path, err);
+    return drbd_copy_fs_format(path, err);
 }
 
 static int try_apparmor(struct runtime *rt, struct err *err)

@@ -29,7 +29,7 @@ static void say_solos(struct daemon *d, const struct node *node, bool all, const
     for (size_t i = 0; i < n; i++) {
         cleanup_of(spec) struct spec spec = {0};
         if (tasks[i].desired == DESIRED_RUN && (all || !tasks[i].ready) &&
-            store_task_spec(d->store, &tasks[i], &spec) == 0 && spec_is_solo(&spec))
+            store_task_spec(d->store, &tasks[i], &spec) == 0 && spec_is_standalone(&spec))
             buf_printf(out, "Container %s %s %s.\n", spec.solo.name, fate, node->name);
     }
     record_free_list(&task_type, tasks, n);
@@ -274,7 +274,7 @@ static void explain(const struct view *view, const struct node *node, const stru
 {
     const struct service *s = service_of(view, u->service_id);
     const struct task *task = task_in_slot(view, u, node->id);
-    if (!s || !task || spec_is_solo(&s->spec))
+    if (!s || !task || spec_is_standalone(&s->spec))
         return;
     cleanup_free char *name = str_printf("%s.%s.%" PRId64, s->stack, s->name, u->slot);
     if (node->status == NODE_UP && finishes_first(view, s, task))
@@ -356,7 +356,7 @@ static void say_stranded_slots(const struct view *view, const struct node *node,
         const struct task *task = &view->tasks[i];
         const struct service *s = service_of(view, task->service_id);
         if (!s || task->desired != DESIRED_RUN || task_is_terminal(task->state) ||
-            spec_is_solo(&s->spec) || stateful_waits_for_data(&s->spec) ||
+            spec_is_standalone(&s->spec) || stateful_waits_for_data(&s->spec) ||
             patience_for_slot_volumes(&s->spec, node) == 0)
             continue;
         cleanup_datasets struct datasets data = datasets_of_slot(index, s, &s->spec, task->slot);

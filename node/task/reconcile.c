@@ -300,7 +300,7 @@ void reconcile_read(struct reconcile *r)
 void reconcile_halt(struct reconcile *r, int64_t task_id)
 {
     struct agent *a = find_agent(r, task_id);
-    if (!a || spec_is_solo(&a->spec)) /* it would lose its files */
+    if (!a || spec_is_standalone(&a->spec)) /* it would lose its files */
         return;
     if (!a->halted)
         log_info("node", "stopping %s on request while the disk is full", a->id);
@@ -315,7 +315,8 @@ bool reconcile_replace(struct reconcile *r, const char *id)
     struct agent *a = r->agents;
     while (a && !str_equal(a->id, id))
         a = a->next;
-    if (!a || spec_is_solo(&a->spec) || mode_is_job(a->spec.mode) || task_is_terminal(a->state))
+    if (!a || spec_is_standalone(&a->spec) || mode_is_job(a->spec.mode) ||
+        task_is_terminal(a->state))
         return false;
     log_info("node", "replacing %s on request", a->id);
     a->halted = true;

@@ -28,7 +28,7 @@ enum {
 
 struct conversion {
     struct runtime *rt;
-    struct replica replica;
+    struct drbd_copy drbd;
     enum conversion_way way;
     int source, target;
     struct tree_guard guard;
@@ -42,7 +42,7 @@ static int check_users(const struct conversion *c, bool allows_tasks, struct err
 {
     struct volume_state *volumes;
     size_t n;
-    int rv = volume_list(c->rt, c->replica.volume, false, &volumes, &n, err);
+    int rv = volume_list(c->rt, c->drbd.volume, false, &volumes, &n, err);
     if (rv < 0)
         return rv;
     for (size_t i = 0; n > 0 && i < volumes[0].users_n && rv == 0; i++) {
@@ -50,7 +50,7 @@ static int check_users(const struct conversion *c, bool allows_tasks, struct err
         struct container_state state;
         if (*id != 't' || (!allows_tasks && container_state(c->rt, id, &state, NULL) == 0 &&
                            state.status == CONTAINER_RUNNING))
-            rv = err_set_reason(err, ERR_BUSY, REASON_IN_USE, c->replica.volume,
+            rv = err_set_reason(err, ERR_BUSY, REASON_IN_USE, c->drbd.volume,
                                 "container %.60s uses the volume: remove it", id);
     }
     volume_list_free(volumes, n);
@@ -59,12 +59,12 @@ static int check_users(const struct conversion *c, bool allows_tasks, struct err
 
 static int check_source(const struct conversion *c, bool allows_tasks, struct err *err)
 {
-    cleanup_free char *path = volume_folder(c->rt, c->replica.volume);
+    cleanup_free char *path = volume_folder(c->rt, c->drbd.volume);
     struct stat opened, now;
-    if (c->way == CONVERSION_OUT && !replica_fs_is_mounted(c->rt, &c->replica))
+    if (c->way == CONVERSION_OUT && !drbd_copy_fs_is_mounted(c->rt, &c->drbd))
         return err_set(err, ERR_UNAVAILABLE, "the volume is not mounted");
     if (check_users(c, allows_tasks, err) < 0 ||
-        (c->way == CONVERSION_IN && volume_check_whole(c->rt, c->replica.volume, err) < 0))
+        (c->way == CONVERSION_IN && volume_check_whole(c->rt, c->drbd.volume, err) < 0))
         return err->code;
     if (c->source >= 0 && (fstat(c->source, &opened) < 0 || stat(path, &now) < 0 ||
                            opened.st_dev != now.st_dev || opened.st_ino != now.st_ino))
@@ -80,12 +80,12 @@ static int open_directory(const char *path, struct err *err)
 
 static int create_target(struct conversion *c, struct err *err)
 {
-    cleanup_free char *path = replica_path(c->rt, &c->replica, COPIED_OUT);
-    c->source_bytes = replica_fs_measure_source(c->rt, &c->replica);
+    cleanup_free char *path = drbd_copy_path(c->rt, &c->drbd, COPIED_OUT);
+    c->source_bytes = drbd_copy_fs_measure_source(c->rt, &c->drbd);
     if (c->way == CONVERSION_IN)
-        return replica_fs_create(c->rt, &c->replica, err) < 0
+        return drbd_copy_fs_create(c->rt, &c->drbd, err) < 0
                    ? err->code
-                   : replica_fs_stage(c->rt, &c->replica, err);
+                   : drbd_copy_fs_stage(c->rt, &c->drbd, err);
     if (file_remove_tree(path, err) < 0 || volume_check_room(c->rt, c->source_bytes, err) < 0 ||
         file_mkdirs(path, 0700, err) < 0)
         return err->code;
@@ -99,19 +99,19 @@ static int guard_room(const void *arg, bool writes, struct err *err)
     return writes && c->way == CONVERSION_OUT ? volume_check_room(c->rt, 0, err) : 0;
 }
 
-int conversion_new(struct runtime *rt, const struct replica *replica, enum conversion_way way,
+int conversion_new(struct runtime *rt, const struct drbd_copy *copy, enum conversion_way way,
                    struct conversion **ret, struct err *err)
 {
     cleanup_free char *path = NULL;
     struct conversion *c = mem_alloc(1, sizeof(*c));
     *c = (struct conversion){.rt = rt,
-                             .replica = *replica,
+                             .drbd = *copy,
                              .way = way,
                              .source = -1,
                              .target = -1,
                              .guard = {guard_room, c},
                              .ahead.is_exact = true};
-    if (check_source(c, true, err) < 0 || volume_ensure(rt, replica->volume, &path, err) < 0 ||
+    if (check_source(c, true, err) < 0 || volume_ensure(rt, copy->volume, &path, err) < 0 ||
         (c->source = open_directory(path, err)) < 0 || (c->target = create_target(c, err)) < 0) {
         conversion_free(c);
         return err->code;
@@ -157,7 +157,7 @@ static void close_trees(struct conversion *c)
 int conversion_finish(struct conversion *c, struct err *err)
 {
     if (c->target < 0)
-        return replica_fs_unstage(c->rt, &c->replica, err); /* only that has failed */
+        return drbd_copy_fs_unstage(c->rt, &c->drbd, err); /* only that has failed */
     /* An image is kept as old data, but its device is removed without waiting for any write. */
     if (check_source(c, false, err) < 0 ||
         tree_copy_rest(c->source, c->target, &c->ahead, &c->guard, err) < 0 ||
@@ -165,7 +165,7 @@ int conversion_finish(struct conversion *c, struct err *err)
         (c->way == CONVERSION_OUT && sync_tree(c->source, err) < 0))
         return err->code;
     close_trees(c);
-    return replica_fs_unstage(c->rt, &c->replica, err);
+    return drbd_copy_fs_unstage(c->rt, &c->drbd, err);
 }
 
 void conversion_free(struct conversion *c)
@@ -175,23 +175,23 @@ void conversion_free(struct conversion *c)
     free(c);
 }
 
-bool conversion_has_target(const struct runtime *rt, const struct replica *replica)
+bool conversion_has_target(const struct runtime *rt, const struct drbd_copy *copy)
 {
-    cleanup_free char *staging = replica_path(rt, replica, REPLICA_STAGING);
-    cleanup_free char *files = replica_path(rt, replica, COPIED_OUT);
+    cleanup_free char *staging = drbd_copy_path(rt, copy, DRBD_COPY_STAGING);
+    cleanup_free char *files = drbd_copy_path(rt, copy, COPIED_OUT);
     return file_exists(staging) || file_exists(files);
 }
 
-int conversion_discard(struct runtime *rt, const struct replica *replica, struct err *err)
+int conversion_discard(struct runtime *rt, const struct drbd_copy *copy, struct err *err)
 {
-    cleanup_free char *files = replica_path(rt, replica, COPIED_OUT);
-    return replica_fs_unstage(rt, replica, err) < 0 ? err->code : file_remove_tree(files, err);
+    cleanup_free char *files = drbd_copy_path(rt, copy, COPIED_OUT);
+    return drbd_copy_fs_unstage(rt, copy, err) < 0 ? err->code : file_remove_tree(files, err);
 }
 
-int conversion_install(struct runtime *rt, const struct replica *replica, struct err *err)
+int conversion_install(struct runtime *rt, const struct drbd_copy *copy, struct err *err)
 {
-    cleanup_free char *files = replica_path(rt, replica, COPIED_OUT);
-    cleanup_free char *key = str_copy(replica->volume);
+    cleanup_free char *files = drbd_copy_path(rt, copy, COPIED_OUT);
+    cleanup_free char *key = str_copy(copy->volume);
     /* Forget the directory that the volume was before: this one may be empty. */
     if (file_exists(files) && (storage_identity_forget(rt, key, true, err) < 0 ||
                                volume_adopt_directory(rt, files, key, err) < 0))

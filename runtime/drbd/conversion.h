@@ -22,7 +22,7 @@ enum conversion_way {
 
 /* Create the empty target. Fails if there is no room for it, the volume has lost its data, or a
  * standalone container uses it. */
-int conversion_new(struct runtime *rt, const struct replica *replica, enum conversion_way way,
+int conversion_new(struct runtime *rt, const struct drbd_copy *copy, enum conversion_way way,
                    struct conversion **ret, struct err *err);
 
 /* Copy for about a second while tasks write. *@ret_percent is 100 only if little is left for the
@@ -37,12 +37,12 @@ int conversion_finish(struct conversion *conversion, struct err *err);
 void conversion_free(struct conversion *conversion);
 
 /* Return true if a target is there, whether or not it is complete. */
-bool conversion_has_target(const struct runtime *rt, const struct replica *replica);
+bool conversion_has_target(const struct runtime *rt, const struct drbd_copy *copy);
 
 /* Unmount or delete the target of a conversion that has been freed. */
-int conversion_discard(struct runtime *rt, const struct replica *replica, struct err *err);
+int conversion_discard(struct runtime *rt, const struct drbd_copy *copy, struct err *err);
 
 /* Make the finished directory of CONVERSION_OUT, if there is one, the ordinary volume. */
-int conversion_install(struct runtime *rt, const struct replica *replica, struct err *err);
+int conversion_install(struct runtime *rt, const struct drbd_copy *copy, struct err *err);
 
 #endif

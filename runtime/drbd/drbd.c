@@ -202,7 +202,7 @@ int drbd_prepare(const struct runtime *rt, struct err *err)
     /* Without udev, no device file exists whose use would load it. */
     if (!file_exists("/dev/loop-control"))
         tool_run(TOOL("modprobe", "loop"), -1, &(struct err){0});
-    replica_guard_start(rt);
+    drbd_guard_start(rt);
     unlink(new);
     if (symlink(shim, new) < 0 || rename(new, helper) < 0)
         return err_errno(err, errno, "create %s", helper);
@@ -211,21 +211,21 @@ int drbd_prepare(const struct runtime *rt, struct err *err)
 
 /* --- the disk --------------------------------------------------------------------------------- */
 
-bool drbd_owner(const struct runtime *rt, int minor, struct replica *ret)
+bool drbd_owner(const struct runtime *rt, int minor, struct drbd_copy *ret)
 {
     cleanup_free char *record = read_record(rt->run_dir, minor, ".copy");
     char *volume;
     if (!record)
         return false;
-    *ret = (struct replica){.id = strtoll(record, &volume, 10), .minor = minor};
+    *ret = (struct drbd_copy){.id = strtoll(record, &volume, 10), .minor = minor};
     return str_fill(ret->volume, sizeof(ret->volume), volume + (*volume == ' '));
 }
 
-void drbd_list(const struct runtime *rt, struct replica **ret, size_t *ret_n)
+void drbd_list(const struct runtime *rt, struct drbd_copy **ret, size_t *ret_n)
 {
     cleanup_free char *path = str_printf("%s/drbd", rt->run_dir);
     DIR *dir = opendir(path);
-    struct replica owner;
+    struct drbd_copy owner;
     *ret = NULL;
     *ret_n = 0;
     for (struct dirent *e; dir && (e = readdir(dir));)
@@ -243,11 +243,11 @@ int drbd_create_metadata(const struct runtime *rt, int minor, const char *meta, 
                err);
 }
 
-int drbd_attach(const struct runtime *rt, const struct replica *replica, const char *data,
+int drbd_attach(const struct runtime *rt, const struct drbd_copy *copy, const char *data,
                 const char *meta, struct err *err)
 {
-    cleanup_device struct device d = device_open(rt, replica->minor, err);
-    cleanup_free char *record = str_printf("%" PRId64 " %s", replica->id, replica->volume);
+    cleanup_device struct device d = device_open(rt, copy->minor, err);
+    cleanup_free char *record = str_printf("%" PRId64 " %s", copy->id, copy->volume);
     if (write_record(&d, ".copy", record, err) < 0 ||
         run(&d, TOOL("drbdsetup", "new-resource", d.resource), err) < 0 ||
         run(&d, TOOL("drbdsetup", "new-minor", d.resource, d.number, "0"), err) < 0 ||

@@ -27,20 +27,20 @@ struct drbd_peer {
  * tells our devices from others'. It changes nothing. Only the first call may run a program. */
 int drbd_check(const char *run_dir, struct err *err);
 
-/* Load the modules, make wherry-shim its helper, and start the guard (replica_guard.h). */
+/* Load the modules, make wherry-shim its helper, and start the guard (drbd_guard.h). */
 int drbd_prepare(const struct runtime *rt, struct err *err);
 
 /* True when device @minor was set up for a copy, which is then in *@ret. Does not block. */
-bool drbd_owner(const struct runtime *rt, int minor, struct replica *ret);
+bool drbd_owner(const struct runtime *rt, int minor, struct drbd_copy *ret);
 
 /* The copies that devices were set up for. The caller frees *@ret. */
-void drbd_list(const struct runtime *rt, struct replica **ret, size_t *ret_n);
+void drbd_list(const struct runtime *rt, struct drbd_copy **ret, size_t *ret_n);
 
 /* Write new metadata to the block device @meta. */
 int drbd_create_metadata(const struct runtime *rt, int minor, const char *meta, struct err *err);
 
-/* Create the device of @replica on the block devices @data and @meta. */
-int drbd_attach(const struct runtime *rt, const struct replica *replica, const char *data,
+/* Create the device of @copy on the block devices @data and @meta. */
+int drbd_attach(const struct runtime *rt, const struct drbd_copy *copy, const char *data,
                 const char *meta, struct err *err);
 
 /* Begin to connect, and drop packets to the port that do not come from the peer. With @yield, this

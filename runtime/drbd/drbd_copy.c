@@ -26,10 +26,10 @@ enum {
     META_CONSISTENT = 1,
 };
 
-char *replica_path(const struct runtime *rt, const struct replica *replica, const char *file)
+char *drbd_copy_path(const struct runtime *rt, const struct drbd_copy *copy, const char *file)
 {
-    return str_printf("%s/volumes/.copies/%s.%" PRId64 "%s%s", rt->data_dir, replica->volume,
-                      replica->id, *file ? "/" : "", file);
+    return str_printf("%s/volumes/.copies/%s.%" PRId64 "%s%s", rt->data_dir, copy->volume, copy->id,
+                      *file ? "/" : "", file);
 }
 
 static bool is_consistent(const char *metadata)
@@ -48,41 +48,41 @@ static bool has_file_system(const char *image)
            memcmp(magic, "XFSB", sizeof(magic)) == 0;
 }
 
-bool replica_is_usable(const struct runtime *rt, const struct replica *replica)
+bool drbd_copy_is_usable(const struct runtime *rt, const struct drbd_copy *copy)
 {
-    cleanup_free char *image = replica_path(rt, replica, "image");
-    cleanup_free char *metadata = replica_path(rt, replica, "metadata");
+    cleanup_free char *image = drbd_copy_path(rt, copy, "image");
+    cleanup_free char *metadata = drbd_copy_path(rt, copy, "metadata");
     return is_consistent(metadata) && has_file_system(image);
 }
 
-struct replica_info replica_inspect(const struct runtime *rt, const struct replica *replica)
+struct drbd_copy_info drbd_copy_inspect(const struct runtime *rt, const struct drbd_copy *copy)
 {
-    cleanup_free char *image = replica_path(rt, replica, "image");
+    cleanup_free char *image = drbd_copy_path(rt, copy, "image");
     struct stat st;
     if (stat(image, &st) < 0)
-        return (struct replica_info){0};
+        return (struct drbd_copy_info){0};
     int64_t allocated = (int64_t)st.st_blocks * 512 / MIB * MIB;
-    return (struct replica_info){.exists = true,
-                                 .bytes = loop_device_usable_bytes(&st),
-                                 .reserved_bytes = allocated > st.st_size ? allocated : st.st_size,
-                                 .written_ms = (int64_t)st.st_mtim.tv_sec * 1000};
+    return (struct drbd_copy_info){.exists = true,
+                                   .bytes = loop_device_usable_bytes(&st),
+                                   .reserved_bytes =
+                                       allocated > st.st_size ? allocated : st.st_size,
+                                   .written_ms = (int64_t)st.st_mtim.tv_sec * 1000};
 }
 
-void replica_list(const struct runtime *rt, struct replica **ret, size_t *ret_n)
+void drbd_copy_list(const struct runtime *rt, struct drbd_copy **ret, size_t *ret_n)
 {
     cleanup_free char *path = str_printf("%s/volumes/.copies", rt->data_dir);
     DIR *dir = opendir(path);
     *ret = NULL;
     *ret_n = 0;
     for (struct dirent *e; dir && (e = readdir(dir));) {
-        struct replica replica = {0};
+        struct drbd_copy copy = {0};
         char *dot = strrchr(e->d_name, '.'), *end;
-        if (!dot || (replica.id = strtoll(dot + 1, &end, 10)) <= 0 || *end)
+        if (!dot || (copy.id = strtoll(dot + 1, &end, 10)) <= 0 || *end)
             continue;
         *dot = '\0';
-        if (volume_name_ok(e->d_name) &&
-            str_fill(replica.volume, sizeof(replica.volume), e->d_name))
-            ARRAY_ADD(*ret, *ret_n) = replica;
+        if (volume_name_ok(e->d_name) && str_fill(copy.volume, sizeof(copy.volume), e->d_name))
+            ARRAY_ADD(*ret, *ret_n) = copy;
     }
     if (dir)
         closedir(dir);
@@ -128,18 +128,18 @@ static int allocate(const char *dir, int64_t bytes, int mode, struct err *err)
     return rv;
 }
 
-int replica_reserve(struct runtime *rt, const struct replica *replica, int64_t bytes,
-                    struct err *err)
+int drbd_copy_reserve(struct runtime *rt, const struct drbd_copy *copy, int64_t bytes,
+                      struct err *err)
 {
-    cleanup_free char *dir = replica_path(rt, replica, "");
+    cleanup_free char *dir = drbd_copy_path(rt, copy, "");
     return allocate(dir, bytes, FALLOC_FL_KEEP_SIZE, err);
 }
 
-int replica_extend(struct runtime *rt, const struct replica *replica, int64_t bytes,
-                   struct err *err)
+int drbd_copy_extend(struct runtime *rt, const struct drbd_copy *copy, int64_t bytes,
+                     struct err *err)
 {
-    cleanup_free char *dir = replica_path(rt, replica, "");
-    cleanup_free char *image = replica_path(rt, replica, "image");
+    cleanup_free char *dir = drbd_copy_path(rt, copy, "");
+    cleanup_free char *image = drbd_copy_path(rt, copy, "image");
     int rv = allocate(dir, bytes, 0, err);
     return rv < 0 ? rv : loop_device_refresh(image, err);
 }
@@ -147,33 +147,33 @@ int replica_extend(struct runtime *rt, const struct replica *replica, int64_t by
 /* --- life ------------------------------------------------------------------------------------- */
 
 /* Where a copy is while it is created or deleted. */
-static char *scratch_path(const struct runtime *rt, const struct replica *replica)
+static char *scratch_path(const struct runtime *rt, const struct drbd_copy *copy)
 {
-    return str_printf("%s/volumes/.copies/.scratch-%d", rt->data_dir, replica->minor);
+    return str_printf("%s/volumes/.copies/.scratch-%d", rt->data_dir, copy->minor);
 }
 
-static int create_in(struct runtime *rt, const struct replica *replica, const char *dir,
+static int create_in(struct runtime *rt, const struct drbd_copy *copy, const char *dir,
                      int64_t bytes, struct err *err)
 {
     cleanup_loop_device struct loop_device loop = {.fd = -1};
     cleanup_free char *metadata = str_printf("%s/metadata", dir);
     if (file_remove_tree(dir, err) < 0 || file_mkdirs(dir, 0700, err) < 0 ||
         allocate(dir, bytes, 0, err) < 0 || loop_device_open(metadata, &loop, err) < 0 ||
-        drbd_create_metadata(rt, replica->minor, loop.path, err) < 0)
+        drbd_create_metadata(rt, copy->minor, loop.path, err) < 0)
         return err->code;
     return fsync(loop.fd) < 0 ? err_errno(err, errno, "sync %s", metadata)
                               : file_sync_dir(dir, err);
 }
 
-int replica_create(struct runtime *rt, const struct replica *replica, int64_t bytes,
-                   struct err *err)
+int drbd_copy_create(struct runtime *rt, const struct drbd_copy *copy, int64_t bytes,
+                     struct err *err)
 {
-    cleanup_free char *scratch = scratch_path(rt, replica);
-    cleanup_free char *dir = replica_path(rt, replica, "");
+    cleanup_free char *scratch = scratch_path(rt, copy);
+    cleanup_free char *dir = drbd_copy_path(rt, copy, "");
     cleanup_free char *volumes = str_printf("%s/volumes", rt->data_dir);
-    int rv = create_in(rt, replica, scratch, bytes, err);
+    int rv = create_in(rt, copy, scratch, bytes, err);
     /* Somebody has deleted the image alone. */
-    if (rv == 0 && !replica_inspect(rt, replica).exists)
+    if (rv == 0 && !drbd_copy_inspect(rt, copy).exists)
         rv = file_remove_tree(dir, err);
     if (rv == 0 && rename(scratch, dir) < 0)
         rv = err_errno(err, errno, "create %s", dir);
@@ -184,28 +184,28 @@ int replica_create(struct runtime *rt, const struct replica *replica, int64_t by
     return file_sync_parent(dir, err) < 0 ? err->code : file_sync_dir(volumes, err);
 }
 
-int replica_attach(struct runtime *rt, const struct replica *replica, struct err *err)
+int drbd_copy_attach(struct runtime *rt, const struct drbd_copy *copy, struct err *err)
 {
     cleanup_loop_device struct loop_device data = {.fd = -1};
     cleanup_loop_device struct loop_device meta = {.fd = -1};
-    cleanup_free char *image = replica_path(rt, replica, "image");
-    cleanup_free char *metadata = replica_path(rt, replica, "metadata");
+    cleanup_free char *image = drbd_copy_path(rt, copy, "image");
+    cleanup_free char *metadata = drbd_copy_path(rt, copy, "metadata");
     if (loop_device_open(image, &data, err) < 0 || loop_device_open(metadata, &meta, err) < 0)
         return err->code;
-    return drbd_attach(rt, replica, data.path, meta.path, err);
+    return drbd_attach(rt, copy, data.path, meta.path, err);
 }
 
-int replica_flush(const struct runtime *rt, const struct replica *replica, struct err *err)
+int drbd_copy_flush(const struct runtime *rt, const struct drbd_copy *copy, struct err *err)
 {
-    cleanup_free char *image = replica_path(rt, replica, "image");
+    cleanup_free char *image = drbd_copy_path(rt, copy, "image");
     cleanup_close int fd = open(image, O_WRONLY | O_CLOEXEC);
     return fd < 0 || fsync(fd) < 0 ? err_errno(err, errno, "sync %s", image) : 0;
 }
 
-int replica_delete(struct runtime *rt, const struct replica *replica, struct err *err)
+int drbd_copy_delete(struct runtime *rt, const struct drbd_copy *copy, struct err *err)
 {
-    cleanup_free char *scratch = scratch_path(rt, replica);
-    cleanup_free char *dir = replica_path(rt, replica, "");
+    cleanup_free char *scratch = scratch_path(rt, copy);
+    cleanup_free char *dir = drbd_copy_path(rt, copy, "");
     int rv = file_remove_tree(scratch, err);
     if (rv < 0 || !file_exists(dir))
         return rv;
@@ -214,12 +214,12 @@ int replica_delete(struct runtime *rt, const struct replica *replica, struct err
     return file_sync_parent(dir, err) < 0 ? err->code : file_remove_tree(scratch, err);
 }
 
-int replica_set_aside(struct runtime *rt, const struct replica *replica, const char *reason,
-                      struct err *err)
+int drbd_copy_set_aside(struct runtime *rt, const struct drbd_copy *copy, const char *reason,
+                        struct err *err)
 {
-    cleanup_free char *dir = replica_path(rt, replica, "");
-    cleanup_free char *name = str_printf("%.100s.old-%" PRId64, replica->volume, replica->id);
-    if (reason && old_data_note(rt, name, replica->volume, reason, err) < 0)
+    cleanup_free char *dir = drbd_copy_path(rt, copy, "");
+    cleanup_free char *name = str_printf("%.100s.old-%" PRId64, copy->volume, copy->id);
+    if (reason && old_data_note(rt, name, copy->volume, reason, err) < 0)
         return err->code;
     return volume_adopt_directory(rt, dir, name, err);
 }

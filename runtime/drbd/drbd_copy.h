@@ -2,7 +2,7 @@
 /*
  * drbd_copy - this node's copy of a replicated volume: two files, with their space reserved.
  *
- *     XFS (replica_fs.h) ─► /dev/drbdN (drbd.h) ─► loop devices ─► image and metadata
+ *     XFS (drbd_copy_fs.h) ─► /dev/drbdN (drbd.h) ─► loop devices ─► image and metadata
  *
  * The files are in DATA_DIR/volumes/.copies/VOLUME.ID/. The image is a plain XFS file system, which
  * can be mounted without DRBD. Every function may be repeated after a crash. Blocking; any thread.
@@ -17,56 +17,56 @@
 struct err;
 struct runtime;
 
-struct replica {
+struct drbd_copy {
     char volume[132];
     int64_t id;
     int minor; /* of its DRBD device */
 };
 
-struct replica_info {
+struct drbd_copy_info {
     bool exists;
     int64_t bytes; /* as DRBD sees it, so an extension that was cut short is repeated */
     int64_t reserved_bytes;
     int64_t written_ms;
 };
 
-/* The path of @file in the directory of @replica; "" is the directory. The caller frees it. */
-char *replica_path(const struct runtime *rt, const struct replica *replica, const char *file);
+/* The path of @file in the directory of @copy; "" is the directory. The caller frees it. */
+char *drbd_copy_path(const struct runtime *rt, const struct drbd_copy *copy, const char *file);
 
-/* What there is of @replica on disk. */
-struct replica_info replica_inspect(const struct runtime *rt, const struct replica *replica);
+/* What there is of @copy on disk. */
+struct drbd_copy_info drbd_copy_inspect(const struct runtime *rt, const struct drbd_copy *copy);
 
 /* True when it has a file system, and is not in the middle of a resync. */
-bool replica_is_usable(const struct runtime *rt, const struct replica *replica);
+bool drbd_copy_is_usable(const struct runtime *rt, const struct drbd_copy *copy);
 
 /* The copies on this node, without their minors. The caller frees *@ret. */
-void replica_list(const struct runtime *rt, struct replica **ret, size_t *ret_n);
+void drbd_copy_list(const struct runtime *rt, struct drbd_copy **ret, size_t *ret_n);
 
-/* Create @replica, of @bytes and all zeros. It appears whole or not at all. ERR_NOSPACE when that
+/* Create @copy, of @bytes and all zeros. It appears whole or not at all. ERR_NOSPACE when that
  * would leave too little of the disk. */
-int replica_create(struct runtime *rt, const struct replica *replica, int64_t bytes,
-                   struct err *err);
+int drbd_copy_create(struct runtime *rt, const struct drbd_copy *copy, int64_t bytes,
+                     struct err *err);
 
 /* Reserve the space for @bytes, without making it larger yet. ERR_NOSPACE as above. */
-int replica_reserve(struct runtime *rt, const struct replica *replica, int64_t bytes,
-                    struct err *err);
+int drbd_copy_reserve(struct runtime *rt, const struct drbd_copy *copy, int64_t bytes,
+                      struct err *err);
 
 /* Make it @bytes large, also on its loop devices. */
-int replica_extend(struct runtime *rt, const struct replica *replica, int64_t bytes,
-                   struct err *err);
+int drbd_copy_extend(struct runtime *rt, const struct drbd_copy *copy, int64_t bytes,
+                     struct err *err);
 
 /* Open its files as loop devices and give them to DRBD, as a secondary without a peer. */
-int replica_attach(struct runtime *rt, const struct replica *replica, struct err *err);
+int drbd_copy_attach(struct runtime *rt, const struct drbd_copy *copy, struct err *err);
 
 /* Write to the disk what is still in its write cache. */
-int replica_flush(const struct runtime *rt, const struct replica *replica, struct err *err);
+int drbd_copy_flush(const struct runtime *rt, const struct drbd_copy *copy, struct err *err);
 
-/* Delete @replica, which is not attached. */
-int replica_delete(struct runtime *rt, const struct replica *replica, struct err *err);
+/* Delete @copy, which is not attached. */
+int drbd_copy_delete(struct runtime *rt, const struct drbd_copy *copy, struct err *err);
 
-/* Keep @replica, which is not attached, as the ordinary volume VOLUME.old-ID. The @reason is for
+/* Keep @copy, which is not attached, as the ordinary volume VOLUME.old-ID. The @reason is for
  * runtime/volume/old_data.h, and may be NULL. */
-int replica_set_aside(struct runtime *rt, const struct replica *replica, const char *reason,
-                      struct err *err);
+int drbd_copy_set_aside(struct runtime *rt, const struct drbd_copy *copy, const char *reason,
+                        struct err *err);
 
 #endif

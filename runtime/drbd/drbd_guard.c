@@ -15,7 +15,7 @@
 
 #define GUARD_UNIT "wherry-copies.service"
 
-void replica_guard_stop(void)
+void drbd_guard_stop(void)
 {
     /* Without that mode, the job would wait for that of a daemon which is starting or stopping. */
     if (file_exists("/run/systemd/transient/" GUARD_UNIT) && !machine_is_shutting_down())
@@ -23,7 +23,7 @@ void replica_guard_stop(void)
                  &(struct err){0});
 }
 
-void replica_guard_start(const struct runtime *rt)
+void drbd_guard_start(const struct runtime *rt)
 {
     static atomic_bool started;
     if (!file_exists("/run/systemd/system") || atomic_exchange(&started, true))
@@ -32,7 +32,7 @@ void replica_guard_start(const struct runtime *rt)
     cleanup_free char *mounts =
         str_printf("RequiresMountsFor=\"%s/volumes/.copies\"", rt->data_dir);
     struct err err;
-    replica_guard_stop();
+    drbd_guard_stop();
     if (tool_run(TOOL("systemd-run", "--no-block", "--collect", "--unit", GUARD_UNIT,
                       "--description", "Release Wherry's replicated volumes at shutdown", "-p",
                       "Before=wherry.service", "-p", "After=network.target", "-p", mounts, "-p",
@@ -44,8 +44,8 @@ void replica_guard_start(const struct runtime *rt)
     atomic_store(&started, false);
 }
 
-int replica_guard_run(const char *data_dir, const char *run_dir, const char *cgroup_parent,
-                      struct err *err)
+int drbd_guard_run(const char *data_dir, const char *run_dir, const char *cgroup_parent,
+                   struct err *err)
 {
     cleanup_free char *data = str_copy(data_dir), *run = str_copy(run_dir);
     cleanup_free char *parent = str_copy(cgroup_parent);
@@ -60,7 +60,7 @@ int replica_guard_run(const char *data_dir, const char *run_dir, const char *cgr
         return err->code;
     sigwait(&signals, &number);
     if (machine_is_shutting_down())
-        replica_release_at_shutdown(&rt);
+        drbd_release_at_shutdown(&rt);
     cgroup_release(&rt);
     return 0;
 }

@@ -13,13 +13,13 @@ struct runtime;
 
 /* Start the guard if systemd runs, in place of that of an earlier daemon. Only the first call that
  * succeeds does anything, and a failure is logged. Blocking; any thread. */
-void replica_guard_start(const struct runtime *rt);
+void drbd_guard_start(const struct runtime *rt);
 
 /* End the guard, if there is one. The copies stay as they are. Blocking; any thread. */
-void replica_guard_stop(void);
+void drbd_guard_stop(void);
 
 /* Be the guard: wait for SIGTERM, and release the copies if the machine is shutting down. */
-int replica_guard_run(const char *data_dir, const char *run_dir, const char *cgroup_parent,
-                      struct err *err);
+int drbd_guard_run(const char *data_dir, const char *run_dir, const char *cgroup_parent,
+                   struct err *err);
 
 #endif

@@ -39,10 +39,10 @@ static bool holds(const char *pid, const struct wanted *wanted)
     return found;
 }
 
-int replica_holder_explain(const struct runtime *rt, const struct replica *replica, struct err *err)
+int drbd_holder_explain(const struct runtime *rt, const struct drbd_copy *copy, struct err *err)
 {
-    cleanup_free char *directory = volume_folder(rt, replica->volume);
-    cleanup_free char *device = str_printf("/dev/drbd%d", replica->minor);
+    cleanup_free char *directory = volume_folder(rt, copy->volume);
+    cleanup_free char *device = str_printf("/dev/drbd%d", copy->minor);
     const struct wanted wanted = {directory, device};
     DIR *proc = opendir("/proc");
     for (struct dirent *e; proc && (e = readdir(proc));) {

@@ -20,7 +20,7 @@ enum {
 
 struct release {
     struct runtime *runtime;
-    struct replica replica;
+    struct drbd_copy drbd;
     pthread_t thread;
     atomic_bool unmounted;
     bool started, abandoned;
@@ -36,9 +36,9 @@ static void *unmount(void *arg)
 {
     struct release *r = arg;
     struct err err;
-    replica_fs_kill_users(r->runtime, &r->replica, &err);
+    drbd_copy_fs_kill_users(r->runtime, &r->drbd, &err);
     const int64_t deadline = clock_boot_ms() + UNMOUNT_MS;
-    while (replica_fs_unmount(r->runtime, &r->replica, &err) < 0 && clock_boot_ms() < deadline)
+    while (drbd_copy_fs_unmount(r->runtime, &r->drbd, &err) < 0 && clock_boot_ms() < deadline)
         pause_briefly();
     atomic_store(&r->unmounted, true);
     return NULL;
@@ -48,11 +48,11 @@ static void *unmount(void *arg)
 static bool watch(struct release *r)
 {
     struct err err;
-    if (!r->abandoned && drbd_status_get(r->replica.minor).frozen) {
+    if (!r->abandoned && drbd_status_get(r->drbd.minor).frozen) {
         r->abandoned = true;
-        if (replica_fs_kill_users(r->runtime, &r->replica, &err) < 0 ||
-            drbd_abandon(r->runtime, r->replica.minor, &err) < 0)
-            log_warn("volume", "%s: %s", r->replica.volume, err.msg);
+        if (drbd_copy_fs_kill_users(r->runtime, &r->drbd, &err) < 0 ||
+            drbd_abandon(r->runtime, r->drbd.minor, &err) < 0)
+            log_warn("volume", "%s: %s", r->drbd.volume, err.msg);
     }
     return !r->started || atomic_load(&r->unmounted);
 }
@@ -62,27 +62,27 @@ static void remove_device(const struct release *r)
     struct err err;
     if (r->started)
         pthread_join(r->thread, NULL);
-    int rv = drbd_remove(r->runtime, r->replica.minor, &err);
+    int rv = drbd_remove(r->runtime, r->drbd.minor, &err);
     /* If something else has it open, failing its I/O is better than a shutdown that hangs. */
     if (rv == 0)
-        rv = replica_stamp_seal(r->runtime, &r->replica, &err);
-    else if (replica_fs_kill_users(r->runtime, &r->replica, &err) == 0)
-        rv = drbd_abandon(r->runtime, r->replica.minor, &err);
+        rv = drbd_stamp_seal(r->runtime, &r->drbd, &err);
+    else if (drbd_copy_fs_kill_users(r->runtime, &r->drbd, &err) == 0)
+        rv = drbd_abandon(r->runtime, r->drbd.minor, &err);
     if (rv < 0)
-        log_warn("volume", "%s: %s", r->replica.volume, err.msg);
+        log_warn("volume", "%s: %s", r->drbd.volume, err.msg);
 }
 
-void replica_release_at_shutdown(struct runtime *rt)
+void drbd_release_at_shutdown(struct runtime *rt)
 {
-    cleanup_free struct replica *replicas = NULL;
+    cleanup_free struct drbd_copy *copies = NULL;
     size_t n;
-    drbd_list(rt, &replicas, &n);
+    drbd_list(rt, &copies, &n);
     cleanup_free struct release *releases = mem_alloc(n + 1, sizeof(*releases));
     for (size_t i = 0; i < n; i++) {
         struct release *r = &releases[i];
-        *r = (struct release){.runtime = rt, .replica = replicas[i]};
-        log_info("volume", "%s: detaching, since the machine is shutting down", r->replica.volume);
-        r->started = drbd_status_get(r->replica.minor).primary &&
+        *r = (struct release){.runtime = rt, .drbd = copies[i]};
+        log_info("volume", "%s: detaching, since the machine is shutting down", r->drbd.volume);
+        r->started = drbd_status_get(r->drbd.minor).primary &&
                      pthread_create(&r->thread, NULL, unmount, r) == 0;
     }
     for (size_t done = 0; done < n; pause_briefly()) {

@@ -12,6 +12,6 @@ struct runtime;
 
 /* Remove and seal the devices of this node's copies, and kill the containers that still use them.
  * Blocks for about 15 s at most, and logs failures. */
-void replica_release_at_shutdown(struct runtime *rt);
+void drbd_release_at_shutdown(struct runtime *rt);
 
 #endif

@@ -9,19 +9,19 @@
 
 #include "runtime/drbd/drbd_copy.h"
 
-struct replica_stamp {
+struct drbd_stamp {
     int64_t number; /* 0: there is none; -1: it cannot be read */
     bool sealed;    /* the copy was shut down cleanly, and has not been attached since */
 };
 
-/* Return the stamp of @replica. */
-struct replica_stamp replica_stamp_read(const struct runtime *rt, const struct replica *replica);
+/* Return the stamp of @copy. */
+struct drbd_stamp drbd_stamp_read(const struct runtime *rt, const struct drbd_copy *copy);
 
 /* Store @stamp durably. Only the first one needs free space. */
-int replica_stamp_write(const struct runtime *rt, const struct replica *replica,
-                        struct replica_stamp stamp, struct err *err);
+int drbd_stamp_write(const struct runtime *rt, const struct drbd_copy *copy,
+                     struct drbd_stamp stamp, struct err *err);
 
-/* Flush @replica, which has just been detached, and seal its stamp if it has one. */
-int replica_stamp_seal(const struct runtime *rt, const struct replica *replica, struct err *err);
+/* Flush @copy, which has just been detached, and seal its stamp if it has one. */
+int drbd_stamp_seal(const struct runtime *rt, const struct drbd_copy *copy, struct err *err);
 
 #endif

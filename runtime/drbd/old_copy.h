@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * old_copy - the files in a copy of a replicated volume that was set aside (replica_set_aside()).
+ * old_copy - the files in a copy of a replicated volume that was set aside (drbd_copy_set_aside()).
  *
  * Blocking; any thread.
  */

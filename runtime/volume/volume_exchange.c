@@ -136,12 +136,12 @@ static int transfer(int from, const char *source, int to, const char *name, bool
 /* --- the two sides ---------------------------------------------------------------------------- */
 
 /* Missing parents of an entry are created like the directory above them. */
-static int open_parent(const struct volume_swap *swap, struct sides *s, struct err *err)
+static int open_parent(const struct volume_exchange *exchange, struct sides *s, struct err *err)
 {
-    cleanup_free char *path = str_copy(swap->entry);
-    s->dir = open(swap->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    cleanup_free char *path = str_copy(exchange->entry);
+    s->dir = open(exchange->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (s->dir < 0)
-        return err_errno(err, errno, "open %.150s", swap->directory);
+        return err_errno(err, errno, "open %.150s", exchange->directory);
     char *name = path;
     for (char *slash; (slash = strchr(name, '/')); name = slash + 1) {
         *slash = '\0';
@@ -153,30 +153,30 @@ static int open_parent(const struct volume_swap *swap, struct sides *s, struct e
         if (created && take_owner(s->dir, above, err) < 0)
             return err->code;
     }
-    s->only = *name ? swap->entry + (name - path) : NULL;
+    s->only = *name ? exchange->entry + (name - path) : NULL;
     return 0;
 }
 
-/* The token keeps the names apart from anything that a container or another swap has left. */
-static int open_sides(const struct volume_swap *swap, struct sides *s, struct err *err)
+/* The token keeps the names apart from anything that a container or another exchange has left. */
+static int open_sides(const struct volume_exchange *exchange, struct sides *s, struct err *err)
 {
-    cleanup_free char *path = str_printf("%s/" TOKEN_FILE, swap->work);
+    cleanup_free char *path = str_printf("%s/" TOKEN_FILE, exchange->work);
     cleanup_buf struct buf token = BUF_INIT;
     unsigned char random[TOKEN_BYTES];
     char drawn[2 * TOKEN_BYTES + 1];
     random_bytes(random, sizeof(random));
     hex_encode(random, sizeof(random), drawn);
-    if (open_parent(swap, s, err) < 0 ||
+    if (open_parent(exchange, s, err) < 0 ||
         (!file_exists(path) && file_write(path, drawn, strlen(drawn), 0600, err) < 0) ||
         file_read(path, sizeof(drawn), &token, err) < 0)
         return err->code;
     snprintf(s->old, sizeof(s->old), ".wherry-restore-%s.old", str_or_empty(token.data));
     snprintf(s->new, sizeof(s->new), ".wherry-restore-%s.new", str_or_empty(token.data));
-    s->work = open(swap->work, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return s->work < 0 ? err_errno(err, errno, "open %.150s", swap->work) : 0;
+    s->work = open(exchange->work, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return s->work < 0 ? err_errno(err, errno, "open %.150s", exchange->work) : 0;
 }
 
-const char *const *volume_swap_journals(const char *path)
+const char *const *volume_exchange_journals(const char *path)
 {
     static const char *const suffixes[] = {"-wal", "-shm", "-journal", NULL};
     char start[SQLITE_HEADER_BYTES] = "";
@@ -190,13 +190,13 @@ const char *const *volume_swap_journals(const char *path)
 
 /* The names are noted, because an undo needs them after the new files have left the work directory.
  */
-static int move_only(const struct volume_swap *swap, const struct sides *s, int old,
+static int move_only(const struct volume_exchange *exchange, const struct sides *s, int old,
                      struct err *err)
 {
-    cleanup_free char *fresh = str_printf("%s/" VOLUME_SWAP_NEW "/%s", swap->work, s->only);
-    cleanup_free char *noted = str_printf("%s/" JOURNALS_FILE, swap->work);
+    cleanup_free char *fresh = str_printf("%s/" VOLUME_EXCHANGE_NEW "/%s", exchange->work, s->only);
+    cleanup_free char *noted = str_printf("%s/" JOURNALS_FILE, exchange->work);
     cleanup_buf struct buf names = BUF_INIT;
-    for (const char *const *suffix = volume_swap_journals(fresh); *suffix; suffix++)
+    for (const char *const *suffix = volume_exchange_journals(fresh); *suffix; suffix++)
         buf_printf(&names, "%s%s%c", s->only, *suffix, '\0');
     if (names.len > 0 && file_write(noted, names.data, names.len, 0600, err) < 0)
         return err->code;
@@ -207,9 +207,9 @@ static int move_only(const struct volume_swap *swap, const struct sides *s, int 
     return 0;
 }
 
-static int take_out(const struct volume_swap *swap, const struct sides *s, struct err *err)
+static int take_out(const struct volume_exchange *exchange, const struct sides *s, struct err *err)
 {
-    if (!has(s->work, VOLUME_SWAP_NEW))
+    if (!has(s->work, VOLUME_EXCHANGE_NEW))
         return err_set(err, ERR_NOTFOUND, "the downloaded files are gone");
     if (mkdirat(s->dir, s->old, 0700) < 0 && errno != EEXIST)
         return err_errno(err, errno, "create a directory in the volume");
@@ -217,11 +217,11 @@ static int take_out(const struct volume_swap *swap, const struct sides *s, struc
     if (old < 0)
         return err_errno(err, errno, "move the old files");
     if (tree_copy_attributes(s->dir, old, err) < 0 ||
-        (s->only ? move_only(swap, s, old, err) : move_entries(s->dir, old, s->old, err)) < 0)
+        (s->only ? move_only(exchange, s, old, err) : move_entries(s->dir, old, s->old, err)) < 0)
         return err->code;
     /* Renamed files would still count against the volume's size limit. */
-    return transfer(s->dir, s->old, s->work, VOLUME_SWAP_OLD, disk_quota_of(swap->directory) > 0,
-                    err);
+    return transfer(s->dir, s->old, s->work, VOLUME_EXCHANGE_OLD,
+                    disk_quota_of(exchange->directory) > 0, err);
 }
 
 /* Move the contents of the directory @name in the volume up, if it exists. */
@@ -258,10 +258,10 @@ static int bring_in(const struct sides *s, const char *name, struct err *err)
     return unpack(s, s->new, err);
 }
 
-bool volume_swap_has_begun(const char *work)
+bool volume_exchange_has_begun(const char *work)
 {
     cleanup_free char *path = str_printf("%s/" TOKEN_FILE, work);
-    cleanup_free char *old = str_printf("%s/" VOLUME_SWAP_OLD, work);
+    cleanup_free char *old = str_printf("%s/" VOLUME_EXCHANGE_OLD, work);
     return file_exists(path) || file_exists(old);
 }
 
@@ -273,48 +273,49 @@ static int check_fits(const char *path, int64_t bytes, const char *what, struct 
     return err_set(err, ERR_NOSPACE, "not enough space in %.130s for the %s files", path, what);
 }
 
-int volume_swap_check(const struct volume_swap *swap, struct err *err)
+int volume_exchange_check(const struct volume_exchange *exchange, struct err *err)
 {
-    cleanup_free char *current = str_printf("%s/%s", swap->directory, swap->entry);
-    cleanup_free char *fresh = str_printf("%s/" VOLUME_SWAP_NEW, swap->work);
+    cleanup_free char *current = str_printf("%s/%s", exchange->directory, exchange->entry);
+    cleanup_free char *fresh = str_printf("%s/" VOLUME_EXCHANGE_NEW, exchange->work);
     struct tree_size old = {0}, new = {0};
     struct stat here, there;
-    const bool has_mounts = volume_overwrite_is_needed(swap);
-    if (volume_overwrite_check(swap, &old.bytes, err) < 0)
+    const bool has_mounts = volume_overwrite_is_needed(exchange);
+    if (volume_overwrite_check(exchange, &old.bytes, err) < 0)
         return err->code;
-    if (stat(swap->directory, &here) < 0 || stat(fresh, &there) < 0 ||
-        (here.st_dev == there.st_dev && !has_mounts && disk_quota_of(swap->directory) == 0))
+    if (stat(exchange->directory, &here) < 0 || stat(fresh, &there) < 0 ||
+        (here.st_dev == there.st_dev && !has_mounts && disk_quota_of(exchange->directory) == 0))
         return 0;
     if (lstat(current, &here) == 0 && S_ISREG(here.st_mode))
         old.bytes = here.st_blocks * 512;
     tree_size_add(current, NULL, &old);
     tree_size_add(fresh, NULL, &new);
-    if (check_fits(swap->work, old.bytes, "old", err) < 0)
+    if (check_fits(exchange->work, old.bytes, "old", err) < 0)
         return err->code;
-    return has_mounts ? 0 : check_fits(swap->directory, new.bytes - old.bytes, "new", err);
+    return has_mounts ? 0 : check_fits(exchange->directory, new.bytes - old.bytes, "new", err);
 }
 
-int volume_swap_run(const struct volume_swap *swap, struct err *err)
+int volume_exchange_run(const struct volume_exchange *exchange, struct err *err)
 {
     cleanup_sides struct sides s = {.dir = -1, .work = -1};
-    if (volume_overwrite_is_needed(swap))
-        return volume_overwrite_run(swap, err);
-    if (open_sides(swap, &s, err) < 0)
+    if (volume_overwrite_is_needed(exchange))
+        return volume_overwrite_run(exchange, err);
+    if (open_sides(exchange, &s, err) < 0)
         return err->code;
     if (has(s.work, CLEARED_FILE))
         return err_set(err, ERR_CONFLICT, "the restore was undone");
-    /* A stack's quota must not stop the swap or its undo. The next start joins again. */
-    disk_project_leave(swap->directory);
-    if (!has(s.work, VOLUME_SWAP_OLD) && take_out(swap, &s, err) < 0)
+    /* A stack's quota must not stop the exchange or its undo. The next start joins again. */
+    disk_project_leave(exchange->directory);
+    if (!has(s.work, VOLUME_EXCHANGE_OLD) && take_out(exchange, &s, err) < 0)
         return err->code;
     if (has(s.dir, s.old) && file_remove_at(s.dir, s.old, err) < 0)
         return err->code;
-    return bring_in(&s, VOLUME_SWAP_NEW, err);
+    return bring_in(&s, VOLUME_EXCHANGE_NEW, err);
 }
 
-static int delete_new(const struct volume_swap *swap, const struct sides *s, struct err *err)
+static int delete_new(const struct volume_exchange *exchange, const struct sides *s,
+                      struct err *err)
 {
-    cleanup_free char *noted = str_printf("%s/" JOURNALS_FILE, swap->work);
+    cleanup_free char *noted = str_printf("%s/" JOURNALS_FILE, exchange->work);
     cleanup_buf struct buf names = BUF_INIT;
     if (!s->only)
         return move_entries(s->dir, -1, NULL, err);
@@ -327,25 +328,25 @@ static int delete_new(const struct volume_swap *swap, const struct sides *s, str
     return remove_part(s->dir, s->new, err) < 0 ? err->code : sync_dir(s->dir, err);
 }
 
-int volume_swap_undo(const struct volume_swap *swap, struct err *err)
+int volume_exchange_undo(const struct volume_exchange *exchange, struct err *err)
 {
     cleanup_sides struct sides s = {.dir = -1, .work = -1};
-    cleanup_free char *cleared = str_printf("%s/" CLEARED_FILE, swap->work);
-    if (!volume_swap_has_begun(swap->work))
+    cleanup_free char *cleared = str_printf("%s/" CLEARED_FILE, exchange->work);
+    if (!volume_exchange_has_begun(exchange->work))
         return 0;
-    if (volume_overwrite_is_needed(swap))
-        return volume_overwrite_undo(swap, err);
-    if (open_sides(swap, &s, err) < 0)
+    if (volume_overwrite_is_needed(exchange))
+        return volume_overwrite_undo(exchange, err);
+    if (open_sides(exchange, &s, err) < 0)
         return err->code;
-    if (!has(s.work, CLEARED_FILE) && !has(s.work, VOLUME_SWAP_OLD))
+    if (!has(s.work, CLEARED_FILE) && !has(s.work, VOLUME_EXCHANGE_OLD))
         return unpack(&s, s.old, err);
     if (!has(s.work, CLEARED_FILE) &&
-        (delete_new(swap, &s, err) < 0 || file_write(cleared, "", 0, 0600, err) < 0))
+        (delete_new(exchange, &s, err) < 0 || file_write(cleared, "", 0, 0600, err) < 0))
         return err->code;
-    return bring_in(&s, VOLUME_SWAP_OLD, err);
+    return bring_in(&s, VOLUME_EXCHANGE_OLD, err);
 }
 
-int volume_swap_clear(const char *directory, const char *relative, struct err *err)
+int volume_exchange_clear(const char *directory, const char *relative, struct err *err)
 {
     cleanup_close int top = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     cleanup_close int dir = top < 0 ? -1 : open_below(top, relative);

@@ -21,39 +21,39 @@
 
 struct err;
 
-#define VOLUME_SWAP_NEW "new"
-#define VOLUME_SWAP_OLD "old"
+#define VOLUME_EXCHANGE_NEW "new"
+#define VOLUME_EXCHANGE_OLD "old"
 
-struct volume_swap {
+struct volume_exchange {
     const char *directory;
-    const char *work; /* a private directory, for one swap */
+    const char *work; /* a private directory, for one exchange */
     /* The relative path of the only entry to replace; "": all. The new and the old directory then
      * have just its last component. */
     const char *entry;
 };
 
-/* Fail if the swap would, for lack of space or because of a mount. This changes nothing. Space is
- * checked only once WORK/new exists. */
-int volume_swap_check(const struct volume_swap *swap, struct err *err);
+/* Fail if the exchange would, for lack of space or because of a mount. This changes nothing. Space
+ * is checked only once WORK/new exists. */
+int volume_exchange_check(const struct volume_exchange *exchange, struct err *err);
 
 /* Return the suffixes of the files that are replaced together with the entry whose new version is
  * at
  * @path, followed by NULL. SQLite would replay the journals of the old database onto the new one.
  */
-const char *const *volume_swap_journals(const char *path);
+const char *const *volume_exchange_journals(const char *path);
 
-/* True once volume_swap_run() may have changed something. */
-bool volume_swap_has_begun(const char *work);
+/* True once volume_exchange_run() may have changed something. */
+bool volume_exchange_has_begun(const char *work);
 
 /* Move the old contents to WORK/old, and those of WORK/new in, durably. Without an entry, the
  * directory also gets the owner and mode of WORK/new. */
-int volume_swap_run(const struct volume_swap *swap, struct err *err);
+int volume_exchange_run(const struct volume_exchange *exchange, struct err *err);
 
-/* Put the old contents back and delete the new ones, however far the swap got. It cannot be run
+/* Put the old contents back and delete the new ones, however far the exchange got. It cannot be run
  * again afterwards. */
-int volume_swap_undo(const struct volume_swap *swap, struct err *err);
+int volume_exchange_undo(const struct volume_exchange *exchange, struct err *err);
 
 /* Delete what is in the directory @relative ("." for itself) below @directory, durably. */
-int volume_swap_clear(const char *directory, const char *relative, struct err *err);
+int volume_exchange_clear(const char *directory, const char *relative, struct err *err);
 
 #endif

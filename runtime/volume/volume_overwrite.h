@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * volume_overwrite - a swap (volume_swap.h) of a directory that has other file systems mounted in
- * it.
+ * volume_overwrite - an exchange (volume_exchange.h) of a directory that has other file systems
+ * mounted in it.
  *
  * Their files cannot be renamed, so all files are copied out, deleted, and the new ones copied in.
  * Each call may be repeated after a crash. Blocking; any thread.
@@ -13,18 +13,18 @@
 
 #include <stdint.h>
 
-/* Return true if @swap has such mounts, or had them when it began. */
-bool volume_overwrite_is_needed(const struct volume_swap *swap);
+/* Return true if @exchange has such mounts, or had them when it began. */
+bool volume_overwrite_is_needed(const struct volume_exchange *exchange);
 
 /* Fail if one of the mounts cannot be written to. Otherwise add the size of their files to *@bytes.
  */
-int volume_overwrite_check(const struct volume_swap *swap, int64_t *bytes, struct err *err);
+int volume_overwrite_check(const struct volume_exchange *exchange, int64_t *bytes, struct err *err);
 
-/* Do what volume_swap_run() does. */
-int volume_overwrite_run(const struct volume_swap *swap, struct err *err);
+/* Do what volume_exchange_run() does. */
+int volume_overwrite_run(const struct volume_exchange *exchange, struct err *err);
 
-/* Do what volume_swap_undo() does. */
-int volume_overwrite_undo(const struct volume_swap *swap, struct err *err);
+/* Do what volume_exchange_undo() does. */
+int volume_overwrite_undo(const struct volume_exchange *exchange, struct err *err);
 
 /* Delete what is in the directory @fd, but for mount points and the directories above them. */
 int volume_overwrite_clear(int fd, struct err *err);

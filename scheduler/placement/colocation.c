@@ -51,7 +51,7 @@ static bool may_be_tied(const struct tenant *tenant)
 {
     const struct service *service = tenant->service;
     const struct spec *spec = &service->spec;
-    if (service->removed || mode_is_global(spec->mode) || spec_is_solo(spec))
+    if (service->removed || mode_is_global(spec->mode) || spec_is_standalone(spec))
         return false;
     bool may = uses_host_network(spec) || service_is_companion(service);
     for (size_t i = 0; i < tenant->uses.n && !may; i++)

@@ -22,8 +22,8 @@ bool companion_is_with(const struct service *companion, const struct service *ho
         return companion->stack_id == host->stack_id;
     /* Only services that have a container_name are checked for companions in other stacks
      * (node/security/auth/shared_access.c). */
-    bool named = *str_or_empty(host->spec.container_name) || spec_is_solo(&host->spec);
-    return str_equal(spec->network_stack, host->stack) && (named || spec_is_solo(spec)) &&
+    bool named = *str_or_empty(host->spec.container_name) || spec_is_standalone(&host->spec);
+    return str_equal(spec->network_stack, host->stack) && (named || spec_is_standalone(spec)) &&
            !host->spec.options.network_host && !*str_or_empty(host->spec.network_of);
 }
 
@@ -57,7 +57,7 @@ const struct task *companion_host(const struct planner *planner, const struct se
     for (size_t i = 0; host && i < host->n; i++) {
         const struct task *task = host->tasks[i];
         if (task->slot == slot && task->desired == DESIRED_RUN &&
-            (pre_start_is_over(task) || spec_is_solo(&service->spec) ||
+            (pre_start_is_over(task) || spec_is_standalone(&service->spec) ||
              (service->spec.sidecar &&
               spec_early_sidecar(lookup_spec(lookup, host->service, task), service->name))) &&
             lookup_node(lookup, task->node_id, &place) && !is_ended(planner, task))
@@ -127,7 +127,8 @@ bool companion_goes_with_host(const struct lookup *lookup, const struct service 
 bool companion_is_behind(const struct planner *planner, const struct service *service,
                          const struct task *task)
 {
-    if (task->network_task == 0 || spec_is_solo(&service->spec) || task->desired != DESIRED_RUN)
+    if (task->network_task == 0 || spec_is_standalone(&service->spec) ||
+        task->desired != DESIRED_RUN)
         return false;
     if (!can_run_twice(&planner->lookup, service, task->slot))
         return false;

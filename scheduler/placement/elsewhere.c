@@ -18,7 +18,7 @@ static bool may_leave(const struct service *service)
     const struct spec *spec = &service->spec;
     if (spec->mode != MODE_REPLICATED || service->removed || service->stopped ||
         !rollout_is_settled(service->rollout) || service_is_companion(service) ||
-        spec_is_solo(spec))
+        spec_is_standalone(spec))
         return false;
     for (size_t i = 0; i < spec->mounts_n; i++)
         if (spec->mounts[i].kind == MOUNT_VOLUME && *str_or_empty(spec->mounts[i].source))

@@ -64,7 +64,7 @@ bool service_is_movable(const struct service *service)
 {
     const struct spec *spec = &service->spec;
     /* In a paused rollout, a slot may have two tasks. */
-    if (spec->mode != MODE_REPLICATED || spec_is_solo(spec) || service->stopped ||
+    if (spec->mode != MODE_REPLICATED || spec_is_standalone(spec) || service->stopped ||
         is_rolling(service) || rollout_is_paused(service) || service_is_companion(service))
         return false;
     for (size_t i = 0; i < spec->mounts_n; i++) {

@@ -28,7 +28,7 @@ static size_t join(size_t *parents, size_t a, size_t b)
 static bool follows_volumes(const struct service *service)
 {
     return !service->removed && !mode_is_global(service->spec.mode) &&
-           !spec_is_solo(&service->spec);
+           !spec_is_standalone(&service->spec);
 }
 
 /* A companion's volumes bind the service that it runs beside. */

@@ -56,7 +56,7 @@ static void keep(void *arg, enum owned_kind kind, const char *name)
 void kept_names_on_remove(struct apply *apply, const struct service *service)
 {
     cleanup_free char *source = git_preview_source(apply->store, service->stack);
-    if (store_level(apply->store) >= OWNER_LEVEL && !source && !spec_is_solo(&service->spec))
+    if (store_level(apply->store) >= OWNER_LEVEL && !source && !spec_is_standalone(&service->spec))
         spec_each_name(&service->spec, keep, &(struct keeping){apply, service->stack, 0});
 }
 

@@ -283,19 +283,20 @@ char *offsite_damage_names(const struct offsite_damage *damage, size_t shown);
  * restore from another node. It checks and prepares while the tasks run, and they start again
  * however it ends. Commands only create its row and follow it.
  *
- *     HELD ──► FETCHING ──► SWAPPING ◄──► LOADING ──► DONE
+ *     HELD ──► FETCHING ──► EXCHANGING ◄──► LOADING ──► DONE
  *                 │           │  └─────────────────────┘
  *                 └───────────┴──► FAILED
  *
- * A load that was cut short begins again with SWAPPING. A restore that changes nodes, or whose
+ * A load that was cut short begins again with EXCHANGING. A restore that changes nodes, or whose
  * files are lost, begins again with FETCHING. offsite_restores.h says who does it, and which tasks
  * wait.
  */
 enum offsite_restore_phase {
     RESTORE_HELD,     /* it waits until the machines of a restored cluster have joined */
     RESTORE_FETCHING, /* the node with the destination gets the files, once there is such a node */
-    RESTORE_SWAPPING, /* tasks stop, and the files take the place of the old ones */
-    RESTORE_LOADING,  /* one service runs and reads its dump */
+    RESTORE_EXCHANGING
+        WORD("swapping"), /* tasks stop, and the files take the place of the old ones */
+    RESTORE_LOADING,      /* one service runs and reads its dump */
     RESTORE_DONE,
     RESTORE_FAILED, /* given up or canceled; the destination is as it was */
 } WORDS(offsite_restore_phase);
@@ -326,7 +327,7 @@ struct offsite_restore {
     bool fresh;    /* the destination has no data yet, so its tasks wait from the start */
     char *service; /* "shop.db", which is to load the snapshot's dump; "": only files */
     enum offsite_restore_phase phase;
-    bool undoing;    /* SWAPPING: the old files are put back, and then it has FAILED */
+    bool undoing;    /* EXCHANGING: the old files are put back, and then it has FAILED */
     int64_t node_id; /* that does it; 0: none yet */
     char *storage;   /* the volume's name on that node */
     int64_t percent;

@@ -87,7 +87,7 @@ static void add_image(struct uses *u, const struct spec *spec, const char *stack
                                               : str_copy(pinned);
     use->image.is_unique = built || pushed;
     /* A deploy gets the architectures only from a registry; `docker run` from the node's copy. */
-    use->in_registry = *str_or_empty(spec->image_architectures) && !spec_is_solo(spec) &&
+    use->in_registry = *str_or_empty(spec->image_architectures) && !spec_is_standalone(spec) &&
                        spec->pull_policy != PULL_NEVER;
     if (service && !use->image.is_unique && !digest_in(name))
         use->image.tag = str_copy(name);

@@ -424,7 +424,7 @@ static char *describe_unclaimed(struct store *store, const struct offsite_restor
 static char *describe_copying(struct store *store, const struct offsite_restore *row,
                               const char *to)
 {
-    if (row->phase == RESTORE_SWAPPING)
+    if (row->phase == RESTORE_EXCHANGING)
         return str_printf("stopping its tasks, and copying the last changes to %s", to);
     if (row->percent < 100)
         return str_printf("copying to %s, %" PRId64 "%%", to, row->percent);
@@ -452,12 +452,12 @@ char *offsite_restore_status(struct store *store, const struct offsite_restore *
         return describe_copying(store, row, node.name);
     if (row->origin == ORIGIN_CONVERSION)
         return row->note ? str_copy(row->note) : describe_copying(store, row, row->source);
-    if ((row->phase == RESTORE_SWAPPING || row->percent == 100) &&
+    if ((row->phase == RESTORE_EXCHANGING || row->percent == 100) &&
         offsite_restore_awaits_backup(store, row))
         return str_copy("waiting for a backup of it to end");
     if (row->undoing)
         return str_copy("putting the old files back");
-    if (row->phase == RESTORE_SWAPPING)
+    if (row->phase == RESTORE_EXCHANGING)
         return str_copy("replacing the files");
     if (row->origin != ORIGIN_BACKUP)
         return str_copy("preparing the files");
@@ -613,7 +613,7 @@ static bool needs_image(const struct wait *wait, const char *title, const struct
 static bool may_reach_loader(const struct wait *wait, const struct task *task,
                              const struct spec *spec)
 {
-    if (!wait->stack || spec_is_solo(spec))
+    if (!wait->stack || spec_is_standalone(spec))
         return false;
     bool reaches = str_equal(wait->stack, task->stack);
     for (size_t i = 0; i < spec->networks_n && !reaches; i++) {

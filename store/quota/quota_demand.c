@@ -68,7 +68,7 @@ int64_t quota_tasks_of(struct store *store, const struct service *service)
     struct node_count count = {.spec = spec, .n = spec->replicas};
     if (service->removed)
         return 0;
-    if (spec_is_solo(spec))
+    if (spec_is_standalone(spec))
         return spec->solo.run > 0;
     if (service->stopped || quota_is_finished_one_off(store, service))
         return 0;

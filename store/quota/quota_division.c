@@ -111,7 +111,7 @@ static void enter_task(struct census *c, size_t at, const struct spec *spec, boo
 
 static bool may_run(const struct service *service, const struct task *task)
 {
-    const bool rests = task->stopped || (spec_is_solo(&service->spec) && service->stopped);
+    const bool rests = task->stopped || (spec_is_standalone(&service->spec) && service->stopped);
     return !task_is_terminal(task->state) && !(rests && task->state != TASK_RUNNING);
 }
 

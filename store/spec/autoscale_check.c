@@ -55,7 +55,7 @@ static const char *check_service(const struct spec *spec)
         return "a job cannot be autoscaled";
     if (mode_is_global(spec->mode))
         return "a global service runs one task on every node and cannot be autoscaled";
-    if (spec->single || spec_is_solo(spec))
+    if (spec->single || spec_is_standalone(spec))
         return "a single-instance service cannot be autoscaled";
     if (*str_or_empty(spec->network_of))
         return "a service that shares another one's network cannot be autoscaled";

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * docker_run - a single container of the cluster, as `docker run` makes it.
+ * docker_run - a standalone container of the cluster, as `docker run` makes it.
  *
  * It is a service of the stack SOLO_STACK, so it is placed, named and published like any other. But
  * it keeps its one task, and so its files, for as long as it and its member exist. Between two runs

@@ -46,7 +46,7 @@ static int check_network_of(const struct spec *spec, struct err *err)
 {
     const struct container_options *o = &spec->options;
     if (spec->sidecar && (!*str_or_empty(spec->network_of) || *str_or_empty(spec->network_stack) ||
-                          spec_is_solo(spec)))
+                          spec_is_standalone(spec)))
         return err_set(err, ERR_INVALID, "x-wherry.sidecar requires network_mode: service:NAME");
     if (!*str_or_empty(spec->network_of))
         return 0;
@@ -82,7 +82,7 @@ static int check_partner(const struct spec *spec, struct err *err)
     if (!pid && !str_equal(spec->ipc_of, SPEC_PARTNER_TASK))
         return err_set(err, ERR_INVALID, "partner: requires a shared PID or IPC namespace");
     const char *other = *str_or_empty(spec->network_of) ? "network_mode: service:NAME"
-                        : spec_is_solo(spec)            ? "docker run"
+                        : spec_is_standalone(spec)      ? "docker run"
                         : mode_is_job(spec->mode)       ? "a job"
                         : spec->single                  ? "x-wherry: single"
                         : spec->stateful.on             ? "x-wherry: stateful"
@@ -100,7 +100,7 @@ static int check_joined(const struct spec *spec, const char *key, const char *of
         return 0;
     bool valid = str_equal(of, SPEC_NETWORK_TASK)   ? *str_or_empty(spec->network_of) != '\0'
                  : str_equal(of, SPEC_PARTNER_TASK) ? *str_or_empty(spec->partner) != '\0'
-                                                    : spec_is_solo(spec);
+                                                    : spec_is_standalone(spec);
     if (!valid || *str_or_empty(mode))
         return err_set(err, ERR_INVALID,
                        "%s: only a namespace of the service that it runs beside can be shared",

@@ -130,7 +130,7 @@ int pod_validate(const struct spec *spec, struct err *err)
         return err_set(err, ERR_INVALID,
                        "too many pre_start steps (limit %d) or scratch mounts (limit %d)",
                        PRE_START_MAX, SCRATCH_MOUNTS_MAX);
-    if (spec_is_solo(spec) && spec->pre_start_n + spec->scratch_n > 0)
+    if (spec_is_standalone(spec) && spec->pre_start_n + spec->scratch_n > 0)
         return err_set(err, ERR_INVALID, "pre_start and scratch require a service or a job");
     for (size_t i = 0; i < spec->mounts_n; i++)
         if (check_mount(spec, &spec->mounts[i], err) < 0)

@@ -9,7 +9,7 @@ const char *sleep_obstacle(const struct spec *spec)
 {
     if (mode_is_job(spec->mode))
         return "a job";
-    if (spec_is_solo(spec))
+    if (spec_is_standalone(spec))
         return "a container of 'docker run'";
     if (spec->options.network_host)
         return "a service with 'network_mode: host'";

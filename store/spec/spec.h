@@ -319,7 +319,7 @@ struct built_image {
 
 #define SOLO_STACK "docker-run"
 
-/* Set when a service is a single container, as `docker run` makes it (docker_run.h). */
+/* Set when a service is a standalone container, as `docker run` makes it (docker_run.h). */
 struct solo_spec {
     char *name;
     char *id;                /* 64 hexadecimal digits */
@@ -482,8 +482,8 @@ static inline const char *spec_network_stack(const struct spec *spec, const char
     return spec->network_stack && *spec->network_stack ? spec->network_stack : own_stack;
 }
 
-/* True for a single container. */
-static inline bool spec_is_solo(const struct spec *spec)
+/* True for a standalone container. */
+static inline bool spec_is_standalone(const struct spec *spec)
 {
     return spec->solo.name && *spec->solo.name;
 }

@@ -56,7 +56,7 @@ static int check_mount(const struct spec *spec, const struct mount_spec *mount, 
     if (mount->kind != MOUNT_VOLUME || *str_or_empty(mount->source) || !is_volume_name(name))
         return err_set(err, ERR_INVALID, "%s: invalid per-replica volume '%.64s'", object, name);
     bool is_sidecar = *str_or_empty(spec->network_of) && !*str_or_empty(spec->network_stack) &&
-                      !spec_is_solo(spec);
+                      !spec_is_standalone(spec);
     if (!is_sidecar && !stateful_has_volume(spec, name))
         return err_set(err, ERR_INVALID,
                        "%s: the per-replica volume '%.64s' requires 'x-wherry: {stateful: true}'",
@@ -67,7 +67,7 @@ static int check_mount(const struct spec *spec, const struct mount_spec *mount, 
 static int check_settings(const struct spec *spec, const char *object, struct err *err)
 {
     const struct stateful *s = &spec->stateful;
-    if (spec->mode != MODE_REPLICATED || spec_is_solo(spec))
+    if (spec->mode != MODE_REPLICATED || spec_is_standalone(spec))
         return err_set(err, ERR_INVALID, "%s: only a replicated service can be stateful", object);
     if (*str_or_empty(spec->network_of))
         return err_set(err, ERR_INVALID,

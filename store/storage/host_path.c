@@ -110,7 +110,7 @@ static void add_use(struct path_uses *uses, const char *source, struct path_use 
 struct path_uses path_uses_of(const struct spec *spec)
 {
     struct path_uses uses = {0};
-    if (spec_is_solo(spec))
+    if (spec_is_standalone(spec))
         return uses;
     for (size_t i = 0; i < spec->mounts_n; i++) {
         const struct mount_spec *m = &spec->mounts[i];
@@ -143,7 +143,7 @@ const struct path_use *path_uses_find(const struct path_uses *uses, const char *
 
 bool spec_has_affinity(const struct spec *spec)
 {
-    return !mode_is_global(spec->mode) && !spec_is_solo(spec) && !spec->no_affinity;
+    return !mode_is_global(spec->mode) && !spec_is_standalone(spec) && !spec->no_affinity;
 }
 
 bool path_use_is_in_memory(const struct path_use *use, const struct node *node)

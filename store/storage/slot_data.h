@@ -78,7 +78,7 @@ struct change_slot_forget {
 } RECORD(change_slot_forget);
 
 enum slot_action {
-    SLOT_RECOVER, /* swap the previous generation with the current one, and replace the task */
+    SLOT_RECOVER, /* exchange the previous generation with the current one, and replace the task */
     SLOT_DISMISS, /* stop reporting the loss */
     SLOT_RENEW,   /* replace the task with one that has new volumes */
 } WORDS(slot_action);

@@ -6,7 +6,7 @@
  * a row waits at 100 percent until all rows of its group are there:
  *
  *     FETCHING   the volume is copied while its tasks run
- *     SWAPPING   the tasks are held, and the last changes are copied
+ *     EXCHANGING the tasks are held, and the last changes are copied
  *     DONE       the volume has its new home, and its tasks are replaced
  *
  * The old copy is never changed, so a failure only has to release the tasks. It is given up as soon

@@ -25,7 +25,7 @@ bool volume_conversion_get(struct store *store, const struct volume *volume,
     if (target == 0 && !has_failed && !waits)
         return false;
     const enum offsite_restore_phase phase =
-        replication_is_in_last_pass(r) || r->phase == REPLICATION_CLEANUP ? RESTORE_SWAPPING
+        replication_is_in_last_pass(r) || r->phase == REPLICATION_CLEANUP ? RESTORE_EXCHANGING
                                                                           : RESTORE_FETCHING;
     store_get(store, TABLE_STACK, volume->stack_id, &stack);
     *ret = (struct offsite_restore){
@@ -75,7 +75,7 @@ bool volume_operation_find(struct store *store, const char *name, struct offsite
     return store_level(store) >= REPLICATION_AHEAD_LEVEL &&
            store_find(store, TABLE_VOLUME, name, &volume) == 0 &&
            volume_conversion_get(store, &volume, ret) &&
-           (ret->phase == RESTORE_FETCHING || ret->phase == RESTORE_SWAPPING);
+           (ret->phase == RESTORE_FETCHING || ret->phase == RESTORE_EXCHANGING);
 }
 
 int volume_operation_check_none(struct store *store, const char *name, struct err *err)

@@ -48,7 +48,7 @@ enum precaution {
 
 /* What a disk has besides the device. */
 struct files {
-    struct replica_stamp stamp;
+    struct drbd_stamp stamp;
     bool deleted;
 };
 

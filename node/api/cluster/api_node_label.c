@@ -22,7 +22,7 @@ static const char *fate_of(const struct spec *spec)
 {
     if (mode_is_global(spec->mode))
         return "it stops, and its data stays on the node";
-    if (spec_is_solo(spec) || mode_is_job(spec->mode))
+    if (spec_is_standalone(spec) || mode_is_job(spec->mode))
         return "it keeps running there";
     return "it moves if another node fits and it has no data here; otherwise it keeps running, but "
            "cannot be updated or replaced";

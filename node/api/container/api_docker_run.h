@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_docker_run - calls about single containers of the cluster (store/spec/docker_run.h). Loop
+ * api_docker_run - calls about standalone containers of the cluster (store/spec/docker_run.h). Loop
  * thread.
  */
 #ifndef WHERRY_NODE_API_CONTAINER_API_DOCKER_RUN_H

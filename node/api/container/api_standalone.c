@@ -18,12 +18,12 @@ enum {
     STOP_MAX_MS = 24 * 3600 * 1000,
 };
 
-/* False: @request does not name a single container of the cluster, and @c is not answered. */
+/* False: @request does not name a standalone container of the cluster, and @c is not answered. */
 static bool act_on_solo(struct api_call *c, const void *request, enum solo_action action,
                         int64_t grace_ms)
 {
     struct change_solo_act change = {.action = action,
-                                     .service_id = container_solo(c->daemon, request),
+                                     .service_id = container_standalone(c->daemon, request),
                                      .spec.solo.grace_ms = grace_ms};
     if (change.service_id != 0)
         docker_run_act(c, &change);

@@ -83,7 +83,7 @@ static void on_service(void *arg, const void *row)
     const struct service *service = row;
     const struct spec *spec = &service->spec;
     cleanup_of(task) struct task task = {0};
-    if (spec_is_solo(spec) && !service->removed &&
+    if (spec_is_standalone(spec) && !service->removed &&
         str_equal(pair_get(spec->labels, spec->labels_n, PROJECT_LABEL), s->project) &&
         !pair_get(spec->labels, spec->labels_n, SOLO_NODE_LABEL) &&
         (!s->writer || shares_data(s->writer, spec)) &&

@@ -25,7 +25,7 @@ static int resolve(const struct service *services, size_t n, const struct caller
     const struct service *host = NULL;
     for (size_t i = 0; i < n; i++) {
         const struct service *s = &services[i];
-        const char *its = spec_is_solo(&s->spec) ? s->spec.solo.name : s->spec.container_name;
+        const char *its = spec_is_standalone(&s->spec) ? s->spec.solo.name : s->spec.container_name;
         if (s->removed || !*name || !str_equal(its, name) || str_equal(s->stack, stack) ||
             !caller_sees(caller, s->stack))
             continue;

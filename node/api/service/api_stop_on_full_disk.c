@@ -37,7 +37,7 @@ static void halt_tasks(struct api_call *c, const struct halt_request *r, struct 
     reply->done = reconcile_has_read(reconcile);
     for (const struct agent *a = reconcile_agents(reconcile); a; a = a->next) {
         if (!(a->halted || space_is_short(c->daemon)) || !is_meant(c, r, &a->task) ||
-            spec_is_solo(&a->spec))
+            spec_is_standalone(&a->spec))
             continue;
         reconcile_halt(reconcile, a->task_id);
         reply->tasks++;

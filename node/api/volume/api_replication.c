@@ -105,11 +105,11 @@ bool api_refuse_unmounted(struct api_call *c, const char *name)
 /* Such as the one that a move left here before the volume was replicated. */
 static bool has_old_directory(const struct daemon *d, const struct volume *volume)
 {
-    struct replica replica = {.minor = (int)volume->replication.minor};
-    str_fill(replica.volume, sizeof(replica.volume), volume->name);
+    struct drbd_copy copy = {.minor = (int)volume->replication.minor};
+    str_fill(copy.volume, sizeof(copy.volume), volume->name);
     return d->runtime && volume->home_node_id != d->id &&
-           !replica_fs_is_mounted(d->runtime, &replica) &&
-           replica_fs_has_source(d->runtime, &replica);
+           !drbd_copy_fs_is_mounted(d->runtime, &copy) &&
+           drbd_copy_fs_has_source(d->runtime, &copy);
 }
 
 bool api_remove_replicated(struct api_call *c, const struct volume_remove_request *request)
@@ -202,8 +202,8 @@ struct promotion {
     struct api_call *call;
     struct volume volume;
     bool accept_loss;
-    struct replica replica; /* id 0: this node has none */
-    struct replica_info info;
+    struct drbd_copy drbd; /* id 0: this node has none */
+    struct drbd_copy_info info;
     bool usable, has_directory;
     struct volume_promote_reply reply;
 };
@@ -238,18 +238,18 @@ static void work_find(void *arg)
     struct promotion *p = arg;
     const struct daemon *d = p->call->daemon;
     const struct replication *r = &p->volume.replication;
-    cleanup_free struct replica *all = NULL;
+    cleanup_free struct drbd_copy *all = NULL;
     size_t n;
-    replica_list(d->runtime, &all, &n);
+    drbd_copy_list(d->runtime, &all, &n);
     for (size_t i = 0; i < n; i++)
-        if (str_equal(all[i].volume, p->volume.name) && all[i].id > p->replica.id &&
+        if (str_equal(all[i].volume, p->volume.name) && all[i].id > p->drbd.id &&
             (r->phase == REPLICATION_UNDECIDED || all[i].id == candidate(p)->id))
-            p->replica = all[i];
-    if (p->replica.id != 0)
-        p->info = replica_inspect(d->runtime, &p->replica);
-    p->usable = p->info.exists && replica_is_usable(d->runtime, &p->replica);
-    str_fill(p->replica.volume, sizeof(p->replica.volume), p->volume.name);
-    p->has_directory = replica_fs_has_source(d->runtime, &p->replica);
+            p->drbd = all[i];
+    if (p->drbd.id != 0)
+        p->info = drbd_copy_inspect(d->runtime, &p->drbd);
+    p->usable = p->info.exists && drbd_copy_is_usable(d->runtime, &p->drbd);
+    str_fill(p->drbd.volume, sizeof(p->drbd.volume), p->volume.name);
+    p->has_directory = drbd_copy_fs_has_source(d->runtime, &p->drbd);
 }
 
 static void done_find(void *arg)
@@ -284,7 +284,7 @@ static void done_find(void *arg)
     const struct change_copy change = {.volume_id = p->volume.id,
                                        .operation = COPY_OP_FORCE,
                                        .node_id = d->id,
-                                       .copy_id = restored ? 0 : p->replica.id,
+                                       .copy_id = restored ? 0 : p->drbd.id,
                                        .generation = r->generation,
                                        .number = p->info.bytes};
     propose_change_by(d->member->propose, p->call->caller.name, CHANGE_COPY, &change,

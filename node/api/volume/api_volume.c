@@ -84,7 +84,7 @@ static void add_services(struct known *k, const struct service *services, size_t
 {
     for (size_t i = 0; i < n; i++) {
         /* `docker rm -v` may get here before the news that the container's service is gone. */
-        if (services[i].removed && spec_is_solo(&services[i].spec))
+        if (services[i].removed && spec_is_standalone(&services[i].spec))
             continue;
         if (!mounts(&services[i].spec, k->name))
             continue;
@@ -389,7 +389,7 @@ static void work_list(struct work *w)
             free(volumes[i].path);
             volumes[i].path = str_copy(k->folder);
         }
-        if (k && *str_or_empty(k->copies.state) && replica_fs_is_frozen(volumes[i].path))
+        if (k && *str_or_empty(k->copies.state) && drbd_copy_fs_is_frozen(volumes[i].path))
             volumes[i].size_cut = true;
         else
             volume_measure(&volumes[i], &entries);

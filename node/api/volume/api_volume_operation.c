@@ -33,7 +33,7 @@ static void add_interrupted(struct store *store, const char *volume, struct rest
     for (size_t i = 0; i < moving.list_n; i++) {
         const struct service *s = &moving.list[i];
         cleanup_free char *name = str_printf("%s.%s", s->stack, s->name);
-        bool is_new = !mode_is_job(s->spec.mode) && !spec_is_solo(&s->spec);
+        bool is_new = !mode_is_job(s->spec.mode) && !spec_is_standalone(&s->spec);
         for (size_t k = 0; k < to->services_n; k++)
             is_new &= !str_equal(to->services[k], name);
         if (is_new && volume_move_interrupts(store, s))

@@ -215,7 +215,7 @@ static int check_dump(struct claim *claim, struct err *err)
                                    .dump = dump,
                                    .loader = &loader,
                                    .cancel = &claim->repository->cancel};
-    if ((is_known && volume_swap_clear(data, database, err) < 0) ||
+    if ((is_known && volume_exchange_clear(data, database, err) < 0) ||
         load_in_scratch(claim, data, load, err) < 0)
         return err_wrap(err, "load the dump");
     buf_puts(&drill->note, ", dump loaded");

@@ -18,7 +18,7 @@ static bool is_resting(const struct agent *a)
 {
     bool never_again = a->phase == AGENT_DONE || a->phase == AGENT_GONE;
     return never_again || (!agent_may_run(a) && a->ready && a->task.desired == DESIRED_RUN &&
-                           (a->task.stopped || spec_is_solo(&a->spec)));
+                           (a->task.stopped || spec_is_standalone(&a->spec)));
 }
 
 bool item_tasks_are_idle(const struct daemon *d, const struct offsite_item *item)

@@ -124,16 +124,17 @@ static void search_host_directory(struct survey *s, const struct volume *volume)
 
 static void search_copies(struct survey *s)
 {
-    cleanup_free struct replica *copies = NULL;
+    cleanup_free struct drbd_copy *copies = NULL;
     size_t n;
-    replica_list(s->rt, &copies, &n);
+    drbd_copy_list(s->rt, &copies, &n);
     for (size_t i = 0; i < n; i++)
-        if (replica_is_usable(s->rt, &copies[i]) &&
+        if (drbd_copy_is_usable(s->rt, &copies[i]) &&
             !restore_work_is_partial(s->rt, copies[i].volume))
-            LIST_ADD(s->report.found) = (struct found_data){
-                .kind = FOUND_COPY,
-                .name = str_copy(copies[i].volume),
-                .changed_ms = replica_inspect(s->rt, &copies[i]).written_ms + 999}; /* in seconds */
+            LIST_ADD(s->report.found) =
+                (struct found_data){.kind = FOUND_COPY,
+                                    .name = str_copy(copies[i].volume),
+                                    .changed_ms = drbd_copy_inspect(s->rt, &copies[i]).written_ms +
+                                                  999}; /* in seconds */
 }
 
 static void search_file(struct survey *s, const struct change_file_written *file)

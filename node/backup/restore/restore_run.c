@@ -178,7 +178,7 @@ void restore_run_apply_failure(struct offsite_restore *row, const struct err *er
         row->phase = gives_up ? RESTORE_FAILED : RESTORE_FETCHING;
         return;
     }
-    row->phase = RESTORE_SWAPPING;
+    row->phase = RESTORE_EXCHANGING;
     row->undoing |= gives_up;
 }
 
@@ -250,8 +250,8 @@ static void on_work(void *arg)
     const enum offsite_restore_phase phase = run->work->in.row.phase;
     if (phase == RESTORE_FETCHING)
         restore_work_fetch(run->work, &run->err);
-    else if (phase == RESTORE_SWAPPING)
-        restore_work_swap(run->work, &run->err);
+    else if (phase == RESTORE_EXCHANGING)
+        restore_work_exchange(run->work, &run->err);
     else
         restore_work_load(run->work, &run->err);
 }
@@ -339,7 +339,7 @@ static void start_fetch(struct restore_run *run, const struct offsite_restore *r
     start(run);
 }
 
-static bool may_swap(struct daemon *d, const struct offsite_restore *row)
+static bool may_exchange(struct daemon *d, const struct offsite_restore *row)
 {
     cleanup_of(volume) struct volume volume = {0};
     if (row->origin != ORIGIN_MOVE &&
@@ -399,7 +399,7 @@ static void start_next(struct restore_run *run, const struct offsite_restore *ro
 {
     const bool waits_for_group = row->origin == ORIGIN_MOVE && row->percent == 100;
     if (waits_for_group &&
-        (row->phase == RESTORE_SWAPPING || clock_boot_ms() < run->ended_ms + TREE_PASSES_REST_MS))
+        (row->phase == RESTORE_EXCHANGING || clock_boot_ms() < run->ended_ms + TREE_PASSES_REST_MS))
         return;
     if (row->phase == RESTORE_FETCHING) {
         if (may_fetch)
@@ -407,8 +407,8 @@ static void start_next(struct restore_run *run, const struct offsite_restore *ro
     } else if (row->phase == RESTORE_LOADING && run->emptied) {
         start_load(run, row);
     } else if (row->phase == RESTORE_LOADING || !run->confirmed) {
-        report_phase(run, row, RESTORE_SWAPPING, 0);
-    } else if (may_swap(run->daemon, row)) {
+        report_phase(run, row, RESTORE_EXCHANGING, 0);
+    } else if (may_exchange(run->daemon, row)) {
         prepare(run, row);
         start(run);
     }

@@ -81,7 +81,7 @@ static int mark(const struct restore_work *work, const char *file, const char *t
 static int keep_old(struct runtime *rt, const char *name, struct err *err)
 {
     cleanup_free char *dir = work_dir(rt, name);
-    cleanup_free char *old = str_printf("%s/" VOLUME_SWAP_OLD, dir);
+    cleanup_free char *old = str_printf("%s/" VOLUME_EXCHANGE_OLD, dir);
     return files_count(old, 1) > 0 ? volume_adopt_directory(rt, old, name, err) : 0;
 }
 
@@ -100,7 +100,7 @@ static int finish(struct restore_work *work, struct err *err)
     const struct offsite_restore *row = &work->in.row;
     cleanup_free char *name = restore_work_name(row);
     cleanup_free char *kept = volume_folder(work->rt, name);
-    cleanup_free char *old = path_of(work, VOLUME_SWAP_OLD);
+    cleanup_free char *old = path_of(work, VOLUME_EXCHANGE_OLD);
     cleanup_free char *origin = offsite_restore_origin(row);
     const char *entry = str_or_empty(row->entry);
     cleanup_free char *reason = str_printf("%s%sreplaced by %s", entry, *entry ? " " : "", origin);
@@ -131,8 +131,8 @@ bool restore_work_is_partial(const struct runtime *rt, const char *name)
     for (struct dirent *e; (e = readdir(list));) {
         cleanup_free char *dir = work_dir(rt, e->d_name);
         cleanup_free char *finished = str_printf("%s/" FINISHED, dir);
-        is_partial |=
-            str_starts(e->d_name, prefix) && volume_swap_has_begun(dir) && !file_exists(finished);
+        is_partial |= str_starts(e->d_name, prefix) && volume_exchange_has_begun(dir) &&
+                      !file_exists(finished);
     }
     closedir(list);
     return is_partial;
@@ -172,7 +172,7 @@ static int fetch_image(struct restore_work *work, const struct restic_snapshot *
 static int fetch_file(struct restore_work *work, const struct restic_snapshot *snapshot,
                       struct err *err)
 {
-    cleanup_free char *dir = path_of(work, VOLUME_SWAP_NEW);
+    cleanup_free char *dir = path_of(work, VOLUME_EXCHANGE_NEW);
     work->next = RESTORE_DONE;
     if (!str_equal(restic_snapshot_tag(snapshot, "version"), work->in.file.digest)) {
         work->note = str_copy("it was left as deployed, since the backup has another version");
@@ -195,13 +195,13 @@ static int fetch_entry(struct restore_work *work, const struct restic_snapshot *
                        const char *entry, struct err *err)
 {
     const char *slash = strrchr(entry, '/');
-    cleanup_free char *dir = path_of(work, VOLUME_SWAP_NEW);
+    cleanup_free char *dir = path_of(work, VOLUME_EXCHANGE_NEW);
     cleanup_free char *from = str_printf("data/%s", entry);
     cleanup_free char *to = str_printf("%s/%s", dir, slash ? slash + 1 : entry);
     if (file_mkdirs(dir, 0700, err) < 0 ||
         restic_restore(work->restic, snapshot, from, to, err) < 0)
         return err->code;
-    for (const char *const *suffix = volume_swap_journals(to); *suffix; suffix++) {
+    for (const char *const *suffix = volume_exchange_journals(to); *suffix; suffix++) {
         cleanup_free char *journal = str_printf("%s%s", from, *suffix);
         cleanup_free char *copy = str_printf("%s%s", to, *suffix);
         struct err why;
@@ -230,7 +230,7 @@ static char *explain_files_only(const struct restore_work *work, size_t database
 static int fetch_for_command(struct restore_work *work, const struct restic_snapshot *snapshot,
                              struct err *err)
 {
-    cleanup_free char *dir = path_of(work, VOLUME_SWAP_NEW);
+    cleanup_free char *dir = path_of(work, VOLUME_EXCHANGE_NEW);
     cleanup_free char *dump = path_of(work, DUMP);
     cleanup_free char *pristine = path_of(work, PRISTINE);
     work->loads = true;
@@ -243,7 +243,7 @@ static int fetch_for_command(struct restore_work *work, const struct restic_snap
 static int fetch_volume(struct restore_work *work, const struct restic_snapshot *snapshot,
                         struct err *err)
 {
-    cleanup_free char *dir = path_of(work, VOLUME_SWAP_NEW);
+    cleanup_free char *dir = path_of(work, VOLUME_EXCHANGE_NEW);
     cleanup_free char *dump = path_of(work, DUMP);
     cleanup_free char *settings = path_of(work, SETTINGS);
     cleanup_free char *database = NULL;
@@ -264,7 +264,7 @@ static int fetch_volume(struct restore_work *work, const struct restic_snapshot 
     if (!work->loads)
         work->note = explain_files_only(work, databases);
     else if (dump_settings_keep(dir, database, settings, err) < 0 ||
-             volume_swap_clear(dir, database, err) < 0 ||
+             volume_exchange_clear(dir, database, err) < 0 ||
              restic_restore(work->restic, snapshot, DUMP, dump, err) < 0)
         return err->code;
     if (work->loads && work->in.loader.is_partial)
@@ -281,7 +281,8 @@ static int create_work_dir(const struct restore_work *work, struct err *err)
     if (retire(work->rt, name, err) < 0 || file_mkdirs(top, 0700, err) < 0 ||
         file_mkdirs(dir, 0700, err) < 0 || file_sync_parent(top, err) < 0)
         return err->code;
-    /* The state forgets the name if the service is removed before the swap, or before its undo. */
+    /* The state forgets the name if the service is removed before the exchange, or before its undo.
+     */
     if (file_volume_is_in_place(&work->in.volume) &&
         mark(work, ENTRY, replaced_entry(&work->in), err) < 0)
         return err->code;
@@ -294,7 +295,7 @@ static int fetch_from(struct restore_work *work, const struct restic_snapshot *s
     const struct offsite_restore *row = &work->in.row;
     if (create_work_dir(work, err) < 0)
         return err->code;
-    work->next = RESTORE_SWAPPING;
+    work->next = RESTORE_EXCHANGING;
     if (row->kind == OFFSITE_IMAGE)
         return fetch_image(work, snapshot, err);
     if (row->kind == OFFSITE_FILE)
@@ -346,7 +347,7 @@ static int fetch_other_entry(struct restore_work *work, const char *entry, const
         return err->code;
     if (rename(from, to) < 0)
         return err_errno(err, errno, "get %.80s from %.100s", entry, work->in.row.source);
-    for (const char *const *suffix = volume_swap_journals(to); *suffix; suffix++) {
+    for (const char *const *suffix = volume_exchange_journals(to); *suffix; suffix++) {
         cleanup_free char *journal = str_printf("%s%s", from, *suffix);
         cleanup_free char *copy = str_printf("%s%s", to, *suffix);
         if (rename(journal, copy) < 0 && errno != ENOENT)
@@ -357,8 +358,8 @@ static int fetch_other_entry(struct restore_work *work, const char *entry, const
 
 static int fetch_other(struct restore_work *work, struct err *err)
 {
-    cleanup_free char *dir = path_of(work, VOLUME_SWAP_NEW);
-    work->next = RESTORE_SWAPPING;
+    cleanup_free char *dir = path_of(work, VOLUME_EXCHANGE_NEW);
+    work->next = RESTORE_EXCHANGING;
     if (!*work->transfer && (create_work_dir(work, err) < 0 || file_mkdirs(dir, 0755, err) < 0))
         return err->code;
     const char *entry = replaced_entry(&work->in);
@@ -402,7 +403,7 @@ static int check_entry(const struct restore_input *in, struct err *err)
     return 0;
 }
 
-/* Whatever would make the swap fail is found here, while the tasks still run. */
+/* Whatever would make the exchange fail is found here, while the tasks still run. */
 static int check_destination(const struct restore_work *work, struct err *err)
 {
     const struct offsite_restore *row = &work->in.row;
@@ -411,14 +412,14 @@ static int check_destination(const struct restore_work *work, struct err *err)
     cleanup_free char *key = key_of(work);
     cleanup_free char *dir = storage_identity_path(work->rt, key ?: row->storage);
     cleanup_free char *own = path_of(work, "");
-    const struct volume_swap swap = {
+    const struct volume_exchange exchange = {
         .directory = dir, .work = own, .entry = replaced_entry(&work->in)};
     if (check_entry(&work->in, err) < 0 ||
         (row->needs_empty && !returns_to_old_copy(work) &&
          volume_check_empty(work->rt, row->storage, err) < 0) ||
         mount_probe(dir, err) < 0 || volume_check_idle(work->rt, row->storage, dir, true, err) < 0)
         return err->code;
-    return volume_swap_check(&swap, err);
+    return volume_exchange_check(&exchange, err);
 }
 
 int restore_work_fetch(struct restore_work *work, struct err *err)
@@ -430,7 +431,8 @@ int restore_work_fetch(struct restore_work *work, struct err *err)
     return check_destination(work, err);
 }
 
-/* --- swap ------------------------------------------------------------------------------------- */
+/* --- exchange
+ * ------------------------------------------------------------------------------------- */
 
 /* The directory that has the volume's files. It is created or mounted if need be. */
 static int open_volume(const struct restore_work *work, char **ret_dir, struct err *err)
@@ -460,9 +462,9 @@ static int open_volume(const struct restore_work *work, char **ret_dir, struct e
     return 0;
 }
 
-/* The identity also keeps tasks off a half-swapped volume on a node that boots with an old state.
+/* The identity also keeps tasks off a half-exchanged volume on a node that boots with an old state.
  */
-static int swap_files(struct restore_work *work, const char *dir, struct err *err)
+static int exchange_files(struct restore_work *work, const char *dir, struct err *err)
 {
     const struct offsite_restore *row = &work->in.row;
     cleanup_free char *key = key_of(work);
@@ -471,17 +473,18 @@ static int swap_files(struct restore_work *work, const char *dir, struct err *er
     cleanup_buf struct buf entry = BUF_INIT;
     if (file_exists(noted) && file_read(noted, PATH_MAX, &entry, err) < 0)
         return err->code;
-    const struct volume_swap swap = {.directory = dir,
-                                     .work = own,
-                                     .entry =
-                                         str_or_empty(entry.len > 0 ? entry.data : row->entry)};
+    const struct volume_exchange exchange = {
+        .directory = dir,
+        .work = own,
+        .entry = str_or_empty(entry.len > 0 ? entry.data : row->entry)};
     /* If the move fails from here on, these files are an old copy like the one that it leaves. */
     if (row->origin == ORIGIN_MOVE &&
         old_data_note(work->rt, row->storage, row->storage, "copied here by a move", err) < 0)
         return err->code;
     if (key && storage_identity_set_restoring(work->rt, key, true, err) < 0)
         return err->code;
-    if ((row->undoing ? volume_swap_undo(&swap, err) : volume_swap_run(&swap, err)) < 0)
+    if ((row->undoing ? volume_exchange_undo(&exchange, err)
+                      : volume_exchange_run(&exchange, err)) < 0)
         return err->code;
     if (!key)
         return 0;
@@ -504,11 +507,11 @@ static int reset_files(const struct restore_work *work, const char *dir, struct 
     cleanup_free char *pristine = path_of(work, PRISTINE);
     if (!has(work, STARTED))
         return mark(work, STARTED, "", err);
-    return volume_swap_clear(dir, ".", err) < 0 ? err->code
-                                                : tree_copy_path(pristine, dir, NULL, err);
+    return volume_exchange_clear(dir, ".", err) < 0 ? err->code
+                                                    : tree_copy_path(pristine, dir, NULL, err);
 }
 
-int restore_work_swap(struct restore_work *work, struct err *err)
+int restore_work_exchange(struct restore_work *work, struct err *err)
 {
     const bool undoing = work->in.row.undoing;
     cleanup_free char *own = path_of(work, "");
@@ -521,14 +524,14 @@ int restore_work_swap(struct restore_work *work, struct err *err)
         (restore_origin_finish_move(work, err) < 0 || mark(work, FETCHED, "", err) < 0))
         return err->code;
     work->next = undoing ? RESTORE_FAILED : RESTORE_FETCHING;
-    if (undoing && !volume_swap_has_begun(own))
+    if (undoing && !volume_exchange_has_begun(own))
         return unmark(work, err);
     if (!undoing && !file_exists(fetched))
         return 0;
     if (open_volume(work, &dir, err) < 0 ||
         volume_check_idle(work->rt, work->in.row.storage, dir, false, err) < 0 ||
         (!undoing && file_read(fetched, PATH_MAX, &database, err) < 0) ||
-        swap_files(work, dir, err) < 0)
+        exchange_files(work, dir, err) < 0)
         return err->code;
     if (undoing)
         return 0;
@@ -536,7 +539,7 @@ int restore_work_swap(struct restore_work *work, struct err *err)
         return finish(work, err);
     work->next = RESTORE_LOADING;
     return database.len == 0 ? reset_files(work, dir, err)
-                             : volume_swap_clear(dir, database.data, err);
+                             : volume_exchange_clear(dir, database.data, err);
 }
 
 /* --- load ------------------------------------------------------------------------------------- */

@@ -5,7 +5,7 @@
  * It has a work directory, DATA_DIR/volumes/.restores/NAME, where NAME is that of the volume that
  * will keep the old files:
  *
- *     new/, old/   volume_swap.h
+ *     new/, old/   volume_exchange.h
  *     dump
  *     settings/    dump_settings.h
  *     pristine/    a copy of new/, if the dump is loaded on top of the restored files
@@ -60,14 +60,14 @@ struct restore_work {
 /* The name of the work directory and of the volume with the old files, as a new string. Pure. */
 char *restore_work_name(const struct offsite_restore *row);
 
-/* Get the files from their origin, and check that the swap can succeed. An image or a project file
- * is also put in place. For a move, each further call copies what has changed. */
+/* Get the files from their origin, and check that the exchange can succeed. An image or a project
+ * file is also put in place. For a move, each further call copies what has changed. */
 int restore_work_fetch(struct restore_work *work, struct err *err);
 
 /* Replace the files, or put the old ones back if the row says so. A database that will get the dump
  * is emptied again each time, and other files that will get it are reset. ERR_CONFLICT while a
  * container runs on the volume. */
-int restore_work_swap(struct restore_work *work, struct err *err);
+int restore_work_exchange(struct restore_work *work, struct err *err);
 
 /* Load the dump. */
 int restore_work_load(struct restore_work *work, struct err *err);

@@ -168,7 +168,7 @@ static bool is_in(const struct names *names, const char *name)
     return false;
 }
 
-/* A run that is ending may still write to a volume that another one is about to swap. */
+/* A run that is ending may still write to a volume that another one is about to replace. */
 static bool end_runs(struct restores *r, const struct names *ours)
 {
     size_t kept = 0;
@@ -241,7 +241,7 @@ static void step(void *self)
 }
 
 static const struct controller_ops ops = {
-    .tables = TABLE_BIT(TABLE_TASK), /* a swap waits for tasks to stop */
+    .tables = TABLE_BIT(TABLE_TASK), /* an exchange waits for tasks to stop */
     .gather_ms = WAKE_MS,
     .step = step,
     .stop = end,

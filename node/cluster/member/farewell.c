@@ -52,7 +52,7 @@ static int64_t tasks_left(struct daemon *d)
         cleanup_of(spec) struct spec spec = {0};
         if (str_equal(tasks[i].stack, SOLO_STACK)) /* or a user's stack of that name */
             store_task_spec(d->store, &tasks[i], &spec);
-        left += !task_is_terminal(tasks[i].state) && !spec_is_solo(&spec);
+        left += !task_is_terminal(tasks[i].state) && !spec_is_standalone(&spec);
     }
     record_free_list(&task_type, tasks, n);
     return left;

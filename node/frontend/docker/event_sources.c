@@ -292,7 +292,7 @@ static void compare_service(const struct comparison *c, const struct service *s)
 {
     cleanup_free char *name = swarm_service_name(s->stack, s->name, &s->spec);
     json_t *note = note_of(c, "service", s->id, s->stack);
-    if (spec_is_solo(&s->spec))
+    if (spec_is_standalone(&s->spec))
         set(note, "index", s->modified_index);
     else
         compare_row(c, note, s->id, s->modified_index, NULL, name);

@@ -32,10 +32,10 @@ static bool task_of_solo(struct daemon *d, const char *name, struct task *ret)
     cleanup_of(task) struct task by_id = {0};
     return d->store && !task_of_id(d, name, &by_id) && !standalone_is_id(name) &&
            !standalone_has(d->task->standalone, name) && docker_run_find(d->store, name, &s) == 0 &&
-           spec_is_solo(&s.spec) && docker_run_task(d->store, s.id, ret) == 0;
+           spec_is_standalone(&s.spec) && docker_run_task(d->store, s.id, ret) == 0;
 }
 
-int64_t container_solo(struct daemon *d, const struct container_request *r)
+int64_t container_standalone(struct daemon *d, const struct container_request *r)
 {
     cleanup_of(task) struct task task = {0};
     cleanup_of(spec) struct spec spec = {0};
@@ -51,7 +51,7 @@ int64_t container_solo(struct daemon *d, const struct container_request *r)
     daemon_node_name(d, task.node_id, node, sizeof(node));
     store_task_spec(d->store, &task, &spec);
     bool there = !*str_or_empty(r->node) || str_equal(r->node, node);
-    return there && spec_is_solo(&spec) ? task.service_id : 0;
+    return there && spec_is_standalone(&spec) ? task.service_id : 0;
 }
 
 /* Of the tasks in a slot that one is meant which is to run, else the newest. */
@@ -148,7 +148,7 @@ bool container_target_of(struct api_call *c, const char *id, struct container_ta
              (long long)task.slot);
     cleanup_of(spec) struct spec spec = {0};
     if (str_equal(task.stack, SOLO_STACK) && store_task_spec(c->daemon->store, &task, &spec) == 0 &&
-        spec_is_solo(&spec))
+        spec_is_standalone(&spec))
         str_fill(ret->name, sizeof(ret->name), spec.solo.name);
     record_release(&task_type, &task);
     return sees;

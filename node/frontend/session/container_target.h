@@ -39,6 +39,6 @@ bool container_find(struct api_call *c, const char *text, struct container_targe
 bool container_target_of(struct api_call *c, const char *id, struct container_target *ret);
 
 /* The service of the cluster's single container (store/spec/docker_run.h) that @r names, or 0. */
-int64_t container_solo(struct daemon *d, const struct container_request *r);
+int64_t container_standalone(struct daemon *d, const struct container_request *r);
 
 #endif

@@ -80,7 +80,7 @@ bool enter_find(struct api_call *c, int64_t task_id, const char *container, cons
     struct task task;
     struct container_target target;
     struct container_request named = {(char *)(uintptr_t)node, (char *)(uintptr_t)container};
-    int64_t solo = task_id == 0 ? container_solo(c->daemon, &named) : 0;
+    int64_t solo = task_id == 0 ? container_standalone(c->daemon, &named) : 0;
     if (solo != 0 && docker_run_task(c->daemon->store, solo, &task) == 0) {
         task_id = task.id;
         record_release(&task_type, &task);

@@ -36,11 +36,11 @@ static void add_names(struct recipe *recipe, const struct service *service,
                       const struct network *network, const char *address)
 {
     const struct spec *spec = &service->spec;
-    const char *name = spec_is_solo(spec) ? spec->solo.name : service->name;
+    const char *name = spec_is_standalone(spec) ? spec->solo.name : service->name;
     cleanup_free char *qualified = str_printf("%s.%s", name, network->name);
     add_host(recipe, name, address);
     add_host(recipe, qualified, address);
-    if (!spec_is_solo(spec)) {
+    if (!spec_is_standalone(spec)) {
         cleanup_free char *dotted = str_printf("%s.%s", name, service->stack);
         cleanup_free char *swarm = str_printf("%s_%s", service->stack, name);
         add_host(recipe, dotted, address);

@@ -486,7 +486,7 @@ void diagnose_service(const struct view *view, const struct plan *plan, const st
 {
     cleanup_free char *name = str_printf("%s.%s", s->stack, s->name);
     struct looked l = {.view = view, .index = plan->data, .service = s, .name = name};
-    if (s->removed || (s->stopped && spec_is_solo(&s->spec)) || was_watched(view, s))
+    if (s->removed || (s->stopped && spec_is_standalone(&s->spec)) || was_watched(view, s))
         return;
     diagnose_slots(view, plan->data, s, to);
     diagnose_files(view, plan->data, s, to);
@@ -516,7 +516,7 @@ void diagnose_service(const struct view *view, const struct plan *plan, const st
         return;
     if (l.waits)
         say_waits(&l, to);
-    else if (l.down && spec_is_solo(&s->spec))
+    else if (l.down && spec_is_standalone(&s->spec))
         say_node_down(&l, to);
     else if (l.failing && !job_failed)
         say_fails(&l, to);

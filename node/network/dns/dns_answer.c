@@ -108,9 +108,9 @@ static void shuffle(struct name_answer *found)
         uint32_t random;
         random_bytes(&random, sizeof(random));
         size_t k = random % i;
-        struct name_item swap = found->items[k];
+        struct name_item other = found->items[k];
         found->items[k] = found->items[i - 1];
-        found->items[i - 1] = swap;
+        found->items[i - 1] = other;
     }
 }
 

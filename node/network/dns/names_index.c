@@ -202,7 +202,7 @@ static void take_aliases(struct names *names, const struct service *row, struct 
 {
     for (size_t i = 0; i < row->spec.networks_n; i++) {
         const struct attachment *a = &row->spec.networks[i];
-        bool solo = spec_is_solo(&row->spec);
+        bool solo = spec_is_standalone(&row->spec);
         int64_t id = a->aliases_n > 0 || solo ? network_id(names, row->stack, a) : 0;
         if (solo && id) {
             *list = mem_resize(*list, *n + 2, sizeof(**list));
@@ -261,7 +261,7 @@ static void read_services(struct names *names)
         const bool translates = service_ports_translate(&rows[i].spec);
         service_extras_init(&s->extras, names->store, &rows[i]);
         s->hostname = steal(&rows[i].spec.hostname);
-        s->container = spec_is_solo(&rows[i].spec) ? lower(rows[i].spec.solo.name) : NULL;
+        s->container = spec_is_standalone(&rows[i].spec) ? lower(rows[i].spec.solo.name) : NULL;
         s->one_replica = rows[i].spec.replicas <= 1 && rows[i].spec.mode != MODE_GLOBAL &&
                          rows[i].spec.mode != MODE_GLOBAL_JOB && !translates;
         s->addresses = take_addresses(rows[i].addresses, rows[i].addresses_n, &s->addresses_n);

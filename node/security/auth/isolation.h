@@ -24,7 +24,8 @@ int isolation_apply(struct store *store, const struct caller *caller,
 int isolation_check(struct store *store, const struct caller *caller, const char *stack,
                     const struct spec *spec, struct err *err);
 
-/* Put a single container into a virtual machine if a rule covers it; errors as isolation_apply().
+/* Put a standalone container into a virtual machine if a rule covers it; errors as
+ * isolation_apply().
  * @store is NULL outside a cluster. */
 int isolation_apply_one(struct store *store, const struct caller *caller, const char *stack,
                         struct spec *spec, struct err *err);

@@ -123,7 +123,8 @@ static bool is_taken(struct naming *n, const char *network, const char *name)
     if (!n->all)
         store_list(n->store, TABLE_SERVICE, BY_NONE, 0, &n->all, &n->all_n);
     for (const struct service *s = n->all; s && s < n->all + n->all_n; s++) {
-        const char *container = spec_is_solo(&s->spec) ? s->spec.solo.name : s->spec.container_name;
+        const char *container =
+            spec_is_standalone(&s->spec) ? s->spec.solo.name : s->spec.container_name;
         if (!s->removed && !caller_sees(n->caller, s->stack) &&
             (network ? answers_to(s, network, name) : str_equal(container, name)))
             return true;

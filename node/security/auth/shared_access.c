@@ -99,7 +99,8 @@ static bool shares_network(const struct service *service, const struct spec *spe
         return true;
     return *spec_beside(spec) && str_equal(spec_beside(spec), user->owner) &&
            str_equal(spec_network_stack(spec, service->stack), user->stack) &&
-           !(spec_is_solo(spec) && *str_or_empty(spec->network_stack)); /* pinned to one task */
+           !(spec_is_standalone(spec) &&
+             *str_or_empty(spec->network_stack)); /* pinned to one task */
 }
 
 static int check_network(struct store *store, const char *stack, const char *service,

@@ -119,7 +119,7 @@ enum {
 };
 
 /* A value that the deploy brings, and the stored one that takes its place. */
-struct swap {
+struct replacement {
     struct secret_text given, stored;
     bool is_unique; /* the given value cannot be in a text by chance */
 };
@@ -127,8 +127,8 @@ struct swap {
 struct merge {
     struct kept_secret *secrets;
     size_t n;
-    struct swap swaps[KEPT_VALUES_MAX + 1];
-    size_t swaps_n;
+    struct replacement replacements[KEPT_VALUES_MAX + 1];
+    size_t replacements_n;
     size_t words_n;
 };
 
@@ -198,28 +198,30 @@ static enum drawn_verdict judge(const struct merge *m, const struct kept_secret 
     return verdict == DRAWN_WHOLE && differs(s) && embeds_wanted(m, s) ? DRAWN_WORDS : verdict;
 }
 
-static bool has_swap(const struct merge *m, struct secret_text given, struct secret_text stored)
+static bool has_replacement(const struct merge *m, struct secret_text given,
+                            struct secret_text stored)
 {
-    for (size_t i = 0; i < m->swaps_n; i++)
-        if (equals(m->swaps[i].given, given) || equals(m->swaps[i].stored, stored))
+    for (size_t i = 0; i < m->replacements_n; i++)
+        if (equals(m->replacements[i].given, given) || equals(m->replacements[i].stored, stored))
             return true;
     return false;
 }
 
-static void add_swap(struct merge *m, struct secret_text given, struct secret_text stored,
-                     bool is_unique)
+static void add_replacement(struct merge *m, struct secret_text given, struct secret_text stored,
+                            bool is_unique)
 {
-    if (m->swaps_n <= KEPT_VALUES_MAX && !equals(given, stored) && !is_wanted(m, given))
-        m->swaps[m->swaps_n++] = (struct swap){given, stored, is_unique};
+    if (m->replacements_n <= KEPT_VALUES_MAX && !equals(given, stored) && !is_wanted(m, given))
+        m->replacements[m->replacements_n++] = (struct replacement){given, stored, is_unique};
 }
 
 /* A Compose file may keep any value, but only a drawn one is replaced in other secrets. */
-static void swap_whole(struct merge *m, const struct kept_secret *s)
+static void replace_whole(struct merge *m, const struct kept_secret *s)
 {
     const struct secret_text given = trimmed(&s->given), stored = trimmed(&s->stored);
     if (s->key || drawn_secret_judge("password", given, stored) != DRAWN_NOT)
-        add_swap(m, given, stored,
-                 given.len >= RANDOM_WORD_MIN && random_word_bits(given.data, given.len) > 0);
+        add_replacement(m, given, stored,
+                        given.len >= RANDOM_WORD_MIN &&
+                            random_word_bits(given.data, given.len) > 0);
 }
 
 /* Look in the stored text for the word that stood where @word does now, after @context. */
@@ -232,11 +234,11 @@ static void match_word(struct merge *m, const struct kept_secret *s, struct secr
         const struct secret_text old = {stored.data + at, len};
         if (at < context.len ||
             !equals((struct secret_text){old.data - context.len, context.len}, context) ||
-            has_swap(m, word, old) ||
+            has_replacement(m, word, old) ||
             !random_word_is_redrawn(word.data, word.len, old.data, old.len))
             continue;
         if (!find(given, 0, old)) {
-            add_swap(m, word, old, true);
+            add_replacement(m, word, old, true);
             return;
         }
         if (++m->words_n > WORDS_MAX)
@@ -279,21 +281,22 @@ static void match_words(struct merge *m, const struct kept_secret *s, bool by_na
 
 /* A password such as "database" may be an ordinary word of a text. It is the password if it has
  * taken the stored one's place. */
-static bool applies(const struct swap *swap, const struct kept_secret *s)
+static bool applies(const struct replacement *replacement, const struct kept_secret *s)
 {
     const struct secret_text stored = whole(&s->stored);
-    return swap->is_unique || (find(stored, 0, swap->stored) && !find(stored, 0, swap->given));
+    return replacement->is_unique ||
+           (find(stored, 0, replacement->stored) && !find(stored, 0, replacement->given));
 }
 
-static void substitute(const struct swap *swap, struct buf *text)
+static void substitute(const struct replacement *replacement, struct buf *text)
 {
     struct buf out = BUF_INIT;
     size_t done = 0;
     for (const char *at;
-         out.len <= CONTENT_BYTES_MAX && (at = find(whole(text), done, swap->given));
-         done = (size_t)(at - text->data) + swap->given.len) {
+         out.len <= CONTENT_BYTES_MAX && (at = find(whole(text), done, replacement->given));
+         done = (size_t)(at - text->data) + replacement->given.len) {
         buf_append(&out, text->data + done, (size_t)(at - text->data) - done);
-        buf_append(&out, swap->stored.data, swap->stored.len);
+        buf_append(&out, replacement->stored.data, replacement->stored.len);
     }
     if (done == 0)
         return;
@@ -308,23 +311,23 @@ static void fill_result(const struct merge *m, struct kept_secret *s)
     const bool stays = judge(m, s) == DRAWN_WHOLE;
     const struct secret_text start = whole(stays ? &s->stored : &s->given);
     buf_append(&s->result, start.data, start.len);
-    for (size_t i = 0; i < m->swaps_n && !stays; i++)
-        if (applies(&m->swaps[i], s) && s->result.len <= CONTENT_BYTES_MAX)
-            substitute(&m->swaps[i], &s->result);
+    for (size_t i = 0; i < m->replacements_n && !stays; i++)
+        if (applies(&m->replacements[i], s) && s->result.len <= CONTENT_BYTES_MAX)
+            substitute(&m->replacements[i], &s->result);
 }
 
 int kept_secrets_merge(struct kept_secret *secrets, size_t n, struct err *err)
 {
     struct merge m = {.secrets = secrets, .n = n};
-    for (size_t i = 0; i < n && m.swaps_n <= KEPT_VALUES_MAX; i++)
+    for (size_t i = 0; i < n && m.replacements_n <= KEPT_VALUES_MAX; i++)
         if (differs(&secrets[i]) && judge(&m, &secrets[i]) == DRAWN_WHOLE)
-            swap_whole(&m, &secrets[i]);
-    for (size_t i = 0; i < n && m.swaps_n <= KEPT_VALUES_MAX; i++)
+            replace_whole(&m, &secrets[i]);
+    for (size_t i = 0; i < n && m.replacements_n <= KEPT_VALUES_MAX; i++)
         if (differs(&secrets[i]) && judge(&m, &secrets[i]) == DRAWN_WORDS) {
             match_words(&m, &secrets[i], false);
             match_words(&m, &secrets[i], true);
         }
-    if (m.swaps_n > KEPT_VALUES_MAX || m.words_n > WORDS_MAX)
+    if (m.replacements_n > KEPT_VALUES_MAX || m.words_n > WORDS_MAX)
         return err_set(err, ERR_TOOBIG,
                        "too many values in changed secrets may have to be kept (limits: %d values, "
                        "%d random words); use --replace-secret for the largest",

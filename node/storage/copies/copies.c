@@ -26,7 +26,7 @@ struct copies {
     int64_t list_n;
     struct standby_images *images;
     bool scanned, dirty, acting;
-    struct replica *found; /* by the scan */
+    struct drbd_copy *found; /* by the scan */
     size_t found_n;
 };
 
@@ -50,14 +50,14 @@ static void keep_code_in_memory(void)
     dl_iterate_phdr(lock_segments, NULL);
 }
 
-static void add(struct copies *copies, const struct replica *replica)
+static void add(struct copies *copies, const struct drbd_copy *drbd_copy)
 {
     for (const struct local_copy *copy = copies->list; copy; copy = copy->next)
-        if (copy->replica.id == replica->id && str_equal(copy->replica.volume, replica->volume))
+        if (copy->drbd.id == drbd_copy->id && str_equal(copy->drbd.volume, drbd_copy->volume))
             return;
     if (!copies->list)
         keep_code_in_memory();
-    struct local_copy *copy = local_copy_new(copies->daemon, replica);
+    struct local_copy *copy = local_copy_new(copies->daemon, drbd_copy);
     copy->next = copies->list;
     copies->list = copy;
     copies->list_n++;
@@ -68,13 +68,13 @@ static void on_volume(void *arg, const void *row)
     struct copies *copies = arg;
     const struct volume *volume = row;
     const struct replication *r = &volume->replication;
-    struct replica replica = {.minor = (int)r->minor};
+    struct drbd_copy drbd_copy = {.minor = (int)r->minor};
     if (volume->home_node_id == copies->daemon->id)
-        replica.id = r->primary.id;
+        drbd_copy.id = r->primary.id;
     else if (r->second_node_id == copies->daemon->id)
-        replica.id = r->second.id;
-    if (replica.id != 0 && str_fill(replica.volume, sizeof(replica.volume), volume->name))
-        add(copies, &replica);
+        drbd_copy.id = r->second.id;
+    if (drbd_copy.id != 0 && str_fill(drbd_copy.volume, sizeof(drbd_copy.volume), volume->name))
+        add(copies, &drbd_copy);
 }
 
 static void step(void *self)
@@ -126,14 +126,14 @@ static void work_scan(void *arg)
 {
     struct copies *copies = arg;
     const struct runtime *rt = copies->daemon->runtime;
-    cleanup_free struct replica *on_disk = NULL;
+    cleanup_free struct drbd_copy *on_disk = NULL;
     size_t n;
     struct err err;
     drbd_list(rt, &copies->found, &copies->found_n);
     /* An upgrade may have moved the helper. */
     if (copies->found_n > 0 && drbd_prepare(rt, &err) < 0)
         log_warn("volume", "%s", err.msg);
-    replica_list(rt, &on_disk, &n);
+    drbd_copy_list(rt, &on_disk, &n);
     for (size_t i = 0; i < n; i++) {
         on_disk[i].minor = -1;
         LIST_ADD(copies->found) = on_disk[i];
@@ -152,8 +152,8 @@ static void done_scan(void *arg)
 static bool is_mounted(const struct copies *copies, const struct volume *volume)
 {
     for (const struct local_copy *copy = copies ? copies->list : NULL; copy; copy = copy->next)
-        if (copy->replica.id == volume->replication.primary.id &&
-            str_equal(copy->replica.volume, volume->name))
+        if (copy->drbd.id == volume->replication.primary.id &&
+            str_equal(copy->drbd.volume, volume->name))
             return copy->facts.mounted;
     return false;
 }
@@ -206,5 +206,5 @@ int copies_guard(const char *data_dir, const char *run_dir, const char *cgroup_p
                  struct err *err)
 {
     log_open(LOG_FORMAT_TEXT);
-    return replica_guard_run(data_dir, run_dir, cgroup_parent, err);
+    return drbd_guard_run(data_dir, run_dir, cgroup_parent, err);
 }

@@ -122,7 +122,7 @@ struct copy_facts {
     bool peer_matches; /* DRBD was told that node's address */
     bool peer_overdue; /* it has been down for longer than its daemon needs to restart */
     bool uses_stamps;  /* the cluster's feature level has them, and comparisons */
-    struct replica_stamp stamp;
+    struct drbd_stamp stamp;
     bool stamp_due;
     bool slice_due; /* of the weekly comparison */
     /* Of a conversion (runtime/drbd/conversion.h). */

@@ -18,45 +18,44 @@ enum {
 static int abandon(struct copy_work *w, struct err *err)
 {
     /* Otherwise the containers have the ordinary volume of that name. */
-    bool has_users =
-        replica_fs_is_mounted(w->runtime, &w->replica) || replication_has_data(&w->row);
-    if (has_users && replica_fs_kill_users(w->runtime, &w->replica, err) < 0)
+    bool has_users = drbd_copy_fs_is_mounted(w->runtime, &w->drbd) || replication_has_data(&w->row);
+    if (has_users && drbd_copy_fs_kill_users(w->runtime, &w->drbd, err) < 0)
         return err->code;
-    if (drbd_abandon(w->runtime, w->replica.minor, err) < 0)
+    if (drbd_abandon(w->runtime, w->drbd.minor, err) < 0)
         return err->code;
-    return replica_fs_unmount(w->runtime, &w->replica, err);
+    return drbd_copy_fs_unmount(w->runtime, &w->drbd, err);
 }
 
 static int tear_down(struct copy_work *w, struct err *err)
 {
     if (w->facts.drbd.primary && abandon(w, err) < 0)
         return err->code;
-    return drbd_remove(w->runtime, w->replica.minor, err);
+    return drbd_remove(w->runtime, w->drbd.minor, err);
 }
 
 static int delete_copy(struct copy_work *w, struct err *err)
 {
     int rv = 0;
     if (w->row.phase == REPLICATION_REMOVING)
-        rv = storage_identity_forget(w->runtime, w->replica.volume, true, err);
+        rv = storage_identity_forget(w->runtime, w->drbd.volume, true, err);
     else if (w->facts.role == COPY_ROLE_PRIMARY)
-        rv = conversion_install(w->runtime, &w->replica, err);
-    return rv < 0 ? rv : replica_delete(w->runtime, &w->replica, err);
+        rv = conversion_install(w->runtime, &w->drbd, err);
+    return rv < 0 ? rv : drbd_copy_delete(w->runtime, &w->drbd, err);
 }
 
 static int set_aside(struct copy_work *w, struct err *err)
 {
     const bool was_emptied = w->facts.role == COPY_ROLE_PRIMARY;
-    if (was_emptied && conversion_install(w->runtime, &w->replica, err) < 0)
+    if (was_emptied && conversion_install(w->runtime, &w->drbd, err) < 0)
         return err->code;
-    return replica_set_aside(w->runtime, &w->replica, was_emptied ? "converted to one copy" : NULL,
-                             err);
+    return drbd_copy_set_aside(w->runtime, &w->drbd, was_emptied ? "converted to one copy" : NULL,
+                               err);
 }
 
 static int discard(struct copy_work *w, struct err *err)
 {
     conversion_free(steal(&w->conversion));
-    return conversion_discard(w->runtime, &w->replica, err);
+    return conversion_discard(w->runtime, &w->drbd, err);
 }
 
 static int convert(struct copy_work *w, struct err *err)
@@ -64,7 +63,7 @@ static int convert(struct copy_work *w, struct err *err)
     const enum conversion_way way = replication_has_data(&w->row) ? CONVERSION_OUT : CONVERSION_IN;
     const bool is_last = w->step != COPY_STEP_COPY_AHEAD;
     struct err later;
-    int rv = w->conversion ? 0 : conversion_new(w->runtime, &w->replica, way, &w->conversion, err);
+    int rv = w->conversion ? 0 : conversion_new(w->runtime, &w->drbd, way, &w->conversion, err);
     if (rv == 0)
         rv = is_last ? conversion_finish(w->conversion, err)
                      : conversion_copy_ahead(w->conversion, &w->percent, err);
@@ -78,16 +77,16 @@ static int convert(struct copy_work *w, struct err *err)
 
 static int raise_stamp(const struct copy_work *w, struct err *err)
 {
-    const struct replica_stamp next = {
+    const struct drbd_stamp next = {
         .number = MAX(w->facts.stamp.number, copy_own_row(&w->row, &w->facts)->stamp) + 1};
-    return w->facts.uses_stamps ? replica_stamp_write(w->runtime, &w->replica, next, err) : 0;
+    return w->facts.uses_stamps ? drbd_stamp_write(w->runtime, &w->drbd, next, err) : 0;
 }
 
 static int measure(struct copy_work *w, struct err *err)
 {
     int64_t used = w->row.phase == REPLICATION_CREATING
                        ? 0
-                       : replica_fs_measure_source(w->runtime, &w->replica);
+                       : drbd_copy_fs_measure_source(w->runtime, &w->drbd);
     int64_t bytes = copy_first_size(used, w->bounds);
     if (used > 0 && used + REPLICATION_MIN_BYTES / 4 > bytes)
         return err_set(err, ERR_NOSPACE, "its files leave no room within its size: raise that");
@@ -97,8 +96,8 @@ static int measure(struct copy_work *w, struct err *err)
 
 static int survey(struct copy_work *w, struct err *err)
 {
-    struct replica_usage usage;
-    if (replica_fs_survey(w->runtime, &w->replica, w->facts.drbd.bytes, &usage, err) < 0)
+    struct drbd_copy_usage usage;
+    if (drbd_copy_fs_survey(w->runtime, &w->drbd, w->facts.drbd.bytes, &usage, err) < 0)
         return err->code;
     w->needed_bytes = copy_next_size(w->facts.drbd.bytes, usage.free_bytes, w->bounds);
     if (w->needed_bytes <= w->facts.drbd.bytes && usage.free_bytes < FULL_BYTES)
@@ -110,18 +109,18 @@ static int survey(struct copy_work *w, struct err *err)
 static int run(struct copy_work *w, struct err *err)
 {
     struct runtime *rt = w->runtime;
-    const struct replica *replica = &w->replica;
-    int minor = replica->minor;
+    const struct drbd_copy *copy = &w->drbd;
+    int minor = copy->minor;
     if ((w->step == COPY_STEP_CREATE || w->step == COPY_STEP_ATTACH) && drbd_prepare(rt, err) < 0)
         return err->code;
     if ((w->step == COPY_STEP_ATTACH || w->step == COPY_STEP_DELETE ||
          w->step == COPY_STEP_SET_ASIDE) &&
-        replica_fs_unmount(rt, replica, err) < 0)
+        drbd_copy_fs_unmount(rt, copy, err) < 0)
         return err->code;
     switch (w->step) {
     case COPY_STEP_CREATE:
         if (volumes_disk_check(rt, err) < 0 ||
-            replica_create(rt, replica, w->row.size_bytes, err) < 0)
+            drbd_copy_create(rt, copy, w->row.size_bytes, err) < 0)
             return err->code;
         return raise_stamp(w, err);
     case COPY_STEP_WRITE_STAMP:
@@ -130,11 +129,11 @@ static int run(struct copy_work *w, struct err *err)
         return drbd_verify(rt, minor, w->facts.memory.comparison.done_bytes,
                            w->facts.memory.comparison.slice_end, err);
     case COPY_STEP_RESERVE:
-        return replica_reserve(rt, replica, w->row.wanted_bytes, err);
+        return drbd_copy_reserve(rt, copy, w->row.wanted_bytes, err);
     case COPY_STEP_EXTEND:
-        return replica_extend(rt, replica, w->row.size_bytes, err);
+        return drbd_copy_extend(rt, copy, w->row.size_bytes, err);
     case COPY_STEP_ATTACH:
-        return replica_attach(rt, replica, err);
+        return drbd_copy_attach(rt, copy, err);
     case COPY_STEP_CONNECT:
         return drbd_connect(rt, minor, &w->peer, w->facts.role == COPY_ROLE_SECOND, err);
     case COPY_STEP_DISCONNECT:
@@ -146,14 +145,13 @@ static int run(struct copy_work *w, struct err *err)
     case COPY_STEP_PRIMARY:
         return drbd_set_primary(rt, minor, w->facts.drbd.disk == DRBD_OUTDATED, err);
     case COPY_STEP_SECONDARY:
-        return drbd_set_secondary(rt, minor, err) < 0 ? replica_holder_explain(rt, replica, err)
-                                                      : 0;
+        return drbd_set_secondary(rt, minor, err) < 0 ? drbd_holder_explain(rt, copy, err) : 0;
     case COPY_STEP_RESUME:
         return drbd_resume(rt, minor, err);
     case COPY_STEP_RESIZE:
         return drbd_resize(rt, minor, w->facts.drbd.link == DRBD_CONNECTED, err);
     case COPY_STEP_FLUSH:
-        return replica_flush(rt, replica, err);
+        return drbd_copy_flush(rt, copy, err);
     case COPY_STEP_TEAR_DOWN:
         return tear_down(w, err);
     case COPY_STEP_DELETE:
@@ -163,13 +161,12 @@ static int run(struct copy_work *w, struct err *err)
     case COPY_STEP_MEASURE:
         return measure(w, err);
     case COPY_STEP_FILL:
-        return w->row.phase == REPLICATION_CREATING ? replica_fs_create(rt, replica, err)
+        return w->row.phase == REPLICATION_CREATING ? drbd_copy_fs_create(rt, copy, err)
                                                     : convert(w, err);
     case COPY_STEP_MOUNT:
-        return replica_fs_mount(rt, replica, err);
+        return drbd_copy_fs_mount(rt, copy, err);
     case COPY_STEP_UNMOUNT:
-        return replica_fs_unmount(rt, replica, err) < 0 ? replica_holder_explain(rt, replica, err)
-                                                        : 0;
+        return drbd_copy_fs_unmount(rt, copy, err) < 0 ? drbd_holder_explain(rt, copy, err) : 0;
     case COPY_STEP_COPY_AHEAD:
     case COPY_STEP_COPY_OUT:
         return convert(w, err);
@@ -209,10 +206,10 @@ void copy_work_run(struct copy_work *work)
         work->err = (struct err){0};
     struct err err;
     if (work->step < COPY_STEP_MEASURE && work->facts.drbd.link != DRBD_STANDALONE &&
-        drbd_restore_firewall(work->runtime, work->replica.minor, &err) < 0)
-        log_warn("volume", "%s: %s", work->replica.volume, err.msg);
-    work->stamp = replica_stamp_read(work->runtime, &work->replica);
-    work->info = replica_inspect(work->runtime, &work->replica);
-    work->has_target = conversion_has_target(work->runtime, &work->replica);
-    work->mounted = replica_fs_is_mounted(work->runtime, &work->replica);
+        drbd_restore_firewall(work->runtime, work->drbd.minor, &err) < 0)
+        log_warn("volume", "%s: %s", work->drbd.volume, err.msg);
+    work->stamp = drbd_stamp_read(work->runtime, &work->drbd);
+    work->info = drbd_copy_inspect(work->runtime, &work->drbd);
+    work->has_target = conversion_has_target(work->runtime, &work->drbd);
+    work->mounted = drbd_copy_fs_is_mounted(work->runtime, &work->drbd);
 }

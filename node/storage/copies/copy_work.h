@@ -13,7 +13,7 @@
 
 struct copy_work {
     struct runtime *runtime;
-    struct replica replica;
+    struct drbd_copy drbd;
     enum copy_step step;
     struct replication row; /* without its strings */
     struct copy_facts facts;
@@ -23,8 +23,8 @@ struct copy_work {
     /* Results. */
     struct err err;
     int64_t needed_bytes; /* of MEASURE and SURVEY */
-    struct replica_info info;
-    struct replica_stamp stamp;
+    struct drbd_copy_info info;
+    struct drbd_stamp stamp;
     bool mounted;
     bool has_target;
     int percent; /* of COPY_AHEAD */

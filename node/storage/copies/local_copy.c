@@ -46,10 +46,10 @@ struct pending {
     struct copy_work work;
 };
 
-struct local_copy *local_copy_new(struct daemon *d, const struct replica *replica)
+struct local_copy *local_copy_new(struct daemon *d, const struct drbd_copy *drbd_copy)
 {
     struct local_copy *copy = mem_alloc(1, sizeof(*copy));
-    *copy = (struct local_copy){.daemon = d, .replica = *replica, .references = 1};
+    *copy = (struct local_copy){.daemon = d, .drbd = *drbd_copy, .references = 1};
     return copy;
 }
 
@@ -82,17 +82,17 @@ static void read_row(struct local_copy *copy)
     struct daemon *d = copy->daemon;
     const struct replication *r = &copy->row.replication;
     record_release(&volume_type, &copy->row);
-    if (d->removed || store_find(d->store, TABLE_VOLUME, copy->replica.volume, &copy->row) < 0)
+    if (d->removed || store_find(d->store, TABLE_VOLUME, copy->drbd.volume, &copy->row) < 0)
         copy->row = (struct volume){0};
     enum copy_role role = COPY_ROLE_NONE;
-    if (copy->row.home_node_id == d->id && r->primary.id == copy->replica.id)
+    if (copy->row.home_node_id == d->id && r->primary.id == copy->drbd.id)
         role = COPY_ROLE_PRIMARY;
-    else if (r->second_node_id == d->id && r->second.id == copy->replica.id)
+    else if (r->second_node_id == d->id && r->second.id == copy->drbd.id)
         role = COPY_ROLE_SECOND;
     if (role != copy->facts.role)
         copy->facts.memory = (struct copy_memory){0};
     if (role != COPY_ROLE_NONE)
-        copy->replica.minor = (int)r->minor;
+        copy->drbd.minor = (int)r->minor;
     copy->facts.role = role;
 }
 
@@ -109,7 +109,7 @@ static bool read_peer(const struct local_copy *copy, struct node *ret_node, stru
     const char *address = str_or_empty(ret_node->address);
     cleanup_free char *host = str_printf("%.*s", (int)strcspn(address, ":"), address);
     *ret = (struct drbd_peer){.local = d->ip,
-                              .port = REPLICATION_PORT_BASE + copy->replica.minor,
+                              .port = REPLICATION_PORT_BASE + copy->drbd.minor,
                               .can_verify = copy->facts.uses_stamps};
     if (!mesh_view(d->mesh, id).encrypted)
         return d->ip.s_addr != 0 && inet_pton(AF_INET, host, &ret->remote) == 1;
@@ -185,13 +185,12 @@ static bool read_facts(struct local_copy *copy)
     struct daemon *d = copy->daemon;
     struct copy_facts *f = &copy->facts;
     const struct lane *files = &copy->lanes[COPY_LANE_FILES];
-    int minor = copy->replica.minor;
+    int minor = copy->drbd.minor;
     cleanup_of(node) struct node node = {0};
     struct drbd_peer peer;
-    struct replica owner;
+    struct drbd_copy owner;
     bool owned = minor >= 0 && drbd_owner(d->runtime, minor, &owner);
-    f->attached =
-        owned && owner.id == copy->replica.id && str_equal(owner.volume, copy->replica.volume);
+    f->attached = owned && owner.id == copy->drbd.id && str_equal(owner.volume, copy->drbd.volume);
     f->permit = f->attached && drbd_has_permit(d->runtime, minor);
     f->drbd = f->attached ? drbd_status_get(minor) : (struct drbd_status){.disk = DRBD_DISKLESS};
     f->uses_stamps = store_level(d->store) >= REPLICATION_STAMP_LEVEL;
@@ -216,7 +215,7 @@ static void note_failure(struct local_copy *copy, struct lane *lane, enum copy_s
     if (lane->failed != step)
         clear_failure(lane);
     if (!str_equal(lane->error, error))
-        log_warn("volume", "%s: %s", copy->replica.volume, error);
+        log_warn("volume", "%s: %s", copy->drbd.volume, error);
     int doublings = lane->failures < RETRY_DOUBLINGS_MAX ? lane->failures : RETRY_DOUBLINGS_MAX;
     lane->retry_ms = clock_boot_ms() + (RETRY_FIRST_MS << doublings);
     lane->failed = step;
@@ -235,7 +234,7 @@ static void finish(struct pending *p, bool succeeded)
         clear_failure(held_lane(copy));
     if (succeeded && !copy->stopped &&
         copy_step_succeeded(p->work.step, &p->work.row, &copy->facts.memory) &&
-        drbd_grant(copy->daemon->runtime, copy->replica.minor, &err) < 0)
+        drbd_grant(copy->daemon->runtime, copy->drbd.minor, &err) < 0)
         note_failure(copy, p->lane, p->work.step, err.msg);
     free(p);
     if (!copy->stopped)
@@ -251,7 +250,7 @@ static void take_stamp(struct local_copy *copy, const struct copy_work *w)
     if (w->step == COPY_STEP_WRITE_STAMP && w->err.code != 0)
         return; /* what was read may not be durable */
     if (w->stamp.number < 0)
-        f->stamp = (struct replica_stamp){.number = copy_own_row(&copy->row.replication, f)->stamp};
+        f->stamp = (struct drbd_stamp){.number = copy_own_row(&copy->row.replication, f)->stamp};
     else if (!f->attached || w->stamp.number >= f->stamp.number)
         f->stamp = w->stamp;
     if (w->step != COPY_STEP_WRITE_STAMP)
@@ -273,7 +272,7 @@ static void take_results(struct local_copy *copy, const struct pending *p)
                                                                             : f->reserved_bytes;
         copy->inspect_ms = clock_boot_ms() + INSPECT_MS;
         if (f->has_image && !w->info.exists && w->step == COPY_STEP_NONE)
-            log_warn("volume", "%s: the image of this node's copy was deleted", w->replica.volume);
+            log_warn("volume", "%s: the image of this node's copy was deleted", w->drbd.volume);
         take_stamp(copy, w);
         f->has_image = w->info.exists;
         f->image_bytes = w->info.bytes;
@@ -328,7 +327,7 @@ static void on_proposed(void *arg, const struct change_result *result)
 static void prepare_peer(struct local_copy *copy, struct copy_work *work)
 {
     cleanup_of(node) struct node node = {0};
-    cleanup_free char *purpose = str_printf("drbd %s", copy->replica.volume);
+    cleanup_free char *purpose = str_printf("drbd %s", copy->drbd.volume);
     read_peer(copy, &node, &work->peer);
     pair_secret(identity_key(copy->daemon->identity), &node.public_key, purpose, work->peer.secret,
                 &work->err);
@@ -347,12 +346,12 @@ static void begin(struct local_copy *copy, struct lane *lane, enum copy_step ste
     struct daemon *d = copy->daemon;
     struct pending *p = mem_alloc(1, sizeof(*p));
     struct change_copy change = {
-        .volume_id = copy->row.id, .node_id = d->id, .copy_id = copy->replica.id};
+        .volume_id = copy->row.id, .node_id = d->id, .copy_id = copy->drbd.id};
     copy_step_begin(step, &copy->facts);
     *p = (struct pending){.copy = copy,
                           .lane = lane,
                           .work = {.runtime = d->runtime,
-                                   .replica = copy->replica,
+                                   .drbd = copy->drbd,
                                    .step = step,
                                    .row = copy->row.replication,
                                    .facts = copy->facts,
@@ -365,7 +364,7 @@ static void begin(struct local_copy *copy, struct lane *lane, enum copy_step ste
         change.report.error = held_lane(copy)->error;
     lane->busy = true;
     if (step != lane->last && !is_routine(copy, step))
-        log_info("volume", "%s: %s", copy->replica.volume, copy_step_name(step));
+        log_info("volume", "%s: %s", copy->drbd.volume, copy_step_name(step));
     lane->last = step;
     lane->repeat_ms = clock_boot_ms() + (step == COPY_STEP_SURVEY ? SURVEY_MS : REPEAT_MS);
     if (step == COPY_STEP_SURVEY)
@@ -481,7 +480,7 @@ static void report(struct local_copy *copy)
     const struct change_copy change = {.volume_id = copy->row.id,
                                        .operation = COPY_OP_REPORT,
                                        .node_id = d->id,
-                                       .copy_id = copy->replica.id,
+                                       .copy_id = copy->drbd.id,
                                        .number = resync_percent(copy),
                                        .report = make_report(copy)};
     if (copy->facts.role == COPY_ROLE_NONE || copy->reporting || clock_boot_ms() < copy->report_ms)
@@ -524,7 +523,7 @@ void local_copy_step(struct local_copy *copy)
 
 void local_copy_poll(struct local_copy *copy, const char *proc)
 {
-    const struct drbd_status now = drbd_status_parse(proc, copy->replica.minor);
+    const struct drbd_status now = drbd_status_parse(proc, copy->drbd.minor);
     const struct drbd_status *was = &copy->facts.drbd;
     bool same = now.primary == was->primary && now.frozen == was->frozen && now.link == was->link &&
                 now.verifying == was->verifying && now.disk == was->disk &&

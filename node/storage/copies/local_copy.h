@@ -25,7 +25,7 @@ struct lane {
 struct local_copy {
     struct local_copy *next;
     struct daemon *daemon;
-    struct replica replica; /* its minor is -1 while unknown */
+    struct drbd_copy drbd; /* its minor is -1 while unknown */
     int references;
     bool stopped;
     bool acting;         /* false: it only looks at the disk */
@@ -48,8 +48,8 @@ struct local_copy {
     int64_t report_ms;
 };
 
-/* Track the copy @replica. @d must outlive the result. */
-struct local_copy *local_copy_new(struct daemon *d, const struct replica *replica);
+/* Track the copy @drbd_copy. @d must outlive the result. */
+struct local_copy *local_copy_new(struct daemon *d, const struct drbd_copy *drbd_copy);
 
 /* Take no more steps. It is freed once those under way have ended. */
 void local_copy_free(struct local_copy *copy);

@@ -201,14 +201,14 @@ static void add_deleted_files(struct disk_scan *s, const struct scanned_task *ta
 /* Each copy of a volume with two copies has its whole size reserved. */
 static int64_t replicas_bytes(const struct disk_scan *s)
 {
-    cleanup_free struct replica *replicas = NULL;
+    cleanup_free struct drbd_copy *copies = NULL;
     size_t n = 0;
     int64_t bytes = 0;
     if (s->volumes_n > 0)
-        replica_list(s->runtime, &replicas, &n);
+        drbd_copy_list(s->runtime, &copies, &n);
     for (size_t i = 0; i < n; i++)
-        if (is_named_volume(s, replicas[i].volume))
-            bytes += replica_inspect(s->runtime, &replicas[i]).bytes;
+        if (is_named_volume(s, copies[i].volume))
+            bytes += drbd_copy_inspect(s->runtime, &copies[i]).bytes;
     return bytes;
 }
 

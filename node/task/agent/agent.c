@@ -66,7 +66,8 @@ struct agent *agent_new(struct daemon *d, const struct task *task, const struct 
     a->sequence = task->sequence;
     a->exit_code = task->exit_code;
     a->state_ms = task->state_ms;
-    a->ready = a->said_ready = (spec_is_solo(spec) || task->desired == DESIRED_RUN) && task->ready;
+    a->ready = a->said_ready =
+        (spec_is_standalone(spec) || task->desired == DESIRED_RUN) && task->ready;
     a->said_run = task->run;
     a->said_health = task->health;
     a->ports = a->said_ports = task->ports;
@@ -133,7 +134,7 @@ bool agent_runs_once(const struct agent *a)
     size_t n;
     /* The store is read only if the answer depends on the rest of the stack. */
     const bool by_itself = spec_runs_once(&a->spec);
-    if (by_itself || !spec_may_complete(&a->spec) || spec_is_solo(&a->spec) ||
+    if (by_itself || !spec_may_complete(&a->spec) || spec_is_standalone(&a->spec) ||
         store_get(store, TABLE_SERVICE, a->task.service_id, &service) < 0)
         return by_itself;
     store_list(store, TABLE_SERVICE, BY_STACK_ID, service.stack_id, &siblings, &n);
@@ -149,7 +150,7 @@ bool agent_should_end(const struct agent *a)
 
 int64_t agent_grace_ms(const struct agent *a)
 {
-    if (spec_is_solo(&a->spec) && a->spec.solo.grace_ms > 0)
+    if (spec_is_standalone(&a->spec) && a->spec.solo.grace_ms > 0)
         return a->spec.solo.grace_ms;
     if (a->task.stop_grace_ms > 0)
         return a->task.stop_grace_ms;
@@ -232,7 +233,7 @@ void agent_set_task(struct agent *a, const struct task *task)
     a->row_gone = !task;
     if (task) {
         if (task->revision != a->task.revision ||
-            (spec_is_solo(&a->spec) && task->modified_index != a->task.modified_index))
+            (spec_is_standalone(&a->spec) && task->modified_index != a->task.modified_index))
             take_spec(a, task);
         if (task->revision != a->task.revision)
             agent_problem_on_new_spec(&a->problem, clock_boot_ms());
@@ -311,7 +312,7 @@ static bool keeps_reason(const struct agent *a, enum task_state state)
                   a->reason == REASON_WAITING_FOR_DEPENDENCY || reason_withdraws(a->reason);
     if (a->reason == REASON_DISK_QUOTA) /* it is all that keeps the task stopped */
         return starting;
-    return starting && !waited && a->attempts + a->failures > 0 && !spec_is_solo(&a->spec);
+    return starting && !waited && a->attempts + a->failures > 0 && !spec_is_standalone(&a->spec);
 }
 
 void agent_say(struct agent *a, enum task_state state, int reason, const char *text)
@@ -453,7 +454,7 @@ static bool leave_rest(struct agent *a)
     a->ready = false;
     a->due_ms = 0;
     a->last_words[0] = '\0';
-    if (spec_is_solo(&a->spec) ? a->task.addresses_n == 0 : !has_own_address(&a->spec))
+    if (spec_is_standalone(&a->spec) ? a->task.addresses_n == 0 : !has_own_address(&a->spec))
         return false;
     a->phase = AGENT_NETWORK;
     a->network_generation = netsync_request(a->daemon->task->netsync);
@@ -481,7 +482,7 @@ static void step_start(struct agent *a, int64_t now)
 static void step_retry(struct agent *a, int64_t now)
 {
     const struct gate *gate;
-    const bool is_solo = spec_is_solo(&a->spec);
+    const bool is_solo = spec_is_standalone(&a->spec);
     if (gates_find_closed(a, STAGE_WANTED, &gate).by_person && (a->run > 0 || !is_solo)) {
         a->ready = true;
         agent_say(a, TASK_WAITING, a->reason, a->message);
@@ -533,7 +534,7 @@ static void rest(struct agent *a, const struct run_end *end)
 {
     suspend(a);
     a->attempts = 0;
-    if (!spec_is_solo(&a->spec)) {
+    if (!spec_is_standalone(&a->spec)) {
         waits_at(a, STAGE_WANTED);
         return;
     }
@@ -548,7 +549,7 @@ static void rest(struct agent *a, const struct run_end *end)
 static void follow_restart_policy(struct agent *a, const struct run_end *end)
 {
     const int64_t first_ms = a->spec.restart.delay_ms ?: DELAY_DEFAULT_MS;
-    if (!may_restart(a, end->exit_code) && spec_is_solo(&a->spec)) {
+    if (!may_restart(a, end->exit_code) && spec_is_standalone(&a->spec)) {
         rest(a, end);
     } else if (!may_restart(a, end->exit_code)) {
         a->phase = AGENT_DONE;
@@ -586,7 +587,7 @@ static void on_run_ended(struct agent *a, struct run_end end)
         suspend(a);
         return;
     }
-    if (has_failed && (stop.is_urgent || !spec_is_solo(&a->spec))) {
+    if (has_failed && (stop.is_urgent || !spec_is_standalone(&a->spec))) {
         end.exit_code = end.exit_code ?: EXIT_UNHEALTHY;
         end.reason = stop.reason;
         str_fill(end.message, sizeof(end.message), stop.text);
@@ -630,7 +631,7 @@ void agent_on_started(struct agent *a, const struct err *err)
 {
     if (err->code == 0) {
         on_running(a);
-    } else if (spec_is_solo(&a->spec) && a->run == a->spec.solo.run) {
+    } else if (spec_is_standalone(&a->spec) && a->run == a->spec.solo.run) {
         struct run_end end = run_end_of_failed_start(err);
         cleanup_free char *message = str_printf(SOLO_NOT_STARTED "%s", err->msg);
         str_fill(end.message, sizeof(end.message), message);
@@ -684,7 +685,7 @@ static void note_pause(struct agent *a, bool paused)
 {
     bool noted = *a->note && a->note_reason == REASON_STOPPED;
     if (paused == noted || a->phase != AGENT_RUN || a->health == HEALTH_UNHEALTHY ||
-        spec_is_solo(&a->spec))
+        spec_is_standalone(&a->spec))
         return;
     a->note_reason = REASON_STOPPED;
     str_fill(a->note, sizeof(a->note), paused ? "paused" : "");

@@ -158,7 +158,7 @@ static void read_written_files(struct agent_job *job, const struct daemon *d)
 static void read_replica(struct agent_job *job, const struct agent *a)
 {
     const struct agent *host = agent_host(a);
-    const struct agent *owner = host && !spec_is_solo(&a->spec) ? host : a;
+    const struct agent *owner = host && !spec_is_standalone(&a->spec) ? host : a;
     /* Not for every partner: a companion of an earlier release may store data by its hostname. */
     const bool is_pod = owner->spec.stateful.on || owner->spec.domains_n > 0;
     const bool is_named = is_pod && !*str_or_empty(a->spec.hostname);
@@ -527,8 +527,9 @@ static void create_container(struct agent_job *job, char *const *paths)
     task_container(&parts, &spec);
     task_pod_add_scratch(job->runtime, &parts, &spec);
     job->err = (struct err){0};
-    int rv =
-        spec_is_solo(&job->spec) ? 0 : slot_mounts_add(job->runtime, &job->owner, &spec, &job->err);
+    int rv = spec_is_standalone(&job->spec)
+                 ? 0
+                 : slot_mounts_add(job->runtime, &job->owner, &spec, &job->err);
     if (rv == 0)
         rv = container_create(job->runtime, &spec, &job->err);
     if (rv == ERR_EXISTS && container_is_damaged(job->runtime, job->id)) {

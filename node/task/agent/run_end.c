@@ -107,6 +107,6 @@ bool run_end_precedes_stop(const struct agent *a)
 
 bool run_end_completes_work(const struct agent *a, const struct run_end *end)
 {
-    return end->exit_code == 0 && a->step == 0 && !spec_is_solo(&a->spec) &&
+    return end->exit_code == 0 && a->step == 0 && !spec_is_standalone(&a->spec) &&
            run_end_precedes_stop(a);
 }

@@ -21,7 +21,7 @@ static struct ruling check_docker_run(const struct agent *a, enum gate_stage sta
 {
     const struct solo_spec *solo = &a->spec.solo;
     struct ruling ruling = RULING_GO;
-    if (!spec_is_solo(&a->spec))
+    if (!spec_is_standalone(&a->spec))
         return ruling;
     if (stage == STAGE_WANTED && (solo->run == 0 || (a->ready && a->run >= solo->run)))
         ruling = rest(a);
@@ -49,7 +49,7 @@ static void remove_when_due(struct agent *a)
 
 static void take_run_number(struct agent *a)
 {
-    if (!spec_is_solo(&a->spec))
+    if (!spec_is_standalone(&a->spec))
         return;
     a->first_run = a->spec.solo.run;
     if (a->run >= a->first_run)

@@ -16,21 +16,22 @@ static bool has_partner(const struct agent *a)
         return task_beside(&a->task) == 0;
     const bool started =
         partner->phase == AGENT_RUN || (partner->phase == AGENT_DELAY && !agent_joins_processes(a));
-    return (started && partner->step == 0) || spec_is_solo(&a->spec);
+    return (started && partner->step == 0) || spec_is_standalone(&a->spec);
 }
 
 /* Each run of the partner has a new IPC namespace, and this task would stay alone in the old one.
  * A task in its PID namespace was killed with it. One that might not come back is left running. */
 static bool follows_ipc_namespace(const struct spec *spec)
 {
-    return *str_or_empty(spec->ipc_of) && !*str_or_empty(spec->pid_of) && !spec_is_solo(spec) &&
-           spec->restart.condition != RESTART_NONE && spec->restart.max_attempts == 0;
+    return *str_or_empty(spec->ipc_of) && !*str_or_empty(spec->pid_of) &&
+           !spec_is_standalone(spec) && spec->restart.condition != RESTART_NONE &&
+           spec->restart.max_attempts == 0;
 }
 
 static struct ruling check_partner(const struct agent *a, enum gate_stage stage)
 {
     const bool joins = stage == STAGE_CREATE || (stage == STAGE_START && agent_joins_processes(a) &&
-                                                 !spec_is_solo(&a->spec));
+                                                 !spec_is_standalone(&a->spec));
     if (joins && !has_partner(a) && sidecar_gate_place(a) == 0)
         return ruling_of(GATE_WAIT, REASON_WAITING_FOR_NETWORK,
                          "waits for the task whose %s it shares",

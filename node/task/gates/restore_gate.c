@@ -102,7 +102,7 @@ bool restore_gate_is_closed(struct daemon *d, int64_t id)
 {
     cleanup_of(offsite_restore) struct offsite_restore row = {0};
     return d->consensus && store_get(d->store, TABLE_OFFSITE_RESTORE, id, &row) == 0 &&
-           row.phase == RESTORE_SWAPPING &&
+           row.phase == RESTORE_EXCHANGING &&
            consensus_keep_committed(d->consensus, row.modified_index) &&
            restore_gate_is_quiet(d, id);
 }

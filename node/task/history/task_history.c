@@ -98,7 +98,7 @@ void task_history_describe(const struct agent *a, struct earlier_task *ret)
     /* The log of a container of 'docker run' is removed with it, as in Docker. */
     if (task->service_id == 0 || d->removed ||
         store_get(d->store, TABLE_SERVICE, task->service_id, &service) < 0 || service.removed ||
-        (spec_is_solo(&a->spec) && !service.stopped) ||
+        (spec_is_standalone(&a->spec) && !service.stopped) ||
         (task->job_id != 0 && store_get(d->store, TABLE_JOB_RUN, task->job_id, &run) < 0))
         return;
     *ret = (struct earlier_task){.version = EARLIER_TASK_VERSION,

@@ -212,7 +212,7 @@ static bool awaits_address(const struct agent *a, const char *address)
 
 static bool is_stopped(const struct agent *a)
 {
-    return spec_is_solo(&a->spec) && a->spec.solo.run == 0;
+    return spec_is_standalone(&a->spec) && a->spec.solo.run == 0;
 }
 
 /* A link takes each MAC once. A stopped container leaves it to one that runs, or is newer. */

@@ -563,7 +563,7 @@ static struct ruling check_slot(const struct agent *a, enum gate_stage stage)
     const struct slot_gate *gate = &a->slot;
     if (stage == STAGE_CREATE)
         return check_copy_ahead(a);
-    if (stage != STAGE_START || spec_is_solo(&a->spec))
+    if (stage != STAGE_START || spec_is_standalone(&a->spec))
         return RULING_GO;
     const bool has_none = gate->mounts.legacy || (!gate->mounts.targets_n && !gate->mounts.has_own);
     return gate->known && (has_none || clock_boot_ms() < gate->open_until_ms) ? RULING_GO
@@ -574,7 +574,7 @@ static void on_slot_start(struct agent *a)
 {
     a->slot.open_until_ms = 0;
     end_move(a); /* it has turned out to need none */
-    if (!spec_is_solo(&a->spec))
+    if (!spec_is_standalone(&a->spec))
         record_volumes(a);
 }
 
@@ -615,7 +615,7 @@ static void step_slot(struct agent *a)
     bool has_run = a->phase == AGENT_RUN || a->phase == AGENT_DELAY || a->phase == AGENT_DONE;
     if (agent_should_end(a))
         end_move(a);
-    if (a->slot.claimed || !has_run || spec_is_solo(&a->spec) || mode_is_job(a->spec.mode))
+    if (a->slot.claimed || !has_run || spec_is_standalone(&a->spec) || mode_is_job(a->spec.mode))
         return;
     if (a->slot.known)
         record_volumes(a);

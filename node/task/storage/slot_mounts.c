@@ -24,7 +24,7 @@ enum {
 struct slot_owner slot_owner_of(const struct task *task, const struct spec *spec)
 {
     struct slot_owner owner = {0};
-    if (mode_is_job(spec->mode) || spec_is_solo(spec))
+    if (mode_is_job(spec->mode) || spec_is_standalone(spec))
         return owner;
     owner.kept = true;
     owner.fresh = spec->lifecycle.fresh_volumes;

@@ -3,7 +3,7 @@
  * slot_mounts - the slot volumes of one container on this node's disk (store/storage/slot_data.h).
  *
  * An image's VOLUME gets a volume unless a mount covers it, also one further up: that already holds
- * the data. Jobs and single containers have no slot to keep anything for, so their volumes are
+ * the data. Jobs and standalone containers have no slot to keep anything for, so their volumes are
  * named after the container and removed with it. So are the VOLUMEs of a service that asks for
  * fresh ones.
  *

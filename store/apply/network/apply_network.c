@@ -338,8 +338,8 @@ static char *user_of(struct apply *apply, const struct network *network)
             cleanup_free char *name =
                 attachment_network(services[i].stack, &services[i].spec.networks[k]);
             if (strcmp(name, network->name) == 0)
-                user = spec_is_solo(&services[i].spec) ? str_copy(services[i].spec.solo.name)
-                                                       : service_title(&services[i]);
+                user = spec_is_standalone(&services[i].spec) ? str_copy(services[i].spec.solo.name)
+                                                             : service_title(&services[i]);
         }
     record_free_list(&service_type, services, n);
     return user;

@@ -404,7 +404,7 @@ static int cancel(struct apply *apply, const struct offsite_restore *given, stru
     }
     const struct err why = canceled_by("canceled");
     offsite_restore_set_error(&row, &why);
-    row.phase = RESTORE_SWAPPING;
+    row.phase = RESTORE_EXCHANGING;
     row.undoing = true;
     offsite_restore_save(apply, &row);
     return 0;
@@ -514,7 +514,7 @@ void offsite_restores_on_deploy(struct apply *apply, const char *stack)
 void offsite_restore_save(struct apply *apply, struct offsite_restore *row)
 {
     row->updated_ms = apply->now_ms;
-    row->undoing &= row->phase == RESTORE_SWAPPING;
+    row->undoing &= row->phase == RESTORE_EXCHANGING;
     apply_put(apply, TABLE_OFFSITE_RESTORE, row);
     if (row->kind != OFFSITE_VOLUME)
         return;
@@ -606,7 +606,7 @@ static bool may_follow(const struct offsite_restore *row, const struct offsite_r
         return !next->undoing && (next->phase == row->phase || next->phase == RESTORE_FAILED);
     switch (next->phase) {
     case RESTORE_FETCHING:
-    case RESTORE_SWAPPING:
+    case RESTORE_EXCHANGING:
         return true;
     case RESTORE_LOADING:
         return row->phase > RESTORE_FETCHING && !row->undoing && *str_or_empty(next->service);

@@ -180,7 +180,7 @@ static void plan_missing_slot(struct plan *p, const struct offsite_item *item)
                (service->stopped && service->stop_cause == STOP_MANUAL)) {
         cleanup_free char *name = slot_data_name(service->stack, service->name, slot, NULL);
         name_list_add(&p->waiting_slots, name);
-    } else if (!service->stopped && !spec_is_solo(&service->spec)) {
+    } else if (!service->stopped && !spec_is_standalone(&service->spec)) {
         cleanup_free char *title = service_title(service);
         name_list_add(&p->stopped, title);
         service_mark_stopped(p->r->apply, service, STOP_NO_BACKUP);

@@ -94,7 +94,7 @@ static const char *new_place(const struct refounding *r, const struct spec *spec
     const char *successor = refounding_successor(r, c->value);
     if (successor || c->negated || !is_old_name(r, c->value))
         return successor;
-    return r->offsite->nodes_n == 1 || spec_is_solo(spec) ? r->refound->founder.name : NULL;
+    return r->offsite->nodes_n == 1 || spec_is_standalone(spec) ? r->refound->founder.name : NULL;
 }
 
 /* @moves is NULL for a kept revision. Returns true when @spec has changed. */
@@ -117,7 +117,7 @@ static bool move_spec(const struct refounding *r, struct spec *spec, const char 
         cleanup_free char *text =
             str_printf("%s (%s %s %s)", title, c->key, c->negated ? "!=" : "==", c->value);
         bool is_sure = is_new_name(r, c->value) || str_equal(c->value, r->refound->founder.name);
-        if (moved && !spec_is_solo(spec))
+        if (moved && !spec_is_standalone(spec))
             name_list_add(&moves->moved, text);
         if (!c->negated && str_equal(c->key, BY_NAME) && !is_sure)
             name_list_add(&moves->stranded, text);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Single containers (docker_run.h). */
+/* Standalone containers (docker_run.h). */
 #include "store/apply/apply.h"
 #include "store/apply/network/address.h"
 
@@ -56,7 +56,7 @@ bool docker_run_volume_is_anonymous(const char *name)
 
 int docker_run_refuse(const struct service *service, struct err *err)
 {
-    if (!spec_is_solo(&service->spec))
+    if (!spec_is_standalone(&service->spec))
         return 0;
     return err_set(err, ERR_INVALID,
                    "%.60s is a standalone container, which stays on its node; use 'wherry "
@@ -212,7 +212,7 @@ void docker_run_on_ready(struct apply *apply, const struct task *task)
 {
     cleanup_of(service) struct service s = {0};
     if (store_get(apply->store, TABLE_SERVICE, task->service_id, &s) < 0 ||
-        !spec_is_solo(&s.spec) || s.stopped || task->run < s.spec.solo.run)
+        !spec_is_standalone(&s.spec) || s.stopped || task->run < s.spec.solo.run)
         return;
     stop(apply, &s);
     apply_put(apply, TABLE_SERVICE, &s);
@@ -317,7 +317,7 @@ int apply_solo_act(struct apply *apply, const struct change_solo_act *change, st
         return err_set(err, ERR_INVALID, "the stop timeout is too long (limit 366 days)");
     if (change->action != SOLO_CREATE) {
         if (store_get(apply->store, TABLE_SERVICE, change->service_id, &s) < 0 ||
-            !spec_is_solo(&s.spec) || (s.removed && change->action != SOLO_REMOVE))
+            !spec_is_standalone(&s.spec) || (s.removed && change->action != SOLO_REMOVE))
             return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CONTAINER, NULL,
                                   "No such container: it was removed");
         docker_run_task(apply->store, s.id, &task);

@@ -379,7 +379,7 @@ static int deploy_service(struct deploy *deploy, size_t at, struct err *err)
     const struct deploy_service *given = &(deploy->hooked ?: deploy->change->services)[at];
     cleanup_free char *title = joined(deploy->stack.name, '.', given->name);
     cleanup_free char *object = joined("service", ' ', title);
-    if (spec_is_solo(&given->spec))
+    if (spec_is_standalone(&given->spec))
         return err_set(err, ERR_INVALID, "%s: a standalone container cannot be deployed in a stack",
                        object);
     int rv = spec_validate(&given->spec, object, err);

@@ -28,7 +28,7 @@ static int check_no_container(struct apply *apply, const char *volume, struct er
     cleanup_of(moving_services) struct moving_services moving;
     volume_move_services(apply->store, volume, &moving);
     for (size_t i = 0; i < moving.list_n; i++)
-        if (spec_is_solo(&moving.list[i].spec))
+        if (spec_is_standalone(&moving.list[i].spec))
             return err_set_reason(err, ERR_CONFLICT, REASON_IN_USE, volume,
                                   "volume %.100s is in use by a container of 'docker run', which "
                                   "cannot move: remove the container first",
@@ -137,10 +137,10 @@ void volume_move_advance(struct apply *apply, int64_t group)
     }
     for (size_t i = 0; i < moves.restores_n; i++) {
         struct offsite_restore *row = &moves.restores[i];
-        if (row->phase == RESTORE_SWAPPING) {
+        if (row->phase == RESTORE_EXCHANGING) {
             arrive(apply, row);
         } else {
-            row->phase = RESTORE_SWAPPING;
+            row->phase = RESTORE_EXCHANGING;
             row->percent = 0;
             offsite_restore_save(apply, row);
         }

@@ -23,7 +23,7 @@ static int check_service(const struct service *service, const struct change_task
     if (service->removed)
         return err_set(err, ERR_CONFLICT, "service %s.%s is being removed", service->stack,
                        service->name);
-    if (service->stopped && !spec_is_solo(&service->spec))
+    if (service->stopped && !spec_is_standalone(&service->spec))
         return err_set(err, ERR_CONFLICT, "service %s.%s is stopped", service->stack,
                        service->name);
     if (service->modified_index != change->service_index)

@@ -70,7 +70,7 @@ static void await_stamp(int machine)
 {
     const struct copy *copy = machine == primary ? used_copy() : used_copy()->session;
     cleanup_free char *name =
-        str_printf(DATA_DIR "/volumes/.copies/shop_db.%lld/stamp", (long long)copy->replica.id);
+        str_printf(DATA_DIR "/volumes/.copies/shop_db.%lld/stamp", (long long)copy->drbd.id);
     cleanup_free char *path = machine_path(machine, name);
     cleanup_buf struct buf old = BUF_INIT, now = BUF_INIT;
     expect(file_read(path, 64, &old, NULL) == 0);

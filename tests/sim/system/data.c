@@ -257,7 +257,7 @@ static bool loses_both_copies(struct dataset *d, int machine)
     const char *volume = strrchr(d->source, '/') + 1;
     bool is_left = false, is_damaged = false;
     for (const struct copy *c = world->copies; c < world->copies + COPIES; c++) {
-        if (c->machine == machine || !str_equal(c->replica.volume, volume))
+        if (c->machine == machine || !str_equal(c->drbd.volume, volume))
             continue;
         is_left |= !c->device.unmountable;
         is_damaged |= c->device.unmountable;

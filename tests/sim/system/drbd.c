@@ -29,14 +29,14 @@ enum {
 
 static bool is_here(const struct copy *c)
 {
-    return *c->replica.volume && c->machine == me->machine;
+    return *c->drbd.volume && c->machine == me->machine;
 }
 
-static struct copy *copy_of(const struct replica *replica)
+static struct copy *copy_of(const struct drbd_copy *drbd_copy)
 {
     for (struct copy *c = world->copies; c < world->copies + COPIES; c++)
-        if (is_here(c) && c->replica.id == replica->id &&
-            str_equal(c->replica.volume, replica->volume))
+        if (is_here(c) && c->drbd.id == drbd_copy->id &&
+            str_equal(c->drbd.volume, drbd_copy->volume))
             return c;
     return NULL;
 }
@@ -44,7 +44,7 @@ static struct copy *copy_of(const struct replica *replica)
 static struct copy *attached_at(int minor)
 {
     for (struct copy *c = world->copies; c < world->copies + COPIES; c++)
-        if (is_here(c) && c->device.status.exists && c->replica.minor == minor)
+        if (is_here(c) && c->device.status.exists && c->drbd.minor == minor)
             return c;
     return NULL;
 }
@@ -70,76 +70,76 @@ static struct copy *change_device(int minor, const char *what, struct err *err)
 
 /* --- the files of a copy ---------------------------------------------------------------------- */
 
-struct replica_info replica_inspect(const struct runtime *rt, const struct replica *replica)
+struct drbd_copy_info drbd_copy_inspect(const struct runtime *rt, const struct drbd_copy *drbd_copy)
 {
-    cleanup_free char *image = replica_path(rt, replica, "image");
-    const struct copy *c = copy_of(replica);
+    cleanup_free char *image = drbd_copy_path(rt, drbd_copy, "image");
+    const struct copy *c = copy_of(drbd_copy);
     if (!c || !file_exists(image))
-        return (struct replica_info){0};
-    return (struct replica_info){.exists = true,
-                                 .bytes = c->bytes,
-                                 .reserved_bytes = MAX(c->bytes, c->reserved_bytes),
-                                 .written_ms = MAX(directory_modified_ms(image), EPOCH_MS)};
+        return (struct drbd_copy_info){0};
+    return (struct drbd_copy_info){.exists = true,
+                                   .bytes = c->bytes,
+                                   .reserved_bytes = MAX(c->bytes, c->reserved_bytes),
+                                   .written_ms = MAX(directory_modified_ms(image), EPOCH_MS)};
 }
 
-bool replica_is_usable(const struct runtime *rt, const struct replica *replica)
+bool drbd_copy_is_usable(const struct runtime *rt, const struct drbd_copy *drbd_copy)
 {
-    const struct copy *c = copy_of(replica);
-    return replica_inspect(rt, replica).exists && c->has_file_system && !c->device.inconsistent;
+    const struct copy *c = copy_of(drbd_copy);
+    return drbd_copy_inspect(rt, drbd_copy).exists && c->has_file_system && !c->device.inconsistent;
 }
 
-int replica_create(struct runtime *rt, const struct replica *replica, int64_t bytes,
-                   struct err *err)
+int drbd_copy_create(struct runtime *rt, const struct drbd_copy *drbd_copy, int64_t bytes,
+                     struct err *err)
 {
-    cleanup_free char *image = replica_path(rt, replica, "image");
+    cleanup_free char *image = drbd_copy_path(rt, drbd_copy, "image");
     if (boundary_may_fail("create a copy", err) < 0 || file_mkdirs(image, 0755, err) < 0)
         return err->code;
-    struct copy *c = copy_of(replica);
+    struct copy *c = copy_of(drbd_copy);
     for (int i = 0; !c; i++) {
         check(i < COPIES);
-        c = *world->copies[i].replica.volume ? NULL : &world->copies[i];
+        c = *world->copies[i].drbd.volume ? NULL : &world->copies[i];
     }
     *c = (struct copy){
-        .replica = *replica, .machine = me->machine, .bytes = bytes, .device.inconsistent = true};
+        .drbd = *drbd_copy, .machine = me->machine, .bytes = bytes, .device.inconsistent = true};
     return 0;
 }
 
-int replica_reserve(struct runtime *rt, const struct replica *replica, int64_t bytes,
-                    struct err *err)
+int drbd_copy_reserve(struct runtime *rt, const struct drbd_copy *drbd_copy, int64_t bytes,
+                      struct err *err)
 {
     (void)rt;
     if (boundary_may_fail("reserve space", err) < 0)
         return err->code;
-    copy_of(replica)->reserved_bytes = bytes;
+    copy_of(drbd_copy)->reserved_bytes = bytes;
     return 0;
 }
 
-int replica_extend(struct runtime *rt, const struct replica *replica, int64_t bytes,
-                   struct err *err)
+int drbd_copy_extend(struct runtime *rt, const struct drbd_copy *drbd_copy, int64_t bytes,
+                     struct err *err)
 {
-    if (replica_reserve(rt, replica, bytes, err) < 0)
+    if (drbd_copy_reserve(rt, drbd_copy, bytes, err) < 0)
         return err->code;
-    copy_of(replica)->bytes = bytes;
+    copy_of(drbd_copy)->bytes = bytes;
     return 0;
 }
 
-int replica_attach(struct runtime *rt, const struct replica *replica, struct err *err)
+int drbd_copy_attach(struct runtime *rt, const struct drbd_copy *drbd_copy, struct err *err)
 {
     if (begin_change("attach", err) < 0)
         return err->code;
-    if (!replica_inspect(rt, replica).exists || attached_at(replica->minor))
-        return err_set(err, ERR_FAILED, "cannot attach device %d", replica->minor);
-    struct copy *c = copy_of(replica);
-    c->replica.minor = replica->minor;
+    if (!drbd_copy_inspect(rt, drbd_copy).exists || attached_at(drbd_copy->minor))
+        return err_set(err, ERR_FAILED, "cannot attach device %d", drbd_copy->minor);
+    struct copy *c = copy_of(drbd_copy);
+    c->drbd.minor = drbd_copy->minor;
     c->peer_machine = -1;
     model_attach(&c->device);
     c->device.status.bytes = c->bytes;
     return 0;
 }
 
-int replica_flush(const struct runtime *rt, const struct replica *replica, struct err *err)
+int drbd_copy_flush(const struct runtime *rt, const struct drbd_copy *drbd_copy, struct err *err)
 {
-    (void)rt, (void)replica;
+    (void)rt, (void)drbd_copy;
     return begin_change("flush", err);
 }
 
@@ -175,23 +175,23 @@ struct drbd_status drbd_status_parse(const char *text, int minor)
     return drbd_status_get(minor);
 }
 
-bool drbd_owner(const struct runtime *rt, int minor, struct replica *ret)
+bool drbd_owner(const struct runtime *rt, int minor, struct drbd_copy *ret)
 {
     const struct copy *c = attached_at(minor);
     (void)rt;
     if (c)
-        *ret = c->replica;
+        *ret = c->drbd;
     return c;
 }
 
-void drbd_list(const struct runtime *rt, struct replica **ret, size_t *ret_n)
+void drbd_list(const struct runtime *rt, struct drbd_copy **ret, size_t *ret_n)
 {
     (void)rt;
     *ret = NULL;
     *ret_n = 0;
     for (const struct copy *c = world->copies; c < world->copies + COPIES; c++)
         if (is_here(c) && c->device.status.exists)
-            ARRAY_ADD(*ret, *ret_n) = c->replica;
+            ARRAY_ADD(*ret, *ret_n) = c->drbd;
 }
 
 bool drbd_has_peer(const struct runtime *rt, int minor, const struct drbd_peer *peer)
@@ -366,18 +366,19 @@ int drbd_remove(const struct runtime *rt, int minor, struct err *err)
     return 0;
 }
 
-int replica_holder_explain(const struct runtime *rt, const struct replica *replica, struct err *err)
+int drbd_holder_explain(const struct runtime *rt, const struct drbd_copy *drbd_copy,
+                        struct err *err)
 {
-    (void)rt, (void)replica;
+    (void)rt, (void)drbd_copy;
     return err->code;
 }
 
 /* --- file systems ----------------------------------------------------------------------------- */
 
-bool replica_fs_is_mounted(const struct runtime *rt, const struct replica *replica)
+bool drbd_copy_fs_is_mounted(const struct runtime *rt, const struct drbd_copy *drbd_copy)
 {
     (void)rt;
-    return attached_at(replica->minor) && attached_at(replica->minor)->mounted;
+    return attached_at(drbd_copy->minor) && attached_at(drbd_copy->minor)->mounted;
 }
 
 static int empty_directory(const char *path, struct err *err)
@@ -393,21 +394,22 @@ static int empty_directory(const char *path, struct err *err)
 }
 
 /* Returns the copy if it can be written to, and otherwise NULL with an error. */
-static struct copy *change_primary(const struct replica *replica, const char *what, struct err *err)
+static struct copy *change_primary(const struct drbd_copy *drbd_copy, const char *what,
+                                   struct err *err)
 {
-    struct copy *c = change_device(replica->minor, what, err);
+    struct copy *c = change_device(drbd_copy->minor, what, err);
     while (c && c->device.status.frozen)
-        c = change_device(replica->minor, what, err);
+        c = change_device(drbd_copy->minor, what, err);
     if (!c || (c->device.status.primary && c->device.status.disk == DRBD_UP_TO_DATE))
         return c;
-    err_set(err, ERR_IO, "%s: device %d is not the primary", what, replica->minor);
+    err_set(err, ERR_IO, "%s: device %d is not the primary", what, drbd_copy->minor);
     return NULL;
 }
 
-int replica_fs_create(struct runtime *rt, const struct replica *replica, struct err *err)
+int drbd_copy_fs_create(struct runtime *rt, const struct drbd_copy *drbd_copy, struct err *err)
 {
-    cleanup_free char *image = replica_path(rt, replica, "image");
-    struct copy *c = change_primary(replica, "make a file system", err);
+    cleanup_free char *image = drbd_copy_path(rt, drbd_copy, "image");
+    struct copy *c = change_primary(drbd_copy, "make a file system", err);
     if (!c || file_mkdirs(image, 0755, err) < 0 || empty_directory(image, err) < 0)
         return err->code;
     c->has_file_system = true;
@@ -416,51 +418,52 @@ int replica_fs_create(struct runtime *rt, const struct replica *replica, struct 
     return 0;
 }
 
-int replica_fs_stage(struct runtime *rt, const struct replica *replica, struct err *err)
+int drbd_copy_fs_stage(struct runtime *rt, const struct drbd_copy *drbd_copy, struct err *err)
 {
-    cleanup_free char *image = replica_path(rt, replica, "image");
-    if (!change_primary(replica, "mount", err))
+    cleanup_free char *image = drbd_copy_path(rt, drbd_copy, "image");
+    if (!change_primary(drbd_copy, "mount", err))
         return err->code;
     const int fd = open(image, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     return fd < 0 ? err_errno(err, errno, "open %s", image) : fd;
 }
 
 /* The peer gets the rows meanwhile. */
-int replica_fs_unstage(struct runtime *rt, const struct replica *replica, struct err *err)
+int drbd_copy_fs_unstage(struct runtime *rt, const struct drbd_copy *drbd_copy, struct err *err)
 {
     (void)rt;
     if (begin_change("unmount", err) < 0)
         return err->code;
-    while (drbd_status_get(replica->minor).frozen)
+    while (drbd_status_get(drbd_copy->minor).frozen)
         fiber_sleep(CALL_MAX_MS);
     return 0;
 }
 
-int replica_fs_mount(struct runtime *rt, const struct replica *replica, struct err *err)
+int drbd_copy_fs_mount(struct runtime *rt, const struct drbd_copy *drbd_copy, struct err *err)
 {
-    cleanup_free char *path = volume_folder(rt, replica->volume);
-    cleanup_free char *image = replica_path(rt, replica, "image");
-    cleanup_free char *old = str_printf("%s.old-%lld", replica->volume, (long long)world->now_ms);
-    struct copy *c = change_primary(replica, "mount", err);
+    cleanup_free char *path = volume_folder(rt, drbd_copy->volume);
+    cleanup_free char *image = drbd_copy_path(rt, drbd_copy, "image");
+    cleanup_free char *old = str_printf("%s.old-%lld", drbd_copy->volume, (long long)world->now_ms);
+    struct copy *c = change_primary(drbd_copy, "mount", err);
     if (!c || c->mounted)
         return c ? 0 : err->code;
     if (rmdir(path) < 0 && errno != ENOENT && volume_adopt_directory(rt, path, old, err) < 0)
         return err->code;
     if (!c->has_file_system || c->device.unmountable)
-        return err_errno(err, EUCLEAN, "cannot mount the file system on device %d", replica->minor);
+        return err_errno(err, EUCLEAN, "cannot mount the file system on device %d",
+                         drbd_copy->minor);
     if (mkdir(path, 0) < 0 || mount(image, path, NULL, MS_BIND, NULL) < 0)
         return err_errno(err, errno, "mount %s", path);
     c->mounted = true;
     return 0;
 }
 
-int replica_fs_unmount(struct runtime *rt, const struct replica *replica, struct err *err)
+int drbd_copy_fs_unmount(struct runtime *rt, const struct drbd_copy *drbd_copy, struct err *err)
 {
-    cleanup_free char *path = volume_folder(rt, replica->volume);
+    cleanup_free char *path = volume_folder(rt, drbd_copy->volume);
     struct stat st;
     if (begin_change("unmount", err) < 0)
         return err->code;
-    struct copy *c = attached_at(replica->minor);
+    struct copy *c = attached_at(drbd_copy->minor);
     if (c && c->mounted && umount2(path, 0) < 0)
         return err_errno(err, errno, "unmount %s", path);
     if (c)
@@ -478,11 +481,11 @@ int old_copy_open(struct runtime *rt, const char *name, struct err *err)
 }
 
 /* A volume fills up with time, until it has grown once. */
-int replica_fs_survey(struct runtime *rt, const struct replica *replica, int64_t device_bytes,
-                      struct replica_usage *ret, struct err *err)
+int drbd_copy_fs_survey(struct runtime *rt, const struct drbd_copy *drbd_copy, int64_t device_bytes,
+                        struct drbd_copy_usage *ret, struct err *err)
 {
-    (void)rt, (void)replica, (void)err;
+    (void)rt, (void)drbd_copy, (void)err;
     const int64_t used = MIN(world->now_ms << 13, INT64_C(3) << 29);
-    *ret = (struct replica_usage){.bytes = device_bytes, .free_bytes = device_bytes - used};
+    *ret = (struct drbd_copy_usage){.bytes = device_bytes, .free_bytes = device_bytes - used};
     return 0;
 }

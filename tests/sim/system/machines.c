@@ -265,6 +265,6 @@ void machine_roll_back_disk(int machine)
     copy_disk(machine, true);
     forget_containers(machine);
     for (int i = 0; i < COPIES; i++)
-        if (*saved_copies[machine][i].replica.volume && saved_copies[machine][i].machine == machine)
+        if (*saved_copies[machine][i].drbd.volume && saved_copies[machine][i].machine == machine)
             mirror_roll_back(&world->copies[i], &saved_copies[machine][i]);
 }

@@ -21,7 +21,7 @@ static char *rows_of(const struct copy *c)
     int *image = &images[c - world->copies];
     if (*image <= 0) {
         cleanup_free char *name = str_printf(DATA_DIR "/volumes/.copies/%s.%lld/image",
-                                             c->replica.volume, (long long)c->replica.id);
+                                             c->drbd.volume, (long long)c->drbd.id);
         cleanup_free char *path = machine_path(c->machine, name);
         *image = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
     }
@@ -127,7 +127,7 @@ struct copy *mirror_below(const struct box *box)
 {
     for (struct copy *c = world->copies; c < world->copies + COPIES; c++)
         if (c->mounted && c->machine == box->machine &&
-            str_equal(strrchr(box->mount.source, '/') + 1, c->replica.volume))
+            str_equal(strrchr(box->mount.source, '/') + 1, c->drbd.volume))
             return c;
     return NULL;
 }

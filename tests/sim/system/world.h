@@ -180,7 +180,7 @@ struct box {
 
 /* One machine's copy of a replicated volume. */
 struct copy {
-    struct replica replica; /* no volume: this place is free */
+    struct drbd_copy drbd; /* no volume: this place is free */
     int machine;
     int64_t bytes, reserved_bytes;
     struct device device;

@@ -22,22 +22,22 @@
 
 static char top[64], *repository;
 static struct runtime rt;
-static const struct replica replica = {.volume = "data", .id = 1};
+static const struct drbd_copy drbd_copy = {.volume = "data", .id = 1};
 static struct err error;
 
-int replica_fs_create(struct runtime *runtime, const struct replica *copy, struct err *err)
+int drbd_copy_fs_create(struct runtime *runtime, const struct drbd_copy *copy, struct err *err)
 {
     (void)runtime, (void)copy;
     return file_mkdirs("device", 0755, err);
 }
 
-int replica_fs_stage(struct runtime *runtime, const struct replica *copy, struct err *err)
+int drbd_copy_fs_stage(struct runtime *runtime, const struct drbd_copy *copy, struct err *err)
 {
     (void)runtime, (void)copy, (void)err;
     return open("device", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
-bool replica_fs_is_mounted(const struct runtime *runtime, const struct replica *copy)
+bool drbd_copy_fs_is_mounted(const struct runtime *runtime, const struct drbd_copy *copy)
 {
     (void)runtime, (void)copy;
     return true;
@@ -71,7 +71,7 @@ static int teardown(void **state)
 static struct conversion *copy_ahead(enum conversion_way way)
 {
     struct conversion *conversion;
-    assert_int_equal(conversion_new(&rt, &replica, way, &conversion, &error), 0);
+    assert_int_equal(conversion_new(&rt, &drbd_copy, way, &conversion, &error), 0);
     for (int percent = 0; percent < 100;)
         assert_int_equal(conversion_copy_ahead(conversion, &percent, &error), 0);
     return conversion;
@@ -98,7 +98,7 @@ static void every_file_is_copied_out_and_installed(void **state)
     (void)state;
     convert(CONVERSION_OUT);
     shell("mv volumes/data unmounted");
-    assert_int_equal(conversion_install(&rt, &replica, &error), 0);
+    assert_int_equal(conversion_install(&rt, &drbd_copy, &error), 0);
     shell(SAME("unmounted"));
 }
 

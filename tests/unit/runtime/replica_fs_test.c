@@ -32,7 +32,7 @@ static void an_old_xfsprogs_creates_the_file_system(void **state)
     assert_int_equal(ftruncate(fd, 320 << 20), 0);
     assert_int_equal(file_write_fast(program, script, strlen(script), 0700, &err), 0);
     setenv("PATH", dir, 1);
-    const int rv = replica_fs_format(image, &err);
+    const int rv = drbd_copy_fs_format(image, &err);
     file_remove_tree(dir, NULL);
     assert_int_equal(rv, 0);
     assert_int_equal(pread(fd, magic, 4, 0), 4);

@@ -61,7 +61,7 @@ static void assert_files(const char *dir, const char *name, const char *expected
     assert_string_equal(out.data, expected);
 }
 
-static struct volume_swap prepare(bool two_file_systems, const char *entry)
+static struct volume_exchange prepare(bool two_file_systems, const char *entry)
 {
     snprintf(volume, sizeof(volume), "%s/volume", top);
     snprintf(work, sizeof(work), "%s/work", two_file_systems ? other : top);
@@ -76,15 +76,15 @@ static struct volume_swap prepare(bool two_file_systems, const char *entry)
         put(new, "more", "new");
     }
     assert_int_equal(chmod(volume, 0750) | chmod(new, 0711), 0);
-    return (struct volume_swap){.directory = volume, .work = work, .entry = entry};
+    return (struct volume_exchange){.directory = volume, .work = work, .entry = entry};
 }
 
-typedef int (*step_cb)(const struct volume_swap *swap, struct err *err);
+typedef int (*step_cb)(const struct volume_exchange *exchange, struct err *err);
 
-static void must(step_cb step, const struct volume_swap *swap)
+static void must(step_cb step, const struct volume_exchange *exchange)
 {
     struct err err = {0};
-    if (step(swap, &err) < 0)
+    if (step(exchange, &err) < 0)
         fail_msg("%s", err.msg);
 }
 
@@ -103,14 +103,14 @@ static bool changes_files(pid_t pid)
 }
 
 /* Run @step in a child that is killed before its @nth change. False if it has fewer. */
-static bool crash(step_cb step, const struct volume_swap *swap, int nth)
+static bool crash(step_cb step, const struct volume_exchange *exchange, int nth)
 {
     int status;
     const pid_t pid = fork();
     if (pid == 0) {
         syscall(SYS_ptrace, PTRACE_TRACEME, 0L, 0L, 0L);
         raise(SIGSTOP);
-        _exit(step(swap, &(struct err){0}) < 0);
+        _exit(step(exchange, &(struct err){0}) < 0);
     }
     assert_int_equal(waitpid(pid, &status, WUNTRACED), pid);
     if (syscall(SYS_ptrace, PTRACE_SETOPTIONS, pid, 0L, (long)PTRACE_O_TRACESYSGOOD) < 0)
@@ -138,9 +138,9 @@ static void test_a_swap_continues_after_a_crash_at_any_step(void **state)
         const char *entry = variant & 2 ? "sub/b" : "";
         int nth = 0;
         for (bool crashed = true; crashed;) {
-            const struct volume_swap swap = prepare(variant & 1, entry);
-            crashed = crash(volume_swap_run, &swap, ++nth);
-            must(volume_swap_run, &swap);
+            const struct volume_exchange exchange = prepare(variant & 1, entry);
+            crashed = crash(volume_exchange_run, &exchange, ++nth);
+            must(volume_exchange_run, &exchange);
             assert_files(volume, ".", *entry ? "750 a=old keep=old sub/ sub/b=new" : NEW_FILES);
             assert_files(work, "old", *entry ? "755 b=old" : OLD_FILES);
         }
@@ -153,9 +153,10 @@ static void test_a_swap_can_be_undone_at_any_step(void **state)
     (void)state;
     for (int variant = 0; variant < 4; variant++)
         for (int nth = 1, crashed = true; crashed; nth++) {
-            const struct volume_swap swap = prepare(variant & 1, variant & 2 ? "sub/b" : "");
-            crashed = crash(volume_swap_run, &swap, nth);
-            must(volume_swap_undo, &swap);
+            const struct volume_exchange exchange =
+                prepare(variant & 1, variant & 2 ? "sub/b" : "");
+            crashed = crash(volume_exchange_run, &exchange, nth);
+            must(volume_exchange_undo, &exchange);
             assert_files(volume, ".", OLD_FILES);
         }
 }
@@ -165,35 +166,36 @@ static void test_an_undo_continues_after_a_crash_at_any_step(void **state)
     (void)state;
     for (int variant = 0; variant < 4; variant++)
         for (int nth = 1, crashed = true; crashed; nth++) {
-            const struct volume_swap swap = prepare(variant & 1, variant & 2 ? "sub/b" : "");
-            must(volume_swap_run, &swap);
-            crashed = crash(volume_swap_undo, &swap, nth);
-            must(volume_swap_undo, &swap);
+            const struct volume_exchange exchange =
+                prepare(variant & 1, variant & 2 ? "sub/b" : "");
+            must(volume_exchange_run, &exchange);
+            crashed = crash(volume_exchange_undo, &exchange, nth);
+            must(volume_exchange_undo, &exchange);
             assert_files(volume, ".", OLD_FILES);
         }
 }
 
 static void test_missing_parents_are_created_but_links_are_not_followed(void **state)
 {
-    struct volume_swap swap = prepare(false, "link/b");
+    struct volume_exchange exchange = prepare(false, "link/b");
     cleanup_free char *link = str_printf("%s/link", volume);
     (void)state;
     assert_int_equal(symlink("sub", link), 0);
-    assert_true(volume_swap_run(&swap, &(struct err){0}) < 0);
-    assert_true(volume_swap_clear(volume, "link", &(struct err){0}) < 0);
+    assert_true(volume_exchange_run(&exchange, &(struct err){0}) < 0);
+    assert_true(volume_exchange_clear(volume, "link", &(struct err){0}) < 0);
     assert_files(volume, "sub", "755 b=old");
-    swap.entry = "x/y/b";
-    must(volume_swap_run, &swap);
+    exchange.entry = "x/y/b";
+    must(volume_exchange_run, &exchange);
     assert_files(volume, "x", "750 y/ y/b=new");
 }
 
 static void test_nothing_is_moved_if_the_new_files_are_gone(void **state)
 {
-    const struct volume_swap swap = prepare(false, "");
+    const struct volume_exchange exchange = prepare(false, "");
     cleanup_free char *new = str_printf("%s/new", work);
     (void)state;
     assert_int_equal(file_remove_tree(new, NULL), 0);
-    assert_int_equal(volume_swap_run(&swap, &(struct err){0}), ERR_NOTFOUND);
+    assert_int_equal(volume_exchange_run(&exchange, &(struct err){0}), ERR_NOTFOUND);
     assert_files(volume, ".", OLD_FILES);
 }
 

@@ -129,8 +129,8 @@ static void test_tasks_wait_only_while_the_files_are_replaced(void **state)
     begin_in_place(w, NULL);
     assert_waiting(w, "");
     assert_int_equal(advance(w, 2, RESTORE_DONE), ERR_INVALID);
-    assert_int_equal(advance(w, 3, RESTORE_SWAPPING), ERR_CONFLICT);
-    assert_int_equal(advance(w, 2, RESTORE_SWAPPING), 0);
+    assert_int_equal(advance(w, 3, RESTORE_EXCHANGING), ERR_CONFLICT);
+    assert_int_equal(advance(w, 2, RESTORE_EXCHANGING), 0);
     assert_waiting(w, "db");
     assert_int_equal(advance(w, 2, RESTORE_FAILED), ERR_INVALID);
     assert_int_equal(advance(w, 2, RESTORE_DONE), 0);
@@ -152,7 +152,7 @@ static void test_only_a_database_and_its_dependencies_run_while_it_loads(void **
     deploy_app(w, &attached, 1, false);
     must(w, CHANGE_STACK_DEPLOY,
          &(struct change_stack_deploy){.name = "other", .services = others, .services_n = 2});
-    assert_int_equal(advance(w, 2, RESTORE_SWAPPING), 0);
+    assert_int_equal(advance(w, 2, RESTORE_EXCHANGING), 0);
     assert_waiting(w, "db web near");
     assert_int_equal(advance(w, 2, RESTORE_LOADING), 0);
     assert_waiting(w, "web near");
@@ -169,7 +169,7 @@ static void test_running_neighbors_stop_only_once_the_dump_is_downloaded(void **
     assert_int_equal(create(w, row, 2) | take_on(w, 2), 0);
     assert_waiting(w, "db web");
     assert_held(w, RESTORE_WHILE_RUNNING, "db");
-    assert_int_equal(advance(w, 2, RESTORE_SWAPPING), 0);
+    assert_int_equal(advance(w, 2, RESTORE_EXCHANGING), 0);
     assert_held(w, RESTORE_WHILE_RUNNING, "db web");
 }
 
@@ -271,7 +271,7 @@ static void test_a_cancel_keeps_tasks_waiting_until_the_old_files_are_back(void 
 {
     struct world *w = *state;
     begin_in_place(w, "app.db");
-    assert_int_equal(advance(w, 2, RESTORE_SWAPPING) | advance(w, 2, RESTORE_LOADING), 0);
+    assert_int_equal(advance(w, 2, RESTORE_EXCHANGING) | advance(w, 2, RESTORE_LOADING), 0);
     struct offsite_restore late = get_row(w);
     late.phase = RESTORE_DONE;
     assert_int_equal(cancel(w, false), 0);
@@ -287,7 +287,7 @@ static void test_a_stuck_restore_can_be_replaced_without_opening_the_gate(void *
 {
     struct world *w = *state;
     begin_in_place(w, NULL);
-    assert_int_equal(advance(w, 2, RESTORE_SWAPPING), 0);
+    assert_int_equal(advance(w, 2, RESTORE_EXCHANGING), 0);
     assert_int_equal(create(w, restore_of(DATA), 0), ERR_EXISTS);
     struct offsite_restore failing = get_row(w);
     failing.failures = 1;
@@ -315,7 +315,7 @@ static void test_a_swap_begins_again_elsewhere_when_its_node_is_removed(void **s
 {
     struct world *w = *state;
     begin_in_place(w, NULL);
-    assert_int_equal(advance(w, 2, RESTORE_SWAPPING), 0);
+    assert_int_equal(advance(w, 2, RESTORE_EXCHANGING), 0);
     remove_n2(w);
     assert_waiting(w, "db");
     assert_int_equal(place(w, "app.db", 1, 3).err.code, 0);

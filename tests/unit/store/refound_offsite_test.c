@@ -277,7 +277,7 @@ static struct volume restore_replicated(struct world *w, int nodes)
     release(w);
     assert_int_equal(place(w, "app.db", 1, 1).err.code, 0);
     advance(w, RESTORE_OP_CLAIM, RESTORE_FETCHING);
-    advance(w, RESTORE_OP_REPORT, RESTORE_SWAPPING);
+    advance(w, RESTORE_OP_REPORT, RESTORE_EXCHANGING);
     advance(w, RESTORE_OP_REPORT, RESTORE_DONE);
     assert_int_equal(store_find(w->store, TABLE_VOLUME, "app_data", &volume), 0);
     return volume;

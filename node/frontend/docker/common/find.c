@@ -35,7 +35,7 @@ void docker_container_of(struct daemon *d, const struct task *task, struct docke
     store_task_spec(d->store, task, &ret->spec);
     daemon_node_name(d, task->node_id, ret->node, sizeof(ret->node));
     snprintf(ret->local, sizeof(ret->local), "t%lld", (long long)task->id);
-    if (spec_is_solo(&ret->spec)) {
+    if (spec_is_standalone(&ret->spec)) {
         str_fill(ret->id, sizeof(ret->id), ret->spec.solo.id);
         str_fill(ret->name, sizeof(ret->name), ret->spec.solo.name);
         return;
@@ -88,9 +88,9 @@ json_t *docker_container_labels(struct daemon *d, const struct docker_container 
     json_t *labels = docker_pairs(c->spec.labels, c->spec.labels_n);
     if (*c->node)
         json_object_set_new(labels, SOLO_NODE_LABEL, docker_text(c->node));
-    if (*c->node && spec_is_solo(&c->spec) && c->spec.constraints_n == 0)
+    if (*c->node && spec_is_standalone(&c->spec) && c->spec.constraints_n == 0)
         json_object_set_new(labels, DOCKER_SCHEDULED_LABEL, docker_text(c->node));
-    if (t->id == 0 || spec_is_solo(&c->spec))
+    if (t->id == 0 || spec_is_standalone(&c->spec))
         return labels;
     label_project(labels, t);
     if (docker_container_alias(c))
@@ -128,7 +128,7 @@ void docker_find_release(struct docker_request *q)
     free(steal(&q->container));
 }
 
-/* A removed single container has given up its name, even while its member is down. */
+/* A removed standalone container has given up its name, even while its member is down. */
 static bool is_gone(const struct task *t)
 {
     return t->state == TASK_ENDED || (str_equal(t->stack, SOLO_STACK) && t->desired == DESIRED_END);
@@ -197,7 +197,8 @@ static void add_unscheduled(struct docker_request *q)
     for (size_t i = 0; i < n; i++) {
         const struct service *s = &services[i];
         cleanup_of(task) struct task task = {0};
-        if (s->removed || !spec_is_solo(&s->spec) || docker_run_task(store, s->id, &task) == 0)
+        if (s->removed || !spec_is_standalone(&s->spec) ||
+            docker_run_task(store, s->id, &task) == 0)
             continue;
         struct docker_container *c = &ARRAY_ADD(q->search->all, q->search->n);
         *c = (struct docker_container){
@@ -332,7 +333,7 @@ static int alias_rank(const struct docker_request *q, const struct docker_contai
                       const char *text)
 {
     const struct task *t = &c->task;
-    if (t->id == 0 || spec_is_solo(&c->spec) || t->desired == DESIRED_END)
+    if (t->id == 0 || spec_is_standalone(&c->spec) || t->desired == DESIRED_END)
         return 0;
     cleanup_free char *hostname = container_hostname(&c->spec, t);
     const bool given = str_equal(docker_container_alias(c), text);

@@ -31,7 +31,7 @@ char *swarm_service_name(const char *stack, const char *service, const struct sp
 
 bool swarm_is_service(const struct service *service)
 {
-    return !service->removed && !spec_is_solo(&service->spec);
+    return !service->removed && !spec_is_standalone(&service->spec);
 }
 
 static bool is_called(const struct service *service, const char *text)

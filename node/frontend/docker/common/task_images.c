@@ -17,7 +17,7 @@ struct task_image {
 /* With a digest wherever the deploy could find one; NULL: @c needs no image. */
 static const char *key_of(const struct docker_container *c)
 {
-    if (!c->task.id || spec_is_solo(&c->spec))
+    if (!c->task.id || spec_is_standalone(&c->spec))
         return NULL;
     return *str_or_empty(c->spec.image_digest) ? c->spec.image_digest : c->id;
 }

@@ -69,7 +69,7 @@ int docker_endpoint_read(struct docker_request *q, const char *text, const json_
 /* Add to @warnings the settings of @endpoint that have no effect. */
 void docker_endpoint_warn(const json_t *endpoint, json_t *warnings);
 
-/* Where a single container is attached to the network @name, or NULL. Borrowed. */
+/* Where a standalone container is attached to the network @name, or NULL. Borrowed. */
 struct attachment *docker_attachment(const struct spec *spec, const char *name);
 
 /* "host" or "none" for a container with that network mode; else NULL. */

@@ -12,7 +12,7 @@ static void act(struct docker_request *q, enum solo_action action, const struct 
                 docker_reply_cb cb)
 {
     const struct docker_container *c = q->container;
-    if (spec_is_solo(&c->spec))
+    if (spec_is_standalone(&c->spec))
         docker_call(q, "container.act",
                     &(struct change_solo_act){action, c->task.service_id, *spec}, cb, NULL);
     else if (c->task.id != 0)
@@ -47,7 +47,7 @@ static void on_limited(struct docker_request *q, const struct err *err, const vo
 {
     const struct spec *had = &q->container->spec;
     bool policy = *docker_string(q->body, "RestartPolicy.Name");
-    if (err || (!policy && !spec_is_solo(had))) {
+    if (err || (!policy && !spec_is_standalone(had))) {
         on_changed(q, err, reply, arg);
         return;
     }
@@ -121,7 +121,7 @@ static bool is_connect(const struct docker_request *q)
 
 static bool is_stopped(const struct docker_container *c)
 {
-    return spec_is_solo(&c->spec) && c->spec.solo.run == 0;
+    return spec_is_standalone(&c->spec) && c->spec.solo.run == 0;
 }
 
 static void on_rewired(struct docker_request *q, const struct err *err, const void *reply,

@@ -240,7 +240,7 @@ json_t *docker_config_show(const struct spec *spec)
     for (size_t i = 0; i < spec->options.unset_env_n; i++)
         json_array_append_new(json_object_get(config, "Env"),
                               docker_text(spec->options.unset_env[i]));
-    if (!spec_is_solo(spec)) {
+    if (!spec_is_standalone(spec)) {
         show_bindings(spec, host);
         docker_devices_show(&spec->options, host);
         docker_task_config_show(spec, config);

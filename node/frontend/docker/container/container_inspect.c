@@ -139,9 +139,9 @@ json_t *docker_container_show(struct daemon *d, const struct docker_container *c
     json_t *net = docker_networks_show(d, c, t->ready ? NULL : docker_get(config, "ExposedPorts"));
     const char *first = json_object_iter_key(json_object_iter(docker_get(net, "Networks")));
     set_default(host, "NetworkMode", first ? first : "none");
-    int64_t since = !spec_is_solo(&c->spec) ? 1
-                    : c->spec.solo.run      ? c->spec.solo.run
-                                            : c->details.first_run;
+    int64_t since = !spec_is_standalone(&c->spec) ? 1
+                    : c->spec.solo.run            ? c->spec.solo.run
+                                                  : c->details.first_run;
     int64_t run = t->id ? t->run : c->info.run;
     const char *digest =
         image ? image->digest : strstr(str_or_empty(c->spec.image_digest), "sha256:");
@@ -160,7 +160,7 @@ json_t *docker_container_show(struct daemon *d, const struct docker_container *c
 static void hide_added_labels(const struct docker_request *q, json_t *labels)
 {
     const struct docker_container *c = q->container;
-    if (!spec_is_solo(&c->spec) ||
+    if (!spec_is_standalone(&c->spec) ||
         !str_starts(str_or_empty(http_header(q->http, "User-Agent")), "ansible"))
         return;
     json_object_del(labels, DOCKER_SCHEDULED_LABEL);

@@ -20,7 +20,7 @@ enum {
 
 static bool is_task(const struct docker_container *c)
 {
-    return c->task.id != 0 && !spec_is_solo(&c->spec);
+    return c->task.id != 0 && !spec_is_standalone(&c->spec);
 }
 
 static void refuse_task(struct docker_request *q, const char *command)
@@ -94,7 +94,7 @@ static void start(struct docker_request *q)
         docker_refuse(q, 409, "cannot start %s: its node %s is down", c->name, c->node);
     else if (c->task.stopped)
         docker_task_start(q);
-    else if (spec_is_solo(&c->spec) ? c->spec.solo.run > 0 : !rests(q))
+    else if (spec_is_standalone(&c->spec) ? c->spec.solo.run > 0 : !rests(q))
         ask_state(q, on_started_before);
     else if (is_task(c))
         refuse_task(q, "restart");

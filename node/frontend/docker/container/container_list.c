@@ -159,7 +159,7 @@ static bool passes(const json_t *f, const struct docker_container *c, const json
     const char *status = docker_string(row, "State"),
                *health = docker_string(all, "State.Health.Status");
     cleanup_free char *code = str_printf("%" PRId64, docker_int(all, "State.ExitCode"));
-    bool task = c->task.id && !spec_is_solo(&c->spec);
+    bool task = c->task.id && !spec_is_standalone(&c->spec);
     return docker_filter(f, "id", DOCKER_PREFIX, c->id) && has_name(f, row) &&
            docker_filter_labels(f, docker_get(row, "Labels")) && is(f, "status", status) &&
            is(f, "health", *health ? health : "none") &&

@@ -174,7 +174,7 @@ static json_t *show_gateway(const struct network *network, bool six)
 /* A link counts in all networks of its container. Those of "bridge" are in HostConfig. */
 static json_t *show_links(const struct spec *spec, const struct network *network)
 {
-    if (spec->links_n == 0 || !spec_is_solo(spec) || str_equal(network->name, SOLO_NETWORK))
+    if (spec->links_n == 0 || !spec_is_standalone(spec) || str_equal(network->name, SOLO_NETWORK))
         return json_null();
     json_t *links = json_array();
     for (size_t i = 0; i < spec->links_n; i++)
@@ -194,8 +194,8 @@ static void show_endpoint(struct daemon *d, const struct docker_container *c, si
     if (store_get(d->store, TABLE_NETWORK, at->network_id, &network) < 0)
         return;
     json_t *aliases = docker_strings(a->aliases, a->aliases_n);
-    json_array_append_new(aliases, spec_is_solo(&c->spec) ? json_sprintf("%.12s", c->id)
-                                                          : docker_text(c->task.service));
+    json_array_append_new(aliases, spec_is_standalone(&c->spec) ? json_sprintf("%.12s", c->id)
+                                                                : docker_text(c->task.service));
     json_t *fixed =
         *str_or_empty(a->address) || *str_or_empty(a->address6)
             ? json_pack("{ss* ss*}", "IPv4Address", a->address, "IPv6Address", a->address6)

@@ -42,7 +42,7 @@ static void look(struct docker_request *q)
     cleanup_of(service) struct service s = {0};
     bool over = store_get(q->daemon->store, TABLE_TASK, c->task.id, &t) == 0
                     ? is_over(q->state, t.run, task_runs(&t), t.exit_code)
-                    : !spec_is_solo(&c->spec) ||
+                    : !spec_is_standalone(&c->spec) ||
                           store_get(q->daemon->store, TABLE_SERVICE, c->task.service_id, &s) < 0 ||
                           !s.removed;
     if (over)

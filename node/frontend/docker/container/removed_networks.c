@@ -67,8 +67,8 @@ static struct attachment *attachment_in(const struct service *s, const char *net
 static bool is_stopped_container(struct store *store, const struct service *s)
 {
     cleanup_of(task) struct task task = {0};
-    return spec_is_solo(&s->spec) && s->stopped && docker_run_task(store, s->id, &task) == 0 &&
-           task.ready;
+    return spec_is_standalone(&s->spec) && s->stopped &&
+           docker_run_task(store, s->id, &task) == 0 && task.ready;
 }
 
 /* The endpoint is saved first, so that a failure in between loses nothing. */
@@ -100,7 +100,7 @@ bool docker_network_vacate(struct docker_request *q, const char *name)
             *(is_stopped_container(q->daemon->store, &services[i]) ? &stopped : &active) =
                 &services[i];
     bool taken = true;
-    if (active && spec_is_solo(&active->spec) && caller_sees(&q->caller, active->stack))
+    if (active && spec_is_standalone(&active->spec) && caller_sees(&q->caller, active->stack))
         docker_refuse(q, 409,
                       "network %s has active endpoints: it is in use by container %s; stop or "
                       "disconnect that first",

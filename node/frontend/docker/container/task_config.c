@@ -178,7 +178,7 @@ void docker_task_show(struct daemon *d, const struct docker_container *c,
                       const struct image_record *image, json_t *container)
 {
     char id[DOCKER_ID_TEXT];
-    if (spec_is_solo(&c->spec))
+    if (spec_is_standalone(&c->spec))
         return;
     if (image)
         show_image(image, docker_get(container, "Config"));

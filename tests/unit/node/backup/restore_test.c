@@ -71,11 +71,11 @@ static void test_only_a_restore_with_old_data_is_given_up(void **state)
         {RESTORE_FETCHING, RESTORE_FAILED, ERR_TIMEOUT, 2, false, false},
         {RESTORE_FETCHING, RESTORE_FAILED, ERR_NOSPACE, 0, false, false},
         {RESTORE_FETCHING, RESTORE_FETCHING, ERR_NOSPACE, 99, true, false},
-        {RESTORE_SWAPPING, RESTORE_SWAPPING, ERR_NOSPACE, 0, false, false},
-        {RESTORE_SWAPPING, RESTORE_SWAPPING, ERR_NOSPACE, 2, false, true},
-        {RESTORE_LOADING, RESTORE_SWAPPING, ERR_FAILED, 0, false, false},
-        {RESTORE_LOADING, RESTORE_SWAPPING, ERR_FAILED, 1, false, true},
-        {RESTORE_LOADING, RESTORE_SWAPPING, ERR_FAILED, 99, true, false},
+        {RESTORE_EXCHANGING, RESTORE_EXCHANGING, ERR_NOSPACE, 0, false, false},
+        {RESTORE_EXCHANGING, RESTORE_EXCHANGING, ERR_NOSPACE, 2, false, true},
+        {RESTORE_LOADING, RESTORE_EXCHANGING, ERR_FAILED, 0, false, false},
+        {RESTORE_LOADING, RESTORE_EXCHANGING, ERR_FAILED, 1, false, true},
+        {RESTORE_LOADING, RESTORE_EXCHANGING, ERR_FAILED, 99, true, false},
     };
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
