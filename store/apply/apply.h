@@ -54,18 +54,8 @@ void apply_event_as(struct apply *apply, enum event_severity severity, const cha
 /* Refuse (ERR_INVALID) keys that are not described as keys are. */
 int keys_validate(const struct cluster_keys *keys, struct err *err);
 
-/* --- apply_registry.c ---------------------------------------------------------------------- */
-
-/* A new cluster key takes over: put the passwords of @registries, all there are, in the place of
- * those sealed by the one before. ERR_CONFLICT when one is missing or has changed. */
-int registries_reseal(struct apply *apply, const struct resealed *registries, size_t n,
-                      int64_t generation, struct err *err);
-
 /* --- apply_site_certs.c --------------------------------------------------------------------------
  */
-
-/* A new cluster key takes over: store the site key as it sealed it. ERR_CONFLICT. */
-int sites_reseal(struct apply *apply, const struct change_key_set *change, struct err *err);
 
 /* A restore. With an empty @site_key, all that the site key sealed is dropped. */
 void sites_refound(struct apply *apply, const struct sealed *site_key);
@@ -74,14 +64,6 @@ void sites_refound(struct apply *apply, const struct sealed *site_key);
 
 /* Give @stack a copy of @given in place of the project that it has. ERR_TOOBIG. */
 int stored_project_set(struct stack *stack, const struct sealed_project *given, struct err *err);
-
-/* A new cluster key takes over: store the keys that it sealed, and drop all other projects. */
-void stored_projects_reseal(struct apply *apply, const struct change_key_set *change);
-
-/* --- apply_notifier.c ---------------------------------------------------------------------- */
-
-/* As registries_reseal() for the notifiers' addresses. Without @change they are dropped. */
-int notifiers_reseal(struct apply *apply, const struct change_key_set *change, struct err *err);
 
 /* --- apply_node.c -------------------------------------------------------------------------- */
 

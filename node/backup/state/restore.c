@@ -18,6 +18,7 @@
 #include "node/common/job_pools.h"
 #include "node/security/trust/contents.h"
 #include "node/security/trust/keys.h"
+#include "node/security/trust/sealing.h"
 #include "node/security/trust/site_key.h"
 #include "store/level.h"
 
@@ -69,7 +70,7 @@ static int keep_secrets(struct restoring *r, struct store *store)
     struct seal_key old = {0};
     int rv = old_key_find(store, r->old_key.data, &old, &r->err);
     if (rv == 0)
-        rv = contents_reseal_keys(store, &old, &r->cluster_key, &r->resealed, &r->err);
+        rv = sealing_rotate(store, SEALED_SECRET_KEY, &old, &r->cluster_key, &r->resealed, &r->err);
     seal_key_wipe(&old);
     r->refound.secret_keys = r->resealed.contents;
     r->refound.secret_keys_n = r->resealed.contents_n;

@@ -7,6 +7,7 @@
 #include "node/security/trust/daemon_parts.h"
 #include "node/security/trust/generated_secret.h"
 #include "node/security/trust/keys.h"
+#include "node/security/trust/sealing.h"
 #include "store/network/route.h"
 #include "store/secret/age_key.h"
 #include "store/secret/secret_variable.h"
@@ -37,7 +38,7 @@ void content_seal(const struct seal_key *key, struct content *content)
     if (content->data.len > 0)
         OPENSSL_cleanse(content->data.data, content->data.len);
     bytes_set(&content->data, sealed.data.data, sealed.data.len);
-    seal_close(key, "secret key", name, own.bytes, sizeof(own.bytes), &content->key);
+    sealing_close(key, SEALED_SECRET_KEY, name, own.bytes, sizeof(own.bytes), &content->key);
     seal_key_wipe(&own);
     record_release(&sealed_type, &sealed);
 }
@@ -47,7 +48,7 @@ static int open_key(const struct seal_key *key, const struct content *content, s
 {
     cleanup_free char *name = content_source(content);
     cleanup_secret struct buf opened = BUF_INIT;
-    int rv = seal_open(key, "secret key", name, &content->key, &opened, err);
+    int rv = sealing_open(key, SEALED_SECRET_KEY, name, &content->key, &opened, err);
     if (rv == 0 && opened.len != sizeof(ret->bytes))
         rv = err_set(err, ERR_CORRUPT, "its key has an invalid length (%zu bytes)", opened.len);
     if (rv < 0)
@@ -82,34 +83,6 @@ int content_open(const struct seal_key *key, const struct content *content, stru
         rv = seal_open(&own, "secret", name, &sealed, out, err);
     seal_key_wipe(&own);
     return rv < 0 ? err_wrap(err, "cannot decrypt secret %s", name) : 0;
-}
-
-int contents_reseal_keys(struct store *store, const struct seal_key *now,
-                         const struct seal_key *fresh, struct change_key_set *change,
-                         struct err *err)
-{
-    struct content *contents;
-    size_t n;
-    int rv = 0;
-    store_list(store, TABLE_CONTENT, BY_NONE, 0, &contents, &n);
-    change->contents = mem_alloc(n, sizeof(*change->contents));
-    for (size_t i = 0; i < n && rv == 0; i++) {
-        cleanup_free char *name = content_source(&contents[i]);
-        struct seal_key own;
-        if (contents[i].key.data.len == 0)
-            continue;
-        rv = open_key(now, &contents[i], &own, err);
-        if (rv < 0) {
-            err_wrap(err, "cannot decrypt secret %s with the cluster key; remove it first", name);
-            break;
-        }
-        struct content_key *to = &change->contents[change->contents_n++];
-        to->content_id = contents[i].id;
-        seal_close(fresh, "secret key", name, own.bytes, sizeof(own.bytes), &to->key);
-        seal_key_wipe(&own);
-    }
-    record_free_list(&content_type, contents, n);
-    return rv;
 }
 
 /* --- versions --------------------------------------------------------------------------------- */

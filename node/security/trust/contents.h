@@ -71,9 +71,4 @@ int contents_of(struct daemon *d, const struct spec *spec, struct content_files 
                 struct err *err);
 void content_files_release(struct content_files *files);
 
-/* Seal the keys of all secrets anew, from @now to @fresh, into @change. */
-int contents_reseal_keys(struct store *store, const struct seal_key *now,
-                         const struct seal_key *fresh, struct change_key_set *change,
-                         struct err *err);
-
 #endif

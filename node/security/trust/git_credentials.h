@@ -8,7 +8,6 @@
 
 #include "cluster/api/git_job.h"
 
-struct change_key_set;
 struct daemon;
 struct seal_key;
 
@@ -19,9 +18,5 @@ int git_credentials_seal(struct daemon *d, const struct git_credentials *credent
 /* Open those of @source, which may have none, into the zeroed *@ret. */
 int git_credentials_open(struct daemon *d, const struct git_source *source,
                          struct git_credentials *ret, struct err *err);
-
-/* Add those of all sources to @change, sealed by @fresh. */
-int git_credentials_reseal(struct daemon *d, const struct seal_key *fresh,
-                           struct change_key_set *change, struct err *err);
 
 #endif

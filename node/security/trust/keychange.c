@@ -2,7 +2,6 @@
 #include "node/security/trust/keychange.h"
 #include "node/cluster/member/daemon_parts.h"
 #include "node/cluster/peers/daemon_parts.h"
-#include "node/security/trust/contents.h"
 #include "node/security/trust/daemon_parts.h"
 
 #include "base/base.h"
@@ -11,13 +10,8 @@
 #include "node/cluster/member/propose.h"
 #include "node/cluster/peers/forward.h"
 #include "node/common/daemon.h"
-#include "node/security/trust/git_credentials.h"
 #include "node/security/trust/keys.h"
-#include "node/security/trust/notifiers.h"
-#include "node/security/trust/offsite_targets.h"
-#include "node/security/trust/registries.h"
-#include "node/security/trust/site_key.h"
-#include "node/security/trust/stored_projects.h"
+#include "node/security/trust/sealing.h"
 
 #include <openssl/crypto.h>
 
@@ -86,45 +80,13 @@ static int seal_all(struct keychange *c, struct cluster_keys *keys, struct err *
     return 0;
 }
 
-/* The passwords of registries, from the key of now to the one that is to be. */
-static int seal_registries(struct keychange *c, struct change_key_set *change, struct err *err)
-{
-    const struct seal_key *now;
-    struct registry *rows;
-    size_t n;
-    int rv = 0;
-    store_list(c->daemon->store, TABLE_REGISTRY, BY_NONE, 0, &rows, &n);
-    change->registries = mem_alloc(n, sizeof(*change->registries));
-    for (size_t i = 0; i < n && rv == 0; i++) {
-        cleanup_secret struct buf password = BUF_INIT;
-        if (rows[i].password.data.len == 0)
-            continue;
-        rv = keys_current(c->daemon->trust->keys, &now, err);
-        if (rv == 0 && (rv = registries_open(now, &rows[i], &password, err)) < 0)
-            err_set(err, rv,
-                    "cannot decrypt the password for registry %.80s with the cluster key: run "
-                    "'wherry image registry logout %.80s' first",
-                    rows[i].name, rows[i].name);
-        if (rv < 0)
-            break;
-        struct resealed *to = &change->registries[change->registries_n++];
-        to->registry_id = rows[i].id;
-        to->expected_index = rows[i].modified_index;
-        registries_seal(&c->fresh, rows[i].name, password.data ? password.data : "", &to->password);
-    }
-    record_free_list(&registry_type, rows, n);
-    return rv;
-}
-
-static int seal_secrets(struct keychange *c, struct change_key_set *change, struct err *err)
+static int seal_values(struct keychange *c, struct change_key_set *change, struct err *err)
 {
     const struct seal_key *now;
     int rv = keys_current(c->daemon->trust->keys, &now, err);
-    if (rv == 0)
-        rv = site_key_reseal(c->daemon->store, now, &c->fresh, change, err);
-    if (rv == 0)
-        stored_projects_reseal_keys(c->daemon->store, now, &c->fresh, change);
-    return rv < 0 ? rv : contents_reseal_keys(c->daemon->store, now, &c->fresh, change, err);
+    for (enum sealed_kind kind = 0; kind < SEALED_KINDS && rv == 0; kind++)
+        rv = sealing_rotate(c->daemon->store, kind, now, &c->fresh, change, err);
+    return rv;
 }
 
 static void propose(struct keychange *c)
@@ -140,11 +102,7 @@ static void propose(struct keychange *c)
                 "or remove the others first",
                 c->held, c->holders);
     if (err.code != 0 || seal_all(c, &change.keys, &err) < 0 ||
-        (c->fresh.generation != c->cluster.keys.generation &&
-         (seal_registries(c, &change, &err) < 0 || seal_secrets(c, &change, &err) < 0 ||
-          notifiers_seal_anew(d, &c->fresh, &change, &err) < 0 ||
-          git_credentials_reseal(d, &c->fresh, &change, &err) < 0 ||
-          offsite_targets_seal_anew(d, &c->fresh, &change, &err) < 0)))
+        (c->fresh.generation != c->cluster.keys.generation && seal_values(c, &change, &err) < 0))
         end(c, &err);
     else
         propose_change_by(d->member->propose, c->author, CHANGE_KEY_SET, &change,

@@ -8,7 +8,6 @@
 
 #include "cluster/api/api_notify.h"
 
-struct change_key_set;
 struct daemon;
 struct seal_key;
 
@@ -22,9 +21,5 @@ int notifier_check_address(const struct notifier *notifier, struct err *err);
 /* Open the address of @notifier. Fails while this member lacks the key. */
 int notifier_open(struct daemon *d, const struct notifier *notifier, struct notify_address *ret,
                   struct err *err);
-
-/* Add all addresses to @change, sealed by @fresh. */
-int notifiers_seal_anew(struct daemon *d, const struct seal_key *fresh,
-                        struct change_key_set *change, struct err *err);
 
 #endif

@@ -8,7 +8,6 @@
 #include "base/offsite/offsite_access.h"
 #include "store/offsite/offsite.h"
 
-struct change_key_set;
 struct daemon;
 struct seal_key;
 
@@ -20,9 +19,5 @@ void offsite_target_seal(const struct seal_key *key, const char *name,
  * a file. The caller wipes @ret. */
 int offsite_target_open(struct daemon *d, const struct offsite_target *target,
                         struct offsite_access *ret, struct err *err);
-
-/* Add the access of all targets to @change, sealed by @fresh. */
-int offsite_targets_seal_anew(struct daemon *d, const struct seal_key *fresh,
-                              struct change_key_set *change, struct err *err);
 
 #endif

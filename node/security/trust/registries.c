@@ -6,6 +6,7 @@
 #include "node/common/daemon.h"
 #include "node/security/trust/daemon_parts.h"
 #include "node/security/trust/keys.h"
+#include "node/security/trust/sealing.h"
 #include "runtime/common/registry.h"
 
 #include <pthread.h>
@@ -26,13 +27,14 @@ struct registries {
 void registries_seal(const struct seal_key *key, const char *name, const char *password,
                      struct sealed *ret)
 {
-    seal_close(key, "registry", name, password, strlen(password), ret);
+    sealing_close(key, SEALED_REGISTRY_PASSWORD, name, password, strlen(password), ret);
 }
 
 int registries_open(const struct seal_key *key, const struct registry *registry, struct buf *out,
                     struct err *err)
 {
-    return seal_open(key, "registry", registry->name, &registry->password, out, err);
+    return sealing_open(key, SEALED_REGISTRY_PASSWORD, registry->name, &registry->password, out,
+                        err);
 }
 
 void registries_describe(const struct registry *registry, const char *password,

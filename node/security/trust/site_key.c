@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
+#include "node/security/trust/sealing.h"
 
 #include <ctype.h>
 
@@ -21,7 +22,7 @@ static int open_secrets(struct site_keys *keys, struct err *err)
 static void seal_site_key(const struct site_keys *keys, const struct seal_key *cluster_key,
                           struct sealed *ret)
 {
-    seal_close(cluster_key, "site key", "", keys->key.bytes, SEAL_KEY_BYTES, ret);
+    sealing_close(cluster_key, SEALED_SITE_KEY, "", keys->key.bytes, SEAL_KEY_BYTES, ret);
 }
 
 int site_keys_open(struct store *store, const struct seal_key *cluster_key, struct site_keys *keys,
@@ -30,7 +31,7 @@ int site_keys_open(struct store *store, const struct seal_key *cluster_key, stru
     cleanup_secret struct buf plain = BUF_INIT;
     if (store_get(store, TABLE_ISSUER, 1, &keys->issuer) < 0 || keys->issuer.key.data.len == 0)
         return err_set(err, ERR_NOTFOUND, "the cluster has no HTTPS sites yet");
-    if (seal_open(cluster_key, "site key", "", &keys->issuer.key, &plain, err) < 0 ||
+    if (sealing_open(cluster_key, SEALED_SITE_KEY, "", &keys->issuer.key, &plain, err) < 0 ||
         plain.len != SEAL_KEY_BYTES)
         return err_set(err, ERR_DENIED, "cannot decrypt the site key with the cluster key");
     memcpy(keys->key.bytes, plain.data, SEAL_KEY_BYTES);
@@ -85,19 +86,6 @@ char *site_key_text(const struct site_keys *keys)
     char *text = str_printf(PREFIX "%*s", 2 * SEAL_KEY_BYTES, "");
     hex_encode(keys->key.bytes, SEAL_KEY_BYTES, text + strlen(PREFIX));
     return text;
-}
-
-int site_key_reseal(struct store *store, const struct seal_key *now, const struct seal_key *fresh,
-                    struct change_key_set *change, struct err *err)
-{
-    cleanup_site_keys struct site_keys keys = {0};
-    struct err why;
-    int rv = site_keys_open(store, now, &keys, &why);
-    if (rv < 0)
-        return rv == ERR_NOTFOUND ? 0 : err_set_from(err, &why, rv, "%s", why.msg);
-    change->issuer_index = keys.issuer.modified_index;
-    seal_site_key(&keys, fresh, &change->site_key);
-    return 0;
 }
 
 /* The text is a file's, with whatever an editor put around the key. */

@@ -52,10 +52,6 @@ int site_keys_unseal(const struct site_keys *keys, const char *host, const struc
 /* The site key as text. The caller frees it. */
 char *site_key_text(const struct site_keys *keys);
 
-/* The cluster key changes from @now to @fresh: put the site key, if any, into @change. */
-int site_key_reseal(struct store *store, const struct seal_key *now, const struct seal_key *fresh,
-                    struct change_key_set *change, struct err *err);
-
 /* Seal the key @text of the backup in @store by a new cluster's key. ERR_DENIED: it is not that
  * backup's. */
 int site_key_restore(struct store *store, const char *text, const struct seal_key *cluster_key,

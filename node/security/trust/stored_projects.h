@@ -22,8 +22,4 @@ void stored_projects_seal(struct daemon *d, const char *stack, const struct byte
 int stored_projects_open(struct daemon *d, const struct stack *stack, struct buf *out,
                          struct err *err);
 
-/* Seal the keys of all projects again, from @now to @fresh, into @change. */
-void stored_projects_reseal_keys(struct store *store, const struct seal_key *now,
-                                 const struct seal_key *fresh, struct change_key_set *change);
-
 #endif

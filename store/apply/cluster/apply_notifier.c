@@ -77,38 +77,3 @@ int apply_notifier_mark(struct apply *apply, const struct change_notifier_mark *
     apply_put(apply, TABLE_NOTIFIER, &row);
     return 0;
 }
-
-static const struct sealed *find_resealed(const struct change_key_set *change,
-                                          const struct notifier *row)
-{
-    for (size_t i = 0; i < change->notifiers_n; i++) {
-        const struct notifier_resealed *r = &change->notifiers[i];
-        if (r->notifier_id == row->id && r->expected_index == row->modified_index &&
-            r->address.generation == change->keys.generation)
-            return &r->address;
-    }
-    return NULL;
-}
-
-int notifiers_reseal(struct apply *apply, const struct change_key_set *change, struct err *err)
-{
-    static const struct sealed none;
-    struct notifier *rows;
-    size_t n;
-    int rv = 0;
-    store_list(apply->store, TABLE_NOTIFIER, BY_NONE, 0, &rows, &n);
-    for (size_t i = 0; i < n; i++) {
-        struct notifier row = rows[i]; /* borrows */
-        const struct sealed *address =
-            change && row.address.data.len > 0 ? find_resealed(change, &row) : &none;
-        if (!address) {
-            rv = err_set(err, ERR_CONFLICT, "notifier %s was modified concurrently; try again",
-                         row.name);
-            break;
-        }
-        row.address = *address;
-        apply_put(apply, TABLE_NOTIFIER, &row);
-    }
-    record_free_list(&notifier_type, rows, n);
-    return rv;
-}

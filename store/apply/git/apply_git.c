@@ -329,60 +329,16 @@ int apply_git_report(struct apply *apply, const struct change_git_report *change
     return 0;
 }
 
-/* --- keys and restores ------------------------------------------------------------------------ */
-
-static const struct sealed *find_resealed(const struct change_key_set *change,
-                                          const struct git_source *row)
-{
-    const struct bytes *now = &row->credentials.data;
-    for (size_t i = 0; i < change->git_sources_n; i++) {
-        const struct git_resealed *r = &change->git_sources[i];
-        if (r->source_id == row->id && r->before.len == now->len &&
-            memcmp(r->before.data, now->data, now->len) == 0 &&
-            r->credentials.generation == change->keys.generation)
-            return &r->credentials;
-    }
-    return NULL;
-}
-
-int git_sources_reseal(struct apply *apply, const struct change_key_set *change, struct err *err)
-{
-    struct git_source *rows;
-    size_t n;
-    int rv = 0;
-    store_list(apply->store, TABLE_GIT_SOURCE, BY_NONE, 0, &rows, &n);
-    for (size_t i = 0; i < n; i++) {
-        struct git_source row = rows[i]; /* borrows */
-        if (row.credentials.data.len == 0)
-            continue;
-        const struct sealed *credentials = find_resealed(change, &row);
-        if (!credentials) {
-            rv = err_set(err, ERR_CONFLICT, "git source %s was modified concurrently; try again",
-                         row.name);
-            break;
-        }
-        row.credentials = *credentials;
-        apply_put(apply, TABLE_GIT_SOURCE, &row);
-    }
-    record_free_list(&git_source_type, rows, n);
-    return rv;
-}
+/* --- restores --------------------------------------------------------------------------------- */
 
 /* A newer commit must not be deployed before the data is back. */
-void git_sources_refound(struct apply *apply, bool has_key)
+void git_sources_refound(struct apply *apply)
 {
     struct git_source *rows;
     struct err ignored;
     size_t n;
     store_list(apply->store, TABLE_GIT_SOURCE, BY_NONE, 0, &rows, &n);
-    for (size_t i = 0; i < n; i++) {
-        if (!has_key) {
-            record_release(&sealed_type, &rows[i].credentials);
-            free(steal(&rows[i].public_key));
-            rows[i].has_key = rows[i].has_token = rows[i].has_webhook = false;
-            apply_put(apply, TABLE_GIT_SOURCE, &rows[i]);
-        }
+    for (size_t i = 0; i < n; i++)
         apply_git_act(apply, &(struct change_git_act){rows[i].name, GIT_PAUSE}, &ignored);
-    }
     record_free_list(&git_source_type, rows, n);
 }

@@ -11,11 +11,8 @@
  * take over a stack or data that it did not create. */
 int git_on_deploy(struct apply *apply, const struct change_stack_deploy *change, struct err *err);
 
-/* As registries_reseal(), for the credentials of the sources. */
-int git_sources_reseal(struct apply *apply, const struct change_key_set *change, struct err *err);
-
-/* A restore pauses all sources. Their credentials are dropped unless @has_key. */
-void git_sources_refound(struct apply *apply, bool has_key);
+/* A restore pauses all sources. */
+void git_sources_refound(struct apply *apply);
 
 /* Put @row into @state, and delete the token of its deploy. The caller writes the row. */
 void git_stack_enter(struct apply *apply, struct git_stack *row, enum git_state state);

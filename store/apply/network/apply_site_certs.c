@@ -94,18 +94,6 @@ static void put_key(struct apply *apply, struct issuer *issuer, const struct sea
     apply_put(apply, TABLE_ISSUER, issuer);
 }
 
-int sites_reseal(struct apply *apply, const struct change_key_set *change, struct err *err)
-{
-    cleanup_of(issuer) struct issuer issuer = {0};
-    if (store_get(apply->store, TABLE_ISSUER, 1, &issuer) < 0 || issuer.key.data.len == 0)
-        return 0;
-    if (change->issuer_index != issuer.modified_index ||
-        change->site_key.generation != change->keys.generation)
-        return changed_meanwhile(err);
-    put_key(apply, &issuer, &change->site_key);
-    return 0;
-}
-
 void sites_refound(struct apply *apply, const struct sealed *site_key)
 {
     cleanup_of(issuer) struct issuer issuer = {0};

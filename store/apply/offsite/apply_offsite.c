@@ -145,39 +145,3 @@ void offsite_targets_clear_ledgers(struct apply *apply)
     }
     record_free_list(&offsite_target_type, rows, n);
 }
-
-static const struct sealed *find_resealed(const struct change_key_set *change,
-                                          const struct offsite_target *row)
-{
-    for (size_t i = 0; i < change->targets_n; i++) {
-        const struct offsite_resealed *r = &change->targets[i];
-        if (r->target_id == row->id && record_equal(&sealed_type, &r->before, &row->access) &&
-            r->access.generation == change->keys.generation)
-            return &r->access;
-    }
-    return NULL;
-}
-
-int offsite_targets_reseal(struct apply *apply, const struct change_key_set *change,
-                           struct err *err)
-{
-    static const struct sealed none;
-    struct offsite_target *rows;
-    size_t n;
-    int rv = 0;
-    store_list(apply->store, TABLE_OFFSITE_TARGET, BY_NONE, 0, &rows, &n);
-    for (size_t i = 0; i < n; i++) {
-        struct offsite_target row = rows[i]; /* borrows */
-        const struct sealed *access =
-            change && row.access.data.len > 0 ? find_resealed(change, &row) : &none;
-        if (!access) {
-            rv = err_set(err, ERR_CONFLICT, "backup target %s was modified concurrently; try again",
-                         row.name);
-            break;
-        }
-        row.access = *access;
-        apply_put(apply, TABLE_OFFSITE_TARGET, &row);
-    }
-    record_free_list(&offsite_target_type, rows, n);
-    return rv;
-}

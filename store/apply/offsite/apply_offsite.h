@@ -18,10 +18,6 @@ int offsite_schedule_check(const char *schedule, struct err *err);
 /* Refuse spec->backup of the service @object if it is invalid. */
 int backup_spec_validate(const struct spec *spec, const char *object, struct err *err);
 
-/* As registries_reseal() for the targets' credentials. Without @change they are dropped. */
-int offsite_targets_reseal(struct apply *apply, const struct change_key_set *change,
-                           struct err *err);
-
 /* Empty the targets' ledgers in a restored state, whose cluster may have pruned after saving it. */
 void offsite_targets_clear_ledgers(struct apply *apply);
 

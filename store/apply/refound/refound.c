@@ -14,6 +14,7 @@
 #include "base/base.h"
 #include "store/apply/git/apply_git.h"
 #include "store/apply/storage/apply_replication.h"
+#include "store/secret/sealed_values.h"
 
 /* --- what goes -------------------------------------------------------------------------------- */
 
@@ -86,23 +87,31 @@ static void drop_rows(struct apply *apply, enum table table)
     record_free_list(type, rows, n);
 }
 
-/* The new cluster's key opens none of what the old one's sealed. */
-static void drop_logins(struct apply *apply, struct refound_result *result)
+/* The new cluster's key cannot decrypt these passwords, so the user must log in again. */
+static void list_logins(struct apply *apply, struct refound_result *result)
 {
     struct registry *registries;
     size_t n;
     size_t dropped = 0;
     store_list(apply->store, TABLE_REGISTRY, BY_NONE, 0, &registries, &n);
     result->logins = mem_alloc(n + 1, sizeof(char *));
-    for (size_t i = 0; i < n; i++) {
-        if (registries[i].password.data.len == 0)
-            continue;
-        bytes_set(&registries[i].password.data, NULL, 0);
-        registries[i].password.generation = 0;
-        apply_put(apply, TABLE_REGISTRY, &registries[i]);
-        result->logins[dropped++] = str_copy(registries[i].name);
-    }
+    for (size_t i = 0; i < n; i++)
+        if (registries[i].password.data.len > 0)
+            result->logins[dropped++] = str_copy(registries[i].name);
     record_free_list(&registry_type, registries, n);
+}
+
+static void drop_sealed_values(struct apply *apply, const struct sealed_value *kind)
+{
+    const struct record_type *type = store_table_type(kind->table);
+    char *rows;
+    size_t n;
+    store_list(apply->store, kind->table, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        sealed_value_drop(kind, rows + i * type->size);
+        apply_put(apply, kind->table, rows + i * type->size);
+    }
+    record_free_list(type, rows, n);
 }
 
 /* Nor does it open secrets: they are there by name, and due. */
@@ -261,15 +270,15 @@ static int put_cluster(struct apply *apply, struct cluster *old, const struct re
 
 /* What a backup file cannot bring back: sealed values, and data. */
 static void refound_from_file(struct apply *apply, const struct refound *refound,
-                              const struct node *nodes, size_t n, struct refound_result *result,
-                              struct err *err)
+                              const struct node *nodes, size_t n, struct refound_result *result)
 {
     await_unfinished_restores(apply);
     drop_restores(apply, refound->forget_homes);
     await_slots(apply, refound->forget_homes);
-    drop_logins(apply, result);
-    notifiers_reseal(apply, NULL, err);
-    offsite_targets_reseal(apply, NULL, err);
+    list_logins(apply, result);
+    for (size_t i = 0; i < SEALED_KINDS; i++)
+        if (!sealed_values[i].is_restored)
+            drop_sealed_values(apply, &sealed_values[i]);
     if (!refound->secret_keys)
         empty_secrets(apply, result);
     sites_refound(apply, &refound->site_key);
@@ -313,11 +322,11 @@ static int refound_all(struct apply *apply, const struct refound *refound,
     apply_put(apply, TABLE_CLUSTER, &old);
     int rv = refound->offsite ? refound_offsite(apply, refound, &old, nodes, n, err) : 0;
     drop_tasks(apply, result);
-    git_sources_refound(apply, refound->offsite != NULL);
+    git_sources_refound(apply);
     drop_tokens(apply, refound->offsite && refound->offsite->keep_tokens, result);
     result->certificates = store_count(apply->store, TABLE_CERTIFICATE);
     if (!refound->offsite)
-        refound_from_file(apply, refound, nodes, n, result, err);
+        refound_from_file(apply, refound, nodes, n, result);
     if (rv == 0 && refound->secret_keys)
         rv = contents_reseal(apply, refound->secret_keys, refound->secret_keys_n,
                              refound->cluster.keys.generation, err);

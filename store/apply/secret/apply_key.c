@@ -5,8 +5,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/text/plural.h"
-#include "store/apply/git/apply_git.h"
-#include "store/apply/offsite/apply_offsite.h"
+#include "store/secret/sealed_values.h"
 
 enum {
     KEY_SEALED_MAX = 4096, /* bytes of a sealed key */
@@ -53,6 +52,49 @@ static void replace_keys(struct cluster *cluster, const struct cluster_keys *key
     cluster->keys.revision = revision;
 }
 
+static int reseal_row(struct apply *apply, const struct sealed_value *kind,
+                      const struct change_key_set *change, void *row, struct err *err)
+{
+    struct sealed *value = sealed_value_of(kind, row);
+    if (value->data.len == 0) {
+        if (kind->rewrites_empty)
+            apply_put(apply, kind->table, row);
+        return 0;
+    }
+    const struct sealed *next = kind->find(change, row);
+    if (!kind->is_dispensable && (!next || next->generation != change->keys.generation)) {
+        cleanup_free char *name = kind->name(row);
+        return err_set(
+            err, next ? ERR_INVALID : ERR_CONFLICT, "%s%s%s %s", kind->noun, *name ? " " : "", name,
+            next ? "is not encrypted with the new key" : "was modified concurrently; try again");
+    }
+    if (next) {
+        record_release(&sealed_type, value);
+        record_copy(&sealed_type, next, value);
+    } else {
+        sealed_value_drop(kind, row);
+    }
+    apply_put(apply, kind->table, row);
+    return 0;
+}
+
+static int reseal_table(struct apply *apply, const struct sealed_value *kind,
+                        const struct change_key_set *change, struct err *err)
+{
+    const struct record_type *type = store_table_type(kind->table);
+    char *rows;
+    size_t n;
+    int rv = 0;
+    if (kind->table == TABLE_CONTENT)
+        return contents_reseal(apply, change->contents, change->contents_n, change->keys.generation,
+                               err);
+    store_list(apply->store, kind->table, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n && rv == 0; i++)
+        rv = reseal_row(apply, kind, change, rows + i * type->size, err);
+    record_free_list(type, rows, n);
+    return rv;
+}
+
 static int set_keys(struct apply *apply, struct cluster *cluster,
                     const struct change_key_set *change, struct err *err)
 {
@@ -63,22 +105,9 @@ static int set_keys(struct apply *apply, struct cluster *cluster,
     if (!same && keys->generation != old->generation + 1)
         return err_set(err, ERR_INVALID, "cluster key %" PRId64 " does not follow key %" PRId64,
                        keys->generation, old->generation);
-    if (!same && registries_reseal(apply, change->registries, change->registries_n,
-                                   keys->generation, err) < 0)
-        return err->code;
-    if (!same &&
-        contents_reseal(apply, change->contents, change->contents_n, keys->generation, err) < 0)
-        return err->code;
-    if (!same && sites_reseal(apply, change, err) < 0)
-        return err->code;
-    if (!same && notifiers_reseal(apply, change, err) < 0)
-        return err->code;
-    if (!same && git_sources_reseal(apply, change, err) < 0)
-        return err->code;
-    if (!same && offsite_targets_reseal(apply, change, err) < 0)
-        return err->code;
-    if (!same)
-        stored_projects_reseal(apply, change);
+    for (size_t i = 0; i < SEALED_KINDS && !same; i++)
+        if (reseal_table(apply, &sealed_values[i], change, err) < 0)
+            return err->code;
     bool was_locked = old->locked;
     replace_keys(cluster, keys);
     apply_put(apply, TABLE_CLUSTER, cluster);

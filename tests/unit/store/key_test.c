@@ -3,6 +3,7 @@
 #include "world.h"
 
 #include "base/err.h"
+#include "store/secret/sealed_values.h"
 
 static struct cluster_keys keys_of(int64_t generation)
 {
@@ -172,9 +173,41 @@ static void a_cluster_without_a_key_has_no_ca_to_change(void **state)
     refused(w, CHANGE_CA_ROTATE, &rotate, ERR_INVALID, "missing its certificates");
 }
 
+static bool is_in_the_table(enum table table, size_t offset)
+{
+    for (size_t i = 0; i < SEALED_KINDS; i++)
+        if (sealed_values[i].table == table && sealed_values[i].offset == offset)
+            return true;
+    return false;
+}
+
+static void list_other_sealed(enum table table, const struct record_type *type, size_t offset,
+                              bool in_list, struct buf *out)
+{
+    for (const struct field *f = type->fields; f < type->fields + type->fields_n; f++) {
+        const bool listed = in_list || f->kind == FIELD_KIND_LIST;
+        if (f->type && f->type != &sealed_type)
+            list_other_sealed(table, f->type, offset + f->offset, listed, out);
+        else if (f->type && (listed || !is_in_the_table(table, offset + f->offset)))
+            buf_printf(out, "%s.%s ", type->name, f->name);
+    }
+}
+
+/* The others are part of the keys themselves, or another key encrypts them. */
+static void rotation_and_restore_know_every_sealed_field(void **state)
+{
+    cleanup_buf struct buf others = BUF_INIT;
+    (void)state;
+    for (enum table table = 0; table < TABLE_MAX; table++)
+        list_other_sealed(table, store_table_type(table), 0, false, &others);
+    assert_string_equal(others.data, "keys.ca_key keys.wrap keys.unlock sealed_project.data "
+                                     "issuer.secrets certificate.key certificate.next_key ");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(rotation_and_restore_know_every_sealed_field),
         cmocka_unit_test_setup_teardown(keys_follow_one_another, world_setup, world_teardown),
         cmocka_unit_test_setup_teardown(what_is_no_key_is_refused, world_setup, world_teardown),
         cmocka_unit_test_setup_teardown(the_lock_goes_on_and_off, world_setup, world_teardown),

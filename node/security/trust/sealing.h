@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * sealing - encrypts and decrypts the values of store/secret/sealed_values.h with the cluster key.
+ * Any thread that owns the store may call these functions.
+ */
+#ifndef WHERRY_NODE_SECURITY_TRUST_SEALING_H
+#define WHERRY_NODE_SECURITY_TRUST_SEALING_H
+
+#include "cluster/pki/seal.h"
+#include "store/secret/sealed_values.h"
+
+/* Encrypt the @len bytes at @data into @ret, as the value of this @kind of the row called @name. */
+void sealing_close(const struct seal_key *key, enum sealed_kind kind, const char *name,
+                   const void *data, size_t len, struct sealed *ret);
+
+/* Decrypt such a @value and append it to @out, which the caller wipes. Fails with ERR_DENIED. */
+int sealing_open(const struct seal_key *key, enum sealed_kind kind, const char *name,
+                 const struct sealed *value, struct buf *out, struct err *err);
+
+/* Decrypt all values of @kind in @store with the key @now, encrypt them with @next, and add them to
+ * @change. The caller releases that, also after a failure. */
+int sealing_rotate(struct store *store, enum sealed_kind kind, const struct seal_key *now,
+                   const struct seal_key *next, struct change_key_set *change, struct err *err);
+
+#endif
