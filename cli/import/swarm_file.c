@@ -2,7 +2,9 @@
 #include "cli/import/swarm_file.h"
 
 #include "base/base.h"
+#include "base/text/json_path.h"
 #include "cli/import/docker.h"
+#include "cluster/api/swarm_fields.h"
 
 enum form {
     FORM_SAME,
@@ -22,123 +24,74 @@ struct key {
     const struct key *items;
 };
 
-#define KEY(from, to)                                                                              \
-    {                                                                                              \
-        from, to, FORM_SAME, NULL                                                                  \
-    }
-#define KEY_AS(from, to, form)                                                                     \
-    {                                                                                              \
-        from, to, FORM_##form, NULL                                                                \
-    }
-#define LIST(from, to, ...)                                                                        \
-    {                                                                                              \
-        from, to, FORM_SAME, (const struct key[])                                                  \
-        {                                                                                          \
-            __VA_ARGS__,                                                                           \
-            {                                                                                      \
-                0                                                                                  \
-            }                                                                                      \
-        }                                                                                          \
-    }
-#define FILE_KEYS                                                                                  \
-    KEY("File/Name", "target"), KEY("File/UID", "uid"), KEY("File/GID", "gid"),                    \
-        KEY_AS("File/Mode", "mode", OCTAL)
+#define KEY(key)            .to = key
+#define KEY_AS(key, as)     .to = key, .form = FORM_##as
+#define ITEMS(key, kind)    .to = key, .items = kind##_keys
+#define NO_KEY              .to = NULL
+#define ROW(path, key, ...) {path, key},
 
-static const struct key container_keys[] = {
-    KEY("Image", "image"),
-    KEY("Command", "entrypoint"),
-    KEY("Args", "command"),
-    KEY("Env", "environment"),
-    KEY_AS("Labels", "labels", LABELS),
-    KEY("Hostname", "hostname"),
-    KEY("Dir", "working_dir"),
-    KEY("User", "user"),
-    KEY("Groups", "group_add"),
-    KEY("Init", "init"),
-    KEY("TTY", "tty"),
-    KEY("OpenStdin", "stdin_open"),
-    KEY("ReadOnly", "read_only"),
-    KEY("StopSignal", "stop_signal"),
-    KEY_AS("StopGracePeriod", "stop_grace_period", NANOSECONDS),
-    KEY("Sysctls", "sysctls"),
-    KEY("CapabilityAdd", "cap_add"),
-    KEY("CapabilityDrop", "cap_drop"),
-    KEY("OomScoreAdj", "oom_score_adj"),
-    KEY_AS("Ulimits", "ulimits", ULIMITS),
-    KEY_AS("Hosts", "extra_hosts", HOSTS),
-    KEY("DNSConfig/Nameservers", "dns"),
-    KEY("DNSConfig/Search", "dns_search"),
-    KEY("DNSConfig/Options", "dns_opt"),
-    KEY("Healthcheck/Test", "healthcheck/test"),
-    KEY("Healthcheck/Retries", "healthcheck/retries"),
-    KEY_AS("Healthcheck/Interval", "healthcheck/interval", NANOSECONDS),
-    KEY_AS("Healthcheck/Timeout", "healthcheck/timeout", NANOSECONDS),
-    KEY_AS("Healthcheck/StartPeriod", "healthcheck/start_period", NANOSECONDS),
-    KEY_AS("Healthcheck/StartInterval", "healthcheck/start_interval", NANOSECONDS),
-    LIST("Mounts", "volumes", KEY("Type", "type"), KEY("Source", "source"), KEY("Target", "target"),
-         KEY("ReadOnly", "read_only"), KEY("BindOptions/Propagation", "bind/propagation"),
-         KEY("VolumeOptions/NoCopy", "volume/nocopy"),
-         KEY("VolumeOptions/Subpath", "volume/subpath"),
-         KEY("TmpfsOptions/SizeBytes", "tmpfs/size"),
-         KEY_AS("TmpfsOptions/Mode", "tmpfs/mode", OCTAL)),
-    LIST("Configs", "configs", KEY("ConfigName", "source"), FILE_KEYS),
-    LIST("Secrets", "secrets", KEY("SecretName", "source"), FILE_KEYS),
+static const struct key mount_keys[] = {
+    {"Type", KEY("type")},
+    {"Source", KEY("source")},
+    {"Target", KEY("target")},
+    {"ReadOnly", KEY("read_only")},
+    {"BindOptions.Propagation", KEY("bind/propagation")},
+    {"VolumeOptions.NoCopy", KEY("volume/nocopy")},
+    {"VolumeOptions.Subpath", KEY("volume/subpath")},
+    {"TmpfsOptions.SizeBytes", KEY("tmpfs/size")},
+    {"TmpfsOptions.Mode", KEY_AS("tmpfs/mode", OCTAL)},
     {0},
 };
 
-static const struct key task_keys[] = {
-    KEY("LogDriver/Name", "logging/driver"),
-    KEY("LogDriver/Options", "logging/options"),
-    KEY_AS("Resources/Limits/NanoCPUs", "deploy/resources/limits/cpus", NANOCPUS),
-    KEY("Resources/Limits/MemoryBytes", "deploy/resources/limits/memory"),
-    KEY("Resources/Limits/Pids", "deploy/resources/limits/pids"),
-    KEY_AS("Resources/Reservations/NanoCPUs", "deploy/resources/reservations/cpus", NANOCPUS),
-    KEY("Resources/Reservations/MemoryBytes", "deploy/resources/reservations/memory"),
-    LIST("Resources/Reservations/GenericResources",
-         "deploy/resources/reservations/generic_resources",
-         KEY("DiscreteResourceSpec/Kind", "discrete_resource_spec/kind"),
-         KEY("DiscreteResourceSpec/Value", "discrete_resource_spec/value")),
-    KEY("RestartPolicy/Condition", "deploy/restart_policy/condition"),
-    KEY("RestartPolicy/MaxAttempts", "deploy/restart_policy/max_attempts"),
-    KEY_AS("RestartPolicy/Delay", "deploy/restart_policy/delay", NANOSECONDS),
-    KEY_AS("RestartPolicy/Window", "deploy/restart_policy/window", NANOSECONDS),
-    KEY("Placement/MaxReplicas", "deploy/placement/max_replicas_per_node"),
-    LIST("Placement/Preferences", "deploy/placement/preferences",
-         KEY("Spread/SpreadDescriptor", "spread")),
+static const struct key config_keys[] = {
+    {"ConfigName", KEY("source")}, {"File.Name", KEY("target")},         {"File.UID", KEY("uid")},
+    {"File.GID", KEY("gid")},      {"File.Mode", KEY_AS("mode", OCTAL)}, {0},
+};
+
+static const struct key secret_keys[] = {
+    {"SecretName", KEY("source")}, {"File.Name", KEY("target")},         {"File.UID", KEY("uid")},
+    {"File.GID", KEY("gid")},      {"File.Mode", KEY_AS("mode", OCTAL)}, {0},
+};
+
+static const struct key resource_keys[] = {
+    {"DiscreteResourceSpec.Kind", KEY("discrete_resource_spec/kind")},
+    {"DiscreteResourceSpec.Value", KEY("discrete_resource_spec/value")},
     {0},
 };
 
+static const struct key preference_keys[] = {{"Spread.SpreadDescriptor", KEY("spread")}, {0}};
+
+static const struct key port_keys[] = {
+    {"TargetPort", KEY("target")},
+    {"PublishedPort", KEY("published")},
+    {"Protocol", KEY("protocol")},
+    {"PublishMode", KEY("mode")},
+    {0},
+};
+
+/* clang-format off */
 static const struct key service_keys[] = {
-    KEY_AS("Labels", "deploy/labels", LABELS),
-    KEY("EndpointSpec/Mode", "deploy/endpoint_mode"),
-    LIST("EndpointSpec/Ports", "ports", KEY("TargetPort", "target"),
-         KEY("PublishedPort", "published"), KEY("Protocol", "protocol"),
-         KEY("PublishMode", "mode")),
+    SWARM_CONTAINER_FIELDS(ROW)
+    SWARM_MOUNT_FIELDS(ROW)
+    SWARM_NETWORK_FIELDS(ROW)
+    SWARM_SCHEDULING_FIELDS(ROW)
     {0},
 };
-
-static const struct key update_keys[] = {
-    KEY("Order", "order"),
-    KEY("FailureAction", "failure_action"),
-    KEY("MaxFailureRatio", "max_failure_ratio"),
-    KEY_AS("Delay", "delay", NANOSECONDS),
-    KEY_AS("Monitor", "monitor", NANOSECONDS),
-    {0},
-};
+/* clang-format on */
 
 static const struct key volume_keys[] = {
-    KEY("Source", "name"),
-    KEY("VolumeOptions/DriverConfig/Name", "driver"),
-    KEY("VolumeOptions/DriverConfig/Options", "driver_opts"),
+    {"Source", KEY("name")},
+    {"VolumeOptions.DriverConfig.Name", KEY("driver")},
+    {"VolumeOptions.DriverConfig.Options", KEY("driver_opts")},
     {0},
 };
 
 static const struct key network_keys[] = {
-    KEY("Name", "name"),
-    KEY("Internal", "internal"),
-    KEY("Attachable", "attachable"),
-    KEY("EnableIPv6", "enable_ipv6"),
-    KEY_AS("Labels", "labels", LABELS),
+    {"Name", KEY("name")},
+    {"Internal", KEY("internal")},
+    {"Attachable", KEY("attachable")},
+    {"EnableIPv6", KEY("enable_ipv6")},
+    {"Labels", KEY_AS("labels", LABELS)},
     {0},
 };
 
@@ -215,8 +168,8 @@ static json_t *convert(enum form form, json_t *value)
 static json_t *translate(const struct key *keys, const json_t *from, json_t *to)
 {
     for (const struct key *key = keys; key && key->from; key++) {
-        json_t *value = inspected_get(from, key->from), *item;
-        if (!is_set(value))
+        json_t *value = json_path_get(from, key->from, 0, NULL), *item;
+        if (!key->to || !is_set(value))
             continue;
         json_t *result = key->items ? json_array() : convert(key->form, value);
         JSON_EACH (item, key->items ? value : NULL)
@@ -250,10 +203,9 @@ static void add_mode(struct writer *w)
     if (inspected_get(w->spec, "Mode/Global"))
         put(deploy, "mode", json_string("global"));
     for (size_t i = 0; i < ARRAY_SIZE(updates); i++) {
-        json_t *from = inspected_get(w->spec, updates[i][0]);
-        json_t *to = translate(update_keys, from, json_object());
-        json_object_set(to, "parallelism", inspected_get(from, "Parallelism")); /* 0 means all */
-        put(deploy, updates[i][1], to);
+        json_t *parallelism = inspected_get(inspected_get(w->spec, updates[i][0]), "Parallelism");
+        if (parallelism) /* 0 means all, so it counts as set */
+            json_object_set(section(deploy, updates[i][1]), "parallelism", parallelism);
     }
 }
 
@@ -303,7 +255,6 @@ static void add_container(struct writer *w)
     static const char *const kinds[] = {"configs", "secrets"};
     json_t *container = inspected_get(w->spec, "TaskTemplate/ContainerSpec"), *item;
     const char *name;
-    translate(container_keys, container, w->service);
     /* Swarm has appended the digest to the name that the user wrote. */
     json_object_set(w->service, "image", inspected_get(w->spec, "Labels/com.docker.stack.image"));
     JSON_EACH (item, inspected_get(container, "Mounts")) {
@@ -373,11 +324,10 @@ void swarm_file_write(const struct docker *docker, const char *stack, struct buf
             continue;
         }
         w.service = section(section(w.file, "services"), docker_short_name(stack, name));
+        translate(service_keys, w.spec, w.service);
         add_container(&w);
         add_networks(&w);
         add_mode(&w);
-        translate(service_keys, w.spec, w.service);
-        translate(task_keys, inspected_get(w.spec, "TaskTemplate"), w.service);
         add_constraints(&w);
     }
     buf_puts(out, "# Generated by 'wherry import' from Swarm services.");

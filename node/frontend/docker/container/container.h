@@ -28,12 +28,6 @@ void docker_limits_read(const json_t *host, struct resources *limits, struct err
 /* Config of @spec, with HostConfig in it. */
 json_t *docker_config_show(const struct spec *spec);
 
-/* --- container_options.c ---------------------------------------------------------------------- */
-
-/* Read the options of a HostConfig that Docker spells differently. */
-int docker_options_read(const json_t *host, struct container_options *o, json_t *warnings,
-                        struct err *err);
-
 /* The bytes of "64m"; -1: it is not a size. */
 int64_t docker_size(const char *text);
 

@@ -88,10 +88,9 @@ static json_t *show_request(const struct device_request *request)
     return shown;
 }
 
-void docker_devices_show(const struct container_options *options, json_t *host)
+json_t *docker_devices_show(const struct container_options *options)
 {
-    json_auto_t *devices = json_array();
-    json_auto_t *requests = json_array();
+    json_t *devices = json_array();
     for (size_t i = 0; i < options->devices_n; i++) {
         const struct device_spec *d = &options->devices[i];
         json_array_append_new(
@@ -99,10 +98,13 @@ void docker_devices_show(const struct container_options *options, json_t *host)
                                *str_or_empty(d->target) ? d->target : d->source,
                                "CgroupPermissions", *str_or_empty(d->access) ? d->access : "rwm"));
     }
+    return devices;
+}
+
+json_t *docker_device_requests_show(const struct container_options *options)
+{
+    json_t *requests = options->device_requests_n > 0 ? json_array() : NULL;
     for (size_t i = 0; i < options->device_requests_n; i++)
         json_array_append_new(requests, show_request(&options->device_requests[i]));
-    if (options->devices_n > 0)
-        json_object_set(host, "Devices", devices);
-    if (options->device_requests_n > 0)
-        json_object_set(host, "DeviceRequests", requests);
+    return requests;
 }

@@ -15,7 +15,10 @@
 int docker_device_requests_read(const json_t *host, struct container_options *options,
                                 json_t *warnings, struct err *err);
 
-/* Set Devices and DeviceRequests of @host, where @options has some. */
-void docker_devices_show(const struct container_options *options, json_t *host);
+/* Return the Devices of @options as a new list. */
+json_t *docker_devices_show(const struct container_options *options);
+
+/* Return the DeviceRequests of @options as a new list, or NULL if there are none. */
+json_t *docker_device_requests_show(const struct container_options *options);
 
 #endif

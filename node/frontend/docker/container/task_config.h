@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * task_config - Config and HostConfig of a service's task.
- *
- * A container of `docker run` shows what its client sent. A task has only its spec, so the options
- * that Docker spells differently are translated back. Loop thread.
+ * task_config - what the Config and HostConfig of a task have from elsewhere than its spec. Loop
+ * thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_TASK_CONFIG_H
 #define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_TASK_CONFIG_H
 
 #include "node/frontend/docker/common/find.h"
-
-/* Complete @config, with its HostConfig, from @spec. */
-void docker_task_config_show(const struct spec *spec, json_t *config);
 
 /* If @c is a task, add to the result of docker_container_show() what its spec does not say: the
  * labels, volumes and stop signal of @image, which may be NULL, and whose network it shares. */

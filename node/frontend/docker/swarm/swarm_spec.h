@@ -15,11 +15,9 @@
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_SWARM_SWARM_SPEC_H
 #define WHERRY_NODE_FRONTEND_DOCKER_SWARM_SWARM_SPEC_H
 
+#include "cluster/api/swarm_fields.h"
 #include "node/frontend/docker/common/swarm_json.h"
 #include "store/store.h"
-
-/* The key in spec.swarm of the number that a client last sent, if spec.restarts is another. */
-#define SWARM_FORCE_UPDATE "TaskTemplate.ForceUpdate"
 
 struct daemon;
 struct deploy_request;

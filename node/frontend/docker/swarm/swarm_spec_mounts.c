@@ -254,12 +254,4 @@ static void take_secrets(struct swarm_reading *r, json_t *value)
     take_refs(r, CONTENT_SECRET, value, &r->spec->secrets, &r->spec->secrets_n);
 }
 
-const struct swarm_part swarm_file_parts[] = {
-    {IN_CONTAINER "Mounts", .show = show_mounts, .take = take_mounts, .templated = true,
-     .unordered = true},
-    {IN_CONTAINER "Configs", .show = show_configs, .take = take_configs, .unordered = true,
-     .since = 30},
-    {IN_CONTAINER "Secrets", .show = show_secrets, .take = take_secrets, .unordered = true,
-     .since = 25},
-    {0},
-};
+const struct swarm_part swarm_file_parts[] = {SWARM_MOUNT_FIELDS(SWARM_PART){0}};

@@ -159,9 +159,4 @@ static void take_ports(struct swarm_reading *r, json_t *value)
 static const char *const endpoint_words[] = {
     [ENDPOINT_DEFAULT] = "vip", [ENDPOINT_DNSRR] = "dnsrr", [ENDPOINT_VIP] = "vip", NULL};
 
-const struct swarm_part swarm_network_parts[] = {
-    {IN_TASK "Networks", .show = show_networks, .take = take_networks, .unordered = true},
-    {"EndpointSpec.Mode", PART(CHOICE, endpoint_mode), .words = endpoint_words},
-    {"EndpointSpec.Ports", .show = show_ports, .take = take_ports, .unordered = true},
-    {0},
-};
+const struct swarm_part swarm_network_parts[] = {SWARM_NETWORK_FIELDS(SWARM_PART){0}};

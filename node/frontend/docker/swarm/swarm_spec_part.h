@@ -53,8 +53,9 @@ struct swarm_part {
 
 #define PART(of, field)      .kind = PART_##of, .offset = offsetof(struct spec, field)
 #define PART_LIST(of, field) PART(of, field), .count_offset = offsetof(struct spec, field##_n)
-#define IN_TASK              "TaskTemplate."
-#define IN_CONTAINER         IN_TASK "ContainerSpec."
+
+/* A row of cluster/api/swarm_fields.h as a part. */
+#define SWARM_PART(path, compose, ...) {path, __VA_ARGS__},
 
 /* Make @list of records of @type empty, with room for @room of them. */
 #define PART_RENEW(type, list, room)                                                               \

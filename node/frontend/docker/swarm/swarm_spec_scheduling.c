@@ -237,46 +237,4 @@ static void take_force(struct swarm_reading *r, json_t *value)
     r->spec->restarts = r->spec->restarts != 0 && r->stored->image ? r->stored->restarts + 1 : 0;
 }
 
-/* clang-format off */
-/* NOLINTBEGIN(bugprone-macro-parentheses): @policy names a member */
-#define ROLLOUT(name, policy, first)                                                               \
-    {name ".Parallelism", PART(NUMBER, policy.parallelism), .usual = 1, .zero = ALL_AT_ONCE,       \
-     .since = (first)},                                                                            \
-    {name ".Delay", PART(NANO, policy.delay_ms), .since = (first)},                                \
-    {name ".FailureAction", PART(CHOICE, policy.failure), .words = update_failure_names,           \
-     .since = (first)},                                                                            \
-    {name ".Monitor", PART(NANO, policy.monitor_ms), .usual = 5000, .since = (first)},             \
-    {name ".MaxFailureRatio", PART(RATIO, policy.max_failure_permille), .since = (first)},         \
-    {name ".Order", PART(CHOICE, policy.order), .words = update_order_names, .since = 29}
-/* NOLINTEND(bugprone-macro-parentheses) */
-/* clang-format on */
-
-const struct swarm_part swarm_cluster_parts[] = {
-    {"Name", .show = show_name, .noted = true},
-    {"Labels", .show = show_labels, .take = check_labels, .noted = true},
-    {"Mode", .show = show_mode, .take = take_mode, .always = true},
-    {IN_TASK "Resources.Limits.NanoCPUs", PART(NANO, limits.cpu_milli)},
-    {IN_TASK "Resources.Limits.MemoryBytes", PART(NUMBER, limits.memory_bytes)},
-    {IN_TASK "Resources.Limits.Pids", PART(NUMBER, limits.pids), .since = 41},
-    {IN_TASK "Resources.Reservations.NanoCPUs", PART(NANO, reservations.cpu_milli)},
-    {IN_TASK "Resources.Reservations.MemoryBytes", PART(NUMBER, reservations.memory_bytes)},
-    {IN_TASK "Resources.Reservations.GenericResources", .show = show_generic, .take = take_generic,
-     .unordered = true, .since = 32},
-    {IN_TASK "RestartPolicy.Condition", PART(CHOICE, restart.condition),
-     .words = restart_condition_names},
-    {IN_TASK "RestartPolicy.Delay", PART(NANO, restart.delay_ms), .usual = 1000},
-    {IN_TASK "RestartPolicy.MaxAttempts", PART(NUMBER, restart.max_attempts), .with_zero = true},
-    {IN_TASK "RestartPolicy.Window", PART(NANO, restart.window_ms), .with_zero = true},
-    {IN_TASK "Placement.Constraints", .show = show_constraints, .take = take_constraints,
-     .unordered = true, .noted = true},
-    {IN_TASK "Placement.Preferences", .show = show_spread, .take = take_spread, .noted = true,
-     .since = 27},
-    {IN_TASK "Placement.Platforms", .take = check_platforms},
-    {IN_TASK "Placement.MaxReplicas", PART(NUMBER, max_per_node), .since = 40},
-    ROLLOUT("UpdateConfig", update, 25),
-    ROLLOUT("RollbackConfig", rollback, 28),
-    /* The last one that is noted, since service_change.c may append its note. */
-    {SWARM_FORCE_UPDATE, PART(NUMBER, restarts), .take = take_force, .with_zero = true,
-     .noted = true},
-    {0},
-};
+const struct swarm_part swarm_cluster_parts[] = {SWARM_SCHEDULING_FIELDS(SWARM_PART){0}};
