@@ -52,10 +52,10 @@ def choose(entries, first, count):
             last[area(entries[n])] = n
     slot_writes = [(n + 1, "slot") for n in range(first, len(entries)) if area(entries[n]) == "slot"]
     cuts = spread(slot_writes, max(1, count // 7))
-    cuts += spread(batches["boot"], count - len(cuts) - count // 5)
-    # The rest fall into the shutdown, the trial and the time after it.
+    cuts += spread(batches["boot"], count - len(cuts) - max(1, count // 5))
+    # The rest fall into the shutdown and the trial, and the last one after the update was kept.
     late = [cut for cut in batches["data"] if cut[0] > slot_writes[-1][0]]
-    return sorted(cuts + spread(late, count - len(cuts)))
+    return sorted(cuts + spread(late[:-1], count - len(cuts) - 1) + late[-1:])
 
 
 def flushed(entries, cut):
