@@ -98,7 +98,7 @@ next_steps() {
   ./wherry logs -f demo.store         follow a service's logs
   ./wherry scale demo.web=5           add replicas
   ./wherry plan -f deploy/demo/compose.yaml    preview your edits to the file
-  ./wherry help                       list all commands
+  ./wherry help all                   list all commands
   sudo deploy/demo/demo.sh boot 3     power node n3 back on
   sudo make demo-down                 remove the demo
 TXT
