@@ -3,27 +3,12 @@
 
 #include "base/base.h"
 #include "base/fs/file.h"
-
-#include <sys/stat.h>
-#include <unistd.h>
+#include "cli/common/user_cache.h"
 
 struct entry {
     unsigned char stamp[DIGEST_BYTES];
     char digest[DIGEST_TEXT];
 };
-
-/* NULL without a home of our own: sudo may have kept another user's. */
-static char *cache_folder(void)
-{
-    const char *cache = str_or_empty(getenv("XDG_CACHE_HOME"));
-    const char *home = str_or_empty(getenv("HOME"));
-    struct stat st;
-    if (*cache == '/')
-        return str_printf("%s/wherry/contexts", cache);
-    if (stat(home, &st) < 0 || st.st_uid != geteuid())
-        return NULL;
-    return str_printf("%s/.cache/wherry/contexts", home);
-}
 
 static char *entry_path(const char *folder, const char *image, const struct files_scan *scan)
 {
@@ -35,7 +20,7 @@ static char *entry_path(const char *folder, const char *image, const struct file
 
 bool digest_cache_get(const char *image, struct files_scan *scan)
 {
-    cleanup_free char *folder = cache_folder();
+    cleanup_free char *folder = user_cache_directory("contexts");
     cleanup_free char *path = entry_path(folder, image, scan);
     cleanup_buf struct buf bytes = BUF_INIT;
     if (!path || file_read(path, sizeof(struct entry), &bytes, NULL) < 0 ||
@@ -46,7 +31,7 @@ bool digest_cache_get(const char *image, struct files_scan *scan)
 
 void digest_cache_put(const char *image, const struct files_scan *scan)
 {
-    cleanup_free char *folder = cache_folder();
+    cleanup_free char *folder = user_cache_directory("contexts");
     cleanup_free char *path = entry_path(folder, image, scan);
     struct entry entry;
     memcpy(entry.stamp, scan->stamp, sizeof(entry.stamp));

@@ -13,6 +13,7 @@
 #include "cli/service/replace_secrets.h"
 #include "cli/service/rollout.h"
 #include "cli/service/service_selection.h"
+#include "cli/service/shown_warnings.h"
 #include "cli/service/slot_advice.h"
 #include "cli/service/stack_claim.h"
 #include "cli/service/stored_update.h"
@@ -20,6 +21,7 @@
 #include "cli/text/table.h"
 
 #include <time.h>
+#include <unistd.h>
 
 enum {
     TIMEOUT_DEFAULT_MS = 300000,
@@ -92,7 +94,8 @@ struct plan_options {
 static void print_warnings(char *const *warnings, size_t n, const struct plan_reply *plan)
 {
     for (size_t i = 0; i < n; i++)
-        if (!deploy_findings_has(plan, warnings[i]) && !deploy_findings_is_item(plan, warnings[i]))
+        if (!deploy_findings_has(plan, warnings[i]) &&
+            !deploy_findings_is_item(plan, warnings[i]) && shown_warnings_admit(warnings[i]))
             cli_warn("%s", warnings[i]);
 }
 
@@ -253,7 +256,7 @@ static void announce(struct cli *cli, const struct deploy_request *request,
         cleanup_free char *text = str_printf("%s: %s", item->object, str_or_empty(item->detail));
         if (str_equal(item->action, "data") && !deploy_findings_has(plan, text))
             cli_warn("%s", text);
-        if (str_equal(item->action, PLAN_BACKUP_RISK))
+        if (str_equal(item->action, PLAN_BACKUP_RISK) && shown_warnings_admit(item->detail))
             cli_warn("warning: %s", item->detail);
         if (!(plan->changes && str_equal(item->action, PLAN_BACKUP)) &&
             !str_equal(item->action, "create") && !str_equal(item->action, "update") &&
@@ -473,8 +476,8 @@ int project_deploy_commit(struct cli *cli, struct compose_project *project,
     return deploy(cli, &o, project, from->origin, NULL, err);
 }
 
-static int run_deploy(struct cli *cli, const void *options, int words_n, char **words,
-                      struct err *err)
+static int load_and_deploy(struct cli *cli, const void *options, int words_n, char **words,
+                           struct err *err)
 {
     struct deploy_options own = *(const struct deploy_options *)options;
     const struct deploy_options *o = &own;
@@ -515,6 +518,25 @@ static int run_deploy(struct cli *cli, const void *options, int words_n, char **
     return rv;
 }
 
+/* A script's output is a log, which should be complete by itself. */
+static int run_deploy(struct cli *cli, const void *options, int words_n, char **words,
+                      struct err *err)
+{
+    const struct deploy_options *o = options;
+    if (!o->dry_run && !cli->is_stored && isatty(STDERR_FILENO)) {
+        cleanup_free char *directory = realpath(".", NULL);
+        cleanup_buf struct buf project = BUF_INIT;
+        buf_printf(&project, "%s\n%s\n%s\n%s", str_or_empty(directory), str_or_empty(cli->host),
+                   str_or_empty(cli->context), words_n ? words[0] : "");
+        for (size_t i = 0; i < o->project.files.n; i++)
+            buf_printf(&project, "\n%s", o->project.files.items[i]);
+        shown_warnings_begin(project.data);
+    }
+    const int rv = load_and_deploy(cli, options, words_n, words, err);
+    shown_warnings_end(rv == 0);
+    return rv;
+}
+
 const struct command command_deploy = {
     .name = "deploy",
     .usage =
@@ -531,7 +553,8 @@ const struct command command_deploy = {
                "first if its source has changed.\n\n"
                "A finding is dangerous if a running service would lose data, a setting, a file\n"
                "or its protection. On a terminal you are asked. A script gets a warning, or\n"
-               "with --strict a refusal.\n\n"
+               "with --strict a refusal. On a terminal, other warnings are not repeated by the\n"
+               "next deploy; 'wherry plan' always shows them all.\n\n"
                "FILE can also hold Kubernetes manifests, or be a directory of them. With -f -,\n"
                "they are read from standard input. STACK then defaults to the name of the Helm\n"
                "release.",

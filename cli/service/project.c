@@ -9,6 +9,7 @@
 #include "cli/kube/kube_input.h"
 #include "cli/service/data_keys.h"
 #include "cli/service/replace_secrets.h"
+#include "cli/service/shown_warnings.h"
 #include "cli/text/table.h"
 #include "store/spec/lifecycle.h"
 
@@ -28,7 +29,8 @@ static void print_note(const char *kind, const char *text)
 static void print_notes(const struct compose_errors *errors)
 {
     for (size_t i = 0; i < errors->warnings_n; i++)
-        print_note("warning", errors->warnings[i].text);
+        if (shown_warnings_admit(errors->warnings[i].text))
+            print_note("warning", errors->warnings[i].text);
     if (errors->warnings_more)
         fprintf(stderr, "warning: %zu more like these not shown\n", errors->warnings_more);
     for (size_t i = 0; i < errors->n; i++)

@@ -7,6 +7,7 @@
 #include "base/os/process.h"
 #include "base/time/clock.h"
 #include "cli/common/cli.h"
+#include "cli/common/user_cache.h"
 #include "cli/text/units.h"
 
 #include <errno.h>
@@ -64,24 +65,16 @@ static int update_catalog(const char *url, const char *directory, struct err *er
                    0, err);
 }
 
-static char *clones_directory(void)
-{
-    const char *cache = str_or_empty(getenv("XDG_CACHE_HOME"));
-    const char *home = str_or_empty(getenv("HOME"));
-    if (*cache == '/')
-        return str_printf("%s/wherry/catalogs", cache);
-    return *home == '/' ? str_printf("%s/.cache/wherry/catalogs", home) : NULL;
-}
-
 int catalog_cache_get(const char *url, char **ret_directory, int *ret_lock, struct err *err)
 {
-    cleanup_free char *top = clones_directory();
+    cleanup_free char *top = user_cache_directory("catalogs");
     unsigned char digest[DIGEST_BYTES];
     char name[DIGEST_HEX + 1], ago[UNITS_TEXT];
     struct stat st;
     if (!top)
         return err_set(err, ERR_INVALID,
-                       "there is no place for the catalog: set HOME or XDG_CACHE_HOME");
+                       "there is no place for the catalog: set XDG_CACHE_HOME, or set HOME to your "
+                       "own directory");
     if (file_mkdirs(top, 0700, err) < 0)
         return err->code;
     digest_of(url, strlen(url), digest);

@@ -270,5 +270,15 @@ exec into what is stopped        | a# wherry exec home.db sh                 | 3
 a member that is up removed      | a# wherry node rm n2                      | 2 | node n2 is up; run 'wherry node leave' on it, or drain it and stop its daemon first, or remove it with --force
 the only copy of a volume        | a# wherry node rm --force n2              | 12 | home_data
 TABLE
+mkdir "$LAB_RUN/cache"
+idle() { printf 'name: idle\nservices:\n  web:\n    image: idle:1\n    pull_policy: never\n    scale: 0\n%s\n' "$1" >"$LAB_RUN/idle.yaml"; }
+at_terminal() { XDG_CACHE_HOME=$LAB_RUN/cache script -qec "$WHERRY -H unix://$LAB_RUN/1/wherry.sock $1 -f $LAB_RUN/idle.yaml" /dev/null </dev/null; }
+idle '    environment: {A: $FIRST}'
+test_case "a deploy at a terminal shows a warning" has_but_lacks FIRST earlier at_terminal deploy
+idle $'    user: nobody\n    environment: {A: $FIRST, B: $SECOND}'
+test_case "the next shows only the new one" has_but_lacks SECOND FIRST at_terminal deploy
+test_case "and counts the others" has_but_lacks "[0-9] earlier warnings" SECOND at_terminal deploy
+test_case "a plan shows them all" has_but_lacks FIRST earlier at_terminal plan
+test_case "so does a script" has_but_lacks FIRST earlier env XDG_CACHE_HOME="$LAB_RUN/cache" "$WHERRY" -H "unix://$LAB_RUN/1/wherry.sock" deploy -f "$LAB_RUN/idle.yaml"
 test_case "garbage on the socket does no harm" garbage
 finish
