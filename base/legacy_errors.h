@@ -26,7 +26,7 @@ int legacy_task_slot_reason(const char *reason, const char *message);
 /* The same for a finding of `wherry status`, or a stored alert, of @kind with @text. */
 int legacy_finding_reason(const char *reason, const char *kind, const char *text);
 
-/* The same for a @line of `wherry check-host`, in the form "WHAT: TEXT", that is not "ok". */
+/* The same for a @line of `wherry machine check`, in the form "WHAT: TEXT", that is not "ok". */
 int legacy_host_check_reason(const char *reason, const char *line);
 
 /* How many leading bytes of @text identify an alert that was stored without a reason. */

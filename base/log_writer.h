@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * log_writer - write to stderr on a thread, so that a frozen disk or a full pipe stops nobody.
+ * log_writer - write to stderr on a thread, so that a frozen disk or a full pipe blocks no caller.
  *
  * The thread exists only while there is something to write. Any thread.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * reason - why an error, a task or a finding is as it is, in a form that code can compare.
+ * reason - machine-readable causes of errors, task states and status findings.
  *
  * Code decides by reason, never by the text of a message (tests/message_matching.sh checks that).
  * Only names are stored or sent, so the list can be reordered, but a released name never changes.

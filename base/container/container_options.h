@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * container_options - what a container may and may not, whoever starts it.
+ * container_options - a container's privileges, devices, limits and other runtime settings.
  *
- * A record (record.h), as the Compose file of a service gives it.
+ * They are a record (record.h) that mirrors a Compose service, and are the same whoever starts the
+ * container.
  */
 #ifndef WHERRY_BASE_CONTAINER_CONTAINER_OPTIONS_H
 #define WHERRY_BASE_CONTAINER_CONTAINER_OPTIONS_H
@@ -99,15 +100,15 @@ enum init_choice {
     INIT_NO,
 } WORDS(init_choice);
 
-/* What a container may and may not: the keys of a Compose service of the same names. Empty means
- * the default everywhere. */
+/* The fields correspond to the Compose service keys of the same names. Empty means the default
+ * everywhere. */
 struct container_options {
     char **group_add; /* names or numbers */
     size_t group_add_n;
     char *domainname;
     char **extra_hosts; /* "NAME ADDRESS"; the address "host-gateway" is the task's node's */
     size_t extra_hosts_n;
-    char **dns; /* addresses: asked instead of the node's for what the cluster does not know */
+    char **dns; /* servers for names outside the cluster, instead of the node's */
     size_t dns_n;
     char **dns_search;
     size_t dns_search_n;
@@ -186,20 +187,20 @@ enum {
     OPTIONS_SHM_BYTES_MIN = 4096,
 };
 
-/* Check the options of a container with @hostname (or none) and a limit of @memory_bytes (0: none):
- * forms, bounds, and what excludes each other. Apply decides by it too, so that its answer changes
- * only together with a state level (option_forms.h). ERR_INVALID with the field's name as Compose
- * has it: "cap_add: \"FLY\" is not a capability of Linux, …". */
+/* Check the options of a container with @hostname (or none) and a limit of @memory_bytes (0: none)
+ * for syntax, bounds and conflicts. The store also calls this when it applies a change, so the
+ * result may change only with a new feature level (option_forms.h). ERR_INVALID names the Compose
+ * key: "cap_add: \"FLY\" is not a capability of Linux, …". */
 int container_options_check(const struct container_options *options, const char *hostname,
                             int64_t memory_bytes, struct err *err);
 
-/* True when the container has a user namespace: ids in it are others outside. */
+/* True when the container has a user namespace: its IDs map to different ones on the host. */
 bool options_have_userns(const struct container_options *options);
 
 /* The devices that have a limit or weight of @kind, and how many. Borrowed. */
 const struct io_spec *blkio_list(const struct blkio_spec *blkio, enum io_kind kind, size_t *ret_n);
 
-/* The number of option @key of a log, 0 when it is not given or no number. */
+/* The value of the logging option @key, or 0 if it is missing or not a number. */
 int64_t logging_number(const struct logging_spec *logging, const char *key);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * device_request - which of a node's CDI devices a request for GPUs or devices means.
+ * device_request - match a request for GPUs or other devices against a node's CDI devices.
  *
  * The scheduler and the runtime both choose with device_request_select(), so they agree. Names are
  * those of the Container Device Interface specification: "VENDOR/CLASS=NAME", where "VENDOR/CLASS"
@@ -28,8 +28,8 @@ bool cdi_kind_is_valid(const char *kind);
 /* True for a valid full name, "nvidia.com/gpu=0". */
 bool cdi_name_is_valid(const char *name);
 
-/* ERR_INVALID when no node could ever satisfy @request. Apply decides by it too, so its answer
- * changes only with a feature level. */
+/* ERR_INVALID when no node could ever satisfy @request. The store also calls this when it applies a
+ * change, so the result may change only with a new feature level. */
 int device_request_check(const struct device_request *request, struct err *err);
 
 /* Add a request for the CDI device @name to @options, unless it has one. */

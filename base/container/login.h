@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * login - a password for a registry that a caller brings along. It is never stored.
+ * login - registry credentials that a caller sends with a request. They are never stored.
  */
 #ifndef WHERRY_BASE_CONTAINER_LOGIN_H
 #define WHERRY_BASE_CONTAINER_LOGIN_H

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * option_forms - how the texts of a container's options look.
+ * option_forms - check the syntax of a container's string options.
  *
- * The reader of a Compose file checks what the file says with it, to name the line, and apply
- * checks what comes from any client with it. So a function here changes its answer only together
- * with a state level (store/level.h): a member that refuses another value than its peers diverges
- * from them.
+ * The Compose reader uses these checks to report the line of an error, and the store uses them when
+ * it applies a change from any client. So a result may change only with a new feature level
+ * (store/level.h): a node that rejects a value that its peers accept diverges from them.
  *
  * Pure functions; any thread.
  */
@@ -26,7 +25,7 @@ enum option_form {
     OPTION_PATH,         /* absolute, without "." and ".." */
     OPTION_ACCESS,       /* "", or of "rwm" each once */
     OPTION_DEVICE_RULE,  /* "c 1:3 rwm", "b *:* r" (Linux, cgroup-v1/devices.rst) */
-    OPTION_SYSCTL,       /* a name that has a value of its own in each container */
+    OPTION_SYSCTL,       /* a namespaced sysctl, which each container can set */
     OPTION_SYSCTL_VALUE, /* one line */
     OPTION_ULIMIT,       /* "nofile" (setrlimit(2)) */
     OPTION_CPUSET,       /* "0-3,7" (cpuset(7), list format) */
@@ -42,7 +41,7 @@ enum option_form {
 /* True when @text has that form. */
 bool option_ok(enum option_form form, const char *text);
 
-/* What is meant, for messages: "a capability of Linux, such as NET_ADMIN". */
+/* Describe @form for an error message: "a capability of Linux, such as NET_ADMIN". */
 const char *option_meant(enum option_form form);
 
 enum {
@@ -52,13 +51,13 @@ enum {
 /* "CAP_CHOWN" and the others by number (capabilities(7)). */
 extern const char *const capability_names[CAPABILITY_LAST + 1];
 
-/* What a container has when nothing is said, a bit for each number: the 14 that Docker gives. */
+/* The default capabilities, one bit for each number. They are the 14 that Docker grants. */
 extern const uint64_t capability_default;
 
 /* True for a capability that a container has unless it is dropped: "CHOWN". */
 bool option_capability_is_default(const char *name);
 
-/* The number of a limit for setrlimit(2): of "nofile"; -1: there is none of that name. */
+/* The setrlimit(2) resource number for a @name such as "nofile", or -1 if it is unknown. */
 int ulimit_number(const char *name);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* signals - those a container can be sent, by their names. Pure functions; any thread. */
+/* signals - parse the names of signals that can be sent to a container. Pure functions; any
+ * thread. */
 #ifndef WHERRY_BASE_CONTAINER_SIGNALS_H
 #define WHERRY_BASE_CONTAINER_SIGNALS_H
 
@@ -7,8 +8,8 @@
  * name. */
 int container_signal_number(const char *name);
 
-/* @name in a form that members of release 0.8.0 know too: their number for names that they refuse,
- * else as it is. The caller frees it; NULL for NULL. */
+/* Return @name in a form that nodes of release 0.8.0 also accept: the signal's number if they would
+ * reject the name, otherwise the name itself. The caller frees it; NULL for NULL. */
 char *container_signal_text(const char *name);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * vm_options - "runtime: vm": how large a container's virtual machine is, and which options cannot
- * work in one. Pure; any thread.
+ * vm_options - size the virtual machine of a container with "runtime: vm", and find the options
+ * that cannot work in one. Pure; any thread.
  */
 #ifndef WHERRY_BASE_CONTAINER_VM_OPTIONS_H
 #define WHERRY_BASE_CONTAINER_VM_OPTIONS_H

@@ -7,8 +7,8 @@
  *
  * A file is cut where its content says (a gear hash, as in FastCDC), so an insertion changes only
  * the chunks around it. A tar header is a chunk of its own, since a new build changes every time
- * stamp. A list has 4 bytes of size (little-endian) and 16 of SHA-256 for each chunk. Programs that
- * cut differently still understand each other; they only find less. Any thread.
+ * stamp. A list has 4 bytes of size (little-endian) and 16 of SHA-256 for each chunk. Versions that
+ * cut differently still interoperate, but find fewer matches. Any thread.
  */
 #ifndef WHERRY_BASE_DELTA_CHUNKS_H
 #define WHERRY_BASE_DELTA_CHUNKS_H

@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * gzip_tokens - a form of gzip data in which a small change stays small, and the way back to the
- * very same bytes.
+ * gzip_tokens - convert gzip data to a form in which a small change stays small, and back to
+ * exactly the same bytes.
  *
- * After a change, all later bytes of a gzip file differ, since its blocks get other borders and
- * other Huffman codes. The literals and matches under those codes soon are the old ones again. So
- * a file is unfolded to these tokens, with the blocks' headers set apart, and compared in that form
- * (base/delta/chunks.h). Unlike compressing anew, folding gives the same digest whichever program
- * wrote the file. The idea is that of Chromium's Puffin, which no distribution has as a library.
+ * After a change, all later bytes of a gzip file differ, because its blocks get different
+ * boundaries and Huffman codes. But the literals and matches that they encode soon become the same
+ * as before. So a file is unfolded to these tokens, with the blocks' headers set apart, and
+ * compared in that form (base/delta/chunks.h). Unlike recompressing, folding gives the same digest
+ * whichever program wrote the file. The idea is that of Chromium's Puffin, which no distribution
+ * has as a library.
  *
- * Any file unfolds: gzip streams are found wherever they are, and other bytes stay as they are. It
- * goes window by window, each from a place: 0, or what the window before names.
+ * Any file unfolds: gzip streams are found wherever they are, and other bytes stay as they are. A
+ * file is processed in windows. Each starts at a "place": 0 for the first, and then the one that
+ * the previous window names.
  *
  *     window   tokens, heads, u32 bytes of tokens, u64 the next place            (little-endian)
  *     head     u8 kind, u16 bits, u32 bytes of tokens, the bits that come before those tokens

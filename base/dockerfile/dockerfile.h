@@ -50,7 +50,7 @@ struct build_stage {
     bool needed; /* by the target */
 } RECORD(build_stage);
 
-/* A name that is no stage: an image, or an additional context. */
+/* A name that is not a stage: an image, or an additional context. */
 struct build_input {
     char *name;
     int64_t line;

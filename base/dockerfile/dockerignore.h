@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * dockerignore - which files of a context are left out (Docker's manual, "Build context").
+ * dockerignore - decide which files to exclude from a build context (Docker's manual, "Build
+ * context").
  *
- * A pattern counts from the context's top, and covers all below a folder that it matches. The last
- * one that matches decides. Pure.
+ * Patterns are relative to the context's root. One that matches a directory covers everything below
+ * it. The last match wins. Pure.
  */
 #ifndef WHERRY_BASE_DOCKERFILE_DOCKERIGNORE_H
 #define WHERRY_BASE_DOCKERFILE_DOCKERIGNORE_H
@@ -19,13 +20,13 @@ struct dockerignore {
     size_t n;
 };
 
-/* Leave out what @pattern matches, or with @exception take it after all. */
+/* Exclude what @pattern matches, or with @exception include it again. */
 void dockerignore_add(struct dockerignore *ignore, const char *pattern, bool exception);
 
 /* Add the lines of a .dockerignore. */
 void dockerignore_parse(struct dockerignore *ignore, const char *text);
 
-/* What becomes of the relative @path: FILES_TAKE, FILES_SKIP or, of a @folder, FILES_IF_NEEDED. */
+/* Classify the relative @path as FILES_TAKE, FILES_SKIP or, for a @folder, FILES_IF_NEEDED. */
 enum files_choice dockerignore_choose(const struct dockerignore *ignore, const char *path,
                                       bool folder);
 

@@ -13,8 +13,8 @@
 struct recipe {
     char *dockerfile; /* its text */
     char *context;    /* the digest of a file set */
-    /* Else the context has only the files that the Dockerfile names. Then a base image with ONBUILD
-     * steps ends the build with ERR_CONFLICT. */
+    /* If false, the context has only the files that the Dockerfile names. Then a base image with
+     * ONBUILD steps ends the build with ERR_CONFLICT. */
     bool whole_context;
     char *target;
     struct pair *args;
@@ -59,7 +59,7 @@ struct build_order {
     char **cache_from; /* images */
     size_t cache_from_n;
     bool no_cache;
-    bool pull; /* ask registries for the base images, even if a member has them */
+    bool pull; /* ask registries for the base images, even if a node has them */
     int64_t shm_bytes;
     struct build_limits limits;
     /* An upload to the builder: a tar archive with the context, and the Dockerfile at

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * checkout - names of the checkouts that deploy files into a volume.
+ * checkout - names for the working copies of a project that deploy files into a volume.
  */
 #ifndef WHERRY_BASE_FS_CHECKOUT_H
 #define WHERRY_BASE_FS_CHECKOUT_H

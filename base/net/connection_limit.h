@@ -2,10 +2,10 @@
 /*
  * connection_limit - how many connections a server keeps, and which one makes way for a new one.
  *
- * A server that refuses new clients at its limit can be locked by one that leaks connections. So it
- * closes the connection that has been idle for longest instead. It never closes one whose call it
- * is working on. A message in transit protects its connection too, but only until that has been
- * silent for CONNECTION_STALL_MS, since the client may never finish it.
+ * If a server refuses new clients at its limit, one client that leaks connections locks out all
+ * others. So it closes the connection that has been idle for longest instead. It never closes one
+ * whose call it is working on. A message in transit protects its connection too, but only until
+ * that has been silent for CONNECTION_STALL_MS, since the client may never finish it.
  */
 #ifndef WHERRY_BASE_NET_CONNECTION_LIMIT_H
 #define WHERRY_BASE_NET_CONNECTION_LIMIT_H

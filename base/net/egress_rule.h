@@ -81,8 +81,8 @@ struct network_prefix *egress_private_ranges(bool six, size_t *ret_n);
 /* True if @address is in one of those. */
 bool egress_is_private(const struct in6_addr *address);
 
-/* True if @address is link-local, or another of a cloud's metadata service. No name opens those,
- * because whoever runs a domain decides what its names mean. */
+/* True if @address is link-local, or another of a cloud's metadata service. A rule that lists a
+ * host name never allows those, because a domain's owner can point its names anywhere. */
 bool egress_is_metadata(const struct in6_addr *address);
 
 /* The entry that allows @host, a name or an address, at @port of @protocol. The caller frees it. */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* proxy - the HTTP proxies that the environment names, as all outside traffic of a node uses them.
- */
+/* proxy - read the HTTP proxy settings from the environment. All of a node's traffic to the outside
+ * uses them. */
 #ifndef WHERRY_BASE_NET_PROXY_H
 #define WHERRY_BASE_NET_PROXY_H
 
-/* No member is NULL. An empty address stands for a direct connection. */
+/* No field is NULL. An empty address stands for a direct connection. */
 struct proxy {
     char *http;
     char *https;
@@ -15,7 +15,7 @@ struct proxy {
  * Release *@ret. */
 void proxy_read(struct proxy *ret);
 
-/* Wipe and free the members of @proxy, since an address can hold a password. */
+/* Wipe and free the fields of @proxy, since an address can hold a password. */
 void proxy_release(struct proxy *proxy);
 
 /* Call @set for each variable that a program needs to use the same proxies, whichever spelling it

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * fd_release - for a process that exits while some of its threads hang in the kernel. They would
- * keep its locks and sockets, and its successor could not start.
+ * fd_release - release the descriptors of a process that exits while threads hang in the kernel.
+ * Those threads would keep its locks and sockets open, so the next process could not start.
  */
 #ifndef WHERRY_BASE_OS_FD_RELEASE_H
 #define WHERRY_BASE_OS_FD_RELEASE_H

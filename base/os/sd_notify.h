@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sd_notify - what the service manager that started the daemon is told: sd_notify(3)'s protocol.
+ * sd_notify - report the daemon's status to systemd, with the protocol of sd_notify(3).
  *
- * Its variables are taken out of the environment: an OCI runtime that found them would have each
- * container wait for a message of its own. They are taken and given back before other threads begin
- * or after they ended.
+ * The protocol's variables are removed from the environment, because an OCI runtime that inherits
+ * them waits for a notification from each container. Remove and restore them only while no other
+ * thread runs.
  */
 #ifndef WHERRY_BASE_OS_SD_NOTIFY_H
 #define WHERRY_BASE_OS_SD_NOTIFY_H
@@ -12,19 +12,20 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Take the variables. */
+/* Save the variables and remove them from the environment. */
 void sd_notify_take(void);
 
-/* Put them back, for this same program started anew in this process. */
+/* Restore the variables, before the daemon re-executes itself. */
 void sd_notify_give_back(void);
 
-/* True when there is one that wants to be told. */
+/* True if a service manager expects notifications. */
 bool sd_notify_listens(void);
 
-/* How long the daemon may be silent before it is ended; 0: for ever. */
+/* How long the daemon may be silent before the watchdog kills it; 0: no limit. */
 int64_t sd_notify_watchdog_ms(void);
 
-/* Tell it lines "NAME=VALUE\n". False when it has no time just now, or when there is none. */
+/* Send @lines of the form "NAME=VALUE\n". False if that would block, or if no service manager
+ * listens. */
 bool sd_notify_send(const char *lines);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * msgpack to a record, with no tree of values in between: every row that is read comes through
- * here. The whole value is scanned first, so whatever a head claims is there.
+ * Decodes msgpack straight into a record, without an intermediate tree, because every row that is
+ * read passes through here. The whole value is scanned first, so the lengths in its headers can be
+ * trusted.
  */
 #include "base/record/record.h"
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * record_scan - measure msgpack before it is decoded.
+ * record_scan - validate the lengths in msgpack data before it is decoded.
  *
- * A msgpack header may claim four thousand million elements in five bytes, and a decoder that
- * believes it asks for the memory at once. A value is scanned first: only when all of what it
- * claims is really there is it decoded. Pure functions; any thread.
+ * A msgpack header may claim four billion elements in five bytes, and a decoder that believes it
+ * allocates that memory at once. So a value is scanned first, and decoded only if all the data that
+ * it claims is present. Pure functions; any thread.
  */
 #ifndef WHERRY_BASE_RECORD_RECORD_SCAN_H
 #define WHERRY_BASE_RECORD_RECORD_SCAN_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sandbox - where a program runs that handles strangers' input: restic, lego, git, buildah,
+ * sandbox - confine a program that handles untrusted input: restic, lego, git, buildah,
  * wireguard-go, wherry-image, and Wherry's own readers of databases and Compose files.
  *
  *     sandbox_init() ─► sandbox_add_*(), sandbox_mount(), … ─┬─► sandbox_start()
@@ -100,7 +100,7 @@ void sandbox_add_libraries(struct sandbox *box);
  * certificates, root as the only user, PATH and HOME. */
 void sandbox_add_settings(struct sandbox *box);
 
-/* Add all programs and libraries of the machine, and its directories of CA certificates. */
+/* Add all binaries and libraries of the machine, and its directories of CA certificates. */
 void sandbox_add_programs(struct sandbox *box);
 
 /* Add /dev/null and the other harmless devices. */

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sandbox_steps - the steps into a sandbox. They call nothing but the kernel, because a child takes
- * them before its exec, and other threads of its parent may have held any lock.
+ * sandbox_steps - the low-level steps of entering a sandbox.
  *
- * Each returns NULL, or what it could not do with errno set.
+ * They make only system calls, because a child runs them before its exec, when another thread of
+ * its parent may have held any lock. Each returns NULL on success. On failure it sets errno and
+ * returns a description of what failed.
  */
 #ifndef WHERRY_BASE_SANDBOX_SANDBOX_STEPS_H
 #define WHERRY_BASE_SANDBOX_SANDBOX_STEPS_H

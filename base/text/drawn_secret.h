@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * drawn_secret - tell a value that a Helm chart drew at random from a setting. Pure.
+ * drawn_secret - distinguish a Helm chart's randomly generated ("drawn") values from its settings.
+ * Pure.
  *
  * A chart puts both into its Secrets. A setting must follow values.yaml, while a drawn password
  * must stay, because a database remembers it. The command line sees one value, and marks it if it

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The score compares two costs in bits: to write the text with a model of English words and
- * identifiers, and to draw it evenly from the smallest usual alphabet that contains it. */
+/* The score compares two costs in bits: encoding the text with a model of English words and
+ * identifiers, and picking it uniformly at random from the smallest common alphabet that contains
+ * it. */
 #include "base/text/random_word.h"
 
 #include <ctype.h>

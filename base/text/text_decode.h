@@ -14,7 +14,7 @@ struct buf;
 bool text_is_utf16(const char *text, size_t len);
 
 /* Append @len bytes to @out: UTF-16 as UTF-8, without a byte order mark, with CR LF and a lone CR
- * as LF. Bytes that are no text stay invalid, so that the reader can name their place. */
+ * as LF. Invalid bytes stay invalid, so that the parser can report their position. */
 void text_decode(const char *text, size_t len, struct buf *out);
 
 #endif

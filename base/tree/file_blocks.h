@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * file_blocks - the parts of a file that differ from when it was last read.
+ * file_blocks - find the blocks of a file that have changed since it was last read.
  *
  * Blocks are compared by Poly1305 (RFC 8439), which is several times faster than SHA-256. Its
  * random key and its results never leave this process, so nobody can write two blocks that seem

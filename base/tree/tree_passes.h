@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * tree_passes - how long to copy a tree (tree_reader.h) before its writers are stopped.
+ * tree_passes - decide when a live copy of a tree (tree_reader.h) has caught up, so that its
+ * writers can be stopped for the last pass.
  *
  * Pure; any thread.
  */
