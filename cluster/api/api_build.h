@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_build - the verbs that build images.
+ * api_build - the API methods that build images.
  *
  * A caller asks build.find which images exist already. For each of the others it sends the context
  * as a file set, calls build.start, and then build.read until the build is done. A build that
@@ -14,7 +14,7 @@
 enum {
     BUILD_SILENT_MS = 60000,
     BUILD_FIND_MS = 180000, /* a registry may be silent for long */
-    BUILD_WAIT_MS = 500,    /* build.read waits so long for news */
+    BUILD_WAIT_MS = 500,    /* build.read waits this long for output */
 };
 
 struct build_wish {
@@ -23,27 +23,27 @@ struct build_wish {
     char **platforms; /* as in its recipe */
     size_t platforms_n;
     bool may_pull;    /* the file names the image: one that we did not build will do */
-    bool no_registry; /* … but only if a member has it */
-    char *deployed;   /* between members: the image that the service runs */
+    bool no_registry; /* … but only if a node has it */
+    char *deployed;   /* between nodes: the image that the service runs */
 } RECORD(build_wish);
 
 struct build_find_request {
     char *stack;
     struct build_wish *wishes;
     size_t wishes_n;
-    char *node; /* the only member that may build; "": any */
-    bool own;   /* between members: answer for yourself alone */
+    char *node; /* the only node that may build; "": any */
+    bool own;   /* between nodes: do not ask the other nodes */
 } RECORD(build_find_request);
 
 struct build_found {
-    struct build_result *results; /* that a member still has */
+    struct build_result *results; /* that a node still has */
     size_t results_n;
-    bool foreign;      /* with may_pull: we never built it, but it can be had */
-    char *node;        /* the member that should build it; "": none can */
+    bool foreign;      /* with may_pull: we never built it, but it is available */
+    char *node;        /* the node that should build it; "": none can */
     char *platform;    /* … and its platform */
     char *problem;     /* why none can */
-    int64_t rank;      /* between members: how well this one suits */
-    bool has_deployed; /* between members */
+    int64_t rank;      /* between nodes: how suitable the node is */
+    bool has_deployed; /* between nodes */
 } RECORD(build_found);
 
 struct build_find_reply {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* api_deploy - what the checks of a deploy are told, and what they find. */
+/* api_deploy - the inputs and findings of the checks that run before a deploy. */
 #ifndef WHERRY_CLUSTER_API_API_DEPLOY_H
 #define WHERRY_CLUSTER_API_API_DEPLOY_H
 

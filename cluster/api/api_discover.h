@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_discover - node.discover: the machines on the links of the cluster's nodes that wait to join.
- *
- * Anybody on a link can claim to be one, with any name.
+ * api_discover - the reply of node.discover, which lists the machines that wait to join on the
+ * nodes' local networks. Anybody on such a network can pose as one, under any name.
  */
 #ifndef WHERRY_CLUSTER_API_API_DISCOVER_H
 #define WHERRY_CLUSTER_API_API_DISCOVER_H

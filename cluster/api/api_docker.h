@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_docker - how Docker's tools reach the called member. Included by api.h.
+ * api_docker - the records that set up access to a node for Docker's tools. Included by api.h.
  */
 #ifndef WHERRY_CLUSTER_API_API_DOCKER_H
 #define WHERRY_CLUSTER_API_API_DOCKER_H

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_files - the verbs that bring the files beside a Compose file into the cluster; part of api.h.
+ * api_files - the API methods that upload the files beside a Compose file into the cluster; part of
+ * api.h.
  *
  *     files.look       what did earlier deploys make of the stack's mounts?
- *     files.path       does a member lack this absolute path?
- *     files.offer      which blobs of this file set (base/fs/fileset.h) does the member lack?
+ *     files.path       does a node lack this absolute path?
+ *     files.offer      which blobs of this file set (base/fs/fileset.h) does the node lack?
  *     files.upload     those blobs, end to end, in pieces as with image.upload
  *     files.put        verify them and list the set
- *     files.fetch      have another member get it too
+ *     files.fetch      have another node get it too
  *     files.compare    what would the set change in a volume, and did a program write there?
  */
 #ifndef WHERRY_CLUSTER_API_API_FILES_H
@@ -16,7 +17,7 @@
 #include "store/model.h"
 
 enum {
-    FILES_KEEPERS = 3,    /* so many members keep every set, whether they run its tasks or not */
+    FILES_KEEPERS = 3,    /* this many nodes keep every set, whether they run its tasks or not */
     FILES_NAMED_MAX = 10, /* paths in a reply; the rest is counted */
     FILES_PARTS_MAX = 1024,
     FILES_CHECKOUT_LEVEL =
@@ -38,7 +39,7 @@ struct files_look_request {
 
 struct files_volume {
     char *name;
-    char *home;   /* a member's name; "": it has none yet */
+    char *home;   /* a node's name; "": it has none yet */
     char *folder; /* as in struct volume */
     char *files;
 } RECORD(files_volume);
@@ -66,9 +67,9 @@ struct files_suitable {
 } RECORD(files_suitable);
 
 struct files_look_reply {
-    char *node;     /* the member that answers */
+    char *node;     /* the node that answers */
     bool here;      /* the caller is on its machine, and both see the same folder */
-    char **members; /* that are up and no witnesses, the keepers first */
+    char **members; /* nodes that are up, except witnesses; the FILES_KEEPERS come first */
     size_t members_n;
     int64_t members_all;          /* with those that are down */
     struct files_volume *volumes; /* of the stack */
@@ -99,14 +100,14 @@ struct files_blob {
 struct files_request {
     char *node; /* of files.fetch */
     char *digest;
-    int64_t bytes;            /* of the set: says how long to wait for another member */
+    int64_t bytes;            /* of the set: says how long to wait for another node */
     struct files_blob *blobs; /* offer: all of the set; put: those in the upload */
     size_t blobs_n;
     char *upload;
 } RECORD(files_request);
 
 struct files_offer_reply {
-    bool listed; /* the member has the whole set */
+    bool listed; /* the node has the whole set */
     struct files_blob *missing;
     size_t missing_n;
 } RECORD(files_offer_reply);
@@ -119,7 +120,7 @@ struct files_compare_request {
     char *source;
     char *digest;
     int64_t bytes;
-    struct bytes list; /* of the set; without it the member fetches the set */
+    struct bytes list; /* of the set; without it the node fetches the set */
     char **parts;      /* paths in the volume that services mount */
     size_t parts_n;
     char *checkout; /* as in struct volume */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_ingress - verbs about the web addresses of services. Included by api.h.
+ * api_ingress - the API methods for the web addresses of services. Included by api.h.
  */
 #ifndef WHERRY_CLUSTER_API_API_INGRESS_H
 #define WHERRY_CLUSTER_API_API_INGRESS_H
@@ -21,7 +21,7 @@ struct route_info {
     enum route_tls certificate;
     int64_t certificate_until_ms;
     char *certificate_state; /* "until 2027-03-01", or what is missing */
-    char *problem;           /* why the called member does not serve it as asked; "": it does */
+    char *problem;           /* why the called node does not serve it as asked; "": it does */
     bool dns_unchecked;      /* a certificate is to be ordered, and the host was not resolved yet */
 } RECORD(route_info);
 
@@ -56,7 +56,7 @@ struct ingress_weight_request {
 } RECORD(ingress_weight_request);
 
 struct ingress_log_request {
-    char *node;  /* "": the called member */
+    char *node;  /* "": the called node */
     char *host;  /* "": all that the caller may see */
     char *after; /* the cursor of an earlier reply; "": from the oldest */
 } RECORD(ingress_log_request);

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_notify - where the cluster sends word of problems. Included by api.h.
+ * api_notify - the API methods for notifiers, which send alerts about problems. Included by api.h.
  */
 #ifndef WHERRY_CLUSTER_API_API_NOTIFY_H
 #define WHERRY_CLUSTER_API_API_NOTIFY_H
 
 #include "store/notifier.h"
 
-/* How a notifier is reached. The state has it sealed, and no call gives it back. */
+/* How a notifier is reached. It is stored encrypted, and no API method returns it. */
 struct notify_address {
     char *url FIELD(.secret = true);
     char *username;

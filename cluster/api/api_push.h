@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_push - the verbs of the cluster's own registry; part of api.h.
+ * api_push - the API methods of the cluster's own registry; part of api.h.
  *
  *     push.login      may the caller pull, or push?
- *     push.offer      which of these layers does a member have, however it is compressed?
+ *     push.offer      which of these layers does a node have, however it is compressed?
  *     push.similar    the chunks (base/delta/chunks.h) of a layer here that a new one may resemble
  *     push.blob       verify an upload (image.upload) and keep it for a manifest
- *     push.manifest   store an image on two members, then list it
+ *     push.manifest   store an image on two nodes, then list it
  *     push.list       the tags
  *     push.remove     a tag, or a manifest with its tags
- *     push.keep       between members: be the second to have an image
- *     push.rename     between members: a name has moved or is gone
+ *     push.keep       between nodes: store the second copy of an image
+ *     push.rename     between nodes: a name has moved or is gone
  */
 #ifndef WHERRY_CLUSTER_API_API_PUSH_H
 #define WHERRY_CLUSTER_API_API_PUSH_H
@@ -18,7 +18,7 @@
 #include "base/record/record.h"
 
 enum {
-    PUSH_STORE_MS = 3600 * 1000, /* for one member to fetch and unpack an image */
+    PUSH_STORE_MS = 3600 * 1000, /* for one node to fetch and unpack an image */
     PUSH_RUNS_MAX = 30000,
 };
 
@@ -78,7 +78,7 @@ struct push_manifest_reply {
     char *warning;
 } RECORD(push_manifest_reply);
 
-/* What `wherry push --json` prints. */
+/* What `wherry image upload --json` prints. */
 struct push_result {
     char *name;
     char *digest;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_site_certs - certificates of sites, their issuer, and the addresses that move. Included by
- * api.h.
+ * api_site_certs - the API methods for sites' certificates, their issuer, and floating IP
+ * addresses. Included by api.h.
  */
 #ifndef WHERRY_CLUSTER_API_API_SITE_CERTS_H
 #define WHERRY_CLUSTER_API_API_SITE_CERTS_H
@@ -9,8 +9,8 @@
 #include "store/network/site.h"
 
 struct issuer_request {
-    /* By the names of the options of `wherry ingress set`, with a file's content for its name. ""
-     * brings the default back. Others stay as they are. */
+    /* The keys are the option names of `wherry ingress set`. An option that names a file has the
+     * file's content as its value. "" restores the default, and omitted settings stay unchanged. */
     struct pair *settings FIELD(.secret = true);
     size_t settings_n;
 } RECORD(issuer_request);
@@ -20,7 +20,7 @@ struct issuer_reply {
     char *site_ca;             /* PEM; "": there is none yet */
     char **addresses;
     size_t addresses_n;
-    char *holder; /* the member that has them; "": none */
+    char *holder; /* the node that has them; "": none */
 } RECORD(issuer_reply);
 
 struct site_key_reply {
@@ -28,7 +28,7 @@ struct site_key_reply {
 } RECORD(site_key_reply);
 
 struct addresses_request {
-    char **addresses; /* instead of those that move now */
+    char **addresses; /* they replace the current floating addresses */
     size_t addresses_n;
 } RECORD(addresses_request);
 
@@ -37,7 +37,7 @@ struct site_reply {
     char *host; /* of its routes, which may be a wildcard */
     char *service;
     char *path;    /* of that service's route */
-    char *cluster; /* what members answer at /.well-known/wherry */
+    char *cluster; /* what nodes answer at /.well-known/wherry */
     bool https;
     enum certificate_origin origin;
     char *chain;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_slots - what slot.list answers about slot volumes (store/storage/slot_data.h), and what
- * slot.act takes.
+ * api_slots - the reply of slot.list and the request of slot.act, which manage the volumes that
+ * each replica has to itself (store/storage/slot_data.h).
  */
 #ifndef WHERRY_CLUSTER_API_API_SLOTS_H
 #define WHERRY_CLUSTER_API_API_SLOTS_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_ui - the verbs that exist for the web page. Included by api.h.
+ * api_ui - the API methods that exist for the web UI. Included by api.h.
  */
 #ifndef WHERRY_CLUSTER_API_API_UI_H
 #define WHERRY_CLUSTER_API_API_UI_H
@@ -12,7 +12,7 @@ struct link_request {
 } RECORD(link_request);
 
 struct link_reply {
-    char *url;  /* of the page on the called member */
+    char *url;  /* of the web UI on the called node */
     char *link; /* logs in once; "": there was no token to log in with */
     int64_t expires_ms;
     char *node;
@@ -28,7 +28,7 @@ struct rights_reply {
 /* --- graphs ----------------------------------------------------------------------------------- */
 
 struct usage_request {
-    char *node;       /* "": the called member */
+    char *node;       /* "": the called node */
     char *name;       /* a stack or a service, its tasks there added up; "": the whole machine */
     bool day;         /* the last day instead of the last hour */
     int64_t since_ms; /* no points before this; -1: none at all */
@@ -119,7 +119,8 @@ struct pasted_progress {
     char *plan;     /* JSON: as `wherry plan --json` */
 } RECORD(pasted_progress);
 
-/* No verb: what the daemon hands to the process that does the job, and where that answers. */
+/* Not an API method: the daemon's request to the child process that runs the job, and the
+ * descriptors that they use. */
 struct pasted_order {
     char *host;
     char *token FIELD(.secret = true);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * git_job - what the daemon asks of its child `wherry git-job` on standard input, and what that
- * answers on standard output. Both are the same binary, so these records can change freely.
+ * git_job - the request that the daemon writes to the standard input of its child `wherry git-job`,
+ * and the reply on the child's standard output. Both are the same binary, so these records can
+ * change freely.
  */
 #ifndef WHERRY_CLUSTER_API_GIT_JOB_H
 #define WHERRY_CLUSTER_API_GIT_JOB_H

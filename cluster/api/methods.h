@@ -9,19 +9,18 @@
 #ifndef WHERRY_CLUSTER_API_METHODS_H
 #define WHERRY_CLUSTER_API_METHODS_H
 
-/* A verb without VERB_VIEWER or VERB_DEPLOYER is for admins; one without VERB_SCOPED for tokens of
- * all stacks: its handler does not look at caller_sees(). */
+/* A method without VERB_VIEWER or VERB_DEPLOYER requires admin. A method without VERB_SCOPED
+ * requires a token for all stacks, because its handler does not check caller_sees(). */
 enum verb_flags {
-    VERB_ANYTIME = 1,   /* also before this machine is a member */
-    VERB_LOCAL = 2,     /* on the local socket only */
-    VERB_MEMBERS = 4,   /* also for other members, who forward a caller's request */
-    VERB_READ = 8,      /* linearizable: after the read barrier, unless the call says stale */
-    VERB_FRESH = 16,    /* a change that is planned from the state: always after the barrier */
-    VERB_VIEWER = 32,   /* viewers, deployers and admins may call it */
-    VERB_DEPLOYER = 64, /* deployers and admins may */
-    VERB_SCOPED = 128,  /* also for tokens of some stacks: it shows and changes no others */
-    VERB_CATCH_UP =
-        256, /* works without a leader too, but waits briefly if this member is behind */
+    VERB_ANYTIME = 1,    /* also before this machine is in a cluster */
+    VERB_LOCAL = 2,      /* on the local socket only */
+    VERB_MEMBERS = 4,    /* also for other nodes, which forward a caller's request */
+    VERB_READ = 8,       /* linearizable: after the read barrier, unless the call says stale */
+    VERB_FRESH = 16,     /* a change that is planned from the state: always after the barrier */
+    VERB_VIEWER = 32,    /* viewers, deployers and admins may call it */
+    VERB_DEPLOYER = 64,  /* deployers and admins may */
+    VERB_SCOPED = 128,   /* also for tokens of some stacks: it shows and changes no others */
+    VERB_CATCH_UP = 256, /* works without a leader too, but waits briefly if this node is behind */
     VERB_SEE = VERB_VIEWER | VERB_SCOPED,
     VERB_DEPLOY = VERB_DEPLOYER | VERB_SCOPED,
     /* About one node: needs no cluster, and other nodes may forward it. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Nodes that cannot dial each other: a further address inside a tunnel, and addresses that two
- * nodes behind different routers both have. */
+/* Handles nodes that cannot dial each other directly. It covers an extra address inside a tunnel,
+ * and two nodes behind different routers that have the same address. */
 #include "cluster/bus/bus_internal.h"
 
 #include "base/base.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * link - how far away another node is, and how much longer than on a LAN to wait for it.
+ * link - the round-trip time to another node, and the extra time ("slack") to allow for it.
  *
  * Timeouts are chosen for a LAN. Whoever waits for a node adds that node's slack:
  *

@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * libraft ends a context of the kernel's asynchronous I/O on the loop's thread: at its start, and
- * for each log file that is full. io_destroy(2) waits for two grace periods of RCU, some 30 ms, in
- * which the member answers nobody. No write is under way by then, so a thread can do the waiting.
+ * Keeps libraft's asynchronous I/O (AIO) from blocking the event loop.
+ *
+ * libraft destroys an AIO context on the loop's thread, at startup and whenever a log file is full.
+ * io_destroy(2) waits for two RCU grace periods, about 30 ms, during which the node answers nobody.
+ * No write is pending by then, so another thread can do the waiting.
  *
  * It also submits writes on the loop, trusting RWF_NOWAIT. But io_submit(2) waits for a frozen file
- * system whatever the flags say. Told EAGAIN, libraft makes the same write on libuv's pool.
+ * system whatever the flags say. If it gets EAGAIN, libraft repeats the write on libuv's thread
+ * pool.
  *
- * libraft has no hook for either but calls syscall(3), so this program has its own, which passes
- * all other calls on as the C library does. That takes amd64 or arm64; elsewhere the loop waits.
+ * libraft has no hook for either case, but it calls syscall(3). So this binary defines its own
+ * syscall(), which passes all other calls to the kernel as the C library does. That works on amd64
+ * and arm64; elsewhere the loop blocks.
  */
 #include "base/os/thread.h"
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * log_mirror - what raft's log has at which index: terms and configurations.
+ * log_mirror - our own record of the term and configuration at each index of the Raft log.
  *
- * libraft keeps its log to itself, and each version in another way. All that becomes of it passes
- * through the shim, which notes it here: loaded, appended to, cut off at the end, cut off at the
- * front behind a snapshot of our own, or replaced by one of the leader.
+ * libraft keeps its log private, and each version stores it differently. But every change passes
+ * through our wrapper (cluster/raft/shim.c), which records it here: a load, an append, a
+ * truncation, a compaction after a local snapshot, or the installation of the leader's snapshot.
+ * Consecutive entries with the same term share one span.
  *
- * An entry's term is kept once for all that follow each other with the same one. The caller owns
- * the struct, zeroed at first. The loop's thread.
+ * The caller owns the struct and zeroes it first. Use it only on the loop's thread.
  */
 #ifndef WHERRY_CLUSTER_LOG_LOG_MIRROR_H
 #define WHERRY_CLUSTER_LOG_LOG_MIRROR_H
@@ -19,13 +19,13 @@
 
 struct log_mirror {
     raft_index offset; /* the first entry is the one after it */
-    raft_index last;   /* offset: no entry */
+    raft_index last;   /* equals @offset if the log is empty */
     raft_index snapshot_index;
     raft_term snapshot_term;
     struct log_span {
         raft_index first;
         raft_term term;
-    } * spans; /* in order; each goes to the next */
+    } * spans; /* in order; each ends where the next begins */
     size_t spans_n;
     struct log_change {
         raft_index index;
@@ -38,17 +38,17 @@ struct log_mirror {
 /* Free what it holds. */
 void log_mirror_release(struct log_mirror *mirror);
 
-/* The log begins at @start, behind a snapshot (copied) if there is one. */
+/* Record that the log begins at @start, after @snapshot if there is one. @snapshot is not kept. */
 void log_mirror_load(struct log_mirror *mirror, const struct raft_snapshot *snapshot,
                      raft_index start);
 
-/* @entries come behind the last. One whose configuration is damaged counts as having none. */
+/* Append @entries. An entry with a damaged configuration counts as having none. */
 void log_mirror_append(struct log_mirror *mirror, const struct raft_entry *entries, size_t n);
 
 /* Entries from @index on are gone. */
 void log_mirror_truncate(struct log_mirror *mirror, raft_index index);
 
-/* A snapshot of our own is written: all but @trailing entries up to it are gone. */
+/* Record a local @snapshot, and drop the entries that it covers except the last @trailing. */
 void log_mirror_compact(struct log_mirror *mirror, const struct raft_snapshot *snapshot,
                         unsigned trailing);
 

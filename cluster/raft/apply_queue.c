@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Committed entries that the store does not have yet, though libraft takes them for applied.
+ * The queue of committed entries that libraft considers applied, but the store does not have yet.
  *
- * A slow entry is applied on a thread (store/db/async_apply.h), so that the loop goes on answering
- * and raft goes on beating. What is committed meanwhile waits behind it, in order:
+ * A slow entry is applied on a thread (store/db/async_apply.h), so that the loop keeps answering
+ * and Raft keeps sending heartbeats. Entries that are committed meanwhile wait behind it, in order:
  *
  *     apply ──slow, or others wait──► backlog ──first: aside, the rest: on the loop──► answered
  *
  * Reads wait for the store's index, so they need not know of this. A snapshot, a restore, a new
- * leader and the stop need the store to be as far as libraft, so they call apply_queue_finish()
- * first.
+ * leader and shutdown need the store to have caught up with libraft, so they call
+ * apply_queue_finish() first.
  */
 #include "cluster/raft/consensus_internal.h"
 #include "store/db/async_apply.h"

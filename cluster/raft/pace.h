@@ -5,8 +5,8 @@
  * libraft has one election timeout, which stays that of a LAN. Each node waits longer only for the
  * peers that are far from it, so one far node does not slow down a failover among the others:
  *
- *  - A follower stands only after its leader's slack has passed too. After half of that it votes
- * for another who has given the leader up.
+ *  - A follower campaigns only after its leader's slack has also passed. After half of it, it votes
+ *    for another candidate that has given up on the leader.
  *  - Elections are spread over the round trip to the nearest majority.
  *  - A leader steps down only when its majority is silent for longer than its slack.
  *

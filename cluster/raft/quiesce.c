@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Raft at rest: while all members have the same log, libraft's timer and heartbeats stop.
+ * Stops libraft's timer and heartbeats while all nodes have the same log.
  *
  *     leader:    awake ──consensus_quiesce: all agree──► resting ──quiesce_end──► awake
  *     follower:  awake ──consensus_quiesce_follow─────► resting ──quiesce_end──► awake
  *
- * Whatever raft sends or receives ends the rest, and so does a connection that comes or goes, or
- * silence. Nothing that makes raft safe depends on time, so a mistake here can only delay or
- * provoke an election.
+ * Any Raft message ends the rest, and so does a connection that opens, closes or goes silent.
+ * Nothing that makes raft safe depends on time, so a mistake here can only delay or provoke an
+ * election.
  */
 #include "cluster/raft/consensus_internal.h"
 
 enum {
     QUIET_MS = 1000,      /* without a new entry or a disturbance, before a leader rests */
-    HEARD_MS = 750,       /* a member that has not answered the last beat does not count */
+    HEARD_MS = 750,       /* a node that has not answered the last heartbeat does not count */
     HEAD_START_BEATS = 2, /* heartbeats that count as missed once the leader's connection closes */
     TURN_BEATS = 2,       /* between the elections of two voters whose leader fell silent */
 };
