@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * build - one build under way, as the files of runtime/builder share it.
+ * build - the state of a running build, shared by the files of runtime/builder.
  */
 #ifndef WHERRY_RUNTIME_BUILDER_BUILD_H
 #define WHERRY_RUNTIME_BUILDER_BUILD_H
@@ -27,7 +27,7 @@ struct build_words {
     size_t n;
 };
 
-/* What stands behind one of the Dockerfile's inputs. */
+/* The image or additional context that one of the Dockerfile's inputs refers to. */
 struct build_base {
     char id[DIGEST_TEXT]; /* what buildah calls it */
     struct image image;   /* zeroed for a folder */
@@ -72,7 +72,7 @@ struct build {
     char complaint[512]; /* buildah's last */
     int64_t deadline_ms;
     int64_t told_ms;    /* when the progress of a transfer was last shown */
-    int64_t room_alarm; /* with less room than this, the build's files are measured */
+    int64_t room_alarm; /* with less free space than this, the build's files are measured */
     int agent_fds[2];   /* listening, and connected; -1: none */
     struct buf agent_input;
     struct sandbox_dns *dns; /* NULL while the build has no network */

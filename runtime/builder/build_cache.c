@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What builds keep on this machine, and how it goes again. */
+/* The build cache on this machine, and its cleanup. */
 #include "runtime/builder/build.h"
 
 #include "base/base.h"

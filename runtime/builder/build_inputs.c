@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The contexts and images that a build starts from. Images reach buildah in the format "dir:" of
- * containers-transports(5), and go by the digests of their configs there. */
+ * containers-transports(5), where they are named by the digests of their configs. */
 #include "runtime/builder/build.h"
 
 #include "base/base.h"

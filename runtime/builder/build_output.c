@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* buildah's output, told in the terms of the Dockerfile that the user wrote. */
+/* Translates buildah's output so that it refers to the Dockerfile that the user wrote. */
 #include "runtime/builder/build.h"
 
 #include "base/base.h"

@@ -3,7 +3,7 @@
  * builder - build an image from a Dockerfile with buildah, in a sandbox (sandbox.h).
  *
  * Base images come through this machine's image store, so buildah sees no registry and no login.
- * The result is loaded like any stranger's archive. One build runs at a time. Blocking; any thread.
+ * The result is loaded like any untrusted archive. One build runs at a time. Blocking; any thread.
  *
  * Files below data_dir/builds:
  *     work/                the sandbox of the build that runs

@@ -2,10 +2,10 @@
 /*
  * The sandbox of a build: its files, its namespaces, and how buildah is started in it.
  *
- * buildah confines RUN steps, but it follows a stranger's paths and URLs itself, as root. So all of
- * it runs in here: as root of a user namespace, who is nobody outside, in namespaces of its own,
- * with the machine's programs read-only and folders of its own. It is process 1 there, and
- * dies with the thread that started it, so no process and no mount outlives a build.
+ * buildah confines RUN steps, but it follows untrusted paths and URLs itself, as root. So all of
+ * buildah runs in this sandbox. It is root of a user namespace and unprivileged outside. It has its
+ * own namespaces and directories, and sees the machine's binaries read-only. It is process 1 there,
+ * and dies with the thread that started it, so no process and no mount outlives a build.
  */
 #ifndef WHERRY_RUNTIME_BUILDER_SANDBOX_H
 #define WHERRY_RUNTIME_BUILDER_SANDBOX_H
@@ -35,8 +35,8 @@ char *build_sandbox_program(const char *name);
 /* Make the folder @root with an /etc, and an empty /work. */
 int build_sandbox_prepare(const char *root, struct err *err);
 
-/* Give /work and the temporary folders of @root to the sandbox; from now on their content is a
- * stranger's. The rest stays ours, so that no mount point can become a link. */
+/* Give /work and the temporary folders of @root to the sandbox; from now on their content is
+ * untrusted. The rest stays ours, so that no mount point can become a link. */
 int build_sandbox_open(const char *root, struct err *err);
 
 /* Give @path, and all below it, to the sandbox's root. No sandbox may run on it meanwhile. */

@@ -49,7 +49,7 @@ void script_add_layer(struct script *s, const struct instruction *shown);
 void script_add_stage(struct script *s, const struct instruction *shown, const char *name,
                       const char *command);
 
-/* What stands behind the input @name. NULL for a stage, and for scratch. */
+/* The image or context that the input @name refers to. NULL for a stage, and for scratch. */
 const struct build_base *script_base(const struct script *s, const char *name);
 
 /* Append what buildah calls the stage, image or context @name. */

@@ -3,7 +3,7 @@
  * container_record - a container's spec on disk, so that it can be started after any restart.
  *
  * containers/ID/spec.json: the object of container_spec_json.h, with "version" and "image_digest",
- * the manifest the image's name stood for when the container was made.
+ * the manifest that the image's name resolved to when the container was created.
  */
 #ifndef WHERRY_RUNTIME_BUNDLE_CONTAINER_RECORD_H
 #define WHERRY_RUNTIME_BUNDLE_CONTAINER_RECORD_H
@@ -23,7 +23,7 @@ struct container_record {
 int container_record_save(const char *path, const struct container_spec *spec,
                           const char *image_digest, struct err *err);
 
-/* The object on disk, a new one. Errors as of container_record_load(). */
+/* Read the stored JSON as a new object. Fails like container_record_load(). */
 int container_record_read(const struct runtime *rt, const char *id, struct json_t **ret_json,
                           struct err *err);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * container_spec - what a container is made from.
+ * container_spec - the settings from which a container is created.
  */
 #ifndef WHERRY_RUNTIME_BUNDLE_CONTAINER_SPEC_H
 #define WHERRY_RUNTIME_BUNDLE_CONTAINER_SPEC_H
@@ -13,12 +13,13 @@ struct container_mount {
     char *target; /* absolute path in the container */
     bool read_only;
     char *propagation; /* "rprivate", "rshared", "rslave"...; "": rprivate */
-    bool fill; /* it is a volume: while that is empty it gets what the image has at @target */
-    /* What @source gets (runtime/container/mounts/mount_owner.h); "" and 0: nothing. */
+    bool fill;         /* a volume: if it is empty, it gets the image's files at @target */
+    /* The owner and mode to give @source (runtime/container/mounts/mount_owner.h); "" and 0: leave
+     * them unchanged. */
     char *uid;
     char *gid;
     int64_t mode;
-    char *base; /* the host directory that @source is a subpath of, or "" (container/subpath.h) */
+    char *base;          /* the host directory that @source is a subpath of, or "" (subpath.h) */
     bool writable_below; /* @read_only does not cover what is mounted below @source */
     bool base_mounted;   /* @base must be a mount point */
 } RECORD(container_mount);
@@ -59,7 +60,7 @@ struct container_spec {
     bool reaper;          /* has SHIM_INIT_PATH, for the commands of container_exec() */
     struct pair *labels;  /* kept and shown, without effect */
     size_t labels_n;
-    struct container_options options; /* but for names and networks, which are above already */
+    struct container_options options; /* except names and networks, which are set above */
     char *pid_of;                     /* ID of the container whose PID namespace it joins */
     char *ipc_of;                     /* the same for its IPC namespace and /dev/shm */
     struct pod_options pod;

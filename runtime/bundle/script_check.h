@@ -2,8 +2,8 @@
 /*
  * script_check - refuse to start a script whose "#!" line ends in a carriage return.
  *
- * The kernel takes that byte for a part of the interpreter's name, and all that anyone gets to see
- * is "No such file or directory" for a script that exists. Blocking; any thread.
+ * The kernel treats that byte as part of the interpreter's name, so the user sees only "No such
+ * file or directory" for a script that exists. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_BUNDLE_SCRIPT_CHECK_H
 #define WHERRY_RUNTIME_BUNDLE_SCRIPT_CHECK_H

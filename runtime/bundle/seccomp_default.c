@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The default profile. What Docker's default keeps back is kept back here too: what reaches the
- * kernel's inside (modules, kexec, bpf, raw clocks), other processes' secrets (keyrings) or a wider
- * attack surface (user namespaces, io_uring, userfaultfd, mounts). Names that an architecture does
- * not have are skipped there by the OCI runtime. x32, which no distribution's kernel serves, is
- * left out: a third architecture would make the filter longer by half.
+ * The default seccomp profile. It blocks what Docker's default blocks: calls that reach kernel
+ * internals (modules, kexec, bpf, raw clocks), expose other processes' secrets (keyrings) or widen
+ * the attack surface (user namespaces, io_uring, userfaultfd, mounts). The OCI runtime skips names
+ * that an architecture does not have. x32 is left out: no distribution's kernel enables it, and a
+ * third architecture would make the filter 50% longer.
  */
 #include "base/cleanup.h"
 #include "runtime/bundle/seccomp.h"

@@ -12,7 +12,7 @@
 
 struct err;
 
-/* Told of each path before it is looked at, so that a watch on it misses no change. Its last
+/* Called with each path before it is examined, so that a watch on it misses no change. Its last
  * component may be a glob(7) pattern. With @content, what the file holds matters too. */
 struct cdi_observer {
     void (*on_path)(void *arg, const char *path, bool content);
@@ -22,10 +22,10 @@ struct cdi_observer {
 /* Call @observer, which may be NULL. */
 void cdi_observe(const struct cdi_observer *observer, const char *path, bool content);
 
-/* Check that all that @edits (a "containerEdits" of cdi_file.h, or NULL) needs is there, and
- * complete it. Device nodes get type, major, minor, fileMode, and "hostGid" if the machine has the
- * file; bind mounts get the option that makes them one. The error names what is missing or
- * unsupported. */
+/* Check that this machine has everything that @edits (a "containerEdits" of cdi_file.h, or NULL)
+ * needs, and fill in the missing fields. Device nodes get type, major, minor, fileMode, and
+ * "hostGid" if the machine has the file; bind mounts get the option that makes them one. The error
+ * names what is missing or unsupported. */
 int cdi_edits_complete(json_t *edits, const struct cdi_observer *observer, struct err *err);
 
 /* True when @edits, which may be NULL, has a hook with the hookName @stage. */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * file_stamps - what tells whether the files of a directory have changed, which a copy loses.
+ * file_stamps - record inode numbers and change times, which reveal changes but are lost in a copy.
  *
  * A copy keeps a file's path, size and modification time, and a program can change the file without
- * changing those. It cannot keep both the inode number and the change time. So two copies may be
- * compared by size and time only if the stamps of their originals agree. Any thread.
+ * changing those. But the program cannot preserve both the inode number and the change time. So two
+ * copies may be compared by size and time only if the stamps of their originals agree. Any thread.
  */
 #ifndef WHERRY_RUNTIME_COMMON_FILE_STAMPS_H
 #define WHERRY_RUNTIME_COMMON_FILE_STAMPS_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * vm_frame - what is said on a stream to the agent in a virtual machine (runtime/vm/vm.h).
+ * vm_frame - the wire format of a stream to the agent in a virtual machine (runtime/vm/vm.h).
  *
  * A frame is its kind, a number, a length (32 bits each, in the machine's order) and that many
  * bytes. The guest is hostile: the host bounds the length and the wait, and checks the content.
@@ -25,7 +25,7 @@ enum vm_kind {
     VM_RUN = 1, /* config.json; VM_STARTED or VM_FAILED answers */
     VM_EXEC,    /* an OCI process, or just its "args"; answered likewise */
     VM_DIAL,    /* number: a port; after VM_STARTED the stream is the connection */
-    VM_LIST,    /* number: at most so many VM_PROCESS answer, then VM_EXITED */
+    VM_LIST,    /* number: a limit; the reply is that many VM_PROCESS at most, then VM_EXITED */
     VM_INPUT,   /* empty at its end; the next one waits for VM_TAKEN */
     VM_SIGNAL,  /* number */
     VM_RESIZE,  /* struct winsize */

@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * container - one isolated program: its files, its runs, its end.
+ * container - create, start, stop and remove containers on this machine.
  *
  * A container is made once and may run many times. Its writable layer lives until it is removed;
  * each run has a number, a process, a shim and a log file of its own.
  *
  *     create → start(1) → RUNNING → EXITED → start(2) → … → remove
  *
- * The shim (runtime/shim/) owns a run's stdio, log and exit status and outlives this process.
- * Whether it lives is told by a lock it holds and the machine's boot id, never by a pid. So
- * container_state() is true after any crash of the daemon: a run that ended meanwhile has its exit
- * file, one whose shim was killed is SHIM_LOST (its processes are killed then, through the cgroup).
+ * The shim (runtime/shim/) owns a run's stdio, log and exit status and outlives this process. A
+ * lock that it holds and the machine's boot ID show whether it is alive; its pid is never used for
+ * that. So container_state() is correct after any crash of the daemon. A run that ended meanwhile
+ * has an exit file. A run whose shim was killed is SHIM_LOST, and its processes are then killed
+ * through the cgroup.
  */
 #ifndef WHERRY_RUNTIME_CONTAINER_CONTAINER_H
 #define WHERRY_RUNTIME_CONTAINER_CONTAINER_H
@@ -26,25 +27,25 @@ struct runtime;
 enum container_status {
     CONTAINER_CREATED, /* never ran since this machine booted */
     CONTAINER_RUNNING,
-    CONTAINER_EXITED,    /* exit_code is true */
+    CONTAINER_EXITED,    /* exit_code is valid */
     CONTAINER_SHIM_LOST, /* its shim was killed or the machine rebooted under it; no exit code */
 };
 
 struct container_state {
     enum container_status status;
-    bool rebooted;       /* SHIM_LOST: with its machine's boot. EXITED: at its shutdown */
+    bool rebooted;       /* SHIM_LOST: lost in a reboot. EXITED: stopped by a shutdown */
     int64_t run;         /* of the latest start, 0: none */
-    int64_t stop_due_ms; /* running: it had its stop signal, and is killed then (boot time) */
+    int64_t stop_due_ms; /* running, after its stop signal: when it is killed (boot time) */
     pid_t pid;           /* of its first process, when running */
     bool paused;         /* running, and frozen (freeze.h) */
     bool asleep;         /* running, and frozen because it is idle (sleep.h); then not paused */
     int exit_code;       /* 0..255; 128 + signal */
     bool oom_killed;
-    int64_t oom_kills;   /* processes of this run that the kernel ended for want of memory */
+    int64_t oom_kills;   /* processes of this run that the kernel killed for lack of memory */
     int64_t started_ms;  /* wall clock, 0: unknown */
     int64_t finished_ms; /* likewise */
-    /* Of a container with steps (step.h): */
-    int64_t step;       /* the one that all of the above is about; 0: its own program */
+    /* For a container with init containers ("steps", step.h): */
+    int64_t step;       /* the step that the fields above describe; 0: the main program */
     int64_t steps_done; /* those up to this one need not run again before the next boot */
     bool past_steps;    /* its own program has been started, also in an earlier boot */
 };
@@ -53,32 +54,33 @@ struct container_state {
  * is not here, ERR_INVALID with the field's name for what cannot be honoured. */
 int container_create(struct runtime *rt, const struct container_spec *spec, struct err *err);
 
-/* True when container @id is here and cannot start for what a power cut did to its own files: it
- * can only be removed. */
+/* True when container @id exists but cannot start, because a power cut damaged its files. It can
+ * only be removed. */
 bool container_is_damaged(struct runtime *rt, const char *id);
 
-/* Mount its root, write the bundle, start the shim and with it run number @run (greater than any
- * before, or that of a stopped sleeper). Returns once the program was executed; ERR_FAILED has the
- * OCI runtime's own words when it was not ("exec: \"foo\": not found"). */
+/* Mount the root, write the bundle, and start the shim for run number @run. @run must be greater
+ * than any earlier one, unless it resumes a container that was stopped as idle (sleep.h). Returns
+ * once the program has been executed. If that fails, ERR_FAILED has the OCI runtime's message
+ * ("exec: \"foo\": not found"). */
 int container_start(struct runtime *rt, const char *id, int64_t run, struct err *err);
 
-/* Its run is killed by its shim at @boot_ms (CLOCK_BOOTTIME), whatever becomes of this program,
- * unless that is put off by another call before. To be set before the start; 0: none. A small file
- * in the run folder is written. Any thread. */
+/* Have the shim kill the run at @boot_ms (CLOCK_BOOTTIME), even if this process dies. A later call
+ * can postpone the deadline; 0 means none. Set it before the start. This writes a small file in the
+ * run directory. Any thread. */
 int container_set_deadline(struct runtime *rt, const char *id, int64_t boot_ms, struct err *err);
 
-/* Send @signal (0: its stop signal) to its first process. ERR_NOTFOUND when it does not run. One
- * that is paused goes on when it is to end (0, SIGTERM, SIGKILL); any other signal waits there. */
+/* Send @signal (0: its stop signal) to its first process. ERR_NOTFOUND when it does not run. A
+ * paused container is resumed for 0, SIGTERM and SIGKILL; any other signal stays pending. */
 int container_signal(struct runtime *rt, const char *id, int signal, struct err *err);
 
-/* What becomes of a stop signal. */
+/* The result of sending a stop signal. */
 struct container_stop {
     char signal[16]; /* "SIGTERM"; "" is not known */
-    bool unheard;    /* its first process has no handler, so the kernel gives it no such signal */
+    bool unheard;    /* its first process has no handler, so the kernel drops the signal */
 };
 
-/* Send its stop signal to a container that is to be killed at @due_ms (boot time), and note that:
- * as long as the run lasts its state has it. ERR_NOTFOUND when it does not run. */
+/* Send the stop signal, and record that the container is to be killed at @due_ms (boot time). Its
+ * state shows that as stop_due_ms until the run ends. ERR_NOTFOUND when it does not run. */
 int container_stop(struct runtime *rt, const char *id, int64_t due_ms, struct container_stop *ret,
                    struct err *err);
 
@@ -86,7 +88,7 @@ int container_stop(struct runtime *rt, const char *id, int64_t due_ms, struct co
  * does not run. */
 int container_kill(struct runtime *rt, const char *id, struct err *err);
 
-/* How it is, now. */
+/* Read the container's current state. */
 int container_state(struct runtime *rt, const char *id, struct container_state *ret_state,
                     struct err *err);
 
@@ -115,9 +117,9 @@ int container_exec_as_user(struct runtime *rt, const char *id, const char *const
 /* Kill it if it runs, unmount, delete its cgroups, logs and files. Fine when it does not exist. */
 int container_remove(struct runtime *rt, const char *id, struct err *err);
 
-/* A folder in which a file named ID changes whenever a run of container ID ends: to be watched with
- * inotify so that an end is noticed at once. A killed shim cannot write there: look at the states
- * every few seconds too. Borrowed. */
+/* The directory in which a file named ID changes whenever a run of container ID ends. Watch it with
+ * inotify to notice exits at once. A killed shim cannot write there, so also poll the states every
+ * few seconds. Borrowed. */
 const char *container_exits_dir(const struct runtime *rt);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * expand - the variables and arguments of a container that has container_spec.expand.
+ * expand - expand $(NAME) in the variables and arguments of a container that sets
+ * container_spec.expand.
  *
  * They are expanded at each start (base/container/expansion.h), so a secret gets only into the
  * bundle in the run directory, and not into the container's record. Blocking; any thread.
@@ -25,8 +26,8 @@ int container_expand(const struct container_spec *spec, const struct image *imag
                      const struct buf *secrets, const char *state_dir,
                      struct container_spec *ret_spec, struct err *err);
 
-/* If the arguments of container @id have a secret, cut those of all its @n @processes off. Call it
- * before you show them: a child often gets the arguments of its parent. */
+/* If the arguments of container @id have a secret, remove the arguments from all its @n @processes.
+ * Call it before you show them: a child often gets the arguments of its parent. */
 void container_hide_arguments(struct runtime *rt, const char *id,
                               struct container_process *processes, size_t n);
 

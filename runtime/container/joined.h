@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * joined - the PID and IPC namespaces that a starting container takes from running ones.
+ * joined - find the PID and IPC namespaces of other containers that a starting container joins.
  *
  * They are looked up at each start, because every run of the other container has new ones.
  * Blocking; any thread.

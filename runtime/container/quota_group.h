@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * quota_group - cgroups that limit several containers together, on version 1 and 2.
+ * quota_group - cgroups (v1 or v2) that enforce a quota on several containers together.
  *
  * A group is named by its path below PARENT/container, and each part of it begins with
  * QUOTA_GROUP_PREFIX, which no container's ID does. A container enters its group when it starts.

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * scratch_container - a twin of a task's container, in which a dump can be loaded without harm.
+ * scratch_container - an isolated clone of a task's container, for loading a database dump safely.
  *
  * It has the same image, command, variables and secrets, but no network, devices or namespaces of
  * the node. It mounts none of the task's directories, since even a read-only one may have the
  * socket of the real server. It gets a copy of each small one, and an empty directory for the
  * others.
  *
- * One that a killed daemon leaves is removed by the next, like any container without a task.
+ * If the daemon is killed, the next daemon removes the clone, like any container without a task.
  * Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_DATABASE_SCRATCH_CONTAINER_H
@@ -28,7 +28,7 @@ struct scratch_container {
     int64_t lifetime_ms; /* after which it is killed */
 };
 
-/* Create and start it. Returns ERR_UNSUPPORTED if the original can have no such twin. Call
+/* Create and start it. Returns ERR_UNSUPPORTED if the original cannot be cloned. Call
  * scratch_container_remove() in any case. */
 int scratch_container_start(const struct scratch_container *scratch, struct err *err);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * conversion - copy the files of a volume that gets or loses its second copy, in passes.
+ * conversion - convert an ordinary volume to a replicated one or back, by copying its files in
+ * passes.
  *
  *     conversion_new() → conversion_copy_ahead() ... → (the writers stop) → conversion_finish()
  *

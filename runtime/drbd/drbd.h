@@ -2,12 +2,13 @@
 /*
  * drbd - drive the kernel's DRBD 8.4 with drbdsetup and drbdmeta. No other file runs them.
  *
- * A primary that loses its peer freezes, and the kernel runs our helper (runtime/shim/fence.c).
- * That lets it go on only while the device has a permit. Never disconnect politely: the primary
- * would go on without asking.
+ * A primary that loses its peer freezes, and the kernel runs our helper (runtime/shim/fence.c). The
+ * helper lets it continue only while the device has a permit (drbd_grant()). Never disconnect
+ * cleanly, because the primary would then continue without running the helper.
  *
  * What a restarted daemon must know of a device is in RUN_DIR/drbd. Functions that change a device
- * block, and run one at a time, also beside a program that a killed daemon left. Any thread.
+ * block, and run one at a time, even if a killed daemon has left one of these tools running. Any
+ * thread.
  */
 #ifndef WHERRY_RUNTIME_DRBD_DRBD_H
 #define WHERRY_RUNTIME_DRBD_DRBD_H
@@ -20,7 +21,7 @@ struct drbd_peer {
     struct in_addr local, remote;
     int port;
     char secret[64];
-    bool can_verify; /* DRBD refuses a peer that has this set otherwise */
+    bool can_verify; /* DRBD refuses a peer whose setting differs */
 };
 
 /* 0 when this machine can hold copies; otherwise ERR_UNSUPPORTED says what is missing. @run_dir

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* drbd_holder - which process keeps a replicated volume from being released. */
+/* drbd_holder - find the process that keeps a replicated volume from being released. */
 #ifndef WHERRY_RUNTIME_DRBD_DRBD_HOLDER_H
 #define WHERRY_RUNTIME_DRBD_DRBD_HOLDER_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * drbd_stamp - a counter beside a copy's image, which shows that its disk has gone back in time.
+ * drbd_stamp - a counter beside a copy's image, which detects that its disk was rolled back.
  *
  * Steps 7 and 8 in store/replication/replication.h say how it is used. Blocking; any thread.
  */

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * image_adopt - make this machine a holder of something that was pushed.
+ * image_adopt - store on this node an image or artifact that was pushed to the cluster's registry.
  *
  * The image for this machine is unpacked and listed like a loaded one. Everything else that the
- * document names, such as other platforms, is kept as further blobs of that image. With nothing to
- * run here, the document is listed by itself: image_find() does not find it, but it is pruned and
- * checked like the others. Blocking; any thread.
+ * pushed manifest or index names, such as other platforms, is kept as further blobs of that image.
+ * If nothing in it can run here, the manifest or index is listed by itself: image_find() does not
+ * find it, but it is pruned and checked like the others. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_IMAGE_ADOPT_H
 #define WHERRY_RUNTIME_IMAGE_IMAGE_ADOPT_H

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * image_catalog - the names that were pushed to the cluster, as the daemon last said.
+ * image_catalog - the list of image names that were pushed to the cluster, which the daemon keeps
+ * up to date.
  *
  * For these names the catalog is the registry: nobody else is asked what a tag stands for, and the
  * content comes from peers. "HOST/shop:2" means "shop:2" if shop was pushed to HOST. In memory
@@ -47,8 +48,9 @@ void image_catalog_versions(struct runtime *rt, const struct image_listing *list
 /* True when this machine gave the tag of @listed to another image after the push. Blocks. */
 bool image_catalog_hides(struct runtime *rt, const struct image_listing *listed);
 
-/* After the normalized @name was pushed or removed: give it to that image if it is here, else take
- * it off. What services and containers need stays. Blocks. */
+/* Call this after the normalized @name was pushed or removed. It points the name at the pushed
+ * image if that is on this node, and otherwise removes the name. Images that services and
+ * containers need are kept. Blocks. */
 int image_catalog_follow(struct runtime *rt, const char *name, struct err *err);
 
 /* True when a pushed tag stands for this machine's manifest @digest, or for its index. Blocks. */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * image_gzip_tokens - layers as windows of tokens, and back (base/delta/gzip_tokens.h). Layers are
- * hostile, so wherry-image does the work. Blocking; any thread.
+ * image_gzip_tokens - convert gzip layers to tokens for delta transfer, and back
+ * (base/delta/gzip_tokens.h). Layers are hostile, so wherry-image does the work. Blocking; any
+ * thread.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_IMAGE_GZIP_TOKENS_H
 #define WHERRY_RUNTIME_IMAGE_IMAGE_GZIP_TOKENS_H

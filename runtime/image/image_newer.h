@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * image_newer - has a tag moved, and are there newer versions beside it? Any thread.
+ * image_newer - check whether a tag points to a new image, and whether newer version tags exist.
+ * Any thread.
  *
- * Tags are compared as format/image_version.h says. An image that was created before the running
- * one is never newer, whatever its tag. Images that give no real date are compared by their tags
- * alone.
+ * Tags are compared as format/image_tag_version.h says. An image that was created before the
+ * running one is never newer, whatever its tag. Images that give no real date are compared by their
+ * tags alone.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_IMAGE_NEWER_H
 #define WHERRY_RUNTIME_IMAGE_IMAGE_NEWER_H

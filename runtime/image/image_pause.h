@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * image_pause - the images that a busy registry is not asked for again yet.
+ * image_pause - back off from pulling an image while its registry is busy.
  *
  * A pause lasts as long as the registry's Retry-After. It also grows with the outage, to five
  * minutes, however many pulls fail in it. Only a status 429 or 5xx starts one, so a missing image

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * image_similar - the blob here that a new layer is probably a later version of. Blocking; any
- * thread.
+ * image_similar - find a local blob that is probably an earlier version of a new layer. Blocking;
+ * any thread.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_IMAGE_SIMILAR_H
 #define WHERRY_RUNTIME_IMAGE_IMAGE_SIMILAR_H
@@ -11,7 +11,7 @@
 struct buf;
 struct runtime;
 
-/* Among the newest images that are called like @name, whatever their registries and tags, find the
+/* Among the newest images with the same name as @name, whatever their registries and tags, find the
  * layer whose size is nearest to @size. False: none is near, or @size is not worth it. */
 bool image_similar_layer(struct runtime *rt, const char *name, int64_t size,
                          struct image_blob *ret);

@@ -2,9 +2,9 @@
 /*
  * image_upload - blobs that clients push, before a manifest names them.
  *
- * An upload is the file images/push/ID and nothing else, so it outlives the daemon. One that rests
- * for IMAGE_UPLOAD_S is given up, and a finished blob is safe from pruning for as long. Blocking;
- * any thread.
+ * An upload is the file images/push/ID and nothing else, so it outlives the daemon. An upload that
+ * is idle for IMAGE_UPLOAD_S is abandoned, and a finished blob is safe from pruning for as long.
+ * Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_IMAGE_UPLOAD_H
 #define WHERRY_RUNTIME_IMAGE_IMAGE_UPLOAD_H
@@ -35,7 +35,8 @@ int image_upload_open(struct runtime *rt, const char *id, struct image_upload *r
 /* Let others open it. Fine when it is closed. */
 void image_upload_close(struct image_upload *u);
 
-/* Append to it. On a full disk unused images make way; else the upload is deleted: ERR_NOSPACE. */
+/* Append to it. On a full disk, unused images are pruned. If that does not help, the upload is
+ * deleted and ERR_NOSPACE is returned. */
 int image_upload_write(struct runtime *rt, struct image_upload *u, const void *data, size_t len,
                        struct err *err);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * load_names - what the images of an archive are called, and where they get it from: the archive,
- * its file's name, or whoever loads it.
+ * load_names - choose the names of the images that are loaded from an archive. A name comes from
+ * the archive, from its file name, or from the user.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_LOAD_NAMES_H
 #define WHERRY_RUNTIME_IMAGE_LOAD_NAMES_H
@@ -9,12 +9,12 @@
 struct err;
 struct image_fetch;
 
-/* Replace the names in @f by normalized ones.
- *
- * @name, or NULL, is for an archive of one image; where some have names, one of these. The archive
- * may give only tags (":v1"): they go behind @name if that has none, else behind the name of the
- * file @archive ("app.tar.gz"; "" when it has none). Beside others an image without a name goes by
- * its digest: nobody could give it one. ERR_INVALID asks for a name. */
+/* Replace the names in @f with normalized ones. @name, which may be NULL, renames the archive's
+ * only image; if some images have names, the unnamed ones are dropped first. An archive may give
+ * only tags (":v1"). They are appended to @name if that has no tag, and without @name to a name
+ * made from the file name @archive ("app.tar.gz", or "" if there is none). An unnamed image among
+ * several is named by its digest, because the user cannot name it. ERR_INVALID if a name is
+ * needed. */
 int load_names_settle(struct image_fetch *f, const char *name, const char *archive,
                       struct err *err);
 

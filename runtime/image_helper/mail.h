@@ -28,8 +28,8 @@ void mail_configure(CURL *curl, const char *url, bool plain, bool has_ca,
 /* True if @code is a failure of optional TLS; @curl is then set up to try again without it. */
 bool mail_fall_back(CURL *curl, struct mail_dialog *dialog, CURLcode code);
 
-/* ERR_UNAVAILABLE for a mail that was not taken: in the server's words if there are any, else in
- * libcurl's @why. */
+/* ERR_UNAVAILABLE for a mail that was not accepted. The message is the server's reply if there is
+ * one, and otherwise libcurl's @why. */
 int mail_explain(const struct mail_dialog *dialog, CURLcode code, const char *why, struct err *err);
 
 #endif

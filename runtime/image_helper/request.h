@@ -2,7 +2,7 @@
 /*
  * request - one HTTP request, or one mail, on behalf of the daemon (node/common/http_client.h).
  *
- * The request is a JSON object with the members of struct http_client_request. The answer goes to
+ * The request is a JSON object with the fields of struct http_client_request. The answer goes to
  * standard output, before the last line of report.h:
  *
  *     answer STATUS HEADER-BYTES BODY-BYTES, a new line, the headers, the body

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * floating_address - an address that this machine has for a few seconds at a time, on the link
- * whose range it lies in. The kernel takes it away when nobody renews it.
+ * floating_address - hold a floating IP address, on the interface whose subnet contains it. The
+ * address is assigned for a few seconds at a time, and the kernel removes it unless it is renewed.
  *
  * Blocking; any thread.
  */
@@ -14,15 +14,16 @@
 
 struct err;
 
-/* Could this machine take @address, and does nobody else answer at it? Takes up to a second. */
+/* Check that this machine can take @address and that no other host answers at it. Takes up to a
+ * second. */
 int floating_address_check(const struct in6_addr *address, struct err *err);
 
-/* Have @address for @seconds from now. With @announce, tell the neighbours that it is here (RFC
+/* Hold @address for @seconds from now. With @announce, tell the neighbours that it is here (RFC
  * 5227, section 2.3; RFC 4861, section 7.2.6). Fails while the link has no carrier. */
 int floating_address_hold(const struct in6_addr *address, uint32_t seconds, bool announce,
                           struct err *err);
 
-/* Give it up, if it is here. An error says why it could not be held now. */
+/* Remove @address if it is assigned here. An error says why this machine could not hold it now. */
 int floating_address_drop(const struct in6_addr *address, struct err *err);
 
 #endif

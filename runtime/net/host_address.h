@@ -43,8 +43,8 @@ int host_address_find6(struct in_addr beside, const struct in6_addr *current, st
 /* True if other machines may be at the far end of @dev. Pure. */
 bool host_address_leads_out(const struct netdevs *devs, const struct netdev *dev);
 
-/* Begin to hear of new and removed IPv6 addresses, and with @four of IPv4 addresses too. Returns a
- * descriptor to poll and close, or a code. */
+/* Watch for new and removed IPv6 addresses, and with @four IPv4 addresses too. Returns a descriptor
+ * to poll and close, or a code. */
 int host_address_watch_open(bool four, struct err *err);
 
 /* Read all that has arrived; never blocks. True if any address but a link-local one changed. */

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * netwatch - hears when somebody else changes what our part of the network stands on.
+ * netwatch - detect when another program changes the network configuration that Wherry relies on.
  *
- * Whoever configures links (systemd-networkd, NetworkManager, a firewall) may take away routes and
- * rules that it does not know, at a reload or a restart. The kernel tells of that at once, so that
- * they need not be missed until somebody looks. What this process changes itself does not count.
+ * systemd-networkd, NetworkManager or a firewall may delete routes and rules that it does not know
+ * when it reloads or restarts. The kernel reports that at once, so they can be restored without
+ * waiting for the next poll. Changes by this process are ignored.
  *
  *     fd = netwatch_open(NETLINK_ROUTE, err);      of the calling thread's namespace
- *     readable: if (netwatch_read(fd)) look and mend
+ *     readable: if (netwatch_read(fd)) check and fix
  */
 #ifndef WHERRY_RUNTIME_NET_NETWATCH_H
 #define WHERRY_RUNTIME_NET_NETWATCH_H
@@ -16,12 +16,12 @@
 
 struct err;
 
-/* Begin to hear of links, addresses, routes and rules (NETLINK_ROUTE), or of nftables
+/* Subscribe to changes of links, addresses, routes and rules (NETLINK_ROUTE), or of nftables
  * (NETLINK_NETFILTER). Returns a descriptor to be polled and closed, or a code. */
 int netwatch_open(int bus, struct err *err);
 
-/* Read all that has come; never blocks. True when something of ours may be gone, or other rules are
- * there now. */
+/* Read all pending events; never blocks. True if something of ours may be gone, or if the rules
+ * have changed. */
 bool netwatch_read(int fd);
 
 #endif

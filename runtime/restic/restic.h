@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restic - one restic repository, used through the program (0.14 or later).
+ * restic - back up to and restore from a restic repository, by running restic 0.14 or later.
  *
  * Each call runs restic confined and at low priority. It sees only its cache and the paths that the
  * call names, and it dies with the calling thread.
@@ -17,7 +17,7 @@
  *
  * Reading takes no lock, so it works on a full or read-only target, and beside a stale lock.
  *
- * Errors have a reason where restic tells one: TARGET_UNREACHABLE, TARGET_DENIED, TARGET_FULL,
+ * Errors have a reason if restic reports one: TARGET_UNREACHABLE, TARGET_DENIED, TARGET_FULL,
  * TARGET_LOCKED, NO_REPOSITORY, WRONG_RECOVERY_KEY, BACKUP_DAMAGED or RESTIC_MISSING. Their
  * messages say what to do, and contain no secret. A call that makes no progress ends with
  * ERR_TIMEOUT and TARGET_UNREACHABLE. After ERR_CONFLICT with TARGET_LOCKED, it can be repeated at
@@ -62,7 +62,7 @@ void restic_drop_caches(const struct runtime *rt, const char *const *urls, size_
 
 /* Check that the repository opens, and return its ID. With @ret_created, it must also be writable;
  * a missing one is created, and that is reported there. No other call creates a repository. Pass
- * NULL where one is known to have been: its share may only be unmounted. */
+ * NULL if the repository is known to have existed, because its share may just be unmounted. */
 int restic_open(const struct restic *r, char ret_id[RESTIC_ID_SIZE], bool *ret_created,
                 struct err *err);
 

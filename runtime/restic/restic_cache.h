@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restic_cache - a target's directory on this node, DATA/restic/HASH. Blocking; any thread.
+ * restic_cache - this node's cache directory for a backup target, DATA/restic/HASH. Blocking; any
+ * thread.
  *
- * It has cache/, restic's encrypted copy of the repository's metadata, and tmp/ for packs on their
- * way. Either can be deleted while no restic runs, which a lock on the directory tells.
+ * It has cache/, restic's encrypted copy of the repository's metadata, and tmp/ for packs in
+ * transit. Both can be deleted while restic is not running, which a lock on the directory shows.
  * restic_parent.h keeps its files there too.
  */
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_CACHE_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restic_damage - what a check has complained about, and which snapshots that affects.
+ * restic_damage - collect the damage that 'restic check' reports, and find the affected snapshots.
  *
  * It comes from the text of restic's errors, so it is good for a report and for nothing else.
  * Blocking; any thread.

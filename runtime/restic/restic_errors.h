@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restic_errors - what the standard error of restic and ssh means. Pure.
+ * restic_errors - classify the error output of restic and ssh. Pure.
  *
  * restic 0.14 exits with 1 for every failure, and all versions exit with 0 after some, so the text
  * decides.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restic_key_file - set what it costs to open a new repository.
+ * restic_key_file - set the scrypt cost of a new repository's key.
  *
  * restic stretches its password with scrypt at every start, at a cost that took half a second when
  * the repository was created. A recovery key that Wherry generated has 160 random bits, and gains

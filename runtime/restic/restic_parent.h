@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restic_parent - the snapshot from which a backup of a copy may take the unchanged files.
+ * restic_parent - choose the parent snapshot when a temporary copy of a volume is backed up, so
+ * that restic can skip unchanged files.
  *
- * In a copy, restic can only compare sizes and modification times. So the node keeps the stamps of
- * the originals for the last such snapshot of each path, beside restic's cache. Without them, as
- * for a snapshot from another node or an older release, every file is read. Blocking; any thread.
+ * In a copy, restic can only compare sizes and modification times. So the node keeps the originals'
+ * stamps (runtime/common/file_stamps.h) for the last such snapshot of each path, beside restic's
+ * cache. Without them, as for a snapshot from another node or an older release, every file is read.
+ * Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_PARENT_H
 #define WHERRY_RUNTIME_RESTIC_RESTIC_PARENT_H

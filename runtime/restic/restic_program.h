@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restic_program - find restic and the programs beside it, and tell its version. Blocking; any
- * thread.
+ * restic_program - find restic and the other binaries that backups need, and check its version.
+ * Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_PROGRAM_H
 #define WHERRY_RUNTIME_RESTIC_RESTIC_PROGRAM_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restic_target - give a sandbox its way to the repository. Blocking; any thread.
+ * restic_target - give restic's sandbox access to the repository. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_TARGET_H
 #define WHERRY_RUNTIME_RESTIC_RESTIC_TARGET_H

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * swap_out - have the kernel take back the memory of a frozen container, and tell how much memory
- * is left for containers.
+ * swap_out - swap out a frozen container, and report how much memory is left for containers.
  *
- * By memory.reclaim on cgroup v2 (Linux 5.19), and memory.force_empty on v1. Everything blocks; any
- * thread.
+ * It uses memory.reclaim on cgroup v2 (Linux 5.19), and memory.force_empty on v1. Everything
+ * blocks; any thread.
  */
 #ifndef WHERRY_RUNTIME_SWAP_SWAP_OUT_H
 #define WHERRY_RUNTIME_SWAP_SWAP_OUT_H

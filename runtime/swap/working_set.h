@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * working_set - the few pages that a sleeping container needs for its first request.
+ * working_set - prefetch the few pages that a sleeping container needs for its first request.
  *
- * Read from swap one fault at a time, they are most of a wake-up. So they are noted just after a
- * wake-up, when nothing else is mapped yet, and read back as soon as the container has been swapped
- * out again. They then wait in the swap cache, which the kernel can drop without writing. The same
- * goes for its program files, which other containers of the image may be using too.
+ * Reading them from swap one page fault at a time takes most of a wake-up. So they are noted just
+ * after a wake-up, when nothing else is mapped yet, and read back as soon as the container has been
+ * swapped out again. They then wait in the swap cache, which the kernel can drop without writing.
+ * The same goes for its program files, which other containers of the image may be using too.
  *
- * Before its first wake-up they are not known. So its memory is written in the order of its
- * addresses, which lets that wake-up read all of it back with few large requests.
+ * The pages are not known before the first wake-up. So the container's memory is written in the
+ * order of its addresses, which lets that wake-up read all of it back with few large requests.
  *
- * By /proc/PID/pagemap and process_madvise(2). All of it is only a hint, so nothing here fails.
- * Everything blocks; any thread.
+ * It uses /proc/PID/pagemap and process_madvise(2). All of it is only a hint, so nothing here
+ * fails. Everything blocks; any thread.
  */
 #ifndef WHERRY_RUNTIME_SWAP_WORKING_SET_H
 #define WHERRY_RUNTIME_SWAP_WORKING_SET_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* In the guest: has crun start the container or a command in it, and carries its streams. */
+/* In the guest: starts the container or a command in it with crun, and relays its streams. */
 #include "base/fs/file.h"
 #include "base/time/clock.h"
 #include "runtime/vm/vm.h"

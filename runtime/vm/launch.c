@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Has the host's crun make the jail, or enter it. */
+/* Runs the host's crun to create or enter the jail, the container that confines QEMU (vm.h). */
 #include "base/fs/file.h"
 #include "runtime/vm/vm.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a host needs: programs, KVM, and a folder with the guests' kernel and its modules. */
+/* Checks and sets up what a host needs: binaries, KVM, and the guest kernel with its modules. */
 #include "base/fs/file.h"
 #include "base/os/process.h"
 #include "runtime/vm/vm.h"

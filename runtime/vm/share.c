@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The container's files in the jail. They are there twice:
+ * Mounts the container's files in the jail (vm.h), in two places:
  *
  * - Side by side below VM_SHARE, for the guest. The host's kernel enforces "read-only".
  * - Put together at the root's path in the bundle, where 'cp' looks for them

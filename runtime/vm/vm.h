@@ -2,9 +2,9 @@
 /*
  * vm - wherry-vm, an OCI runtime that runs each container in a virtual machine.
  *
- * crun does the containing twice. On the host it makes the jail: the task's control group and
- * network namespace, a PID namespace, and a root with only programs and the container's files. In
- * the guest it runs the container, so that users, capabilities and seccomp work as usual.
+ * crun is used twice. On the host it creates the "jail" that confines QEMU: the task's control
+ * group and network namespace, a PID namespace, and a root with only binaries and the container's
+ * files. In the guest it runs the container, so that users, capabilities and seccomp work as usual.
  *
  *     host    wherry-vm run ─► crun ─► monitor (process 1 of the jail) ─► virtiofsd, QEMU, mux
  *             wherry-vm exec ─► crun ─► relay
@@ -36,7 +36,7 @@ struct netlink;
 enum {
     VM_QEMU_UID = 65510, /* from the range that Debian gives to no account */
     VM_RELAY_UID = 65511,
-    VM_STATUS_FD = 3,  /* of monitor and relay: closed at the start, or told why that failed */
+    VM_STATUS_FD = 3,  /* of monitor and relay: closed after the start, or gets the start's error */
     VM_REQUEST_FD = 4, /* of a relay: the data of its VM_EXEC */
     VM_LINKS_MAX = 16,
     VM_EXIT_NOT_STARTED = 127,
@@ -76,7 +76,7 @@ extern const char *const vm_modules[];
 /* The path of crun, or NULL. */
 const char *vm_find_crun(void);
 
-/* Find the programs, and see that the kernel in @dir can be booted here. @err says what to do. */
+/* Find the binaries, and check that the kernel in @dir can be booted here. @err says what to do. */
 int vm_host_check(const char *dir, struct vm_host *ret, struct err *err);
 
 /* Put the kernel that @args name into @dir, atomically and durably. */

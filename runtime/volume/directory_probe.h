@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * directory_probe - what is at a path, in terms that survive a reboot, and whether it has data.
+ * directory_probe - identify what is at a path, in a way that survives a reboot, and check whether
+ * it has data.
  *
  * Nothing is written. Blocking, and it may hang on a network file system: call mount_probe() first.
  * Any thread.

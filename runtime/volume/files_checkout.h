@@ -3,9 +3,9 @@
  * files_checkout - which files of a volume a deploy may delete.
  *
  * Several checkouts of a project deploy into one volume, and they differ in what Git ignores. A
- * file that a set lacks is deleted only if the same checkout has sent it before. A checkout is
- * named by any text; the nameless one of older clients, and FILES_ANY_CHECKOUT, speak for all.
- * Pure.
+ * file that a set lacks is deleted only if the same checkout has sent it before. A checkout's name
+ * is any text. The unnamed checkout of older clients and FILES_ANY_CHECKOUT stand for all
+ * checkouts. Pure.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_FILES_CHECKOUT_H
 #define WHERRY_RUNTIME_VOLUME_FILES_CHECKOUT_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * files_copy - this machine's copies of the files that travel with deploys, for containers to
+ * files_copy - this node's copies of the project files that a deploy uploads, which containers
  * mount.
  *
  *     DATA_DIR/files/KEY.VERSION/data/       the files
@@ -35,7 +35,7 @@ struct files_copy {
 int files_copy_take(struct runtime *rt, const struct files_copy *copy, char **ret_folder,
                     struct err *err);
 
-/* Note @digests as those of the files that container @user has. True when they were others. */
+/* Record @digests as the file sets that container @user has. True if that is a change. */
 bool files_copy_note(struct runtime *rt, const char *user, const char *digests);
 
 /* Container @user is gone: delete the copies that nobody needs any more, large ones in the

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * files_merge - bring a folder from one file set to the next, around what programs wrote in it.
+ * files_merge - update a folder from one file set to the next, keeping what containers wrote.
  *
  * Only entries that differ between the two sets are touched:
  *

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * identity - is a volume or a host path still the one that has held data?
+ * identity - keep containers from starting on a volume or host path that has lost its data.
  *
  * A key names the storage: a volume's name, or an absolute path. For each key this node records
  * which directory it was and whether it has held data (identity_record.h). Nothing is written to
@@ -10,8 +10,9 @@
  *     another directory that contains data, such as a copy;
  *
  * but not on a missing one, another empty one, or the one that its disk normally covers. No volume
- * may be used while the disk for all of them is missing (volumes_disk.h). Nor may what a move has
- * left behind, in a cluster that was restored from a state that does not know of that move.
+ * may be used while the disk for all of them is missing (volumes_disk.h). The old data that a move
+ * left behind may not be used either, if the cluster was restored from a backup that predates the
+ * move.
  *
  *     storage_identity_check → (create what is missing) → storage_identity_note → start
  *
@@ -41,7 +42,7 @@ char *storage_identity_path(const struct runtime *rt, const char *key);
 
 /* 0 when a container may start on it. Otherwise ERR_UNAVAILABLE with REASON_STORAGE_MISSING and a
  * message that names the path and the way out, or the error of looking at it. The code is
- * ERR_CONFLICT if the data is there, but has moved on. */
+ * ERR_CONFLICT if the data is there, but was moved to another node. */
 int storage_identity_check(const struct runtime *rt, const struct storage_use *use,
                            struct err *err);
 
@@ -60,9 +61,9 @@ void storage_identity_survey(const struct runtime *rt, const struct storage_use 
 /* The cluster's state says that it has held data: record that, unless there is a record. */
 void storage_identity_expect(const struct runtime *rt, const char *key);
 
-/* The cluster of @use has copied its last changes to @node. That counts until it is used or
- * accepted here, or @node is NULL. A failure is only logged, since a full disk must not keep a
- * volume from leaving. */
+/* Record that the cluster of @use has copied the last changes to @node. The record holds until the
+ * storage is used or accepted here, or until a call with a NULL @node. A failure is only logged,
+ * since a full disk must not keep a volume from leaving. */
 void storage_identity_set_moved(const struct runtime *rt, const struct storage_use *use,
                                 const char *node);
 

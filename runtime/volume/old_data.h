@@ -20,8 +20,9 @@ struct old_note {
     char *volume; /* whose data it was */
     char *reason; /* for people: "replaced by backup 1f2e3d4c" */
     int64_t since_ms;
-    bool was_copied; /* to or from another node, and not replaced */
-    char *entry;     /* if it is only this path of the volume, whose last component it has */
+    bool was_copied; /* it was copied to or from another node, not replaced */
+    /* If set, only this path of the volume was kept, under its last component. */
+    char *entry;
 } RECORD(old_note);
 
 /* Return an unused name for old data of @volume, which the caller frees. */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * volume_replace - the checks before a volume's files are replaced, and the replacement of a volume
- * that no task has to be stopped for.
+ * volume_replace - check that a volume's files can be replaced, and replace them if no task has to
+ * be stopped.
  *
- * For the others, the cluster carries out an operation (store/offsite/offsite.h). Blocking; any
- * thread.
+ * If tasks have to be stopped, the cluster carries out an operation (store/offsite/offsite.h).
+ * Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_VOLUME_REPLACE_H
 #define WHERRY_RUNTIME_VOLUME_VOLUME_REPLACE_H

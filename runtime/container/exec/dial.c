@@ -12,8 +12,9 @@
 
 #include <errno.h>
 
-/* The network namespace that the container was given, or its first process's: the machine's, as was
- * asked for. A virtual machine's monitor may be there for any container. */
+/* Find the network namespace that the container was given. Only one that asked for the host's
+ * network uses that of its first process, because that process may be a virtual machine's
+ * monitor. */
 static int find_network(struct runtime *rt, const char *id, pid_t pid, char **ret_path,
                         struct err *err)
 {

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sleep - a container that is frozen or stopped because it is idle, until somebody needs it.
+ * sleep - freeze or stop an idle container (a "sleeper"), and wake it when it is needed.
  *
- * A frozen sleeper has the file SHIM_FILE_ASLEEP, which tells it from a paused container. Whoever
- * removes that file under the lock of the state folder decides what happens next: an exec, a signal
- * or a request thaws it, and a pause takes it over. So no request can end a pause.
+ * A frozen sleeper has the file SHIM_FILE_ASLEEP, which distinguishes it from a paused container.
+ * Whoever removes that file under the lock of the state folder decides what happens next: an exec,
+ * a signal or a request thaws it, and a pause takes it over. So no request can end a pause.
  *
- * A stopped sleeper has a durable note. While that is there, its run can be started again under the
- * same number, so a wake-up is no restart and continues the same log.
+ * A stopped sleeper has a marker file on disk, its "stop note". While that exists, its run can be
+ * started again under the same number, so a wake-up does not count as a restart and continues the
+ * same log.
  *
  * Each wake-up touches the container's name in container_exits_dir(). Everything blocks; any
  * thread.
@@ -34,8 +35,9 @@ int container_freeze_idle(struct runtime *rt, const char *id, int64_t idle_ms, s
 /* Thaw it if it is a frozen sleeper. */
 void container_wake(struct runtime *rt, const char *id);
 
-/* Somebody is about to use it, which counts like traffic. Thaws a frozen sleeper. For a stopped one
- * it asks for a start, and waits until the note is gone: ERR_TIMEOUT if that takes too long. */
+/* Record that the container is about to be used, which counts like traffic. Thaws a frozen sleeper.
+ * For a stopped one it asks for a start, and waits until the note is gone: ERR_TIMEOUT if that
+ * takes too long. */
 int container_use(struct runtime *rt, const char *id, struct err *err);
 
 /* Note that run @run is about to be stopped as a sleeper that listened on @ports. Fails like
@@ -50,7 +52,7 @@ bool container_has_stop_note(const struct runtime *rt, const char *id, int64_t r
 /* True if container_use() waits for its start. */
 bool container_is_wanted(const struct runtime *rt, const char *id);
 
-/* Remove the note: it has woken, or is no sleeper any more. */
+/* Remove the note: it has woken, or is no longer a sleeper. */
 void container_drop_stop_note(const struct runtime *rt, const char *id);
 
 /* --- for the other files of runtime/ ---------------------------------------------------------- */

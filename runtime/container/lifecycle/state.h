@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * state - the start and the end of a container's run, as seen from its files. Not for other rooms.
+ * state - track the start and end of a container's run through its files.
  */
 #ifndef WHERRY_RUNTIME_CONTAINER_LIFECYCLE_STATE_H
 #define WHERRY_RUNTIME_CONTAINER_LIFECYCLE_STATE_H
@@ -14,31 +14,32 @@ struct runtime;
 
 #define STATE_FILE_STOPPING "stopping" /* "RUN DUE_BOOT_MS\n" */
 
-/* Say that a run of container @id starts until container_end_start(), also to other threads and
- * processes; a process that dies has ended it. Returns a descriptor for that, or a code. */
+/* Mark container @id as starting, for other threads and processes too. The mark lasts until
+ * container_end_start() or until this process dies. Returns the descriptor to pass to that
+ * function, or an error code. */
 int container_begin_start(const struct runtime *rt, const char *id, struct err *err);
 void container_end_start(int fd);
 
-/* Wait until no shim of it lives, at most @timeout_ms. False if one still does. */
+/* Wait up to @timeout_ms for the container's shim to exit. False if it is still alive. */
 bool container_wait_shim(const struct runtime *rt, const char *id, int timeout_ms);
 
-/* Let a stop of its present run, if one follows within minutes, use signal @number. */
+/* Use signal @number as the stop signal, if the current run is stopped within minutes. */
 int container_choose_stop_signal(struct runtime *rt, const char *id, int number, struct err *err);
 
 /* The signal that stops it: the one that was chosen, its spec's, its image's, or SIGTERM. */
 int container_stop_signal(struct runtime *rt, const char *id, int *ret_signal, struct err *err);
 
-/* What container_stop() noted of run @run in the state folder @dir; 0: nothing. */
+/* The kill time that container_stop() recorded for @run in the state directory @dir; 0: none. */
 int64_t container_stop_due(const char *dir, int64_t run);
 
-/* At the opening of the runtime: finish removals and creations that a crash cut short. */
+/* Finish the removals and creations that a crash interrupted. Call it when the runtime opens. */
 void container_sweep(struct runtime *rt);
 
 /* The first process of container @id and its run, or 0 when it does not run. Cheaper than
  * container_state(). */
 pid_t container_first_process(const struct runtime *rt, const char *id, int64_t *ret_run);
 
-/* True when @run has ended: the number of its first process may be another's by now. */
+/* True when @run has ended, so the pid of its first process may have been reused. */
 bool container_run_has_ended(const struct runtime *rt, const char *id, int64_t run);
 
 #endif

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * step - programs that run in a container's place before its own: init containers.
+ * step - run init containers ("steps") in a container's place, before its main program.
  *
  * A step has its own image, spec and writable layer, but the container's ID, cgroup, log and run
  * number. So whatever stops, kills, limits, adopts or removes the container does that to a step.
  *
  *     container_start_step(1) → EXITED 0 → container_start_step(2) → … → container_start()
  *
- * A durable note says whose the latest process is, so a step's exit is never taken for that of the
- * container's program. What the steps did counts until the next boot. Blocking; any thread.
+ * A note on disk records which step the latest process belongs to, so a step's exit is never taken
+ * for that of the container's program. A finished step need not run again until the next boot.
+ * Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_CONTAINER_LIFECYCLE_STEP_H
 #define WHERRY_RUNTIME_CONTAINER_LIFECYCLE_STEP_H

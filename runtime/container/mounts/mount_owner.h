@@ -2,8 +2,8 @@
 /*
  * mount_owner - give a mounted directory an owner and a mode, without harm to data.
  *
- * Only the directory itself changes, so the size of a volume and the links in it do not matter. And
- * it changes only where that overrules nobody:
+ * Only the directory itself changes, so the size of a volume and the links in it do not matter. It
+ * changes only if that overrides nobody's choice:
  *
  *     it is root's with mode 0755, as it was created                    set
  *     it was just filled from the image                                 set
@@ -26,8 +26,8 @@ bool mount_owner_is_wanted(const struct container_mount *mount);
 bool mount_owner_is_empty(const char *path);
 
 /* Apply the owner and mode of @mount to its source. Containers may control that path after its
- * first @trusted bytes, so no link is followed there. A source that is missing or no directory is
- * fine, and so is a file system that refuses. */
+ * first @trusted bytes, so no link is followed there. A source that is missing or not a directory
+ * is fine, and so is a file system that refuses. */
 int mount_owner_apply(const struct container_mount *mount, size_t trusted, bool just_filled,
                       struct err *err);
 

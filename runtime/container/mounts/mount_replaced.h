@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * mount_replaced - notice that a container has a file or directory that is no longer at its path.
+ * mount_replaced - detect that the source of a container's bind mount was replaced on the host.
  *
- * A bind mount keeps what it was made from, also when that is deleted, renamed or
- * covered by another mount on the host. Blocking; any thread.
+ * A bind mount keeps its original source, even if that is deleted, renamed or covered by another
+ * mount on the host. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_CONTAINER_MOUNTS_MOUNT_REPLACED_H
 #define WHERRY_RUNTIME_CONTAINER_MOUNTS_MOUNT_REPLACED_H

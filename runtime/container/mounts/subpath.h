@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * subpath - mount sources inside a directory that containers can write to.
+ * subpath - safely mount a path inside a directory that containers can write to.
  *
  * A container that shares a volume can replace a subpath with a link to a host directory at any
  * moment, so such a source is never used by its path. It is opened beneath its base, and the OCI

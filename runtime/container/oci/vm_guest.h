@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * vm_guest - the daemon's questions to a container in a virtual machine (runtime/vm/vm.h), whose
- * processes and ports this machine's kernel does not see.
+ * vm_guest - query a container that runs in a virtual machine (runtime/vm/vm.h), whose processes
+ * and ports this machine's kernel does not see.
  *
  * The guest may lie or never answer. Blocking; any thread.
  */

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * record - a container of a pod on disk.
+ * record - store a pod's container on disk.
  *
- * What never changes is a label of its spec in the core, so that one durable write creates both.
- * What changes is a file among the core's files of the container. Blocking.
+ * The fields that never change are a label in the container's spec, so one durable write creates
+ * both. The fields that change are in a file among the container's files in the runtime core
+ * (runtime/container). Blocking.
  */
 #ifndef WHERRY_RUNTIME_CRI_CONTAINER_RECORD_H
 #define WHERRY_RUNTIME_CRI_CONTAINER_RECORD_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * status - keep a container's status in the table in step with the core.
+ * status - keep a container's CRI status (pod/table.h) in sync with the runtime core.
  *
  * It only moves forward: CREATED → RUNNING → EXITED. An exit that a shim recorded is durable in the
  * core; one that is decided here is written to the container's record.

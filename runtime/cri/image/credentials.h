@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * credentials - those of one pull, in the runtime core's form (runtime/common/registry.h). Pure.
+ * credentials - convert the credentials of a pull to the runtime core's form
+ * (runtime/common/registry.h). Pure.
  */
 #ifndef WHERRY_RUNTIME_CRI_IMAGE_CREDENTIALS_H
 #define WHERRY_RUNTIME_CRI_IMAGE_CREDENTIALS_H

@@ -9,8 +9,8 @@
 
 #define CRI_MODE(VALUE) CRI_ENUM(NAMESPACE_MODE, VALUE)
 
-/* Give @config its metadata and all down to its namespace options, where they are missing. The
- * other functions need that. */
+/* Create the missing sub-messages of @config: its metadata, and all that lead to its namespace
+ * options. The other functions need that. */
 void sandbox_config_complete(struct arena *arena, CRI(PodSandboxConfig) *config);
 
 /* ERR_INVALID for what is malformed, ERR_UNSUPPORTED for what wherry-cri cannot do. */

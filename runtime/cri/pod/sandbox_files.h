@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sandbox_files - what a sandbox consists of until a reboot. It needs no process: its namespaces
- * are bind-mounted on files, in RUN_DIR/sandboxes/ID/ but for the network's.
+ * sandbox_files - the namespaces and files of a pod sandbox, which last until a reboot.
+ *
+ * A sandbox needs no process, because its namespaces are bind-mounted on files. All but the network
+ * namespace are in RUN_DIR/sandboxes/ID/.
  *
  * Blocking. The caller holds the sandbox's lock, except for the functions that only read.
  */

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * watcher - the thread that keeps the table true: it notices exits at once, and killed shims and
- * PID namespaces within seconds. A second thread removes abandoned sandboxes after a start, so that
- * a slow CNI plugin delays neither the server nor the first.
+ * watcher - the thread that keeps the table of pods (table.h) up to date.
+ *
+ * It notices exits at once, and killed shims and PID namespaces within seconds. A second thread
+ * removes abandoned sandboxes at startup, so that a slow CNI plugin delays neither the server nor
+ * the first thread.
  */
 #ifndef WHERRY_RUNTIME_CRI_POD_WATCHER_H
 #define WHERRY_RUNTIME_CRI_POD_WATCHER_H

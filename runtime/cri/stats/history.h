@@ -21,7 +21,7 @@ struct layer_size {
 
 struct cri_history *cri_history_new(void);
 
-/* Ends a measurement that is under way. No other call may be. NULL is fine. */
+/* Cancels a running measurement. No other call may be in progress. NULL is fine. */
 void cri_history_free(struct cri_history *history);
 
 /* Note that @id has used @cpu_ns by @now_ns (monotonic). Returns its CPU nanoseconds per second

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * client - an upgraded connection: the socket below a mux.
+ * client - a client's SPDY or WebSocket connection, which carries the streams of a mux (mux.h).
  *
  * A session owns one thread and one client, and loops:
  *

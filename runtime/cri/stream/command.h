@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * command - the connection to a process's shim: to that of a new command, or to the container's.
+ * command - a connection to a shim, to run a new command or to attach to a container.
  *
  *     command_exec(&c, ...) or command_attach(&c, ...)
  *     poll(command_poll(&c, true)); command_receive(&c, on_output, arg); command_send(&c); ...

@@ -60,7 +60,7 @@ struct mux_ops {
     int (*feed)(struct mux *mux, const unsigned char *data, size_t len, struct err *err);
     void (*accept)(struct mux *mux, uint32_t stream);
     void (*send)(struct mux *mux, uint32_t stream, const void *data, size_t len);
-    /* Say that no more is sent on @stream, or refuse it. WebSocket has no words for these. */
+    /* Say that no more is sent on @stream, or refuse it. WebSocket has no such messages. */
     void (*end)(struct mux *mux, uint32_t stream);
     void (*reset)(struct mux *mux, uint32_t stream);
     void (*ping)(struct mux *mux);

@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * compat32 - does this machine of 64 bits run programs of 32 bits too?
+ * compat32 - find out whether this 64-bit machine can run 32-bit binaries.
  *
- * That takes a kernel built for it, none of its switches against it (ia32_emulation=0), and on ARM
- * processors that have the mode. No file says all of that, so a tiny program is started, once.
+ * The kernel must be built for it and must not have it disabled (ia32_emulation=0), and an ARM
+ * processor must have a 32-bit mode. No file reports all of that, so a tiny test binary is run
+ * once.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_FORMAT_COMPAT32_H
 #define WHERRY_RUNTIME_IMAGE_FORMAT_COMPAT32_H
 
 #include <stdbool.h>
 
-/* True when 386 programs run on amd64, or arm ones on arm64. The first call of a process starts a
- * program: a process that confines itself makes it before. Any thread. */
+/* True if 386 binaries run on amd64, or arm binaries on arm64. The first call runs the test binary,
+ * so a process that confines itself must call this beforehand. Any thread. */
 bool machine_runs_32_bits(void);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * image_tag_version - tags as versions. Pure; any thread.
+ * image_tag_version - compare image tags as version numbers. Pure; any thread.
  *
  * A tag is text with groups of numbers in it: "4.0.15.2941-ls290", "RELEASE.2025-01-20T14-49-07Z".
  * Only tags of the same form are compared: the same text, and as many numbers in each group. So

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* index_holding - the rows of what was pushed (image_adopt.h). */
+/* index_pushed - the image index's rows for images that were pushed to the cluster
+ * (image_adopt.h). */
 #include "runtime/image/index/index.h"
 
 #include "base/base.h"

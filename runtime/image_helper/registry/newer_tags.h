@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * newer_tags - what a registry has beside the image that runs. Parameters as in ask.h.
+ * newer_tags - ask a registry for tags, digests and dates, to find newer images. Parameters as in
+ * ask.h.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_HELPER_REGISTRY_NEWER_TAGS_H
 #define WHERRY_RUNTIME_IMAGE_HELPER_REGISTRY_NEWER_TAGS_H

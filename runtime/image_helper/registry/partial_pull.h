@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * partial_pull - a layer from an older version of it, and from a registry only the ranges that
- * differ.
+ * partial_pull - rebuild a layer from an older version, and download only the ranges that differ.
  *
  * A registry lists no chunks, so this needs layers with a table of contents: zstd:chunked or
  * eStargz (partial_pull_plan.c). A table can be wrong, so the caller checks the digest and
@@ -22,12 +21,13 @@ struct partial_pull {
     /* The rest begins zeroed. */
     int64_t old_size;
     size_t at;              /* the registry's endpoint */
-    bool failed;            /* a request did: no more are made */
+    bool failed;            /* a request has failed, so no more are made */
     struct chunk_runs plan; /* of the blob up to the tail */
     struct buf tail;        /* the blob's last bytes */
 };
 
-/* Write as much of the blob as this works for, and count it on the meter. Stops at any fault. */
+/* Write as much of the blob as possible in this way, and report the progress. Stops at the first
+ * error. */
 void partial_pull_blob(struct partial_pull *r);
 
 /* --- for the planner -------------------------------------------------------------------------- */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* partial_pull_toc - which pieces of a layer the old one has, by their tables of contents. */
+/* partial_pull_plan - compare two layers' tables of contents to find the pieces they share. */
 #include "runtime/image_helper/registry/partial_pull.h"
 
 #include "base/base.h"

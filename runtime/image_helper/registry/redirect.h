@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * redirect - other registries, to which one redirects: each is reached as the runtime says, with
- * its own login and never with that of the one that sent us.
+ * redirect - the settings and logins for hosts that a registry redirects to.
+ *
+ * Each host is contacted with the settings that the runtime gives for it. It gets its own login,
+ * and never that of the registry that redirected us.
  *
  * Shared by the threads of this process. The runtime is asked once for each host.
  */
@@ -14,7 +16,7 @@ struct redirect;
 struct session;
 struct settings;
 
-/* A registry that was named by a redirect. Lives as long as its guide. */
+/* A registry that was named by a redirect. Valid until redirect_free(). */
 struct guided {
     const struct endpoint *endpoint;
     struct session *session;
@@ -26,7 +28,7 @@ struct redirect *redirect_new(const struct settings *settings);
 /* Free, overwriting secrets. NULL is fine. */
 void redirect_free(struct redirect *guide);
 
-/* How the host of @url is reached. ERR_TOOBIG when redirects lead to too many. */
+/* Find the endpoint and session for the host of @url. ERR_TOOBIG if there are too many hosts. */
 int redirect_find(struct redirect *guide, const char *url, struct guided *ret, struct err *err);
 
 #endif

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * egress_answers - the addresses that DNS gave to services under egress rules.
+ * egress_answers - remember the addresses that DNS returned to services with egress rules.
  *
  * Programs keep addresses far beyond their TTL, some until they exit. So time alone removes
- * nothing: an address goes when its name is looked up again and has not had it for
+ * nothing: an address is dropped when its name is looked up again and has not resolved to it for
  * EGRESS_ANSWER_KEEP_MS, or when the service has too many. One thread at a time.
  */
 #ifndef WHERRY_RUNTIME_NET_EGRESS_EGRESS_ANSWERS_H

@@ -7,7 +7,7 @@
  *     egress_filter_commit(filter, ...);    before the answer is sent
  *
  * The table exists only while a container here is under a rule, and stays when the process ends.
- * The thread that applies the network, in the node's network namespace.
+ * Call it only on the thread that configures the network, in the node's network namespace.
  */
 #ifndef WHERRY_RUNTIME_NET_EGRESS_EGRESS_FILTER_H
 #define WHERRY_RUNTIME_NET_EGRESS_EGRESS_FILTER_H

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * iptables - our rules in chains of iptables that drop what they do not know.
+ * iptables - add rules that let Wherry's traffic through iptables chains that drop by default.
  *
- * A packet has to pass all tables, so what our own table accepts is dropped by such a chain. As
- * Docker does for its containers we have it accept what our table guards: what comes from and goes
- * to our devices, and the tunnel's own packets. Our rules carry the comment "wherry" and stand
- * before those that drop the rest, behind those that somebody wrote for certain packets. Docker
- * keeps a chain for rules of others, DOCKER-USER
- * (docs.docker.com/engine/network/packet-filtering-firewalls); ufw's chains end with some that log
- * and refuse.
+ * A packet must pass every table, so such a chain drops even what our own table accepts. Like
+ * Docker, we make the chain accept the traffic that our table filters: packets from and to our
+ * devices, and the tunnel's own packets. Our rules have the comment "wherry". They go after the
+ * user's rules for specific packets, and before the catch-all rules, such as those that log and
+ * reject at the end of ufw's chains. Docker has the chain DOCKER-USER for other programs' rules
+ * (docs.docker.com/engine/network/packet-filtering-firewalls).
  *
- * All is done by the program iptables, whose rules are nobody else's to write. It comes in two
- * kinds, for tables of nftables and for those of before (iptables-legacy), and for IPv4 and IPv6.
- * The calling thread's network namespace.
+ * All changes are made by running iptables, because nothing else should write its rules. It has an
+ * nftables and a legacy variant (iptables-legacy), each for IPv4 and IPv6.
+ *
+ * These functions act on the calling thread's network namespace.
  */
 #ifndef WHERRY_RUNTIME_NET_FIREWALL_IPTABLES_H
 #define WHERRY_RUNTIME_NET_FIREWALL_IPTABLES_H
@@ -27,15 +27,15 @@ struct iptables_kind {
     bool six;
 };
 
-/* Put our rules where chains of the table "filter" drop, those that are missing. ERR_UNSUPPORTED:
- * the program is not installed. One process when there is nothing to do. */
+/* Add our missing rules to the chains of the table "filter" that drop by default. ERR_UNSUPPORTED
+ * if iptables is not installed. If nothing is missing, it runs only one process. */
 int iptables_open(struct iptables_kind kind, struct err *err);
 
 /* The same for the WireGuard device and its UDP @port, with the comment "wherry1". Port 0 removes
  * these rules. */
 int iptables_set_mesh(struct iptables_kind kind, uint16_t port, struct err *err);
 
-/* Take all of them out again. Fine when there are none, or no program. */
+/* Remove all our rules. Succeeds if there are none, or if iptables is not installed. */
 int iptables_close(struct iptables_kind kind, struct err *err);
 
 #endif

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * iptables_legacy - chains of the old iptables and ip6tables (iptables-legacy) that drop what they
- * do not know.
+ * iptables_legacy - let Wherry's traffic through iptables-legacy chains that drop by default.
  *
- * They are in tables of their own, beside those of nftables, and a packet has to pass both. Their
- * kernel tells of no changes, so a little of them is read each time, with the calls that
- * iptables-legacy reads them by (linux/netfilter_ipv4/ip_tables.h), and only where such a table is:
- * to ask for it would make it. The calling thread's network namespace.
+ * Legacy tables are separate from those of nftables, and a packet must pass both. The kernel sends
+ * no events when they change, so each call reads them with the socket options that iptables-legacy
+ * uses (linux/netfilter_ipv4/ip_tables.h). A table is read only if it exists, because asking for it
+ * would create it.
+ *
+ * These functions act on the calling thread's network namespace.
  */
 #ifndef WHERRY_RUNTIME_NET_FIREWALL_IPTABLES_LEGACY_H
 #define WHERRY_RUNTIME_NET_FIREWALL_IPTABLES_LEGACY_H
@@ -19,23 +20,24 @@ struct err;
 /* A table "filter" as it was seen last; all zero at first. */
 struct legacy_table {
     uint32_t size, rules;
-    bool drops;         /* INPUT or FORWARD does, by its policy */
-    bool port;          /* a rule names the port for members … */
+    bool drops;         /* the policy of INPUT or FORWARD is DROP */
+    bool port;          /* a rule names the cluster port (7400) … */
     bool mesh;          /* … or the WireGuard device … */
     bool known;         /* … or our tunnel */
-    bool containers;    /* it was opened for them */
-    uint16_t mesh_port; /* that its rules for WireGuard were set for */
+    bool containers;    /* our rules for containers were added */
+    uint16_t mesh_port; /* the port in our rules for WireGuard */
 };
 
-/* Have the tables of IPv4 ([0]), and with @six of IPv6 ([1]), let our packets through (iptables.h),
- * when they were changed since. Both are also set for @mesh_port, as by iptables_set_mesh(). */
+/* Add our rules (iptables.h) to the IPv4 table ([0]) and, with @six, to the IPv6 table ([1]), if
+ * they have changed since the last call. Both are also set for @mesh_port, as by
+ * iptables_set_mesh(). */
 int iptables_legacy_open(struct legacy_table tables[2], bool six, uint16_t mesh_port,
                          struct err *err);
 
-/* Take that back. */
+/* Remove our rules. */
 int iptables_legacy_close(struct err *err);
 
-/* INPUT of IPv4 drops, and no rule names the port for members. */
+/* True if the IPv4 INPUT chain drops by default and no rule names the cluster port. */
 bool iptables_legacy_guards_port(void);
 
 #endif

@@ -2,7 +2,7 @@
 /*
  * nft_dynamic - parts of a table (nft.h) whose content the kernel changes as packets pass.
  *
- * The elements of a dynamic set are no part of the table's version, and are lost when the table is
+ * The elements of a dynamic set are not part of the table's version, and are lost when the table is
  * replaced as a whole.
  */
 #ifndef WHERRY_RUNTIME_NET_FIREWALL_NFT_DYNAMIC_H

@@ -34,7 +34,7 @@ struct chain {
     bool drops; /* what it does not know */
     bool known; /* our devices are named in its table */
     bool mesh;  /* … and the WireGuard device is */
-    bool port;  /* … and the port for members is */
+    bool port;  /* … and the cluster port is */
 };
 
 struct looking {
@@ -317,7 +317,7 @@ static int open_zone(struct err *err)
                   : 0;
 }
 
-/* It forgets them by itself when it is loaded anew. */
+/* firewalld also forgets our devices when it is reloaded. */
 static void close_zone(void)
 {
     const char *const argv[] = {FIREWALL_CMD,

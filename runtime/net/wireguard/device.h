@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * device - what a WireGuard device holds, and the changes that bring it to a configuration. The
+ * device - the state of a WireGuard device, and the changes needed to reach a configuration. The
  * kernel and wireguard-go share both, and differ only in how they are read and sent.
  *
  * Pure.

@@ -2,9 +2,9 @@
 /*
  * wireguard - this node's WireGuard device, NETNAME_MESH: the kernel's, or else wireguard-go's.
  *
- * Like the rest of the network it is a function of one struct: apply it as often as you like. Only
- * differences are sent, because replacing a peer ends its session. The device outlives the daemon,
- * and so does wireguard-go.
+ * Like the rest of the network, it is described by one struct, and applying that is idempotent.
+ * Only differences are sent, because replacing a peer ends its session. The device outlives the
+ * daemon, and so does wireguard-go.
  *
  * Blocking. One thread at a time, in the node's network namespace.
  */
