@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* From words to the command that they name, in its current spelling or an old one. */
+/* Finds the command that the arguments name, in its current spelling or an old one. */
 #include "base/base.h"
 #include "base/list.h"
 #include "cli/common/cli.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `wherry pasted`, which only the daemon starts (node/frontend/ui/compose_upload.h): plan or deploy
- * a Compose file that came from the web page, or an edit of a stored project (stored_update.h).
+ * a Compose file that came from the web UI, or an edit of a stored project (stored_update.h).
  *
  * Compose files name other files and variables in many ways. Instead of guarding each, this process
- * gives up all there is to find before it reads a byte of YAML: its root is an empty tmpfs, its
- * environment is empty, and it runs as nobody.
+ * drops access to all of them before it reads any YAML: its root is an empty tmpfs, its environment
+ * is empty, and it runs as nobody.
  */
 #include "base/base.h"
 #include "base/fs/file.h"
@@ -18,7 +18,7 @@
 #include <errno.h>
 #include <unistd.h>
 
-/* Host and folder are a project's identity, which has to be the same through every member. */
+/* Host and folder are a project's identity, which has to be the same through every node. */
 #define HOST   "web-page"
 #define FOLDER "pasted"
 #define MAIN   "compose.yaml"

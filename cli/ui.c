@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ui: a link that logs in to the web page, and a browser on it. */
+/* ui: create a link that logs in to the web UI, and open it in a browser. */
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/fs/file.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * access_options - the options, files and environment variables that open a backup target.
+ * access_options - read the options, files and environment variables that give access to a backup
+ * target.
  *
  *     struct restore_options { const char *from; struct access_options access; };
  *     .options = (const struct arg_option[]){..., ACCESS_OPTIONS(struct restore_options), ARG_END}

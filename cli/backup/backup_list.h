@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * backup_list - what `wherry backup ls` shows: the nodes' own backups and the off-site ones.
+ * backup_list - print the local and off-site backups for `wherry backup ls`.
  */
 #ifndef WHERRY_CLI_BACKUP_BACKUP_LIST_H
 #define WHERRY_CLI_BACKUP_BACKUP_LIST_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * cluster_restore - what 'restore --from' and 'machine add --restore' share: their options, the
- * progress, and the summary.
+ * cluster_restore - the options, progress display and summary that 'cluster restore --from' and
+ * 'machine add --restore' share.
  */
 #ifndef WHERRY_CLI_BACKUP_CLUSTER_RESTORE_H
 #define WHERRY_CLI_BACKUP_CLUSTER_RESTORE_H
@@ -32,8 +32,8 @@ struct cluster_restore_options {
                    "keep the old cluster's client tokens and its CA"),                             \
         ACCESS_OPTIONS(s)
 
-/* Without a URL, ERR_INVALID for any other of these options, which requires @url_option. The
- * same for a file in place of the URL. */
+/* Without a URL, fail with ERR_INVALID if any other of these options is given, because they require
+ * @url_option. A file in place of the URL counts as no URL. */
 int cluster_restore_check_unused(const struct cluster_restore_options *options,
                                  const struct access_options *access, const char *url_option,
                                  struct err *err);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* backup files and backup get. */
+/* The commands 'backup files' and 'backup get'. */
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/fs/path_name.h"

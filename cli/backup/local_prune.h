@@ -3,7 +3,7 @@
  * local_prune - delete the expired backups of an append-only target, with this machine's restic.
  *
  * The credentials that can delete never reach a node. The cluster says which backups have expired,
- * but it may be in other hands, so some are kept whatever it says.
+ * but it may be compromised, so some backups are kept regardless.
  */
 #ifndef WHERRY_CLI_BACKUP_LOCAL_PRUNE_H
 #define WHERRY_CLI_BACKUP_LOCAL_PRUNE_H

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* backup target set. The recovery key is in the user's hands before a repository is created. */
+/* The command 'backup target set'. It gives the user the recovery key before it creates a
+ * repository. */
 #include "cli/backup/target_set.h"
 #include "base/base.h"
 #include "base/fs/file.h"

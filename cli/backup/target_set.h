@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * target_set - what `backup target set` and `backup target key` hand to the user.
+ * target_set - the output of `backup target set` and `backup target key`: the JSON result and the
+ * recovery key file.
  */
 #ifndef WHERRY_CLI_BACKUP_TARGET_SET_H
 #define WHERRY_CLI_BACKUP_TARGET_SET_H

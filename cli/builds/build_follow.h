@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * build_follow - have a member build an image, and show its output on stderr.
+ * build_follow - have a node build an image, and show its output on stderr.
  */
 #ifndef WHERRY_CLI_BUILDS_BUILD_FOLLOW_H
 #define WHERRY_CLI_BUILDS_BUILD_FOLLOW_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * build_source - the files of this machine that an image is built from.
+ * build_source - read and upload the local files that an image is built from.
  *
  *     struct build_source source = {.build = build};
  *     build_source_open(&source, platform, err);     reads the Dockerfile
@@ -32,13 +32,14 @@ struct build_source {
 /* True when there is a Dockerfile to build @build from, as far as this machine can tell. */
 bool build_source_exists(const struct compose_build *build);
 
-/* Find the context, and read the Dockerfile as a member of @platform will. */
+/* Find the context, and read the Dockerfile as a node of @platform will. */
 int build_source_open(struct build_source *source, const char *platform, struct err *err);
 
 /* Put the digests of the contexts into the recipe. May be called again. */
 int build_source_scan(struct build_source *source, struct err *err);
 
-/* Add secrets and keys to the order, and send what the cluster lacks of the contexts. */
+/* Add the secrets and SSH keys to build->order, and upload the parts of the contexts that the
+ * cluster lacks. */
 int build_source_send(struct cli *cli, struct build_source *source, const char *label,
                       struct err *err);
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * context_filter - the files of a context that a Dockerfile can see.
+ * context_filter - limit a build context to the files that its Dockerfile uses.
  *
- * The others neither travel nor cause a build. Often a project's data lies beside its Dockerfile.
+ * Other files are not uploaded, and changing them causes no rebuild. Often a project's data lies
+ * beside its Dockerfile.
  */
 #ifndef WHERRY_CLI_BUILDS_CONTEXT_FILTER_H
 #define WHERRY_CLI_BUILDS_CONTEXT_FILTER_H
@@ -10,8 +11,9 @@
 struct dockerfile;
 struct dockerignore;
 
-/* Fill the empty @ret with rules that leave out what no needed stage of @file names in the context
- * at @folder, a path without links. It stays empty when that cannot be told. */
+/* Fill the empty @ret with rules that exclude every file that no needed stage of @file refers to.
+ * The context is at @folder, a path without symbolic links. @ret stays empty if the files cannot be
+ * determined. */
 void context_filter(const struct dockerfile *file, const char *folder, struct dockerignore *ret);
 
 #endif

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * digest_cache - the digests of contexts, so that an unchanged one is not read again.
+ * digest_cache - cache the digests of build contexts, so that an unchanged context is not read
+ * again.
  *
- * A small file for each context in $XDG_CACHE_HOME/wherry/contexts (~/.cache). Any failure only
+ * Each context has a small file in $XDG_CACHE_HOME/wherry/contexts (~/.cache). Any failure only
  * costs time.
  */
 #ifndef WHERRY_CLI_BUILDS_DIGEST_CACHE_H

@@ -302,7 +302,7 @@ static int find(struct run *run, struct build_find_reply *ret, struct err *err)
     }
     struct build_find_request request = {run->project->name, wishes, run->n, .node = node};
     int rv = cli_call_within(run->cli, "build.find", &request, ret, BUILD_FIND_MS, err);
-    if (rv == ERR_UNSUPPORTED && optional) { /* members of release 0.8.0 */
+    if (rv == ERR_UNSUPPORTED && optional) { /* nodes of release 0.8.0 */
         run->n = 0;
         return 0;
     }

@@ -2,9 +2,9 @@
 /*
  * project_build - decide which images of a project have to be built, and build them.
  *
- *     build: alone          built unless a member has an image of the same recipe
+ *     build: alone          built unless a node has an image of the same recipe
  *     build: and image:     as with Docker Compose, an image of that name that the stack runs, or
- *                           that a member or its registry has, is used. Once the cluster has built
+ *                           that a node or its registry has, is used. Once the cluster has built
  *                           it, it is treated like the first kind
  *
  * An image that starts from another one of the project is built after it.
@@ -20,7 +20,7 @@ struct build_options {
     bool no_build; /* use the last build, whatever has changed */
     bool pull;
     bool no_cache;
-    bool dry_run; /* only tell */
+    bool dry_run; /* only report what would be built */
     const char *node;
     const char *commit;    /* of a deploy from git, whose user expects the commit's code to run */
     struct arg_texts args; /* NAME=VALUE */

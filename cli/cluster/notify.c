@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* notify: where the cluster sends word of problems. */
+/* cluster notify: manage the notifiers to which the cluster sends alerts. */
 #include "cli/cluster/notify.h"
 
 #include "base/base.h"

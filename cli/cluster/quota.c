@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* quota: what a stack, or a token's stacks together, may use. */
+/* cluster quota: manage the limits on what a stack, or all stacks of a token together, may use. */
 #include "base/base.h"
 #include "cli/cluster/quota_disk.h"
 #include "cli/common/cli.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * quota_disk - what `wherry quota` warns of about disk limits.
+ * quota_disk - the warnings of `wherry cluster quota` about disk limits that cannot be enforced.
  */
 #ifndef WHERRY_CLI_CLUSTER_QUOTA_DISK_H
 #define WHERRY_CLI_CLUSTER_QUOTA_DISK_H
@@ -12,8 +12,8 @@ struct cli;
 /* Name the nodes whose kernels cannot enforce the disk limits in @reply, if there are any. */
 void quota_disk_warn_listed(const struct quota_list_reply *reply);
 
-/* The same for @quota, which has just got one. The nodes have not reported yet, so they are asked.
- */
+/* The same for @quota, which has just been given a disk limit. The nodes have not reported yet, so
+ * they are asked. */
 void quota_disk_warn_set(struct cli *cli, const struct quota_info *quota);
 
 #endif

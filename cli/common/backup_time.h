@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * backup_time - which backup an --at option means, and how the chosen one is shown.
+ * backup_time - parse the --at option that selects a backup, and describe the selected backup.
  */
 #ifndef WHERRY_CLI_COMMON_BACKUP_TIME_H
 #define WHERRY_CLI_COMMON_BACKUP_TIME_H

@@ -2,8 +2,8 @@
 /*
  * files_scan - read a folder or a file of this machine as a file set (base/fs/fileset.h).
  *
- * Nothing is copied: files_send.h reads the files again for the packs that a member lacks. Links in
- * a folder stay links; sockets, pipes, devices and .DS_Store files are left out, and so are setuid
+ * Nothing is copied: files_send.h reads the files again for the packs that a node lacks. Links in a
+ * folder stay links; sockets, pipes, devices and .DS_Store files are left out, and so are setuid
  * bits.
  */
 #ifndef WHERRY_CLI_COMMON_FILES_SCAN_H
@@ -34,7 +34,7 @@ struct files_scan_options {
 /* A scan fails if it would take a symbolic link whose target begins with this. */
 #define FILES_BARRED_LINK "/wherry-barred-link-"
 
-/* Places in files_scan.blobs. */
+/* Indexes into files_scan.blobs. */
 enum {
     FILES_BLOB_MANIFEST,
     FILES_BLOB_CONFIG,

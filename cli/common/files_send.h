@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * files_send - bring a scanned file set to the called member. Only the blobs that it lacks are
- * sent.
+ * files_send - upload a scanned file set (files_scan.h) to the connected node. Only the blobs that
+ * it lacks are sent.
  */
 #ifndef WHERRY_CLI_COMMON_FILES_SEND_H
 #define WHERRY_CLI_COMMON_FILES_SEND_H
@@ -14,11 +14,11 @@ struct cli;
 int files_missing(struct cli *cli, const struct files_scan *scan, int64_t *ret_bytes,
                   struct err *err);
 
-/* Send @scan, which is on the member's disk afterwards. A terminal shows the progress of @label. */
+/* Send @scan, which is on the node's disk afterwards. A terminal shows the progress of @label. */
 int files_send(struct cli *cli, const struct files_scan *scan, const char *label,
                int64_t *ret_bytes, struct err *err);
 
-/* Have member @node fetch the set that was sent, and wait until it has it. */
+/* Have @node fetch the set that was sent, and wait until it has it. */
 int files_spread(struct cli *cli, const struct files_scan *scan, const char *node, struct err *err);
 
 /* How long a call may take that reads or moves all of @scan. */

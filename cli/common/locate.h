@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * locate - which member has a thing that the called one has not: volumes, images and
- * containers of no stack are each on one machine.
+ * locate - find the node that has a volume, image or standalone container that the connected node
+ * does not have. Each of these exists on one node.
  */
 #ifndef WHERRY_CLI_COMMON_LOCATE_H
 #define WHERRY_CLI_COMMON_LOCATE_H
@@ -10,8 +10,9 @@
 
 struct cli;
 
-/* Ask the members that are up for the @kind ("volume") called @name exactly. True: *@ret_node is
- * the name of the first that has it, which the caller frees. Takes a few seconds at most. */
+/* Ask the nodes that are up for the @kind ("volume") called exactly @name. If one has it, return
+ * true and set *@ret_node to the first such node's name, which the caller frees. Takes a few
+ * seconds at most. */
 bool locate(struct cli *cli, const char *kind, const char *name, char **ret_node);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* print_error - how a command's error reaches people and scripts. */
+/* print_error - print a command's error for people and for scripts. */
 #ifndef WHERRY_CLI_COMMON_PRINT_ERROR_H
 #define WHERRY_CLI_COMMON_PRINT_ERROR_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restore_follow - the options and output that the commands share that start restores.
+ * restore_follow - the options and progress output shared by the commands that start restores.
  */
 #ifndef WHERRY_CLI_COMMON_RESTORE_FOLLOW_H
 #define WHERRY_CLI_COMMON_RESTORE_FOLLOW_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stand_ins - files of a checkout that do not have the content that their names promise: pointers
- * of Git LFS, and what sops has encrypted.
+ * stand_ins - detect files in a checkout that do not hold their real content: Git LFS pointers, and
+ * files that sops has encrypted.
  */
 #ifndef WHERRY_CLI_COMMON_STAND_INS_H
 #define WHERRY_CLI_COMMON_STAND_INS_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * task_data - what a listed task says about its data. Pure.
+ * task_data - tell whether a listed task is waiting for its data. Pure.
  */
 #ifndef WHERRY_CLI_COMMON_TASK_DATA_H
 #define WHERRY_CLI_COMMON_TASK_DATA_H

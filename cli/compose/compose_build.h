@@ -16,7 +16,7 @@ struct compose_build {
     bool named;            /* by image:, so it may exist already */
     bool always;           /* pull_policy: build */
     char *context;         /* an absolute path, or the URL of a Git repository */
-    char *dockerfile;      /* a path from the context; NULL: the usual one, or it is in the order */
+    char *dockerfile;      /* relative to the context; NULL: the default, or inline in @order */
     struct pair *contexts; /* additional ones, like the context */
     size_t contexts_n;
     struct pair *secret_files; /* ids and paths */
@@ -24,7 +24,7 @@ struct compose_build {
     struct pair *ssh; /* ids, and paths of keys or of an agent's socket; "": $SSH_AUTH_SOCK */
     size_t ssh_n;
     struct build_order order; /* without what the files above add */
-    /* What the reader has to say about a named one matters only once it is built. */
+    /* Errors and warnings about a @named image are reported only if it gets built. */
     char *mistake;
     char **warnings;
     size_t warnings_n;

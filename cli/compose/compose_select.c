@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Only some of the services, as with `docker compose up db app`: those named, and what they need.
- */
+/* Selects the named services and their dependencies, as `docker compose up db app` does. */
 #include "cli/compose/compose_reader.h"
 
 #include "base/base.h"

@@ -21,8 +21,8 @@ int compose_sops_env(struct compose_place *place, const char *path, const struct
 int compose_sops_defaults(struct compose_place *place, const char *path, const struct buf *text,
                           struct compose_env *env, struct err *err);
 
-/* If @data, the file of the secret @def, is encrypted, replace it by what it holds. False after
- * reporting. */
+/* If @data, the file of the secret @def, is encrypted, replace it by the decrypted content. Returns
+ * false after reporting an error. */
 bool compose_sops_secret(struct reader *r, const struct compose_content *def, struct buf *data);
 
 #endif

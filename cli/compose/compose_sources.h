@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * compose_sources - the relative paths that a Compose file mounts.
+ * compose_sources - give the relative paths that a Compose file mounts a canonical name.
  *
- * Each has one spelling, seen from the folder of the first file: ".", "./data", "../common", or
- * "~/music". It is the same wherever the project lies, so the cluster knows a path by it.
+ * The name is relative to the directory of the first file: ".", "./data", "../common", or
+ * "~/music". It does not depend on where the project is, so the cluster identifies a path by it.
  */
 #ifndef WHERRY_CLI_COMPOSE_COMPOSE_SOURCES_H
 #define WHERRY_CLI_COMPOSE_COMPOSE_SOURCES_H
@@ -11,7 +11,7 @@
 struct reader;
 struct yaml;
 
-/* That spelling of the relative @path, which stands at @at. The caller frees it. */
+/* Return the canonical name of the relative @path, which is written at @at. The caller frees it. */
 char *compose_source_name(struct reader *r, const struct yaml *at, const char *path);
 
 /* The absolute path of the source @name of a project in @folder, which the caller frees. NULL when

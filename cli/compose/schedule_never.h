@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* schedule_never - the schedule of a suspended job. One without any would run at the deploy. */
+/* schedule_never - a cron schedule that never fires, for suspended jobs. A job without a schedule
+ * would run at the deploy. */
 #ifndef WHERRY_CLI_COMPOSE_SCHEDULE_NEVER_H
 #define WHERRY_CLI_COMPOSE_SCHEDULE_NEVER_H
 

@@ -50,7 +50,7 @@ static int write_pem(const char *folder, const char *name, BIO *pem, struct err 
     return rv;
 }
 
-/* It signs itself and never ends (RFC 5280, 4.1.2.5): the member goes by the token in it. */
+/* It is self-signed and never expires (RFC 5280, 4.1.2.5): the node checks the token in it. */
 static int write_identity(const char *folder, const char *token, struct err *err)
 {
     EVP_PKEY *key = EVP_PKEY_Q_keygen(NULL, NULL, "EC", "P-256");

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * port_forward - the tunnel of 'wherry port-forward', led to a node's web UI instead of a task.
+ * port_forward - use the tunnel of 'wherry service port-forward' to reach a node's web UI instead
+ * of a task.
  *
  *     port_forward_check_web_ui()  port_listen()  port_forward_web_ui()
  *

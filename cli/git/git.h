@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * git - what the files of the `wherry git` commands share.
+ * git - declarations shared by the `wherry git` commands.
  */
 #ifndef WHERRY_CLI_GIT_GIT_H
 #define WHERRY_CLI_GIT_GIT_H

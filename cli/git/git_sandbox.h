@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * git_sandbox - where the daemon's child runs git, and then reads the checkout.
+ * git_sandbox - the sandbox in which a child of the daemon runs git and then reads the checkout.
  *
  *     git_sandbox_run() ─► git_sandbox_lock()
  *
@@ -29,7 +29,7 @@ int git_sandbox_run(const struct git_order *order, git_stage_cb stage, struct gi
 /* Make GIT_WORK the root directory, empty the environment, and give up root. */
 int git_sandbox_lock(struct err *err);
 
-/* Be killed when the parent dies. */
+/* Have the kernel kill this process when its parent dies. */
 void git_sandbox_follow_parent(void);
 
 #endif

@@ -2,22 +2,23 @@
 /*
  * preview - turn a project into a preview, which shares nothing with the stack it was written for.
  *
- * This only makes ordinary files work. What keeps a hostile one in is the preview's token, and the
- * check of its volumes when the deploy is applied (store/apply/git/apply_git_deploy.c).
+ * The rewrite only makes ordinary files work. A hostile file is contained by the preview's token,
+ * and by the check of its volumes when the deploy is applied (store/apply/git/apply_git_deploy.c).
  */
 #ifndef WHERRY_CLI_GIT_PREVIEW_H
 #define WHERRY_CLI_GIT_PREVIEW_H
 
 #include "cli/compose/compose.h"
 
-/* The file with the variables of previews. Any other whose name ends so replaces one too. */
+/* The file with the variables of previews. Any other file with this suffix replaces the file that
+ * it is named after. */
 #define PREVIEW_ENV ".env.preview"
 
 struct git_settings;
 
 /* Put the variables that @settings has for previews into the environment, which then points into
- * @settings. Without such, it gets those of production that PREVIEW_ENV in the working directory
- * does not set. */
+ * @settings. If there are none, it gets the production variables that PREVIEW_ENV in the working
+ * directory does not set. */
 void preview_set_variables(const struct git_settings *settings);
 
 /* Warn if @project, which was read with those, has got variables of production. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * commands - the programs that an import runs: docker, tar, and wherry itself.
+ * commands - run the programs that an import needs: docker, tar, and wherry itself.
  *
  * A command is a NULL-terminated list of words; no shell reads it. "wherry" is this very program.
  * What a program writes to stderr goes to ours. Blocking; one thread.
@@ -38,8 +38,8 @@ int import_command_filter(const char *const *command, int in, int out, struct er
 /* Run @from | @to, dropping the output of @to. Both must succeed. */
 int import_command_pipe(const char *const *from, const char *const *to, struct err *err);
 
-/* From now on Ctrl-C, SIGTERM and a lost terminal do not end this process. With @cancel they fail
- * the running step and all later ones; without, steps go on. */
+/* From now on, Ctrl-C, SIGTERM and a lost terminal do not kill this process. With @cancel, they
+ * make the running step and all later ones fail. Without it, the steps continue. */
 void import_command_on_interrupt(bool cancel);
 
 #endif

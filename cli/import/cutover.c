@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* From Docker to the cluster, and back when that fails. */
+/* Switches an imported stack over from Docker to the cluster, and back if that fails. */
 #include "base/base.h"
 #include "base/time/clock.h"
 #include "cli/common/cli.h"
@@ -112,7 +112,7 @@ static int copy(struct import *im, const struct import_item *item, struct err *e
             return import_command_pipe(STEP("docker", "save", item->source),
                                        STEP("wherry", "image", "load", "--name", item->name, "-"),
                                        err);
-        /* Only to shorten the absence: a member may have it, which the deploy finds out. */
+        /* Only to shorten the downtime: a node may have it, which the deploy finds out. */
         import_command_run_quietly(STEP("wherry", "image", "pull", item->name), &ignored);
         break;
     case IMPORT_VOLUME:

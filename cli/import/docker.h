@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * docker - what this machine's Docker has, as its own command line tells it.
+ * docker - read the containers, images, volumes and networks of this machine's Docker through the
+ * `docker` command.
  *
- * Going through `docker` means that DOCKER_HOST, contexts and API versions are its business.
- * Objects are those of `docker inspect` (Docker Engine API). A missing field, or one of another
- * type, reads as empty. Nothing here changes anything in Docker. Blocking; one thread.
+ * That command takes care of DOCKER_HOST, contexts and API versions. Objects are those of `docker
+ * inspect` (Docker Engine API). A missing field, or one of another type, reads as empty. Nothing
+ * here changes anything in Docker. Blocking; one thread.
  */
 #ifndef WHERRY_CLI_IMPORT_DOCKER_H
 #define WHERRY_CLI_IMPORT_DOCKER_H

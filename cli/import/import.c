@@ -197,7 +197,7 @@ static int carry_out(struct import *im, const struct import_options *o,
                                      {"WHERRY_CONTEXT", im->cli->context}};
     cleanup_free char *timeout = str_printf("--timeout=%" PRId64 "ms", o->timeout_ms);
     struct step deploy = {0};
-    /* The steps call the same member; a token does not belong on a command line. */
+    /* The steps call the same node; a token does not belong on a command line. */
     for (size_t i = 0; i < ARRAY_SIZE(target); i++) {
         if (target[i][1])
             setenv(target[i][0], target[i][1], 1);

@@ -35,7 +35,7 @@ struct import_item {
     char *name;   /* in the cluster */
     char *source; /* an image's id, "" if it is pulled; a volume's folder */
     int64_t size_bytes;
-    int64_t away_ms; /* estimated: a service's whole absence, a volume's share of it */
+    int64_t away_ms; /* estimated downtime of a service, or a volume's share of it */
     bool replaces;   /* the cluster has a volume of that name */
 } RECORD(import_item);
 
@@ -57,7 +57,7 @@ struct import {
     struct import_plan plan;
 };
 
-/* Add a line to the plan's losses if @loss, else to its notes. The same line stands once. */
+/* Add a line to the plan's losses if @loss, else to its notes. Duplicates are dropped. */
 void import_remark(struct import *import, bool loss, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 

@@ -216,7 +216,7 @@ static void add_constraints(struct writer *w)
         const char *text = str_or_empty(json_string_value(item));
         if (str_starts(text, "node.id") || str_starts(text, "engine."))
             lose(w, "the constraint", text);
-        else if (!str_starts(text, "node.role")) /* every member has both roles */
+        else if (!str_starts(text, "node.role")) /* every node has both roles */
             json_array_append(kept, item);
     }
     put(w->service, "deploy/placement/constraints", kept);

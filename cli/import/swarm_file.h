@@ -2,7 +2,7 @@
 /*
  * swarm_file - write a Swarm's stack as a Compose file. Swarm keeps the services, not the file.
  *
- * Configs, secrets and networks of no stack are `external` in it, so the file holds no secret's
+ * Standalone configs, secrets and networks are `external` in it, so the file holds no secret's
  * content. Pure.
  */
 #ifndef WHERRY_CLI_IMPORT_SWARM_FILE_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ingress and promote: the web addresses of services. */
+/* The commands 'ingress' and 'ingress promote', which manage the web addresses of services. */
 #include "cli/ingress/ingress.h"
 
 #include "base/base.h"

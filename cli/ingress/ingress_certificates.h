@@ -16,7 +16,7 @@ struct issuer_options {
     const char *dns_provider, *dns_credentials, *wildcard;
 };
 
-/* Their rows, for a struct @s that has them as its member "issuer". */
+/* Rows of an option table, for a struct @s that has them as its member "issuer". */
 /* clang-format off */
 #define ISSUER_OPTIONS(s)                                                                          \
     ARG_OPTION(s, ARG_TEXT, issuer.acme, 0, "acme", "URL",                                         \

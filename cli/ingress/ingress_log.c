@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ingress log: the latest requests of all members, merged by time. */
+/* ingress log: the latest requests of all nodes, merged by time. */
 #include "cli/ingress/ingress.h"
 
 #include "base/base.h"
@@ -18,13 +18,13 @@ struct log_options {
     struct arg_number tail;
 };
 
-/* One member's log. */
+/* One node's log. */
 struct source {
     struct ingress_log_request request;
     bool failed, gap; /* said already */
 };
 
-/* Move the new requests of @source to @all. A member that does not answer is left out. */
+/* Move the new requests of @source to @all. A node that does not answer is left out. */
 static int collect(struct cli *cli, struct source *source, struct ingress_log_reply *all,
                    struct err *err)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ingress set: what holds for all sites. */
+/* ingress set: change the settings that apply to all sites. */
 #include "cli/ingress/ingress.h"
 
 #include "base/base.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The memory of one translation. */
+/* Allocates and frees the YAML nodes and texts of one translation. */
 #include "base/base.h"
 #include "cli/kube/kube_passes.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * kube_passes - the passes that kube.c runs around those of kube_reader.h, and the nodes behind its
- * trees.
+ * kube_passes - the first and last passes of the Kubernetes reader, and the node type of its YAML
+ * trees. kube_reader.h has the passes in between.
  */
 #ifndef WHERRY_CLI_KUBE_KUBE_PASSES_H
 #define WHERRY_CLI_KUBE_KUBE_PASSES_H
@@ -28,6 +28,7 @@ struct kube_node {
     const char *meant; /* a missing field that a pass asked for, and that @key misspells */
 };
 
+/* Return the node that @yaml is embedded in. */
 static inline struct kube_node *kube_node_of(const struct yaml *yaml)
 {
     return (struct kube_node *)(uintptr_t)yaml;

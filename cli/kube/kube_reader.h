@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * kube_reader - what the files of the Kubernetes reader share.
+ * kube_reader - the types and helpers shared by the files of the Kubernetes reader.
  *
  * The reader translates manifests into a Compose document. Its passes (kube.c) run in this order:
  *
@@ -142,8 +142,8 @@ static inline size_t kube_count(const struct yaml *node)
 /* True if @node is NULL, null, "", or a list or mapping with nothing but such values. */
 bool kube_is_empty(const struct yaml *node);
 
-/* All at and below @path counts as read: it asks for nothing that differs here, or it was reported
- * as a whole. Returns that value, or NULL. */
+/* Mark everything at and below @path as read, because it makes no difference in Wherry or was
+ * reported as a whole. Returns that value, or NULL. */
 const struct yaml *kube_accept(struct kube *k, const struct yaml *node, const char *path);
 
 /* True if the @labels of a pod, which may be NULL, have all pairs of @wanted. */
@@ -263,9 +263,9 @@ struct kube_entry *kube_data_entry(struct kube *k, const struct yaml *at, bool s
  * It is the `source` of an item in a service's configs: or secrets:. */
 const char *kube_entry_source(struct kube *k, struct kube_entry *entry);
 
-/* The same for a new secret called about @name, whose @text is put together from the values of
- * several Secrets. Where the cluster keeps an earlier value of one of those, it also does in here.
- */
+/* The same for a new secret named after @name, whose @text is built from the values of several
+ * Secrets. If the cluster keeps an earlier value of one of those, it keeps that value in this
+ * secret too. */
 const char *kube_derived_secret(struct kube *k, const struct yaml *at, const char *name,
                                 const char *text);
 

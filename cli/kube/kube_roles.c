@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Programs that need the Kubernetes API. A role alone proves nothing, since many charts ship one
- * that is never used. A pod is refused if it gets a token, and its account has real rights.
+ * Refuses pods that need the Kubernetes API. A role alone proves nothing, since many charts ship
+ * one that is never used. A pod is refused if it gets a token, and its account has real rights.
  */
 #include "base/base.h"
 #include "cli/kube/kube_passes.h"

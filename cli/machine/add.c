@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* machine add: from hosts that ssh reaches to members of a cluster. */
+/* machine add: turn hosts that ssh can reach into nodes of a cluster. */
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/time/clock.h"

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * add_restore - 'machine add --restore': the machines form a cluster from an off-site backup.
+ * add_restore - restore a cluster from an off-site backup onto the given machines, for 'machine add
+ * --restore'.
  *
- * The cluster that the user is logged in to is the lost one, or the real one beside a rehearsal, so
- * it is never called. A run that was cut off is finished by the next, which finds the new cluster
- * on the machines. Main thread.
+ * The cluster that the user is logged in to is never called: it is either the lost one, or the
+ * production cluster during a test restore. A run that was cut off is finished by the next, which
+ * finds the new cluster on the machines. Main thread.
  */
 #ifndef WHERRY_CLI_MACHINE_ADD_RESTORE_H
 #define WHERRY_CLI_MACHINE_ADD_RESTORE_H

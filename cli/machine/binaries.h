@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * binaries - the programs that machines are given: where they come from, and which fit a machine.
+ * binaries - gather the Wherry binaries to install, and send each machine the ones that fit it.
  */
 #ifndef WHERRY_CLI_MACHINE_BINARIES_H
 #define WHERRY_CLI_MACHINE_BINARIES_H
@@ -16,7 +16,7 @@ struct programs_options {
     const char *sha256;
 };
 
-/* Their rows, for options of @type with a member `programs`. */
+/* Rows of an option table, for options of @type with a member `programs`. */
 #define PROGRAMS_OPTIONS(type)                                                                     \
     ARG_OPTION(type, ARG_TEXT, programs.from, 0, "from", "SOURCE",                                 \
                "install from this package, archive, directory or URL (default: this binary)"),     \
@@ -28,7 +28,7 @@ struct offer {
     char kind[16], architecture[16], version[64], file[32];
 };
 
-/* Nothing in it needs a release. */
+/* It owns no memory, so it does not have to be released. */
 struct binaries {
     const char *root; /* has programs/, and from a bundle perhaps packages.tar; borrowed */
     struct offer offers[OFFERS_MAX];
@@ -42,9 +42,9 @@ int binaries_gather(const struct programs_options *options, const char *root, st
 /* Open what was gathered earlier. */
 int binaries_open(const char *root, struct binaries *ret, struct err *err);
 
-/* Send @m the programs that fit it, with the packages they need, and see that they run; nothing is
- * installed. Packages go before archives, but a machine keeps the kind it has (ERR_NOTFOUND if that
- * is not offered). Sets m->staged and m->current. */
+/* Send @m the binaries that fit it, with the packages they need, and check that they run. Nothing
+ * is installed. Packages are preferred to archives, but a machine keeps the kind it has
+ * (ERR_NOTFOUND if that is not offered). Sets m->staged and m->current. */
 int binaries_stage(const struct binaries *programs, struct machine *m, struct err *err);
 
 /* Remove what was sent, also from machines that failed. */

@@ -93,7 +93,7 @@ static void hang_up(struct cluster_access *a)
     client_close(steal(&a->cli->client));
 }
 
-/* Members listen for command lines one port above their own. */
+/* Nodes listen for command lines one port above their own. */
 static char *call_address(const struct buf *result)
 {
     cleanup_free char *address = script_value(result, "address");
@@ -290,7 +290,7 @@ int cluster_access_forget(struct cluster_access *a, struct err *err)
     return a->context ? contexts_change(drop_context, a->context, err) : 0;
 }
 
-/* --- members ---------------------------------------------------------------------------------- */
+/* --- nodes ------------------------------------------------------------------------------------ */
 
 const struct node_info *cluster_access_member(const struct cluster_access *a, const char *name)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * cluster_file - cluster.yaml: the machines of a cluster, its settings, registries and notifiers.
- * docs/reference/cluster-yaml.md has the keys.
+ * cluster_file - read and write cluster.yaml, which lists a cluster's machines, settings,
+ * registries and notifiers. docs/reference/cluster-yaml.md has the keys.
  *
  * Secrets are not in the file. It names the environment variables that have them.
  */
@@ -10,7 +10,7 @@
 
 #include "cluster/api/api.h"
 
-/* With what its pool says. NULL: not given. */
+/* A machine's settings, including those of its pool. NULL: not given. */
 struct machine_spec {
     char *name;
     char *host;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * cluster_file_apply - make a cluster what a definition says.
+ * cluster_file_apply - change a cluster to match its definition in cluster.yaml.
  *
- * The same code runs twice: first it only lists what differs, then it acts. So the list is what is
- * done, and a missing secret shows before anything changes.
+ * The same code runs twice: first it only lists what differs, then it acts. So the list matches the
+ * actions, and a missing secret is noticed before anything changes.
  */
 #ifndef WHERRY_CLI_MACHINE_CLUSTER_FILE_APPLY_H
 #define WHERRY_CLI_MACHINE_CLUSTER_FILE_APPLY_H
@@ -24,11 +24,13 @@ struct applying {
     struct plan_reply plan;
 };
 
-/* Something differs. Lists it, and returns false, or returns true when it is time to act. */
+/* Call this for each difference. The first pass lists it and returns false. The second returns
+ * true, and the caller then makes the change. */
 bool apply_step(struct applying *p, const char *action, const char *kind, const char *name,
                 const char *detail);
 
-/* The cluster has something that the file has not. True when it is to be removed now. */
+/* Call this for something that the cluster has but the file does not. Returns true if it is to be
+ * removed now. */
 bool apply_surplus(struct applying *p, const char *kind, const char *name);
 
 /* One pass over settings, registries and notifiers (cluster_file_apply_settings.c). */

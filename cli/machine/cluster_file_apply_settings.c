@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a definition says of the cluster as a whole: settings, registries, notifiers. */
+/* Applies the cluster-wide parts of cluster.yaml: settings, registries and notifiers. */
 #include "cli/machine/cluster_file_apply.h"
 
 #include "base/base.h"

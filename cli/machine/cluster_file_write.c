@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A definition as YAML. */
+/* Writes a cluster's definition as cluster.yaml. */
 #include "cli/machine/cluster_file.h"
 
 #include "base/base.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * copy_safety - what restarts and removals of machines mean for volumes with two copies.
+ * copy_safety - check that restarting or removing a machine does not endanger a replicated volume.
  *
  * Main thread.
  */

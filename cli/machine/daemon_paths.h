@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * daemon_paths - where this machine's daemon keeps its things, for commands that work without it.
+ * daemon_paths - find the directories and the cgroup of this machine's daemon, for commands that
+ * work without the daemon.
  *
  * The options in /etc/default/wherry are read by remote.sh, as they are for 'wherry machine'.
  */

@@ -112,7 +112,7 @@ void enroll_admit(struct fleet *fleet, struct cluster_access *a)
             machine_do(fleet->machines[i], steps[k], a);
 }
 
-/* Members meet at the address that ssh reached. It is written down only if the daemon would not
+/* Nodes meet at the address that ssh reached. It is written down only if the daemon would not
  * find it by the default route, so that a machine may still get another one by DHCP. */
 static int choose_options(struct machine *m, const char *checks, struct err *err)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * enroll - connected machines become members: checked, installed, started, joined.
+ * enroll - turn machines that ssh has connected to into nodes: check, install, start and join them.
  *
  * Each step looks at what is there, so a run that was cut off is finished by the next.
  */
@@ -16,14 +16,14 @@ struct enroll_options {
     struct programs_options programs;
     bool open_firewall, minimal, dry_run;
     const char *address_pool; /* of a new cluster */
-    const char *bundle_root;  /* an unpacked bundle, which has the programs */
-    /* Creates the cluster instead of 'wherry init'. Since it may refuse, nothing is installed on
-     * the other machines before it has succeeded. */
+    const char *bundle_root;  /* an unpacked bundle, which has the binaries */
+    /* Creates the cluster instead of 'wherry cluster init'. Since it may refuse, nothing is
+     * installed on the other machines before it has succeeded. */
     machine_work_cb create;
     void *create_arg;
 };
 
-/* Their rows, for options that begin with a struct enroll_options. */
+/* Rows of an option table, for options that begin with a struct enroll_options. */
 #define ENROLL_OPTIONS                                                                             \
     PROGRAMS_OPTIONS(struct enroll_options),                                                       \
         ARG_OPTION(struct enroll_options, ARG_FLAG, open_firewall, 0, "open-firewall", NULL,       \
@@ -31,12 +31,13 @@ struct enroll_options {
         ARG_OPTION(struct enroll_options, ARG_FLAG, minimal, 0, "minimal", NULL, MINIMAL_HELP),    \
         FLEET_OPTIONS(struct enroll_options)
 
-/* Give the machines their names, and fail those that cannot be members: of another cluster, or with
- * a name that is taken. If @a has no cluster and one of them is a member, log in through it. */
+/* Give the machines their names, and fail those that belong to another cluster or whose name is
+ * taken. If @a has no cluster and one of the machines is a node, log in through it. */
 void enroll_admit(struct fleet *fleet, struct cluster_access *a);
 
-/* Make members of the admitted machines, each of which has a spec. The first founds the cluster if
- * there is none. What fails on a machine is kept with it; the result is about the programs. */
+/* Turn the admitted machines, each of which has a spec, into nodes. The first creates the cluster
+ * if there is none. A machine's failure is stored in that machine; the return value reports other
+ * errors, such as a failure to get the binaries. */
 int enroll(struct fleet *fleet, struct cluster_access *a, const struct enroll_options *o,
            struct err *err);
 

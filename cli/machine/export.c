@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* machine export: the definition of a cluster that exists. */
+/* machine export: write the cluster.yaml of an existing cluster. */
 #include "cli/machine/cluster_file_apply.h"
 
 #include "base/base.h"

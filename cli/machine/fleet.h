@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * fleet - the machines that one command works on, and how far each is.
+ * fleet - run steps in parallel on the machines of one command, and track the progress of each.
  *
  *     cleanup_fleet struct fleet fleet = {0};
  *     fleet_init(&fleet, cli, &options, err);
@@ -29,7 +29,7 @@ struct fleet_options {
     int64_t timeout_ms;
 };
 
-/* Their rows, for options of @type with a member `fleet`. */
+/* Rows of an option table, for options of @type with a member `fleet`. */
 #define FLEET_OPTIONS(type)                                                                        \
     ARG_OPTION(type, ARG_TEXT, fleet.user, 'u', "user", "USER",                                    \
                "ssh user for hosts that do not specify one"),                                      \
@@ -43,7 +43,7 @@ struct fleet_options {
 struct machine_facts {
     char *system;
     char *architecture;
-    char *name;      /* that it has as a member, or would have */
+    char *name;      /* that it has as a node, or would have */
     char *options;   /* of its daemon */
     char *kind;      /* installed from: "package", "archive", "image", "" */
     char *version;   /* of the daemon; "": none answers */
@@ -81,7 +81,7 @@ struct machine {
     struct machine_facts facts;
     const struct machine_spec *spec; /* what a definition says of it, or NULL */
     char *options;                   /* that its daemon is to have */
-    const struct offer *staged;      /* the programs that were sent to it */
+    const struct offer *staged;      /* the binaries that were sent to it */
     bool current;                    /* it runs those already */
     bool aside;                      /* fleet_each() leaves it out */
     char *state;
@@ -111,7 +111,7 @@ void fleet_release(struct fleet *fleet);
 /* Add a machine; there must be fewer than FLEET_MAX. @name may be NULL. Both are copied. */
 struct machine *fleet_add(struct fleet *fleet, const char *host, const char *name);
 
-/* Do @work for the machines that neither failed nor stand aside, several at once. */
+/* Do @work for several machines at once, skipping those that have failed or have @aside set. */
 typedef int (*machine_work_cb)(struct machine *m, void *arg, struct err *err);
 void fleet_each(struct fleet *fleet, machine_work_cb work, void *arg);
 

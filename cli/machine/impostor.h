@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * impostor - tell a node from a machine that only has its name.
+ * impostor - distinguish a real node from a machine that only has its name.
  *
  * A cloned disk has the name, ID and keys of a node that runs elsewhere. The disk of a removed node
  * has a name that a new node may have taken since. Main thread.

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offline_bundle - one file with all that machines without a way out need. It is a tar archive of a
- * folder:
+ * offline_bundle - unpack and deploy a bundle: one file with everything that machines without
+ * internet access need. It is a tar archive of a folder:
  *
  *     format         "wherry bundle 1"
  *     SHA256SUMS     of all other files
  *     programs/      as binaries.h gathers them
- *     packages.tar   an apt repository with crun and the programs' libraries; may be missing
+ *     packages.tar   an apt repository with crun and the binaries' libraries; may be missing
  *     images/N.tar   from 0 on
  *     stack          the struct compose_project as it was read, with variables and secrets
  *     manifests      an empty file, if the stack was read from Kubernetes manifests

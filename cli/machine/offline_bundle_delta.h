@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offline_bundle_delta - a bundle as its difference to an earlier one, the base. Both are compared
- * as tokens (base/delta/gzip_tokens.h), so a change inside a compressed layer stays small.
+ * offline_bundle_delta - store a bundle as its difference from an earlier one, the base. Both are
+ * compared as tokens (base/delta/gzip_tokens.h), so a change inside a compressed layer stays small.
  *
  *     "wherry bundle difference 1\n"
  *     the digest of the base, that of the result, and the base's file name, a line each

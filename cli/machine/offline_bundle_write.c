@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* bundle: write the file that bundle.h describes. */
+/* machine bundle: write the file that offline_bundle.h describes. */
 #include "cli/machine/offline_bundle.h"
 
 #include "base/base.h"
@@ -62,7 +62,8 @@ static bool is_listed(const struct buf *indexes, const char *image)
     return false;
 }
 
-/* Have the called member hold the image. What was built, or is never pulled, another member has. */
+/* Get the image onto the called node. One that was built, or is never pulled, comes from another
+ * node. */
 static int fetch_image(struct cli *cli, const struct spec *spec, struct err *err)
 {
     bool built = *str_or_empty(spec->built.source);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * os_reboot - reboot a node that runs the OS image into its other slot, and see how the trial ends.
+ * os_reboot - reboot a node that runs the OS image into its other A/B slot, and wait until it keeps
+ * that system or falls back (the "trial").
  *
  * The node decides about the trial by itself, so it ends the same way if this process is gone.
  */

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * os_update - an update of the OS image, and its way to a node.
+ * os_update - check an update of the OS image, and install it on a node.
  *
- * It is the directory that 'wherry os build' writes. The node has the last word on whether it can
- * be installed (deploy/os/slots/update.sh); the checks here only spare an upload.
+ * An update is the directory that 'wherry machine os build' writes. The node has the last word on
+ * whether it can be installed (deploy/os/slots/update.sh); the checks here only spare an upload.
  */
 #ifndef WHERRY_CLI_MACHINE_OS_UPDATE_H
 #define WHERRY_CLI_MACHINE_OS_UPDATE_H
@@ -11,7 +11,7 @@
 #include "base/digest.h"
 #include "cli/machine/binaries.h"
 
-/* Nothing in it needs a release. */
+/* It owns no memory, so it does not have to be released. */
 struct os_update {
     const char *directory; /* borrowed */
     struct offer offer;    /* its architecture and the version of the image */

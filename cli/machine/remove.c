@@ -42,7 +42,7 @@ static void doubt_name(struct machine *m, const struct cluster_access *a, const 
         free(steal(&m->name));
 }
 
-/* From here on only members have a name. */
+/* From here on only nodes have a name. */
 static int identify(struct machine *m, void *arg, struct err *err)
 {
     const struct removal *r = arg;
@@ -96,8 +96,8 @@ static int count(struct machine *m, void *arg, struct err *err)
     return 0;
 }
 
-/* With --force a member that is out of reach is only struck from the cluster. @listed: the cluster
- * has said who its members are. */
+/* With --force a node that is out of reach is only struck from the cluster. @listed: the cluster
+ * has said who its nodes are. */
 static void give_up(struct machine *m, bool force, bool listed)
 {
     if (listed && m->err.code == ERR_UNAVAILABLE && !m->name && !strpbrk(m->host, "@.:"))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * remove - take machines out of the cluster, and Wherry off them.
+ * remove - remove machines from the cluster, and uninstall Wherry from them.
  */
 #ifndef WHERRY_CLI_MACHINE_REMOVE_H
 #define WHERRY_CLI_MACHINE_REMOVE_H
@@ -12,8 +12,8 @@ struct remove_options {
     bool yes, force, keep_volumes;
 };
 
-/* Remove the @n machines, each a member's name or a host, after asking. Nothing is removed unless
- * all can be. Failures of machines are printed, and set the exit status. */
+/* Remove the @n machines, each a node's name or a host, after asking. Nothing is removed unless all
+ * can be. Failures of machines are printed, and set the exit status. */
 int remove_machines(struct cluster_access *a, const struct remove_options *o, char *const *names,
                     size_t n, struct err *err);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * requirements - what a node needs of its machine: the distribution's packages, and a check-host
- * that passes. 'machine add' and 'upgrade' share these steps.
+ * requirements - install the distribution packages that a node needs, and run 'machine check' on
+ * it. 'machine add' and 'machine upgrade' share these steps.
  *
  * All functions block, and run on the thread that works on the machine.
  */
@@ -31,11 +31,11 @@ enum check_occasion {
     CHECK_BEFORE_INSTALL, /* what the installation cannot change */
     CHECK_AFTER_INSTALL,  /* the rest: the versions of programs, and the trial */
     CHECK_DRY_RUN,        /* both, but a trial may fail for lack of what would be installed */
-    CHECK_NODE,           /* a node that is in service, which nothing fails */
+    CHECK_NODE,           /* a node that is in service; no finding is a failure */
 };
 
-/* Run check-host of the staged binaries, or else of the installed ones. Fails with the first
- * requirement that is not met on this @occasion; other findings become notes of @m. With
+/* Run 'machine check' with the staged binaries, or else with the installed ones. Fails with the
+ * first requirement that is not met on this @occasion; other findings become notes of @m. With
  * @opens_firewall, ports that the caller is going to open are no finding. @out, which may be NULL,
  * gets a line "REASON/RESULT=WHAT: TEXT" for each check. */
 int requirements_check(struct machine *m, enum check_occasion occasion, bool opens_firewall,

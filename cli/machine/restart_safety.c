@@ -102,7 +102,7 @@ static int all_is_well(struct machine *m, const void *arg, struct err *err)
     return 0;
 }
 
-/* A read that is not stale: the member has found the leader, and has caught up. */
+/* A read that is not stale: the node has found the leader, and has caught up. */
 static int has_caught_up(struct machine *m, const void *arg, struct err *err)
 {
     (void)arg;

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restart_safety - what keeps the restart of a member's daemon from being noticed. Main thread.
+ * restart_safety - the steps before and after a node's restart that keep its services available.
+ * Main thread.
  */
 #ifndef WHERRY_CLI_MACHINE_RESTART_SAFETY_H
 #define WHERRY_CLI_MACHINE_RESTART_SAFETY_H
 
 #include "cli/machine/cluster_access.h"
 
-/* Wait until the cluster has @m as a member that is up, in the version that it runs. */
+/* Wait until the cluster lists @m as a node that is up, with the version that it runs. */
 int restart_safety_await_member(struct machine *m, struct err *err);
 
 /* Before a restart in a locked cluster: get the key from @m. restart_safety_await() unlocks with
@@ -17,8 +18,8 @@ int restart_safety_ask_key(struct machine *m, struct err *err);
 /* List the services, to compare with later. */
 int restart_safety_note(struct cli *cli, struct service_list_reply *ret, struct err *err);
 
-/* Move the only replica of each service off @m, its successor first. Tasks with a volume or nowhere
- * to go stay: they run on while the daemon is away. */
+/* Move the task of each single-replica service off @m, starting its replacement first. Tasks that
+ * have a volume or nowhere to go stay, and keep running while the daemon restarts. */
 int restart_safety_vacate(struct machine *m, const struct service_list_reply *before,
                           struct err *err);
 
@@ -35,8 +36,9 @@ int restart_safety_has_unbound_data(struct machine *m, int64_t level, bool reboo
  * taking over. It fails only if that makes no progress within the timeout. */
 int restart_safety_await_copies(struct machine *m, struct err *err);
 
-/* After a restart: wait until @m is up, the services that were well @before are well, and both have
- * lasted for @steady_ms with the same daemon. The error names what is not so. */
+/* After a restart: wait until @m is up and the services that were healthy @before are healthy, and
+ * until both have lasted for @steady_ms with the same daemon. The error says which condition is not
+ * met. */
 int restart_safety_await(struct machine *m, const struct service_list_reply *before,
                          int64_t steady_ms, struct err *err);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * script - the shell scripts that are built into the program, and calls of their steps.
+ * script - run steps of the shell scripts that are built into the binary.
  *
  * A step is a function step_NAME of local.sh or remote.sh. Its result goes to standard output. On
  * standard error, lines that begin with "note: " are for the user, and the last other line says why
@@ -14,8 +14,9 @@
 
 #include <stdbool.h>
 
-/* Append to @input what makes a machine run @step, a name and its arguments. Returns the command
- * that reads just so much, which the caller frees: what follows is the step's own input. */
+/* Append to @input the script that makes a machine run @step, a name and its arguments. Returns a
+ * command, which the caller frees, that reads exactly that script. Whatever follows is the step's
+ * own input. */
 char *script_remote(const char *const *step, struct buf *input);
 
 /* Drop what the login shell printed before a remote step began, from its output or its errors.
@@ -28,8 +29,8 @@ int script_local(const char *const *step, struct buf *out, struct err *err);
 /* Do the same for @step of remote.sh, on this machine. */
 int script_here(const char *const *step, struct buf *out, struct err *err);
 
-/* What a step came to: 0, or ERR_FAILED with its reason. Its notes are added to @notes, a line
- * each. */
+/* Return the outcome of a step: 0, or ERR_FAILED with its reason. Its notes are added to @notes,
+ * one per line. */
 int script_outcome(const struct subprocess *child, struct buf *notes, struct err *err);
 
 /* The value in the line "@key=VALUE" of a result, or "". The caller frees it. */

@@ -277,7 +277,7 @@ void ssh_disconnect(struct machine *m)
     m->control = control;
 }
 
-/* --- the way to a member's port --------------------------------------------------------------- */
+/* --- the way to a node's port ----------------------------------------------------------------- */
 
 char *ssh_direct_name(struct machine *m)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * ssh - root on a machine, through the system's own ssh and the machine's sudo.
+ * ssh - run commands as root on a machine, through the system's ssh and the machine's sudo.
  *
  * Each machine is logged in to once; all steps share that connection. Host keys, passphrases and
  * jump hosts are ssh's business. A password for sudo is asked for and kept in memory only.
@@ -38,8 +38,8 @@ int ssh_send(struct machine *m, const char *const *step, const void *data, size_
  * frees it. */
 char *ssh_direct_name(struct machine *m);
 
-/* Have a port of 127.0.0.1 lead to @target, ADDRESS:PORT as @m sees it. The caller frees *@ret, our
- * end. */
+/* Forward a port of 127.0.0.1 to @target, which is ADDRESS:PORT as @m sees it. *@ret is the local
+ * end, which the caller frees. */
 int ssh_forward(struct machine *m, const char *target, char **ret, struct err *err);
 
 #endif

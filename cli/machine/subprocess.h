@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * subprocess - run a program to its end, feed it, and collect what it writes. Blocking; any thread.
+ * subprocess - run a program until it exits, with given input, and collect its output. Blocking;
+ * any thread.
  */
 #ifndef WHERRY_CLI_MACHINE_SUBPROCESS_H
 #define WHERRY_CLI_MACHINE_SUBPROCESS_H

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* upgrade: new programs on all members, one after the other, and back at the first fault. */
+/* machine upgrade: install new binaries on one node after another, and roll back at the first
+ * failure. */
 #include "base/base.h"
 #include "base/reason.h"
 #include "cli/common/commands.h"
@@ -172,7 +173,7 @@ static int read_level(struct cli *cli, int64_t *ret, struct err *err)
     return 0;
 }
 
-/* Only the members are waited for: a service may be ill until the last one is back. */
+/* Only the nodes are waited for: a service may be unhealthy until the last one is back. */
 static int go_back(struct upgrade *u, struct machine *faulty, int64_t level, struct err *err)
 {
     const struct service_list_reply none = {0};
@@ -212,7 +213,7 @@ static int go_back(struct upgrade *u, struct machine *faulty, int64_t level, str
 static int upgrade_each(struct fleet *fleet, const struct cluster_access *a, struct upgrade *u,
                         int64_t level, struct err *err)
 {
-    bool leads[FLEET_MAX] = {0}; /* as it is now: a reboot may list the members again */
+    bool leads[FLEET_MAX] = {0}; /* as it is now: a reboot may list the nodes again */
     for (size_t i = 0; i < fleet->n; i++) {
         const struct node_info *member = cluster_access_member(a, fleet->machines[i]->name);
         leads[i] = member && member->leader;
@@ -325,7 +326,7 @@ static int run_upgrade(struct cli *cli, const void *options, int words_n, char *
     if (!fleet_failure(&fleet))
         fleet_each(&fleet, u.os.directory ? stage_os : stage, &u);
     const struct machine *failure = fleet_failure(&fleet);
-    /* The OS image brings its packages, and runs check-host in its trial boot. */
+    /* The OS image brings its packages, and runs the host check in its trial boot. */
     if (!failure && !u.os.directory)
         fleet_each(&fleet, add_packages, &u);
     int rv = failure      ? err_set(err, failure->err.code, "nothing was upgraded")

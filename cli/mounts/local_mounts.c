@@ -73,7 +73,7 @@ static int survey(struct local_mounts *b, struct err *err)
     if (!relative && !has_mount(b->project, local_mounts_may_claim))
         return 0;
     int rv = look(b, relative, err);
-    if (rv == ERR_UNSUPPORTED && !relative) { /* older members know bind mounts */
+    if (rv == ERR_UNSUPPORTED && !relative) { /* older nodes know bind mounts */
         *err = (struct err){0};
         return 0;
     }
@@ -129,8 +129,8 @@ static void describe(const struct local_mounts *b, const struct source *s, struc
 
 /* --- deploy ----------------------------------------------------------------------------------- */
 
-/* The deploy must survive the loss of the called member from the moment it is acknowledged, so one
- * more member gets the set now. The other keepers fetch it by themselves. */
+/* The deploy must survive the loss of the called node from the moment it is acknowledged, so one
+ * more node gets the set now. The other keepers fetch it by themselves. */
 static void spread(struct local_mounts *b, const struct source *s)
 {
     struct err why = {.msg = "no other node is up"};

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * local_mounts - the files and folders beside a Compose file that its services mount.
+ * local_mounts - upload the local files and directories that the services of a Compose file mount.
  *
- * The reader leaves them as MOUNT_FILES without a digest. Here each path is looked at and given its
- * fate (local_mounts_sources.c), compared with what the cluster has (local_mounts_compare.c) and
- * sent, and the project's mounts are rewritten to match (local_mounts_rewrite.c).
+ * The reader leaves them as MOUNT_FILES without a digest. Here each path is classified as a copy, a
+ * volume or a bind mount (local_mounts_sources.c), compared with what the cluster has
+ * (local_mounts_compare.c) and sent, and the project's mounts are rewritten to match
+ * (local_mounts_rewrite.c).
  */
 #ifndef WHERRY_CLI_MOUNTS_LOCAL_MOUNTS_H
 #define WHERRY_CLI_MOUNTS_LOCAL_MOUNTS_H
@@ -23,9 +24,9 @@ struct local_mounts_options {
     const char *checkout; /* its lasting name, if the directory is a temporary one; else NULL */
 };
 
-/* Send what @project mounts, asking first if that costs data, and make it ready to deploy. Prints a
- * line for each path with news, and adds its findings to @project. A project that mounts no paths
- * makes no call. */
+/* Upload what @project mounts, and make it ready to deploy. Asks first if that would lose data.
+ * Prints a line for each path that has something to report, and adds its findings to @project. A
+ * project that mounts no paths makes no call. */
 int local_mounts_prepare(struct cli *cli, struct compose_project *project,
                          const struct local_mounts_options *options, struct err *err);
 

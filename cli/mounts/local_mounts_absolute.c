@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Absolute paths that no member has. As bind mounts their tasks would wait for ever, so:
+ * Handles absolute paths that no node has. As bind mounts their tasks would wait for ever, so:
  *
  *     in the project's folder ("${PWD}/conf")    is taken as the relative path
- *     one that Docker Compose would create       becomes a volume on the called member, or else
+ *     one that Docker Compose would create       becomes a volume on the called node, or else
  *                                                is created on the node that its task goes to
  *
  * The long syntax gets only the volume. That keeps all tasks with the data, whereas a mount that
  * creates its source gives a task on another node an empty directory.
  *
- * A path that any member has, or that is deployed as a bind mount, stays a bind mount.
+ * A path that any node has, or that is deployed as a bind mount, stays a bind mount.
  */
 #include "base/base.h"
 #include "base/container/device_request.h"
@@ -46,7 +46,7 @@ bool local_mounts_may_claim(const struct mount_spec *mount)
            (mount->kind == MOUNT_BIND && !mount->create_source && !is_never_created(mount->source));
 }
 
-/* In doubt it is not: an empty folder must not stand in for data on a member that is down. */
+/* In doubt it is not: an empty folder must not stand in for data on a node that is down. */
 static bool is_nowhere(const struct local_mounts *b, const char *path)
 {
     bool nowhere = (int64_t)b->look.members_n == b->look.members_all;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a source would change in the cluster, and what of that the user has to agree to. */
+/* Finds out what uploading a mounted path would change in the cluster, and what the user has to
+ * confirm. */
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/reason.h"
@@ -138,13 +139,13 @@ static int compare_volume(struct local_mounts *b, struct source *s, struct err *
     int rv = long_list ? files_send(b->cli, &s->scan, s->name, &s->sent_bytes, err) : 0;
     if (rv == 0 && *str_or_empty(s->known->home))
         return compare_on(b, s, s->known->home, err);
-    /* A global service has its volume on every member. */
+    /* A global service has its volume on every node. */
     for (size_t i = 0; i < b->look.members_n && rv == 0; i++)
         rv = compare_on(b, s, b->look.members[i], err);
     return rv;
 }
 
-/* The project was moved or copied on its member. */
+/* The project was moved or copied on its node. */
 static void compare_place(struct local_mounts *b, struct source *s)
 {
     cleanup_free char *place = local_mounts_place(s);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * local_mounts_internal - what the files of local_mounts.h share.
+ * local_mounts_internal - the types and steps shared by the files that implement local_mounts.h.
  */
 #ifndef WHERRY_CLI_MOUNTS_LOCAL_MOUNTS_INTERNAL_H
 #define WHERRY_CLI_MOUNTS_LOCAL_MOUNTS_INTERNAL_H
@@ -17,10 +17,10 @@ enum source_kind {
 };
 
 enum source_fate {
-    FATE_TRAVELS, /* every member that runs a task gets a copy */
+    FATE_TRAVELS, /* every node that runs a task gets a copy */
     FATE_VOLUME,
     FATE_PART,    /* of the volume of a folder around it */
-    FATE_MACHINE, /* the same path on the task's member */
+    FATE_MACHINE, /* the same path on the task's node */
 };
 
 /* A path that one or more services mount. */
@@ -30,9 +30,9 @@ struct source {
     char *path; /* absolute */
     char *real; /* with links resolved, as far as it exists */
     enum source_kind kind;
-    bool writable;        /* for some service */
-    bool replicated;      /* some service of it has several tasks */
-    bool elsewhere;       /* some service of it cannot be tied to the called member */
+    bool writable;        /* by at least one service */
+    bool replicated;      /* a service that mounts it has several tasks */
+    bool elsewhere;       /* a service that mounts it cannot be tied to the called node */
     const char *unsuited; /* a service of it that needs what the called node lacks, or NULL */
     bool is_data;         /* a file that is evidently a program's own */
     bool is_wal;          /* an SQLite database in WAL mode */
@@ -64,8 +64,8 @@ struct local_mounts {
     struct buf warnings;  /* lines */
 };
 
-/* local_mounts_absolute.c: turn bind mounts of paths that no member has into MOUNT_FILES. A source
- * whose name stays absolute is a folder of a member, and is never looked for on this machine. */
+/* local_mounts_absolute.c: turn bind mounts of paths that no node has into MOUNT_FILES. A source
+ * whose name stays absolute is a directory on a node, and is never looked for on this machine. */
 void local_mounts_claim(struct local_mounts *b);
 
 /* True for a mount that local_mounts_claim() looks at. */
@@ -119,7 +119,7 @@ bool local_mounts_is_placeholder(const struct source *s);
  * travel may become a volume. */
 int local_mounts_scan(struct local_mounts *b, struct err *err);
 
-/* local_mounts_compare.c: ask members what @s would change and cost; fills b->questions. */
+/* local_mounts_compare.c: ask the nodes what @s would change and cost; fills b->questions. */
 int local_mounts_compare(struct local_mounts *b, struct source *s, struct err *err);
 
 /* local_mounts_rewrite.c: turn the project's MOUNT_FILES into what their sources became, and add
@@ -129,7 +129,7 @@ int local_mounts_rewrite(struct local_mounts *b, struct err *err);
 /* The folder of this machine that is the volume of @s, which is in place. The caller frees it. */
 char *local_mounts_place(const struct source *s);
 
-/* True when the volume of @root is a user's folder, on whichever member. */
+/* True when the volume of @root is a user's folder, on whichever node. */
 bool local_mounts_is_folder(const struct source *root);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A copy of what another service keeps writing would soon be out of date. */
+/* Mounts a read-only path directly, instead of copying it, if another service writes to it. A copy
+ * would soon be out of date. */
 #include "base/base.h"
 #include "base/fs/open_inside.h"
 #include "base/list.h"

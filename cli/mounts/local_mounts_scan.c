@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which sources stay where they are, and what the others have to send. */
+/* Decides which mounted paths stay in place, and scans the others for upload. */
 #include "base/base.h"
 #include "cli/common/stand_ins.h"
 #include "cli/mounts/local_mounts_internal.h"
@@ -7,7 +7,7 @@
 #include <fnmatch.h>
 
 enum {
-    TRAVELS_MAX = 1 << 30, /* bytes; on a member, a larger source is used where it is */
+    TRAVELS_MAX = 1 << 30, /* bytes; on a node, a larger source is used where it is */
 };
 
 struct scanning {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the image's own scripts ask of the binary in it. */
+/* Hidden commands that the OS image's own scripts run. */
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "cli/os/os.h"

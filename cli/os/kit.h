@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * kit - the files of deploy/os, which are built into the binary, and the tools that they need.
+ * kit - unpack the files of deploy/os, which are built into the binary, and check for the tools
+ * that they need.
  */
 #ifndef WHERRY_CLI_OS_KIT_H
 #define WHERRY_CLI_OS_KIT_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * os - the subcommands of 'wherry os'.
+ * os - the subcommands of 'wherry machine os'.
  */
 #ifndef WHERRY_CLI_OS_OS_H
 #define WHERRY_CLI_OS_OS_H

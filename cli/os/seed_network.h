@@ -2,8 +2,9 @@
 /*
  * seed_network - find addresses that are well formed, but would leave a machine unreachable.
  *
- * A node has no login at its console, so such a typo costs a visit. Only 'wherry os seed' checks
- * this: a node must keep accepting the settings that it has booted with. Pure.
+ * A node has no login at its console, so such a typo takes a visit to the machine to fix. Only
+ * 'wherry machine os seed' checks this: a node must keep accepting the settings that it has booted
+ * with. Pure.
  */
 #ifndef WHERRY_CLI_OS_SEED_NETWORK_H
 #define WHERRY_CLI_OS_SEED_NETWORK_H

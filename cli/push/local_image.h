@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * local_image - an image of this machine as open files: its config and its layers.
+ * local_image - open the config and the layers of a local image as files.
  *
  * Docker or Podman saves it, or it is an archive already. tar unpacks that below $TMPDIR, and the
  * folder is deleted as soon as the files are open. Blocking; one thread.
@@ -31,7 +31,8 @@ void local_image_release(struct local_image *saved);
 /* Open a new file without a name below $TMPDIR. */
 int local_image_scratch(int *ret_fd, struct err *err);
 
-/* Replace the layer *@fd by a compressed one, unless it is. Says "gzip" or "zstd". */
+/* Replace the layer *@fd by a compressed one, unless it is compressed already. *@ret_compression is
+ * "gzip" or "zstd". */
 int local_image_compress(int *fd, const char **ret_compression, struct err *err);
 
 #endif

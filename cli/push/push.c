@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* push: an image of this machine into the cluster, without the layers that a member has. */
+/* image upload: send a local image to the cluster, without the layers that a node already has. */
 #include "base/base.h"
 #include "base/text/plural.h"
 #include "cli/common/cli.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * send - one blob of a push: as the difference to a layer of the image's last version if the member
- * has a similar one, else whole. Blocking; one thread.
+ * send - upload one blob of an image. It is sent as a delta if the node has a similar layer from
+ * the image's last version, and whole otherwise. Blocking; one thread.
  */
 #ifndef WHERRY_CLI_PUSH_SEND_H
 #define WHERRY_CLI_PUSH_SEND_H

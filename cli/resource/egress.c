@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* egress: the rules that admins set for where containers may connect. */
+/* network egress: the rules that admins set for where containers may connect. */
 #include "base/base.h"
 #include "base/net/egress_rule.h"
 #include "cli/common/cli.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* path: the host paths that services mount, and their homes. */
+/* volume path: the host paths that services mount, and their homes. */
 #include "base/base.h"
 #include "base/fs/fileset.h"
 #include "cli/common/cli.h"

@@ -15,7 +15,7 @@ static size_t count(const struct outdated_reply *reply, enum freshness state)
     return n;
 }
 
-/* A member answers after 15 s with what it has, and its questions go on. */
+/* A node answers after 15 s with what it has, and its questions go on. */
 static int ask(struct cli *cli, struct outdated_request *request, struct outdated_reply *ret,
                struct err *err)
 {

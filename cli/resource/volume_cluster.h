@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * volume_cluster - volumes without --node: those of the whole cluster, each on its home node.
+ * volume_cluster - find and list volumes across the whole cluster, for volume commands that are run
+ * without --node.
  *
  * With a machine that is in no cluster, or a node of release 0.9.0, these functions fall back to
  * the connected node.

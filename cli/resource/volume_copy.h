@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * volume_copy - the commands that take a volume's content elsewhere.
+ * volume_copy - the commands that export, import, snapshot and restore a volume's content.
  */
 #ifndef WHERRY_CLI_RESOURCE_VOLUME_COPY_H
 #define WHERRY_CLI_RESOURCE_VOLUME_COPY_H
@@ -12,7 +12,7 @@ struct command;
 struct err;
 struct volume_info;
 
-/* Ask the members that are up which is the home of @volume. The caller releases *@ret.
+/* Ask the nodes that are up which of them is the home of @volume. The caller releases *@ret.
  * ERR_NOTFOUND. */
 int volume_find_home(struct cli *cli, char *volume, struct volume_info *ret, struct err *err);
 

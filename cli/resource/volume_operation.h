@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * volume_operation - the commands that start, follow and cancel an operation on data.
+ * volume_operation - the commands that start, follow and cancel a move or restore of a volume.
  */
 #ifndef WHERRY_CLI_RESOURCE_VOLUME_OPERATION_H
 #define WHERRY_CLI_RESOURCE_VOLUME_OPERATION_H

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* volume start-empty: let tasks start without the data that they wait for. */
+/* volume start-empty, an old spelling of 'volume abandon': let tasks start without the data that
+ * they wait for. */
 #include "base/base.h"
 #include "cli/common/cli.h"
 #include "cli/container/container.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* build: the images of a Compose file, without a deploy. */
+/* image build: build the images of a Compose file without deploying it. */
 #include "base/base.h"
 #include "cli/builds/project_build.h"
 #include "cli/common/commands.h"

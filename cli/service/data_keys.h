@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * data_keys - has the cluster decrypt the data keys of sops files, each once.
+ * data_keys - ask the cluster to decrypt the data keys of sops files, and cache them.
  */
 #ifndef WHERRY_CLI_SERVICE_DATA_KEYS_H
 #define WHERRY_CLI_SERVICE_DATA_KEYS_H

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * deploy_findings - what the command line does with the findings of a deploy or a rollback.
+ * deploy_findings - show what the checks of a deploy or rollback have found, and decide whether to
+ * go on.
  *
- * A person at a terminal is asked about dangerous ones. A script gets warnings, or with --strict a
- * refusal. The daemon finds them (node/api/deploy/deploy_checks.h).
+ * A person at a terminal is asked to confirm dangerous findings. A script gets warnings, or with
+ * --strict a refusal. The daemon finds them (node/api/deploy/deploy_checks.h).
  */
 #ifndef WHERRY_CLI_SERVICE_DEPLOY_FINDINGS_H
 #define WHERRY_CLI_SERVICE_DEPLOY_FINDINGS_H

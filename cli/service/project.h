@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * project - a Compose file on its way to a member.
+ * project - load a Compose project, and send it to a node for a plan or a deploy.
  */
 #ifndef WHERRY_CLI_SERVICE_PROJECT_H
 #define WHERRY_CLI_SERVICE_PROJECT_H
@@ -30,7 +30,7 @@ struct project_options {
     bool safe_defaults;
 };
 
-/* Their rows, for options of @type with a member `project`. */
+/* Rows of an option table, for options of @type with a member `project`. */
 #define MANIFEST_OPTIONS(type)                                                                     \
     ARG_OPTION(type, ARG_TEXTS, project.skip, 0, "skip", "KIND[/NAME]",                            \
                "leave these objects of Kubernetes manifests out (repeatable)"),                    \
@@ -47,21 +47,26 @@ struct project_options {
                    "select only this service and its dependencies (repeatable)")
 
 /* Read the Compose files or manifests for the stack @stack (NULL: the file's). Warnings and errors
- * are printed to stderr, one a line, and a file that was found beside the usual one; then *err sums
- * up. On success release *@ret with compose_project_release(). The cluster of @cli decrypts sops
- * files; with a NULL @cli they are not decrypted, and the project must not be deployed. */
+ * are printed to stderr, one per line, as is the name of a file that was found beside the usual
+ * one. *err is a summary. On success release *@ret with compose_project_release(). The cluster of
+ * @cli decrypts sops files; with a NULL @cli they are not decrypted, and the project must not be
+ * deployed. */
 int project_load(struct cli *cli, const struct project_options *options, const char *stack,
                  struct compose_project *ret, struct err *err);
 
 /* True if one of the files comes through a pipe, which a failing command may have cut off. */
 bool project_is_piped(const struct project_options *options);
 
-/* What asks a member to deploy @project. Borrows from it, but for what project_request_release()
- * frees. Its identity is the host and the folder of the first file. */
+/* Fill @ret with the request to deploy @project. It borrows from @project, except for what
+ * project_request_release() frees. The project is identified by the host and the directory of its
+ * first file. */
 void project_request(const struct compose_project *project, struct deploy_request *ret);
+
+/* Free what project_request() allocated, and zero @request. */
 void project_request_release(struct deploy_request *request);
 
-/* As cli_call() for "stack.plan" or "stack.deploy", also to a member of an older release. */
+/* As cli_call() for "stack.plan" or "stack.deploy", but also works with a node of an older
+ * release. */
 int project_call(struct cli *cli, const char *verb, const struct deploy_request *request,
                  void *ret_reply, struct err *err);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * replace_secrets - which secrets of a deploy keep their stored values (x-wherry.keep), and
- * --replace-secret, which takes them off that list.
+ * replace_secrets - decide which secrets keep their stored values in a deploy: those marked with
+ * x-wherry.keep, unless --replace-secret names them.
  */
 #ifndef WHERRY_CLI_SERVICE_REPLACE_SECRETS_H
 #define WHERRY_CLI_SERVICE_REPLACE_SECRETS_H

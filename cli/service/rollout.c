@@ -226,7 +226,7 @@ static const char *why_of(const char *reason)
     return colon ? colon + 2 : reason;
 }
 
-/* One that keeps ending is tried on another member: when it ends there too, that is no help. */
+/* A task that keeps exiting is tried on another node. If it exits there too, moving is no help. */
 static void judge_ended(struct rollout *r, struct evidence *e)
 {
     r->ends |= e->again || e->ended;

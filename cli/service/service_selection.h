@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * service_selection - deploys that cover only some of a file's services.
+ * service_selection - handle deploys that cover only some of a file's services.
  *
  * A service that a profile or --service leaves out is still in the file. So --prune keeps it, as
  * Compose's --remove-orphans does, and nothing advises removing it.
@@ -24,17 +24,19 @@ bool selection_skips(const struct compose_project *project, const char *service)
  * Older nodes refuse a request that names any. Fails if the cluster cannot be asked. */
 int selection_find_deployed(struct cli *cli, struct compose_project *project, struct err *err);
 
+/* The services that selection_drop_sidecars() keeps from being pruned. */
 struct selection_spared {
     char **names;
     size_t names_n;
 };
 
+/* Free the names in @spared. */
 void selection_spared_release(struct selection_spared *spared);
 #define cleanup_spared __attribute__((cleanup(selection_spared_release)))
 
-/* A sidecar is part of its partner, so it goes when the partner is deployed from a file without it.
- * If there is one, make @request, which does not prune, prune all but the other services. It
- * borrows their names from @spared, which must be zeroed. */
+/* A sidecar is part of its partner, so it is removed when the partner is deployed from a file
+ * without it. If there is such a sidecar, change @request, which does not prune, so that it prunes
+ * only those sidecars. It borrows their names from @spared, which must be zeroed. */
 void selection_drop_sidecars(struct cli *cli, const struct compose_project *project,
                              struct deploy_request *request, struct selection_spared *spared);
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * service_state - how many tasks of a service are as they should be, and its state in a word: the
- * same wherever it is shown. Pure.
+ * service_state - summarize a service's health and state, so that all commands show the same. Pure.
  */
 #ifndef WHERRY_CLI_SERVICE_SERVICE_STATE_H
 #define WHERRY_CLI_SERVICE_SERVICE_STATE_H
@@ -11,14 +10,15 @@
 
 struct service_info;
 
-/* Of its replicas, those that serve or have completed: whichever revision they run, and at most
- * all, though during an update a slot may have two tasks. Of a job those that completed. */
+/* Return how many replicas are healthy or have completed, whichever revision they run. The result
+ * is at most the replica count, although a slot may have two tasks during an update. For a job,
+ * return how many tasks have completed. */
 int64_t service_state_is_healthy(const struct service_info *service);
 
-/* True when all there is to do is done: of a job, and of a service that is not restarted. */
+/* True when a job, or a service that is not restarted, has completed all its work. */
 bool service_state_is_complete(const struct service_info *service);
 
-/* Its condition, "running", "failing", "complete" … Borrowed. */
+/* Return the state as a short text, such as "running", "failing" or "complete". Borrowed. */
 const char *service_state_text(const struct service_info *service);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * slot_advice - what plan and deploy say about data in anonymous volumes and an image's VOLUMEs.
+ * slot_advice - the warnings of plan and deploy about data in anonymous volumes and an image's
+ * VOLUMEs.
  */
 #ifndef WHERRY_CLI_SERVICE_SLOT_ADVICE_H
 #define WHERRY_CLI_SERVICE_SLOT_ADVICE_H

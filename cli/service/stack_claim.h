@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* stack_claim - whether a project may deploy to the stack of its name at all. */
+/* stack_claim - check early that a project may deploy to the stack of its name. */
 #ifndef WHERRY_CLI_SERVICE_STACK_CLAIM_H
 #define WHERRY_CLI_SERVICE_STACK_CLAIM_H
 

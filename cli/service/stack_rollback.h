@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stack_rollback - the revisions that undo the last deploy of a stack.
+ * stack_rollback - choose the revisions that undo the last deploy of a stack.
  *
  * The stack returns to how it was before that deploy. If one of the services that it changed had a
  * failed revision then, it goes back to before the deploy of that one, and so on. So the result is

@@ -32,7 +32,7 @@ static bool add_services(struct cli *cli, char *word, bool removing, struct halt
     return true;
 }
 
-/* Ask every full member once, also those that are done: they keep waiting for the command that
+/* Ask every full node once, also those that are done: they keep waiting for the command that
  * way. True when all are done. */
 static bool ask_all(struct cli *cli, struct node_list_reply *nodes, struct halt_request request,
                     bool first)
@@ -80,7 +80,7 @@ void stop_on_full_disks(struct cli *cli, int n, char **words, bool removing, int
     struct node_list_reply nodes;
     struct err err;
     bool stale = cli->stale, any = false;
-    cli->stale = true; /* the member we call may be the full one */
+    cli->stale = true; /* the node we call may be the full one */
     if (cli_call(cli, "node.list", &(struct empty){0}, &nodes, &err) == 0) {
         for (size_t i = 0; i < nodes.nodes_n; i++)
             any = any || nodes.nodes[i].disk_full;

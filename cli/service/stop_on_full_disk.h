@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stop_on_full_disk - the first step of "stop" and "rm" while a member's disk is full
- * (service.halt).
+ * stop_on_full_disk - stop tasks on nodes whose disks are full, as the first step of "stop" and
+ * "rm" (API method service.halt).
  */
 #ifndef WHERRY_CLI_SERVICE_STOP_ON_FULL_DISK_H
 #define WHERRY_CLI_SERVICE_STOP_ON_FULL_DISK_H
@@ -11,7 +11,7 @@
 
 struct cli;
 
-/* End the tasks of the @n stacks or services @words on members whose disks are full, and wait up to
+/* Stop the tasks of the @n stacks or services @words on nodes whose disks are full, and wait up to
  * @timeout_ms for that. @removing: @words are read as "rm" reads them, otherwise as "stop" does.
  * Failures are only warned of: the command itself follows, and decides the exit status. */
 void stop_on_full_disks(struct cli *cli, int n, char **words, bool removing, int64_t timeout_ms);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stored_update - an edit, from the web UI, of a project that the command line deployed.
+ * stored_update - apply an edit from the web UI to a project that the command line deployed.
  *
  * It runs in the empty root directory of `wherry pasted` (cli/compose_upload.c):
  *
@@ -9,7 +9,8 @@
  *                            the project that was deployed, apply the edit, and read them again
  *     stored_update_amend()  … and before they send the request
  *
- * What cannot be kept as the command line deployed it is refused, with the way out.
+ * What cannot be kept as the command line deployed it is refused, with advice on what to do
+ * instead.
  */
 #ifndef WHERRY_CLI_SERVICE_STORED_UPDATE_H
 #define WHERRY_CLI_SERVICE_STORED_UPDATE_H

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * upgrade_check - keep an unchanged file from leaving its data behind after an upgrade.
+ * upgrade_check - detect Compose files that this release reads differently from an older one, so
+ * that a redeploy does not leave data behind.
  *
  * Release 0.8.0 did not set COMPOSE_PROJECT_NAME, so it may have read other mounts from the same
  * file (compose_project.former). Release 0.9.0 passed on what follows a shell operator in a

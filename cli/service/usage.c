@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* usage: what each stack uses on all nodes, beside its quota. */
+/* cluster usage: what each stack uses on all nodes, beside its quota. */
 #include "base/base.h"
 #include "base/time/clock.h"
 #include "cli/common/cli.h"

@@ -43,6 +43,8 @@ extern const struct catalog_format dokploy_format, coolify_format;
 
 /* Open the directory or git URL @location, and detect its format. End with catalog_close(). */
 int catalog_open(const char *location, struct catalog *ret, struct err *err);
+
+/* Close the directory of @catalog, and release the lock on its cached clone. */
 void catalog_close(struct catalog *catalog);
 
 /* List the templates whose name, description or tags contain each of the @n @words, in any case.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * commands - 'wherry template', for the table of commands.
+ * commands - the command 'wherry template'.
  */
 #ifndef WHERRY_CLI_TEMPLATE_COMMANDS_H
 #define WHERRY_CLI_TEMPLATE_COMMANDS_H

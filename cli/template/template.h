@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * template - an application of a catalog, on its way to a Compose project.
+ * template - an application from a template catalog, while it is converted into a Compose project.
  *
  *     struct app_template app = {.stack = "blog"};
  *     catalog_read(catalog, "wordpress", &app, err);    one reader for each format (catalog.h)

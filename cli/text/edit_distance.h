@@ -7,8 +7,8 @@
 
 #include <stddef.h>
 
-/* How many letters must be changed, added or removed (Levenshtein 1966), or swapped with their
- * neighbour, to make @b of @a. SIZE_MAX if one is longer than 64 bytes. */
+/* Return how many letters must be changed, added, removed (Levenshtein 1966) or transposed with
+ * their neighbor to turn @a into @b. Returns SIZE_MAX if one is longer than 64 bytes. */
 size_t edit_distance(const char *a, const char *b);
 
 #endif

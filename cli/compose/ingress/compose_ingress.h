@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * compose_ingress - the web addresses of a service: x-wherry.ingress, x-ports, Traefik's labels.
+ * compose_ingress - read a service's web addresses from x-wherry.ingress, x-ports and Traefik
+ * labels.
  *
  * Each form becomes routes (store/network/route_spec.h), one for each host and path. They are read
  * after all services, because a port may follow from other keys, and labels refer to those of

@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * compose_backup - x-wherry.backup, of a service and of a volume.
+ * compose_backup - read x-wherry.backup of services and volumes.
  */
 #ifndef WHERRY_CLI_COMPOSE_KEYS_COMPOSE_BACKUP_H
 #define WHERRY_CLI_COMPOSE_KEYS_COMPOSE_BACKUP_H
 
 #include "cli/compose/compose_reader.h"
 
-/* A schedule, a boolean or a mapping. @object is the struct compose_draft. */
+/* Read a service's key, which is a schedule, a boolean or a mapping. @object is the struct
+ * compose_draft. */
 void compose_read_service_backup(struct reader *r, const struct yaml *value, void *object);
 
-/* A schedule or a boolean. @object is the struct compose_volume. */
+/* Read a volume's key, which is a schedule or a boolean. @object is the struct compose_volume. */
 void compose_read_volume_backup(struct reader *r, const struct yaml *value, void *object);
 
 /* Refuse the key on a volume where it would have no effect. @node is the volume's mapping. */

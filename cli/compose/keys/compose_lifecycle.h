@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * compose_lifecycle - the keys under x-wherry for store/spec/lifecycle_spec.h, and for retry
- * delays.
+ * compose_lifecycle - read the x-wherry keys for deploy hooks, start order
+ * (store/spec/lifecycle_spec.h) and retry delays.
  */
 #ifndef WHERRY_CLI_COMPOSE_KEYS_COMPOSE_LIFECYCLE_H
 #define WHERRY_CLI_COMPOSE_KEYS_COMPOSE_LIFECYCLE_H

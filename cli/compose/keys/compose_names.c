@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Names as other tools have them: links, and services with dots and capitals. */
+/* Reads links, and service names with dots or capitals, which other tools allow. */
 #include "cli/compose/keys/compose_container.h"
 
 #include "base/base.h"

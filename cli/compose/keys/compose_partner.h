@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* compose_partner - 'pid' and 'ipc' that name another service or container. */
+/* compose_partner - read 'pid' and 'ipc' values that name another service or container. */
 #ifndef WHERRY_CLI_COMPOSE_KEYS_COMPOSE_PARTNER_H
 #define WHERRY_CLI_COMPOSE_KEYS_COMPOSE_PARTNER_H
 

@@ -7,7 +7,7 @@
 
 #include "cli/compose/compose_reader.h"
 
-/* Read that key into the draft @object. */
+/* Read x-wherry.probe into the draft @object. */
 void compose_read_probe(struct reader *r, const struct yaml *value, void *object);
 
 /* Read x-wherry.liveness into the draft @object. */

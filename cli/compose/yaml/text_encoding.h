@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * text_encoding - characters and habits that make a YAML file invalid. Pure.
+ * text_encoding - detect characters that make a YAML file invalid, and fix syntax that only Docker
+ * Compose accepts. Pure.
  */
 #ifndef WHERRY_CLI_COMPOSE_YAML_TEXT_ENCODING_H
 #define WHERRY_CLI_COMPOSE_YAML_TEXT_ENCODING_H
@@ -10,8 +11,8 @@
 struct buf;
 struct yaml_error;
 
-/* The name of the first character in @text that looks like a blank, a quote or nothing but is
- * another one, such as "a no-break space (U+00A0)"; NULL: there is none. */
+/* Return the name of the first character in @text that is invisible or only looks like a space or a
+ * quote, such as "a no-break space (U+00A0)". Returns NULL if there is none. */
 const char *text_encoding_lookalike(const char *text);
 
 /* The YAML reader of Docker Compose takes a comment without a blank before it, a lone '-' in

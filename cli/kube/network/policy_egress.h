@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * policy_egress - what the egress rules of a NetworkPolicy allow outside the cluster, as entries of
- * x-wherry.egress.
+ * policy_egress - translate what a NetworkPolicy's egress rules allow outside the cluster into
+ * entries of x-wherry.egress.
  */
 #ifndef WHERRY_CLI_KUBE_NETWORK_POLICY_EGRESS_H
 #define WHERRY_CLI_KUBE_NETWORK_POLICY_EGRESS_H

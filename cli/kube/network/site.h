@@ -103,7 +103,7 @@ void kube_sites_put(struct kube_sites *sites);
 void kube_guard_passwords(struct kube *k, const struct yaml *at, const char *namespace,
                           const char *name, const char *key, struct kube_guard *guard);
 
-/* … or with one key for each user. */
+/* The same for a Secret with one key for each user. */
 void kube_guard_password_map(struct kube *k, const struct yaml *at, const char *namespace,
                              const char *name, struct kube_guard *guard);
 
@@ -125,13 +125,16 @@ void kube_apply_middleware(struct kube_sites *sites, const struct yaml *at, cons
 /* Note the Middlewares that no route uses, and free the list of the others. */
 void kube_leave_middlewares(struct kube_sites *sites);
 
-/* annotations.c: apply those of route->object. Most have a meaning only on an Ingress. */
+/* What annotations say beyond the settings of the route. */
 struct kube_ingress_notes {
     bool managed;               /* by cert-manager */
     bool plain_too;             /* no redirect, even with TLS */
     bool www;                   /* redirect from or to "www." */
     const struct yaml *rewrite; /* rewrite-target */
 };
+
+/* annotations.c: apply the annotations of route->object to @route. Most have a meaning only on an
+ * Ingress. */
 struct kube_ingress_notes kube_apply_annotations(struct kube_sites *sites,
                                                  struct kube_route *route);
 

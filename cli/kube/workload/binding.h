@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * binding - which PersistentVolume of the input belongs to which claim.
+ * binding - match the PersistentVolumes of the input to their claims.
  *
  * The result never depends on the order of the input: where it would, the input is refused.
  */

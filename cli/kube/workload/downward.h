@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * downward - what the downward API tells a container about its pod.
+ * downward - translate the downward API, which tells a container about its pod.
  */
 #ifndef WHERRY_CLI_KUBE_WORKLOAD_DOWNWARD_H
 #define WHERRY_CLI_KUBE_WORKLOAD_DOWNWARD_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * workload - what the files that translate workloads and their pods share.
+ * workload - the types and helpers for translating Kubernetes workloads and their pods.
  *
  * A workload becomes one Compose service for its main container. Each further container becomes a
  * service in that one's network, and each init container an entry of its pre_start.
@@ -29,7 +29,7 @@ enum workload_mode {
     WORKLOAD_JOB,
 };
 
-/* Those of one input. */
+/* All workloads of one input. */
 struct workloads {
     struct kube *k;
     struct workload **items;

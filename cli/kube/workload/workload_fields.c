@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Forms of values that several parts of a workload have. */
+/* Reads and writes the kinds of values that several parts of a workload share. */
 #include "cli/kube/workload/workload.h"
 
 #include "base/base.h"
