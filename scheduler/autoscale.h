@@ -3,7 +3,8 @@
  * autoscale - decide how many tasks a service needs for its load.
  *
  * The load is that of all tasks together, so it means the same before and after the count changes,
- * and tasks that are still starting are not asked for twice. These rules keep the count steady:
+ * and tasks that are still starting do not cause a second scale-up. These rules keep the count
+ * steady:
  *
  *  1. It rises when most samples of the last up-delay, and the latest, need more tasks.
  *  2. It falls only when fewer tasks could have carried every sample of a whole down-delay at 80 %
@@ -28,7 +29,7 @@ enum {
     AUTOSCALE_DOWN_PERCENT = 80,
 };
 
-/* Each is worse than the one before. */
+/* The values are ordered from best to worst. */
 enum sample_quality {
     SAMPLE_COMPLETE,
     SAMPLE_PARTIAL, /* a counter is new, or a task's node is down */
@@ -42,7 +43,7 @@ struct autoscale_sample {
     int64_t serving;        /* tasks that are healthy */
     int64_t serving_slots;  /* slots 1 to this all have such a task */
     int64_t cpu_micro;      /* millionths of a core, without what tasks use to warm up */
-    int64_t cpu_all_micro;  /* with that */
+    int64_t cpu_all_micro;  /* the same, including warm-up */
     int64_t requests_milli; /* thousandths of a request a second */
 };
 
@@ -63,7 +64,7 @@ struct autoscale_input {
 };
 
 struct autoscale_history {
-    int64_t count;      /* that the rest is about */
+    int64_t count;      /* the task count that this history applies to */
     int64_t changed_ms; /* when that count was first seen */
     int64_t last_ms;    /* of the latest sample */
     size_t recent_n;    /* samples so far; @recent is a ring */
@@ -80,7 +81,7 @@ struct autoscale_decision {
     int64_t count;
     enum autoscale_problem problem;
     int64_t wanted;                /* by @basis, before min, max and quota */
-    struct autoscale_sample basis; /* that set the count, or else the latest */
+    struct autoscale_sample basis; /* the sample that set the count, or else the latest */
 };
 
 /* How often a service with @settings is to be sampled. */

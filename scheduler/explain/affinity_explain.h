@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * affinity_explain - the verdicts of affinity.h in words.
+ * affinity_explain - explain to users why the rules of affinity.h refuse a node.
  */
 #ifndef WHERRY_SCHEDULER_EXPLAIN_AFFINITY_EXPLAIN_H
 #define WHERRY_SCHEDULER_EXPLAIN_AFFINITY_EXPLAIN_H
@@ -11,11 +11,12 @@
 /* Append why @tenant is refused by @node: "does not have /mnt/media". */
 void affinity_explain_node(struct tenant *tenant, const struct node *node, struct buf *out);
 
-/* Give the plan's waiting slots their advice, or the report that they wait for. Call it when the
- * plan is complete. */
+/* Add advice to each waiting slot of the plan, or name the path report that it waits for. Call this
+ * when the plan is complete. */
 void affinity_explain_unplaced(struct planner *planner);
 
-/* Append the name of @peer as those may see it who see @service: other stacks are not named. */
+/* Append the name of @peer for a message about @service. A peer in another stack is not named,
+ * because the reader may have no access to it. */
 void affinity_name_peer(const struct service *service, const struct service *peer, struct buf *out);
 
 #endif

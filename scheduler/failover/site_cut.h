@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * site_cut - what the scheduler does when it may be the link to a site that failed, not its nodes.
+ * site_cut - delay failover when the link to a site may have failed, and not the site's nodes.
  *
  * The tasks of a site that is cut off keep serving there. Once the cluster has replaced one, it is
  * stopped when the site returns. So replacements are held back where they would not help:
@@ -23,12 +23,13 @@ enum {
     SITE_CUT_STEADY_MS = 5 * 60 * 1000,
 };
 
-/* Until when the tasks of @service wait for @node, which is down. 0: not at all; INT64_MAX: until
- * it is back. */
+/* Return the time until which the tasks of @service wait for @node, which is down. 0 means that
+ * they do not wait, and INT64_MAX that they wait until it is back. */
 int64_t site_cut_waits_until_ms(const struct view *view, const struct service *service,
                                 const struct node *node);
 
-/* From when on rebalancing may move tasks to @node, which is up; 0: at any time. */
+/* Return the earliest time at which rebalancing may move tasks to @node, which is up. 0 means any
+ * time. */
 int64_t site_cut_steady_at_ms(const struct view *view, const struct node *node);
 
 #endif

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * affinity - the nodes that a service's host paths, devices and ties (colocation.h) leave it.
+ * affinity - narrow down the nodes that a service may run on, by its host paths, its devices and
+ * its ties to other services (colocation.h).
  *
- * Of the nodes that meet its constraints and have its volumes, each rule keeps some:
+ * A home is a node that holds a service's data. Starting with the nodes that meet the service's
+ * constraints and have its volumes, each rule keeps only these:
  *
  *     1. its own homes (store/storage/host_path.h, store/storage/written_file.h)
  *     2. the homes that other services have for the same paths
@@ -12,9 +14,10 @@
  *     6. those that run the services it is tied to
  *     7. those that these services could run on
  *
- * Rules 1 and 3 may leave none, and the task waits. The others are passed over if they would, or if
- * the replicas cannot all run on the nodes that they keep. No rule ends a task, and rules 2 and 5
- * to 7 never refuse a node that the service already runs on: only new tasks are affected.
+ * If rule 1 or 3 leaves no node, the task waits. Any other rule is skipped if it would leave no
+ * node, or if the replicas could not all run on the nodes that it keeps. No rule stops a task, and
+ * rules 2 and 5 to 7 never refuse a node that the service already runs on: only new tasks are
+ * affected.
  */
 #ifndef WHERRY_SCHEDULER_PLACEMENT_AFFINITY_H
 #define WHERRY_SCHEDULER_PLACEMENT_AFFINITY_H
@@ -27,7 +30,7 @@ enum {
 
 /* Why a node is refused. Strings are borrowed from the view and its tenants. */
 struct verdict {
-    enum refusal refusal; /* REFUSED_MAX: it is not */
+    enum refusal refusal; /* REFUSED_MAX: the node is not refused */
     const char *path;
     bool devices;               /* REFUSED_PATH: it lacks a requested device (device_fit.h) */
     enum path_state state;      /* REFUSED_PATH: what the node has there */
@@ -45,7 +48,7 @@ const struct verdict *affinity_own_verdicts(struct tenant *tenant);
 /* The plan has placed a task of @tenant on node @node_id. */
 void affinity_on_placed(struct tenant *tenant, int64_t node_id);
 
-/* True when @use, which is one of @tenant, gives it a home. */
+/* True when @use, which is one of the paths of @tenant, gives it a home. */
 bool affinity_stays_with(const struct tenant *tenant, const struct path_use *use);
 
 /* True when @tenant writes to a path that gives it a home. */
@@ -61,7 +64,7 @@ struct awaited_report {
     int64_t until_ms;
 };
 
-/* The first report that @tenant, or one that it is placed with, waits for. */
+/* Return the first report that @tenant, or a service that is placed with it, waits for. */
 struct awaited_report affinity_awaited_report(struct tenant *tenant);
 
 #endif

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * colocation - which services depend on each other's node, and the groups that this makes.
+ * colocation - find the services that should run on the same node, and group them.
  *
- * It is worked out when first asked for and kept for one plan, so a service without mounts, devices
- * or the host's network costs nothing.
+ * A "tie" is a reason to keep two services together, and a "tenant" is a service with its ties.
+ * Groups are computed on first use and kept for one plan, so a service without mounts, devices or
+ * the host's network costs nothing.
  */
 #ifndef WHERRY_SCHEDULER_PLACEMENT_COLOCATION_H
 #define WHERRY_SCHEDULER_PLACEMENT_COLOCATION_H
@@ -13,10 +14,11 @@
 
 enum tie_kind {
     TIE_NONE,
-    /* Other code keeps these two on one node. The first to be placed must choose it for both. */
+    /* Other code enforces these two ties. The service that is placed first picks the node for
+     * both. */
     TIE_NEW_VOLUME, /* a named volume that has no home yet */
-    TIE_NETWORK_OF, /* one is the other's companion */
-    /* With these, each follows the other's tasks. */
+    TIE_NETWORK_OF, /* one joins the other's network namespace */
+    /* With the following ties, each service is placed where the other's tasks run. */
     TIE_HOST_PATH,    /* overlapping local paths, at least one of them writable */
     TIE_PROJECT_FILE, /* a file of their project that at least one of them may write to */
     TIE_TMPFS,        /* a tmpfs volume */
@@ -68,10 +70,11 @@ void tenant_find_group(struct tenant *tenant);
 /* The strongest direct tie between two tenants. */
 struct tie tie_between(const struct tenant *a, const struct tenant *b);
 
-/* True when a task of @old, an earlier spec of @tenant, already had all that ties it now. */
+/* True when @old, an earlier spec of @tenant, already had everything that ties it now. */
 bool colocation_are_as_in(const struct tenant *tenant, const struct spec *old);
 
-/* False for what binds nobody: system paths, sockets, and files that the nodes share. */
+/* False for paths that tie no service to a node: system paths, sockets, and files that the nodes
+ * share. */
 bool colocation_path_is_local(const struct lookup *lookup, const struct path_use *use);
 
 /* True when @tenant mounts a named volume that is still to get its home. */

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * misplaced - a task leaves a node that no longer meets its constraints, as after a label changed,
- * or that other nodes cannot reach.
+ * misplaced - move a task off a node that no longer meets its constraints (after a label change,
+ * for example), or that other nodes cannot reach.
  *
- * One task of a service at a time, and only when another node takes it. It goes by task.move_to.
- * A task with data on its node keeps running there, and so do
- * those of a paused node. Global services need none of this: slots.c ends their tasks.
+ * Only one task of a service moves at a time, and only if another node can take it. The move is
+ * requested through task.move_to. A task with data on its node keeps running there, and so do those
+ * of a paused node. Global services need none of this: slots.c ends their tasks.
  */
 #ifndef WHERRY_SCHEDULER_PLACEMENT_MISPLACED_H
 #define WHERRY_SCHEDULER_PLACEMENT_MISPLACED_H

@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * quota_cap - what quotas forbid the scheduler.
+ * quota_cap - the quota checks that the scheduler makes itself.
  *
- * A global service gets no task on a new node if its quota has no room for one. All other
- * growth is a change, which apply refuses. A node cannot be refused for joining.
+ * A global service gets no task on a new node if its quota has no room for one. Any other growth is
+ * a change to the state, and is refused when that is applied. A node's join cannot be refused
+ * because of a quota.
  */
 #ifndef WHERRY_SCHEDULER_PLACEMENT_QUOTA_CAP_H
 #define WHERRY_SCHEDULER_PLACEMENT_QUOTA_CAP_H
 
 #include "scheduler/planner.h"
 
-/* True when @service, which has tasks on @placed nodes, may not have one for @slot too. The slot
- * has then been noted as unplaced. */
+/* True when the quota keeps @service, which has tasks on @placed nodes, from getting one for @slot
+ * too. The slot is then recorded as unplaced. */
 bool quota_cap_holds(struct planner *planner, const struct service *service, int64_t slot,
                      int64_t placed);
 

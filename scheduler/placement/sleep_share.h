@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sleep_share - how much of its reservations a task that may sleep is counted at.
+ * sleep_share - compute how much CPU and memory to reserve for a task that may sleep when it is
+ * idle.
  *
- * Nodes decide by themselves which tasks sleep, so the scheduler assumes that most do. Where a
- * sleeping task gives its memory back, it counts at a percentage of its CPU and memory reservation.
- * For a frozen task the rest of the memory is then in swap, so a node's memory and swap together
- * must still hold all of it. Pure.
+ * Nodes decide by themselves which tasks sleep, so the scheduler assumes that most do. On a node
+ * where sleeping frees a task's memory, only a percentage of its CPU and memory reservation is
+ * counted. For a frozen task the rest of the memory is then in swap, so a node's memory and swap
+ * together must still hold all of it. Pure.
  */
 #ifndef WHERRY_SCHEDULER_PLACEMENT_SLEEP_SHARE_H
 #define WHERRY_SCHEDULER_PLACEMENT_SLEEP_SHARE_H
@@ -14,13 +15,13 @@
 
 /* What happens to a task that falls asleep. */
 enum sleep_outcome {
-    SLEEP_OUTCOME_NONE, /* it never does */
+    SLEEP_OUTCOME_NONE, /* the task never sleeps */
     SLEEP_OUTCOME_FROZEN,
     SLEEP_OUTCOME_SWAPPED,
     SLEEP_OUTCOME_STOPPED,
 };
 
-/* What a task takes of a node. */
+/* The resources that a task reserves on a node. */
 struct sleep_share {
     int64_t cpu_milli;
     int64_t memory_bytes;
@@ -31,13 +32,13 @@ struct sleep_share {
 /* True if tasks of @spec are frozen when they sleep, so that only swap frees their memory. */
 bool sleep_wants_swap(const struct spec *spec);
 
-/* What a task of @spec gets on @node. */
+/* Return what happens when a task of @spec falls asleep on @node. */
 enum sleep_outcome sleep_outcome(const struct spec *spec, const struct node *node);
 
 /* The percentage that the cluster's @setting stands for. */
 int64_t sleep_percent(int64_t setting);
 
-/* What a task of @spec takes of @node, under the cluster's @setting. */
+/* Return what a task of @spec reserves on @node, under the cluster's @setting. */
 struct sleep_share sleep_share(const struct spec *spec, const struct node *node, int64_t setting);
 
 /* The swap of @node that reservations may count on. zram counts half, as it takes memory itself. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stack_home - choose a node not only for a task, but for what has to or should follow it.
+ * stack_home - prefer nodes that also suit the services and data that will be placed with a task.
  *
  * The first task of a group (colocation.h) decides for the whole group. And a stack whose data is
  * on several nodes fails when any of them does, so new data goes where the stack's other data is or

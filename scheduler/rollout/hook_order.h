@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * hook_order - when the run of a deploy's hook begins (store/apply/service/deploy_hooks.h).
+ * hook_order - decide when a deploy hook may start (store/apply/service/deploy_hooks.h).
  *
  * It begins after its dependencies, so that its deadline counts from then. A post-install or
  * post-upgrade hook also waits until the services of its stack are rolled out and ready. But some

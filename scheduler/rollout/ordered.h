@@ -13,22 +13,23 @@
 
 #include "scheduler/slots.h"
 
-/* True when @slot, which is empty, has to wait for one before it. Then that is noted. *@cursor is
- * 0 at first, and is kept while the caller goes up through the slots. */
+/* True when the empty @slot has to wait for a lower slot. The wait is recorded in the plan. Start
+ * with *@cursor at 0, and keep it while you go up through the slots. */
 bool ordered_holds_start(struct slots *slots, const struct slot *slot, size_t *cursor);
 
 /* True when @task, whose slot is no longer wanted, has to wait for a later one to stop. */
 bool ordered_holds_surplus(const struct slots *slots, const struct task *task);
 
-/* True when the task of @slot serves and has to go on, since others do not. Then that is noted. */
+/* True when the task of @slot serves and must keep running, because other replicas do not serve.
+ * The wait is recorded in the plan. */
 bool ordered_holds_stop(struct slots *slots, const struct slot *slot);
 
 /* True when @task may be replaced although new tasks have yet to become healthy: it has not come up
  * itself, and they may be waiting for it. */
 bool ordered_skips_queue(const struct slots *slots, const struct task *task);
 
-/* True when @task, which is to end, may still run on @node, which is down, and its slot has to stay
- * empty for that. Draining the node is the operator's word that it does not. */
+/* True when @task, which should stop, may still run on @node, which is down, so that its slot must
+ * stay empty. By draining the node, an operator confirms that the task no longer runs. */
 bool ordered_may_still_run(const struct slots *slots, const struct task *task,
                            const struct node *node);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * replace - the one way in which a slot gets its next task, whatever the cause.
+ * replace - replace the task in a slot (one replica's position in a service). Every replacement
+ * goes through here, whatever its cause.
  *
  * Revision: the service's own. While its rollout is held back, it is the last one that worked.
  *

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stop_order - services that are removed or stopped together stop in the order of
- * store/spec/stops_before.h.
+ * stop_order - stop services in dependency order (store/spec/stops_before.h) when they are removed
+ * or stopped together.
  */
 #ifndef WHERRY_SCHEDULER_ROLLOUT_STOP_ORDER_H
 #define WHERRY_SCHEDULER_ROLLOUT_STOP_ORDER_H
@@ -13,7 +13,8 @@ enum {
 };
 
 /* True when the running @task of @service, which is removed or stopped, must keep running for now.
- * Then the planner is woken when that ends at the latest. @service is the view's, or NULL. */
+ * The planner is then woken at the latest when the wait times out. @service is the view's, or
+ * NULL. */
 bool stop_order_holds(struct planner *planner, const struct service *service,
                       const struct task *task);
 

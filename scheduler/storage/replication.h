@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * replication - where the copies of a replicated volume belong, and when the second takes over.
+ * replication - decide which nodes hold the copies of a replicated volume, and when the second copy
+ * takes over.
  *
  * This is only policy: whatever it decides, the rules of store/replication/replication.h keep the
  * data safe. Volumes that one service mounts, directly or through others, form a group that moves
@@ -19,10 +20,12 @@ enum {
 /* Add the next step for each replicated volume. */
 void replication_plan(struct planner *planner);
 
-/* True when tasks of @spec wait for a volume that needs no user to become usable again. */
+/* True when tasks of @spec wait for a volume that will become usable again without a user's
+ * help. */
 bool replication_is_busy(const struct lookup *lookup, const struct spec *spec);
 
-/* True when @task of @service must stop because of a replicated volume; why, to @out. */
+/* True when @task of @service must stop because of a replicated volume. The reason is written to
+ * @out. */
 bool replication_evicts(const struct lookup *lookup, const struct service *service,
                         const struct task *task, char *out, size_t size);
 

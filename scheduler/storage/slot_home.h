@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * slot_home - the node that has a slot's volumes (store/storage/dataset.h).
+ * slot_home - find the node that holds a slot's anonymous and per-replica volumes
+ * (store/storage/dataset.h).
  *
  * That node is preferred, not required: a task that is placed elsewhere copies the data before it
  * starts. A copy is costly and interrupts the task, so the scheduler never moves such a task of its

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * volume_affinity - volumes that must end up on one member.
+ * volume_affinity - keep volumes on one node when a service mounts them together.
  *
- * If "web" mounts the volumes a and b, and "worker" only b, then worker must go to the home of a.
- * Anywhere else it would give b a home that leaves web with no member to run on.
+ * If "web" mounts the volumes a and b, and "worker" only b, then worker must go to the node that
+ * holds a (its home). Otherwise b would be created on another node, and web could run nowhere.
  */
 #ifndef WHERRY_SCHEDULER_STORAGE_VOLUME_AFFINITY_H
 #define WHERRY_SCHEDULER_STORAGE_VOLUME_AFFINITY_H
@@ -14,8 +14,8 @@
 struct volume_home *volume_affinity_volume(const struct lookup *lookup,
                                            const struct mount_spec *mount);
 
-/* The node that the volumes of @service, which have no home yet, are tied to by other services of
- * its stack; 0: none. */
+/* Return the node that the volumes of @service must go to because of other services of its stack,
+ * or 0. The volumes have no home yet. */
 int64_t volume_affinity_tied(const struct lookup *lookup, const struct service *service);
 
 #endif

@@ -12,7 +12,7 @@
 struct volume_groups {
     const struct lookup *lookup;
     size_t *of_volume;  /* the first volume of its group */
-    size_t *of_service; /* likewise; SIZE_MAX: it is bound to no volume's node */
+    size_t *of_service; /* likewise; SIZE_MAX: no volume ties it to a node */
 };
 
 /* @lookup must outlive @groups. */
