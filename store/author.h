@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * author - who made a change. It travels beside the change's body (change.h), and is copied into
- * the events and revisions that the change writes.
+ * author - identify who made a change to the cluster's state. It travels beside the change's body
+ * (change.h), and is copied into the events and revisions that the change writes.
  *
  * The node that takes a call fills it in, from the token or from the kernel's credentials. It is
  * plain text, so it outlives the token and the user. Pure functions; any thread.

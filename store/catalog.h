@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * catalog - the catalog of the cluster's own registry: its manifests and tags.
+ * catalog - the manifests and tags in the cluster's built-in image registry.
  *
- * Only names are state. The content is in the image stores of the members, and a row is written
+ * The state has only their names. The content is in the nodes' image stores, and a row is written
  * after two of them have it (node/image/registry/commit.c).
  */
 #ifndef WHERRY_STORE_CATALOG_H
@@ -26,8 +26,8 @@ struct pushed {
     char *media_type;
     int64_t size_bytes;  /* with everything it names */
     char *architectures; /* "amd64,arm64"; "": it does not say */
-    char *host;          /* what the client called the registry; "" by `wherry push` */
-    char *subject;       /* the manifest it is about; not in tags */
+    char *host;          /* the client's name for the registry; "": `wherry image upload` */
+    char *subject;       /* the manifest that it refers to; not in tags */
     struct bytes blobs;  /* the first bytes of each digest it names; not in tags */
     int64_t pushed_ms;
     int64_t created_index;
@@ -39,7 +39,7 @@ struct change_pushed_add {
     char *tag; /* "REPOSITORY:TAG", which moves to it; "": none */
 } RECORD(change_pushed_add);
 
-/* A manifest takes its tags with it. Unknown names are fine. */
+/* Removing a manifest also removes its tags. Unknown names are ignored. */
 struct change_pushed_remove {
     char **names;
     size_t names_n;

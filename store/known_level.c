@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What came with which level. The next release that adds to the state begins here. */
+/* Records which feature level introduced each part of the state. Start here when a release adds to
+ * the state. */
 #include "store/level.h"
 
 const unsigned short LEVEL_KNOWN = 11;

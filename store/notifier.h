@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * notifier - somewhere to send word of problems, and what it has been told. Rows and changes.
+ * notifier - the rows and changes for notifiers (webhooks, chats, mail) and the alerts sent to
+ * them.
  */
 #ifndef WHERRY_STORE_NOTIFIER_H
 #define WHERRY_STORE_NOTIFIER_H
@@ -35,7 +36,7 @@ struct notifier_rules {
     bool wake;        /* what is broken is sent in quiet hours too */
 } RECORD(notifier_rules);
 
-/* A finding of `wherry status` that was sent and is not over. */
+/* A finding of `wherry status` that was sent and is not resolved yet. */
 struct alert {
     char *level;
     char *kind;
@@ -50,13 +51,13 @@ struct alert {
 enum delivery_state {
     DELIVERY_OK,
     DELIVERY_SENDING,
-    DELIVERY_RETRYING, /* it did not arrive: other members try too */
+    DELIVERY_RETRYING, /* it did not arrive: other nodes try too */
     DELIVERY_FAILED,   /* not tried again: it may have arrived, or the problem is over */
 } WORDS(delivery_state);
 
-/* What a notifier has been told, and how the last message went. */
+/* The open alerts of a notifier, and the result of its last message. */
 struct delivery {
-    int64_t stamp; /* random, another with each change */
+    int64_t stamp; /* random, and new with each change */
     struct alert *alerts;
     size_t alerts_n;
     enum delivery_state state;
@@ -85,14 +86,15 @@ struct change_notifier_remove {
     char *name;
 } RECORD(change_notifier_remove);
 
-/* ERR_CONFLICT unless the row has @expected_stamp: of two members only one sends a message. */
+/* Fails with ERR_CONFLICT unless the row has @expected_stamp, so that only one node sends each
+ * message. */
 struct change_notifier_mark {
     int64_t notifier_id;
     int64_t expected_stamp;
     struct delivery delivery;
 } RECORD(change_notifier_mark);
 
-/* An address under the next cluster key. */
+/* A notifier's address, encrypted again with the next cluster key. */
 struct notifier_resealed {
     int64_t notifier_id;
     int64_t expected_index;

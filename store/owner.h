@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * owner - the one answer to "which stack does this named thing belong to?".
+ * owner - find the stack that owns a volume, network, secret, host name or other named resource.
  *
  * A volume or a network names its stack by ID. When that stack is removed, it gets the stack's name
  * instead. Releases before OWNER_LEVEL did not do that, so what they left has only its own name to
@@ -20,7 +20,8 @@
 /* The project of one-off commands, as the CLI has always sent it. They describe no volumes. */
 #define RUN_PROJECT "wherry run"
 
-/* How the names of images begin that no registry has, such as those that limited tokens build. */
+/* The prefix of image names that no registry has, such as those of images that limited tokens
+ * build. */
 #define CONFINED_IMAGES "wherry.invalid/"
 
 struct store;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * default_event - the event for a change that has an author, and whose handler wrote rows but no
- * event. So whatever somebody changes is recorded, also by a kind of change that is added later.
+ * default_event - record a generic event for a change that has an author, if its handler wrote rows
+ * but no event. So whatever somebody changes is recorded, also by a kind of change that is added
+ * later.
  */
 #ifndef WHERRY_STORE_APPLY_DEFAULT_EVENT_H
 #define WHERRY_STORE_APPLY_DEFAULT_EVENT_H

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Which rows name a thing, so that a change reads those alone and costs the same however much else
- * there is.
+ * An index from a name to the rows that refer to it. A change reads only those rows, so its cost
+ * does not grow with the size of the state.
  *
  * The index is a table of the connection (SQLite's "temp"), not of the state: it is in no snapshot
- * and no digest, a rollback undoes it like the rows, and a restore makes it anew. It holds hashes:
- * what it finds may be a row too many, never one too few.
+ * and no digest, a rollback undoes it like the rows, and a restore rebuilds it. It holds hashes, so
+ * a lookup may return extra rows but never misses one.
  */
 #include "store/apply/apply.h"
 #include "store/apply/network/address.h"

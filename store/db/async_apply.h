@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * async_apply - store_apply() for a slow batch, with the work on another thread.
+ * async_apply - run store_apply() for a slow batch on another thread.
  *
  *     loop: async_apply_begin ──► any thread: async_apply_work ──► loop: async_apply_end
  *

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * git_source - a repository that stacks are deployed from. Rows, changes and their checks.
+ * git_source - the rows, changes and checks for git repositories that stacks are deployed from.
  *
  * A source has one git_stack row for the stack of its own name, and one for each preview.
  *
@@ -85,7 +85,7 @@ struct git_source {
     char *owner;      /* that token's name, or its ID */
     bool paused;
     int64_t requests; /* counts the requests to poll now */
-    int64_t answered; /* of these, by the last report */
+    int64_t answered; /* how many of those the last report has answered */
     int64_t reports;  /* counts reports, and changes that make a poll under way useless */
     char *listing;    /* a digest of the refs of the last report; "": report in any case */
     char *problem;    /* of the last poll */

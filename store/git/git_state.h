@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * git_state - what follows from the rows of git sources. Reads the store.
+ * git_state - work out the status of git sources and their stacks from their rows. Reads the store.
  */
 #ifndef WHERRY_STORE_GIT_GIT_STATE_H
 #define WHERRY_STORE_GIT_GIT_STATE_H
@@ -33,7 +33,8 @@ enum git_presence git_stack_presence(struct store *store, const struct git_stack
 char *git_stack_rollback(struct store *store, const struct git_stack *row);
 
 /* Return why the stack of @row does not run the commit that was deployed to it, as a new message:
- * that rollback, or that it is a preview which has yielded. Otherwise return NULL. */
+ * it was rolled back, or it is a preview that was stopped to free quota (preview_yield.h).
+ * Otherwise return NULL. */
 char *git_stack_setback(struct store *store, const struct git_stack *row);
 
 /* True if a deploy from git looks up the tag of @spec again. With @latest that includes a tag that

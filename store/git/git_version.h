@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * git_version - what the name of a tag says about its version.
+ * git_version - parse git tags as versions, and compare them.
  *
  *     NAME  v  NUMBER  SUFFIX  +METADATA        api/v1.10.0-rc.1+linux, release-2026-03-01
  *

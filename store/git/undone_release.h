@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * undone_release - what a rollback has taken from a service since git last deployed its stack.
+ * undone_release - find the release that a rollback has undone since git last deployed the stack.
  *
  * A release is a revision that a deploy or an automatic update has made. Restarts and rollbacks
  * make revisions too, which only repeat a release. Only reads the store.

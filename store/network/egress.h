@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * egress - which egress rules apply to a service, and for which services they can be enforced.
+ * egress - find the egress rules that apply to a service, and check that they can be enforced.
  *
  * A service is under at most two rules, and a connection must pass both: its own (spec.egress), and
- * one policy. That is the first that exists of:
+ * one policy. The policy is the first of these that exists:
  *
  *   1. the policy of its stack;
  *   2. for a preview, the policy of the stack that it is a preview of;

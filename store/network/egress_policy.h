@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * egress_policy - an egress rule (base/net/egress_rule.h) that an admin has set, and its change.
+ * egress_policy - the row and the change for an egress rule (base/net/egress_rule.h) that an admin
+ * sets.
  *
  * Policies are kept apart from stacks, so one can be set before its stack exists, and outlives it.
  * store/network/egress.h says which one applies to a stack.

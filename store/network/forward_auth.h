@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * forward_auth - what makes a route's single sign-on valid, and which service it names. Pure.
+ * forward_auth - validate a route's single sign-on settings, and find the service that they name.
+ * Pure.
  */
 #ifndef WHERRY_STORE_NETWORK_FORWARD_AUTH_H
 #define WHERRY_STORE_NETWORK_FORWARD_AUTH_H
@@ -14,8 +15,8 @@ enum {
 /* True if @route asks a service about its requests. */
 bool forward_auth_is_on(const struct route_spec *route);
 
-/* ERR_INVALID says what is wrong with that of @route. As in route.h, every valid text can stand
- * between single quotes in HAProxy's configuration. */
+/* Check the forward-auth settings of @route. Fails with ERR_INVALID. As in route.h, every valid
+ * text can stand between single quotes in HAProxy's configuration. */
 int forward_auth_validate(const struct route_spec *route, struct err *err);
 
 /* "STACK.SERVICE" of the service that @auth names in a route of @stack. The caller frees it. */

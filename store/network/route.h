@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * route - what makes a route valid, alone and beside others.
+ * route - validate ingress routes, alone and against each other.
  *
  * Every text of a valid route can stand between single quotes in HAProxy's configuration: the
  * checks here are what keeps a Compose file from writing rules of its own. Functions without a
@@ -44,7 +44,8 @@ int route_compare(const struct route_spec *a, const struct route_spec *b);
 /* "https://shop.example.com/api", as a new string. */
 char *route_url(const struct route_spec *route);
 
-/* The members of @spec's routes that name a config or secret, ended by NULL. Free the array. */
+/* Return pointers to the fields of @spec's routes that name a config or secret, followed by NULL.
+ * The caller frees the array. */
 char ***route_contents(const struct spec *spec, enum content_kind kind);
 
 /* The services that have routes and are not being removed, by id. Costs nothing without any. Free

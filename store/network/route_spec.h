@@ -17,7 +17,7 @@ enum route_tls {
     ROUTE_TLS_NONE WORD("none"), /* plain http only */
 } WORDS(route_tls);
 
-/* What the tasks speak. */
+/* The protocol that the tasks speak. */
 enum route_protocol {
     ROUTE_HTTP,
     ROUTE_H2C,
@@ -51,7 +51,7 @@ struct route_rules {
     char *page;             /* version of a config: HTML shown while paused or without tasks */
     int64_t timeout_ms;     /* how long a task may stay silent; 0: 10 min */
     int64_t max_body_bytes; /* 0: no limit */
-    int64_t rate_limit;     /* requests a minute from one address to one member; 0: no limit */
+    int64_t rate_limit;     /* requests a minute from one address to one node; 0: no limit */
 
     bool strip_auth FIELD(.since = 10); /* the task gets no Authorization header */
     bool add_slash FIELD(.since = 10);  /* the route's own path redirects to PATH/ */
@@ -86,8 +86,8 @@ struct ingress_settings {
     char **proxy_protocol; /* proxies in front whose connections begin with a PROXY header */
     size_t proxy_protocol_n;
     bool syslog; /* requests are also written to each machine's system log */
-    /* The most that the headers of one message may have, with its URL. 0: the default, or in a
-     * change: as before. */
+    /* The size limit for the headers of one message, including its URL. 0 means the default, or in
+     * a change that the limit stays as it is. */
     int64_t header_bytes FIELD(.since = 10);
 } RECORD(ingress_settings);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * service_names - checks of how a service is found: its service ports, names and domains (spec.h).
+ * service_names - validate a service's DNS names, search domains and service ports (spec.h).
  *
  * Pure functions; any thread.
  */

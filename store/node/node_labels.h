@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * node_labels - a node's labels: those of its daemon's options, and those an operator assigned.
+ * node_labels - merge a node's labels from two sources: its daemon's options, and an operator's
+ * assignments.
  *
  * node.labels has both, node.assigned only the latter. Where both have a key, the daemon's wins.
  * Pure functions; any thread.

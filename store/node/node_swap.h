@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * node_swap - what a node reports about its swap, and how much of their reservations tasks that may
- * sleep are counted at.
+ * node_swap - what a node reports about its swap, and the default percentage of a reservation that
+ * is counted for a task that may sleep.
  *
  * The report is part of the node's row. It holds nothing that changes with the load, so an idle
  * cluster writes nothing.

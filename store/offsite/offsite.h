@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offsite - off-site backups in the state: targets, the jobs that write to them, and restores.
+ * offsite - the rows and changes for off-site backups: targets, the jobs that write to them, and
+ * restores.
  *
- * Nobody sends orders. Each node works out which jobs are its own and due (offsite_items.h), claims
- * one with BEGIN, and reports with END. Raft orders the claims, so a job runs once at a time, and a
- * prune runs alone. The repository has the list of snapshots, and the state only their short IDs.
+ * No node assigns jobs to others. Each node works out which jobs are its own and due
+ * (offsite_items.h), claims one with BEGIN, and reports with END. Raft orders the claims, so a job
+ * runs once at a time, and a prune runs alone. The repository has the list of snapshots, and the
+ * state only their short IDs.
  */
 #ifndef WHERRY_STORE_OFFSITE_OFFSITE_H
 #define WHERRY_STORE_OFFSITE_OFFSITE_H
@@ -46,8 +48,7 @@ struct offsite_retention {
     ((struct offsite_retention){.hourly = 24, .daily = 7, .weekly = 4, .monthly = 6})
 
 struct offsite_settings {
-    char *schedule; /* base/time/cron.h, of whatever has none of its own; OFFSITE_OFF: only on
-                       request */
+    char *schedule; /* default cron schedule (base/time/cron.h); OFFSITE_OFF: on request */
     char *zone;     /* of all schedules; "": UTC */
     struct offsite_retention keep;
     int64_t limit_bytes;                 /* per second, for each node; 0: none */
@@ -108,12 +109,12 @@ struct change_offsite_set {
     struct offsite_target target;
 } RECORD(change_offsite_set);
 
-/* Its jobs go with it. Refused while a restore reads from it. */
+/* Remove a target and its jobs. This is refused while a restore reads from it. */
 struct change_offsite_remove {
     char *name;
 } RECORD(change_offsite_remove);
 
-/* A target's access under the next cluster key. */
+/* A target's credentials, encrypted again with the next cluster key. */
 struct offsite_resealed {
     int64_t target_id;
     struct sealed before; /* what it was made from */
@@ -279,9 +280,9 @@ char *offsite_damage_names(const struct offsite_damage *damage, size_t shown);
 /* --- restores --------------------------------------------------------------------------------- */
 
 /*
- * A restore is the one operation on data: it fills a volume from any origin, and a move is a
- * restore from another node. It checks and prepares while the tasks run, and they start again
- * however it ends. Commands only create its row and follow it.
+ * Every operation that replaces a volume's data is a restore. It fills a volume from any origin,
+ * and a move is a restore from another node. It checks and prepares while the tasks run, and they
+ * start again however it ends. Commands only create its row and follow it.
  *
  *     HELD ──► FETCHING ──► EXCHANGING ◄──► LOADING ──► DONE
  *                 │           │  └─────────────────────┘
@@ -341,7 +342,7 @@ struct offsite_restore {
     int64_t created_index;
     int64_t modified_index;
     enum data_origin origin FIELD(.since = 11);
-    /* The rest is not for ORIGIN_BACKUP. */
+    /* The remaining fields are not used with ORIGIN_BACKUP. */
     int64_t from_node_id FIELD(.since = 11); /* that has the source */
     int64_t group FIELD(.since = 11);        /* equal for volumes that move together */
     bool came_along FIELD(.since = 11);      /* it moves only because another volume does */
@@ -354,7 +355,7 @@ struct offsite_restore {
 
 enum offsite_restore_operation {
     RESTORE_OP_CREATE,  /* all of @restores, or none */
-    RESTORE_OP_RELEASE, /* those begin that are held and have these names; without any, all */
+    RESTORE_OP_RELEASE, /* start the held ones with these names; no names: all */
     RESTORE_OP_REPORT,  /* by node @node_id: one row, with the modified_index that it saw */
     RESTORE_OP_CANCEL,  /* by name or a conversion's destination; a fresh one only if given so */
     RESTORE_OP_REMOVE,  /* rows that have ended, by name; without any, all */

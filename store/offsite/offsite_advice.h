@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offsite_advice - the Compose line that makes the backups of a database consistent.
+ * offsite_advice - suggest the Compose line that makes a database's backups consistent.
  *
  * Pure functions; the store's thread.
  */

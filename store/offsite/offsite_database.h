@@ -26,8 +26,8 @@ enum data_rank offsite_data_rank(const struct spec *spec, const char *target);
  * has a higher rank. The result is static. */
 const char *offsite_database_at(const struct spec *spec, const char *target, bool is_main);
 
-/* The files of some storage that a container sees without their own neighbours. SQLite puts a WAL
- * beside the path that it has opened, so no one backup has both parts of such a database. */
+/* Files that a container sees without the other files of their directory. SQLite puts a WAL beside
+ * the path that it has opened, so no one backup has both parts of such a database. */
 struct split_files {
     char **paths; /* relative to the storage */
     size_t paths_n;

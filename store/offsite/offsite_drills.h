@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offsite_drills - the drills of databases, which test that a volume's last backup would work.
+ * offsite_drills - list the drills (test restores) that check whether a database's last backup
+ * would work.
  *
  * Besides the target's own drill, there is one for each volume that is in use and whose last backup
  * has a dump or an SQLite database. It runs on the volume's node, because only that is sure to have

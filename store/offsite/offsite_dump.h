@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offsite_dump - the command that loads a service's dump again.
+ * offsite_dump - find the command that loads a service's database dump during a restore.
  *
  * A service can name it (backup_spec.restore). Otherwise it is inferred from a dump command that is
  * one plain call of pg_dumpall, pg_dump, mysqldump, mariadb-dump or mongodump, with that call's

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offsite_gaps - storage that services mount and off-site backups leave out.
+ * offsite_gaps - list the storage that services mount but off-site backups do not cover.
  *
  * Pure functions; the store's thread.
  */

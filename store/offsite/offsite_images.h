@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offsite_images - the images and file sets that a state needs and that no registry is known to
- * have.
+ * offsite_images - list the images and file sets that have to be backed up because no registry is
+ * known to have them.
  *
  * An image is left out only when a registry resolved its name at a deploy. So the list has what was
  * built, loaded or pushed to the cluster, and also images whose origin the state does not know.

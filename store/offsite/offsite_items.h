@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offsite_items - what there is to back up, on which node, and how.
+ * offsite_items - list what has to be backed up, on which node, and how.
  *
  * The nodes that run backups, `plan`, `status` and restores all use this list, so they agree. It is
  * the same for every target. Pure functions; the store's thread.
@@ -19,7 +19,8 @@ struct offsite_item {
     char *entry;    /* the single file that the volume is (file_volume.h); "": none */
     char *stack;    /* "": it belongs to none, or to several */
     char *schedule; /* "": the target's; OFFSITE_OFF: it is not backed up */
-    /* That has it. 0: an image, which any node may have; or it has no data anywhere yet. */
+    /* The node that has it. 0 for an image, which any node may have, and for an item that has no
+     * data yet. */
     int64_t node_id;
     /* It has held data on this node, which is no longer in the cluster. With @node_id: its slot has
      * started there without that data, and the user has not dismissed the loss. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offsite_ledger - the snapshots that a backup target must list.
+ * offsite_ledger - record which snapshots a backup target should have, so that missing ones are
+ * noticed.
  *
  * The data of a snapshot whose file is out of reach looks unused to restic, and only the ledger
  * shows that it is not. A snapshot enters with the report of its backup, or when a check that

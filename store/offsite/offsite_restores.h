@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offsite_restores - where a restore (offsite.h) happens, and which tasks wait for it.
+ * offsite_restores - decide which node carries out a restore (offsite.h), and which tasks wait for
+ * it.
  *
  * Pure functions; the store's thread.
  */
@@ -99,11 +100,11 @@ bool offsite_item_is_slot(const char *item);
  */
 struct restore_waits;
 
-/* Read what decides that. NULL when no task has to wait. It is outdated once a restore, a service
- * or a volume changes. */
+/* Read the rows that decide which tasks wait. Returns NULL when no task has to wait. It is outdated
+ * once a restore, a service or a volume changes. */
 struct restore_waits *restore_waits_read(struct store *store);
 
-/* NULL is fine. */
+/* Free @waits, which may be NULL. */
 void restore_waits_free(struct restore_waits *waits);
 
 enum restore_stage {

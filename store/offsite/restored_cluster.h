@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restored_cluster - a cluster that was created from an off-site backup, while its data comes back.
+ * restored_cluster - track the progress of a cluster that is being restored from an off-site
+ * backup.
  *
  * One restore row of kind OFFSITE_STATE records it: its source is the old cluster's UUID, and its
  * note has a line for each thing that the user should know. Pure functions; the store's thread.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * disk_balance - the disk quotas, and how much of each is left.
+ * disk_balance - compute how much of each disk quota is left.
  *
  * A quota is not split between the nodes. Each node may use what the others have not reported, so
  * no write within the quota is refused, and no node alone can exceed it. Nodes that write at the
@@ -50,7 +50,7 @@ struct disk_amount {
     int64_t files;
 };
 
-/* How one stack stands against all of its quotas. */
+/* What one stack has left of all its quotas. */
 struct disk_room {
     const struct disk_limit *limit; /* the tightest, borrowed; NULL: it has no disk quota */
     enum disk_level level;
@@ -78,7 +78,7 @@ bool disk_limit_covers(const struct disk_limit *limit, const char *stack);
 struct disk_amount disk_balance_used(const struct disk_balance *balance,
                                      const struct disk_limit *limit);
 
-/* How @stack stands. */
+/* Return what @stack has left. */
 struct disk_room disk_balance_room(const struct disk_balance *balance, const char *stack);
 
 /* Append "stack shop uses 1.2 GiB of its disk quota of 1 GiB", or the same about files if they are

@@ -24,7 +24,7 @@ struct disk_use {
 
 struct disk_report {
     int64_t id;          /* the node's */
-    bool project_quotas; /* its file system has them */
+    bool project_quotas; /* its file system supports project quotas */
     struct disk_use *stacks;
     size_t stacks_n;
     int64_t created_index;

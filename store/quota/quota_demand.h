@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * quota_demand - what services ask of a quota, and how much more fits.
+ * quota_demand - compute how much of a quota services claim, and how much more fits.
  *
  * The demand follows from the specs, not from the tasks that happen to run. A task counts with its
  * limit, or else with its reservation. A job counts with one run even between its runs, so that its
@@ -42,8 +42,8 @@ struct quota_amounts quota_demand_for(struct store *store, const struct stack_qu
                                       const char *stack);
 
 /* How many tasks of @service fit besides those that it counts now, each with its sidecars.
- * INT64_MAX: no quota limits them. Negative: so many too many. With @ret_title, the quota_title()
- * of the tightest, or NULL. */
+ * INT64_MAX: no quota limits them. A negative result is the number of tasks over the quota. If
+ * @ret_title is given, it gets the quota_title() of the tightest quota, or NULL. */
 int64_t quota_tasks_left(struct store *store, const struct service *service, char **ret_title);
 
 /* Append "memory 3 GiB (quota 2 GiB), tasks 12 (quota 10)" for each part of @demand that is over
@@ -51,7 +51,7 @@ int64_t quota_tasks_left(struct store *store, const struct service *service, cha
 bool quota_excess_text(const struct quota_amounts *limits, const struct quota_amounts *demand,
                        const struct quota_amounts *before, struct buf *out);
 
-/* Append "memory=2g cpus=0.5 tasks=10", as `wherry quota set` reads it. Pure. */
+/* Append "memory=2g cpus=0.5 tasks=10", as `wherry cluster quota set` reads it. Pure. */
 void quota_limits_text(const struct quota_amounts *limits, struct buf *out);
 
 /* Append "512 MiB" or "1.25 GiB". Pure. */

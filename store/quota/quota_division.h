@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * quota_division - how the nodes that run a quota's tasks share it.
+ * quota_division - divide a quota among the nodes that run its tasks.
  *
  * A node gets what its tasks declare, or for memory what they use if that is more. The rest goes
  * to the nodes by their number of tasks without a limit. Every node works this out from the same
@@ -19,7 +19,7 @@ enum {
     QUOTA_ERROR_MAX = 200,          /* bytes of a grant's error */
 };
 
-/* One of those who share an amount. */
+/* One of the parties among which an amount is divided. */
 struct quota_sharer {
     int64_t declared;
     int64_t used;
@@ -32,8 +32,8 @@ struct quota_sharer {
  * not fit they are ignored, and then the used ones too. Pure. */
 void quota_divide(int64_t total, struct quota_sharer *sharers, size_t n);
 
-/* The lowest memory limit that tasks which use @used_bytes are given: a limit at their very use
- * would kill them at the next page. Pure. */
+/* Return the lowest memory limit for tasks that use @used_bytes. It leaves headroom, because a
+ * limit equal to their use would kill them at the next page that they allocate. Pure. */
 int64_t quota_memory_kept(int64_t used_bytes);
 
 /* The same for tasks whose own limits add up to @most_bytes, beyond which they need nothing. */

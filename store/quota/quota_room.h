@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * quota_room - whether a memory quota has room for a task to run twice while it moves.
+ * quota_room - check whether a memory quota has room for a task to run twice while it moves.
  *
- * If it has not, the kernel would kill the new task or a neighbor, although the stack is within
+ * If it does not, the kernel would kill the new task or a neighbor, although the stack is within
  * its quota. Only the use of whole nodes is known, so the answer errs towards "no room".
  */
 #ifndef WHERRY_STORE_QUOTA_QUOTA_ROOM_H

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * quota_shares - how much a stack holds of what the whole cluster has only so much of.
+ * quota_shares - count how much a stack holds of the resources that are limited for the whole
+ * cluster.
  *
- * Subnets, the room for secrets, ports and certificates run out for everybody. So a stack that a
- * limited token deploys has a share of each, even without a quota. Unlike tasks, these count while
- * a service is stopped. The functions only read the store, so apply may call them too.
+ * One stack could use up the subnets, ports, certificates or space for secrets of all others. So a
+ * stack that a limited token deploys has a limit (its "share") on each, even without a quota.
+ * Unlike tasks, these count while a service is stopped. The functions only read the store, so apply
+ * may call them too.
  */
 #ifndef WHERRY_STORE_QUOTA_QUOTA_SHARES_H
 #define WHERRY_STORE_QUOTA_QUOTA_SHARES_H

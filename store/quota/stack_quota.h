@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stack_quota - what a stack, or a token's stacks together, may use. The row and its changes.
+ * stack_quota - the row and changes for a quota, which limits what a stack, or all stacks of a
+ * token together, may use.
  *
  * A quota names its stacks, so it can be set before they exist, and it outlives them and its token.
  * quota_cover.h finds the quotas of a stack, quota_demand.h says what fits into them, and
@@ -30,7 +31,7 @@ struct quota_amounts {
     int64_t disk_bytes;
     int64_t tasks;
     int64_t processes;
-    /* Shares of what the cluster has only so much of (quota_shares.h). */
+    /* Shares of the resources that are limited for the whole cluster (quota_shares.h). */
     int64_t networks FIELD(.since = 11);
     int64_t volumes FIELD(.since = 11);
     int64_t secrets_bytes FIELD(.since = 11);
@@ -81,8 +82,8 @@ struct quota_claim {
     bool release;              /* instead: the node has nothing of this quota any more */
 } RECORD(quota_claim);
 
-/* A node asks for other grants. It gets as much memory as the other nodes leave, and at least what
- * it uses. It must have lowered the kernel's limit before it asks for less. */
+/* A node asks to change its grants. It gets as much memory as the other nodes leave, and at least
+ * what it uses. It must have lowered the kernel's limit before it asks for less. */
 struct change_quota_claim {
     int64_t node_id;
     struct quota_claim *claims;

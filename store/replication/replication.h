@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * replication - who may write to a volume that has two copies.
+ * replication - the rules for which node may write to a volume that has two copies.
  *
  * DRBD moves the data. The row decides which copy is the primary, and whether the second is
  * current. The invariant: a current copy has every acknowledged write, unless its node has crashed

@@ -14,7 +14,7 @@ enum {
     REPLICATION_VOTERS_MIN = 3,
 };
 
-/* What the cluster lacks first to keep a volume writable when one node is lost. */
+/* The first thing that the cluster lacks to keep a volume writable when one node is lost. */
 enum replication_lack {
     REPLICATION_LACKS_NOTHING,
     REPLICATION_LACKS_LEVEL,
@@ -22,7 +22,7 @@ enum replication_lack {
     REPLICATION_LACKS_DRBD,
 };
 
-/* @err says it in words, unless nothing is lacking. */
+/* Return what the cluster lacks. Unless that is nothing, @err gets a message that says so. */
 enum replication_lack replication_check_cluster(struct store *store, struct err *err);
 
 /* Fails unless @volume, and the services that mount it, are of a kind that can be replicated. */

@@ -39,7 +39,7 @@ enum copy_state {
 enum handover {
     HANDOVER_NONE,
     HANDOVER_PLANNED,  /* tasks stop, and then the primary unmounts */
-    HANDOVER_RELEASED, /* it has */
+    HANDOVER_RELEASED, /* the primary has unmounted */
     HANDOVER_FAILOVER, /* the primary's node is down */
 } WORDS(handover);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * replication_text - the state of a replicated volume in words that users and scripts see.
+ * replication_text - describe the state of a replicated volume for users and scripts.
  *
  * Pure functions; any thread.
  */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sealed_values - the one table of the values in the state that the cluster key encrypts.
+ * sealed_values - a table of all kinds of values in the state that are encrypted ("sealed") with
+ * the cluster key.
  *
  * A rotation of the key and a restore both walk this table, so a new kind of value needs only a row
  * here, and a list in struct change_key_set. The CA's key and the unlock key are not in it, because
@@ -28,7 +29,7 @@ struct sealed_value {
     const char *label;  /* The ciphertext is bound to it, so it must never change. */
     const char *noun;   /* what messages call a row */
     const char *remedy; /* for a value that cannot be decrypted; NULL: to remove its row */
-    /* A rotation drops a value that it cannot take along, instead of failing. */
+    /* If key rotation cannot re-encrypt such a value, it drops the value instead of failing. */
     bool is_dispensable;
     /* A restore from a file keeps the value, or deals with it itself. It drops all others. */
     bool is_restored;

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * auto_update - a service that follows its image's tag, or newer versions of it. Part of model.h.
+ * auto_update - the settings and state for updating a service automatically when its tag has a new
+ * image, or a newer version exists. Part of model.h.
  */
 #ifndef WHERRY_STORE_SPEC_AUTO_UPDATE_H
 #define WHERRY_STORE_SPEC_AUTO_UPDATE_H
 
 #include "base/record/record.h"
 
-/* service.cause of such a revision. Nobody is there to decide, so it goes back if it fails. */
+/* The service.cause of such a revision. It is rolled back if it fails, because no user is
+ * watching. */
 #define CAUSE_AUTO_UPDATE "updated automatically"
 
 /* How far a version may move. Each includes those before it. */
@@ -27,7 +29,7 @@ struct auto_update {
 
 struct auto_update_state {
     int64_t looked_ms;
-    char *problem; /* of that look */
+    char *problem; /* of that check */
     char *tried;   /* image_digest of the last update: after a rollback it is not made again */
 } RECORD(auto_update_state);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * autoscale - a service whose number of replicas follows its load. Part of model.h.
+ * autoscale - the settings and state of a service whose replica count follows its load. Part of
+ * model.h.
  *
  * The count itself stays in spec.replicas. Samples are never stored: the leader keeps them in
  * memory (node/automation/autoscale/autoscaler.h), and writes only when the count or a problem

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * autoscale_check - which services can be autoscaled. The Compose reader and the store both ask.
+ * autoscale_check - validate a service's autoscaling settings, for both the Compose reader and the
+ * store.
  *
  * Pure functions; any thread.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * health_check - what makes the checks of a spec valid: its health or readiness check, its
- * liveness check and its startup check. Pure functions; any thread.
+ * health_check - validate the health, readiness, liveness and startup checks of a spec. Pure
+ * functions; any thread.
  */
 #ifndef WHERRY_STORE_SPEC_HEALTH_CHECK_H
 #define WHERRY_STORE_SPEC_HEALTH_CHECK_H

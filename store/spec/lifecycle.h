@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * lifecycle - what follows from the settings in lifecycle_spec.h. Pure functions; any thread.
+ * lifecycle - validate and interpret the settings in lifecycle_spec.h: deploy hooks, early sidecars
+ * and rollout behavior. Pure functions; any thread.
  */
 #ifndef WHERRY_STORE_SPEC_LIFECYCLE_H
 #define WHERRY_STORE_SPEC_LIFECYCLE_H
@@ -21,8 +22,8 @@ int lifecycle_validate(const struct spec *spec, const char *object, struct err *
  * nothing of that. */
 bool lifecycle_drop(struct spec *spec);
 
-/* Return a shallow copy of @old with those settings of @new that make no revision. That includes
- * the first backoff that it gets, because release 0.10.0 read the same manifest without one. */
+/* Return a shallow copy of @old with those settings of @new that make no revision. That includes a
+ * job's backoff if @old has none, because release 0.10.0 read the same manifest without one. */
 struct spec lifecycle_adopt(const struct spec *old, const struct spec *new);
 
 /* Return true if @spec is a job that runs at certain moments of a deploy. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * lifecycle_spec - how the tasks of a service begin, and how its rollouts are judged. Part of
- * model.h.
+ * lifecycle_spec - the settings for how a service's tasks start, and for when its rollouts count as
+ * failed. Part of model.h.
  *
  * A change of these settings makes no revision and replaces no task: it applies to the next ones.
  * lifecycle.h has the functions.
@@ -11,7 +11,7 @@
 
 #include "base/record/record.h"
 
-/* What the last deploy has decided about a hook (apply/deploy_hooks.h). */
+/* What the last deploy has decided about a hook (store/apply/service/deploy_hooks.h). */
 enum hook_turn {
     TURN_NONE, /* nothing, so it runs like any other job */
     TURN_SKIPPED,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * needs - the services that a service starts after, and stops before.
+ * needs - list a service's dependencies: the services that it starts after, and stops before.
  *
  * Those are the ones in its depends_on, and whatever its migrations need. A Compose file often
  * names the database only for the migration, which no longer runs when the order matters again.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Can the steps, scratch directories and mount owners of a spec be honored? */
+/* Validates the init containers, scratch directories and mount owners of a spec. */
 #include "store/spec/pre_start.h"
 
 #include "base/base.h"

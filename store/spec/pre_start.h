@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * pre_start - what each container of a task gets of its service's spec (pod_spec.h).
+ * pre_start - derive the settings of each init container from its service's spec (pod_spec.h).
  *
  * A step is 0 for the main container, or from 1 to spec->pre_start_n. Pure functions; any thread.
  */

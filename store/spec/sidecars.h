@@ -3,8 +3,9 @@
  * sidecars - services that are part of the service whose network they share (spec.sidecar).
  *
  * A sidecar has a row, revisions and tasks of its own, but always the replica count of its partner.
- * It is stopped, started, rolled back and removed with that (apply/apply_sidecars.h). The functions
- * only read the store, so apply may call them too.
+ * It is stopped, started, rolled back and removed with the partner
+ * (store/apply/service/apply_sidecars.h). The functions only read the store, so apply may call them
+ * too.
  */
 #ifndef WHERRY_STORE_SPEC_SIDECARS_H
 #define WHERRY_STORE_SPEC_SIDECARS_H
@@ -30,7 +31,8 @@ struct sidecars sidecars_of(struct store *store, const struct service *partner);
 /* Free the list that sidecars_of() returned. */
 void sidecars_release(struct sidecars *sidecars);
 
-/* The revision that @sidecar had when @revision of @partner was replaced. 0: it still has that. */
+/* Return the revision that @sidecar had when @revision of @partner was replaced, or 0 if it still
+ * has that revision. */
 int64_t sidecar_revision_with(struct store *store, const struct service *sidecar,
                               const struct service *partner, int64_t revision);
 

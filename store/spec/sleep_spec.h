@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sleep_spec - a service whose idle tasks sleep until the next request. Part of model.h.
+ * sleep_spec - the settings of a service whose idle tasks sleep until the next request. Part of
+ * model.h.
  *
  * Each node decides which of its tasks sleep. In the state, a sleeping task is running and healthy.
  */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * spec - what a service runs: an element of Compose's "services".
+ * spec - the definition of a service, which corresponds to one entry under "services" in a Compose
+ * file.
  *
  * These are records, with the units and defaults that model.h describes.
  */
@@ -24,11 +25,11 @@ enum protocol {
 } WORDS(protocol);
 
 enum port_mode {
-    PORT_INGRESS, /* every member answers on it and hands on to a healthy task anywhere */
+    PORT_INGRESS, /* every node accepts connections and forwards them to a healthy task */
     PORT_HOST,    /* only the task's own node does */
 } WORDS(port_mode);
 
-/* A published port: @target of a task, as @published of members. */
+/* A published port: port @published of the nodes leads to port @target of a task. */
 struct port_spec {
     enum protocol protocol;
     int64_t published;
@@ -67,14 +68,15 @@ struct attachment {
     char **aliases; /* more names in that network's DNS */
     size_t aliases_n;
     bool full;
-    char *address;                /* that the one task has in it; "": one is given out */
+    char *address;                /* the only task's fixed address; "": one is assigned */
     char *address6;               /* the same of IPv6 */
     char *mac FIELD(.since = 10); /* "02:42:ac:11:00:02"; "": derived */
 } RECORD(attachment);
 
 /* How off-site backups treat the volumes that a service writes to. */
 struct backup_spec {
-    /* Of those that have none of their own: by base/time/cron.h, or "off". "": the target's. */
+    /* The cron schedule (base/time/cron.h) or "off", for volumes that have none of their own. "":
+     * the target's. */
     char *schedule;
     /* Commands in a task's container. One writes a dump to stdout, the other reads it from stdin.
      * A string in the Compose file is "/bin/sh", "-c" and that string. */
@@ -99,19 +101,18 @@ struct mount_spec {
     char *propagation;  /* of a bind mount: "rshared", "rslave" and their like; "": rprivate */
     bool create_source; /* of a bind mount: make the folder on the node when nothing is there */
     char *subpath;      /* of a volume: this folder of it is mounted; "": all */
-    /* In place of @source: a volume of its replica (stateful.h), or of the one it is a companion
-     * of. */
+    /* Instead of @source: the name of a per-replica volume (stateful.h) of this task, or of the
+     * replica that it runs beside. */
     char *per_replica FIELD(.since = 10);
     bool no_copy; /* an empty volume is not filled with what the image has at @target */
-    /* Of a volume: what its directory gets (runtime/container/mounts/mount_owner.h). "" and 0:
-     * nothing. */
+    /* The owner and mode to give a volume's directory (runtime/container/mounts/mount_owner.h). ""
+     * and 0 leave them unchanged. */
     char *uid FIELD(.since = 10);
     char *gid FIELD(.since = 10);
     int64_t mode FIELD(.since = 10);
     int64_t step FIELD(.since = 10); /* the init container that alone has it (pod_spec.h) */
-    /* Of files: their set (base/fs/fileset.h). Of a volume: changes when a deploy changes files in
-     * it.
-     */
+    /* For files, the digest of their file set (base/fs/fileset.h). For a volume, a value that
+     * changes when a deploy changes files in it. */
     char *digest FIELD(.since = 9);
     bool in_place FIELD(.since = 9); /* the volume is a user's folder (volume.folder) */
 } RECORD_AS(mount_spec, "mount");
@@ -160,7 +161,7 @@ struct depends_spec {
 enum probe_kind {
     PROBE_COMMAND, /* health_spec.test, in the container */
     PROBE_HTTP,    /* GET answers 200 to 399 */
-    PROBE_TCP,     /* a connection is taken */
+    PROBE_TCP,     /* a connection is accepted */
     PROBE_GRPC,    /* grpc.health.v1.Health/Check says SERVING */
 } WORDS(probe_kind);
 
@@ -171,18 +172,18 @@ enum {
 
 enum unhealthy_action {
     UNHEALTHY_RESTART, /* the container is restarted, as restart_policy says */
-    UNHEALTHY_KEEP,    /* it runs on, out of sight of those who look for the service */
+    UNHEALTHY_KEEP,    /* it keeps running, but clients are not sent to it */
 } WORDS(unhealthy_action);
 
 /* Whether a service without a check of its own runs the HEALTHCHECK of its image. */
 enum image_check_use {
     IMAGE_CHECK_UNSET
-        WORD("unset"), /* no; in a deploy: the member decides (node/plan/stable_order.h) */
+        WORD("unset"), /* no; in a deploy: the node decides (node/plan/stable_order.h) */
     IMAGE_CHECK_ON WORD("on"),
     IMAGE_CHECK_OFF WORD("off"),
 } WORDS(image_check_use);
 
-/* What tells whether a task is healthy; a command without a test: nothing does. */
+/* A health check. A PROBE_COMMAND without a test means that there is no check. */
 struct health_spec {
     char **test; /* argv to exec in the container */
     size_t test_n;
@@ -219,7 +220,7 @@ enum endpoint_mode {
     ENDPOINT_VIP,   /* … one address of its own */
 } WORDS(endpoint_mode);
 
-/* "node.labels.zone == a" and its like. */
+/* A placement constraint, such as "node.labels.zone == a". */
 struct constraint {
     /* "node.id", "node.hostname" (the node's name), "node.platform.os", "node.platform.arch" or
      * "node.labels.KEY" */
@@ -239,11 +240,12 @@ enum {
 };
 
 enum {
-    RESOURCES_MAX = 8, /* kinds of what a node lends, or a task takes */
+    RESOURCES_MAX = 8, /* kinds of resources that a node offers or a task requests */
     RESOURCE_COUNT_MAX = 1000000000,
 };
 
-/* So many of what a node has to lend beside processors and memory: GPUs, licences. */
+/* A count of a generic resource that a node offers besides CPU and memory, such as GPUs or
+ * licenses. */
 struct resource {
     char *name;
     int64_t count;
@@ -252,7 +254,7 @@ struct resource {
 enum update_failure {
     FAILURE_PAUSE, /* the rollout stops where it is until somebody decides */
     FAILURE_CONTINUE,
-    FAILURE_ROLLBACK, /* the revision before comes back; of a rollback: as FAILURE_PAUSE */
+    FAILURE_ROLLBACK, /* return to the previous revision; in a rollback: as FAILURE_PAUSE */
 } WORDS(update_failure);
 
 enum update_order {
@@ -260,13 +262,13 @@ enum update_order {
     ORDER_START_FIRST,
 } WORDS(update_order);
 
-/* How tasks of one revision take the place of another's. */
+/* How the tasks of a new revision replace the old ones. */
 struct update_policy {
     int64_t parallelism; /* 0: 1 */
     int64_t delay_ms;    /* between two steps */
     enum update_failure failure;
     int64_t monitor_ms;           /* a task that fails so soon after it came up counts; 0: 5 s */
-    int64_t max_failure_permille; /* more of the slots failing are a failed rollout */
+    int64_t max_failure_permille; /* the rollout fails if more of the slots fail */
     enum update_order order;
     /* Its file has no order: see scheduler/rollout/replace.h. */
     bool prefers_start_first FIELD(.since = 11);
@@ -278,7 +280,7 @@ enum concurrency {
     CONCURRENCY_REPLACE, /* … ends that one */
 } WORDS(concurrency);
 
-/* What MODE_REPLICATED_JOB and MODE_GLOBAL_JOB say of their runs. */
+/* The settings for the runs of MODE_REPLICATED_JOB and MODE_GLOBAL_JOB. */
 struct job_spec {
     int64_t parallelism; /* tasks of a run at once; 0: all */
     int64_t deadline_ms; /* a run that takes longer has failed; 0: none */
@@ -292,7 +294,7 @@ struct job_spec {
 enum pull_policy {
     PULL_MISSING, /* what is on the node is used */
     PULL_ALWAYS,  /* each deploy asks the registry what the name stands for */
-    PULL_NEVER,   /* it must be on a member already */
+    PULL_NEVER,   /* it must be on a node already */
 } WORDS(pull_policy);
 
 enum {
@@ -323,7 +325,7 @@ struct built_image {
 struct solo_spec {
     char *name;
     char *id;                /* 64 hexadecimal digits */
-    int64_t run;             /* it is to be in this run or a later one; 0: it is to rest */
+    int64_t run;             /* the number of the run to reach; 0: it should be stopped */
     int64_t grace_ms;        /* of the last stop; 0: the spec's; -1: it is killed at once */
     int64_t remove_ms;       /* it is removed so long after its end; 0: it stays */
     struct port_spec *ports; /* the spec has them only while it runs */
@@ -351,7 +353,7 @@ struct spec {
     size_t environment_n;
     struct pair *labels; /* sorted by key */
     size_t labels_n;
-    /* What a Docker client wrote and no other field gives back
+    /* What a Docker client sent that no other field can reproduce
      * (node/frontend/docker/swarm/swarm_spec.h). */
     struct pair *swarm FIELD(.since = 9);
     size_t swarm_n;
@@ -389,10 +391,10 @@ struct spec {
     struct resources reservations;
     struct resources limits;
     struct update_policy update;
-    /* What the name stood for when the service was deployed, "docker.io/library/web@sha256:…"; "":
-     * nobody knew. Every task runs these bits. */
+    /* The digest that the image name resolved to at the deploy, "docker.io/library/web@sha256:…".
+     * Every task runs this image. "": it could not be resolved. */
     char *image_digest;
-    /* The processors that those bits are for, "amd64,arm64"; "": not known. */
+    /* The CPU architectures that this image supports, "amd64,arm64"; "": not known. */
     char *image_architectures FIELD(.since = 9);
     struct built_image built FIELD(.since = 9);
     enum pull_policy pull_policy;
@@ -411,25 +413,25 @@ struct spec {
     size_t pre_stop_n;
     struct resource *resources; /* taken from the node's */
     size_t resources_n;
-    char **spread; /* labels, "node.labels.zone": as many tasks for each value, the first first */
+    char **spread; /* labels to spread tasks evenly over, in order: "node.labels.zone" */
     size_t spread_n;
     enum endpoint_mode endpoint_mode;
     bool single;         /* never two tasks of a slot at once, whatever is cut off or frozen */
     int64_t lease_ms;    /* of a single service; 0: 15 s */
-    int64_t failover_ms; /* tasks of a lost node wait so long for it; 0: not; -1: for ever */
+    int64_t failover_ms; /* how long a lost node's tasks wait for it; 0: no wait; -1: forever */
     int64_t drain_ms;    /* from leaving DNS and ports to the signal; 0: the default; -1: none */
     int64_t rollout_deadline_ms; /* a rollout without progress for so long failed. 0: 10 min */
     bool no_rebalance;           /* a task that runs stays where it is */
-    int64_t restarts;            /* counts `restart` by hand, each of which is a rollout */
+    int64_t restarts;            /* counts manual restarts, each of which is a rollout */
     struct content_ref *configs;
     size_t configs_n;
     struct content_ref *secrets;
     size_t secrets_n;
-    /* A changed config or secret is put in its place and the process gets this signal ("SIGHUP"),
-     * instead of new tasks. "": new tasks. */
+    /* If set ("SIGHUP"), a changed config or secret is replaced in the running container, and the
+     * process gets this signal. If "", the tasks are replaced. */
     char *on_change;
-    /* Each task is in the network of the task in the same slot of this service of the stack, on its
-     * node, and has none of its own. "": not so. */
+    /* If not "", the name of a service of the stack. Each task then runs beside that service's task
+     * in the same slot, and joins its network namespace. */
     char *network_of;
     struct solo_spec solo FIELD(.since = 9);
     /* Its host paths give it no home, and it is not kept with other services or their volumes. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* stack_inputs - what a stack's files were read with, for the checks of its next deploy. */
+/* stack_inputs - record the directory, variables and env files that a stack was deployed with, so
+ * that its next deploy can be checked against them. */
 #ifndef WHERRY_STORE_SPEC_STACK_INPUTS_H
 #define WHERRY_STORE_SPEC_STACK_INPUTS_H
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stateful - a service whose replicas are numbered and keep their data. Part of model.h.
+ * stateful - the settings of a service whose replicas are numbered and keep their data, like a
+ * Kubernetes StatefulSet. Part of model.h.
  *
  * Replica N is in slot N + 1 and has the hostname NAME-N. Its per-replica volumes are slot volumes
  * (slot_data.h) that are known by a name in place of a path, so that its init containers and

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stops_before - the order of things that stop together: each stops before those that it needs, as
- * in Compose, because an application may need its database to shut down cleanly.
+ * stops_before - decide the order in which services stop. As in Compose, each stops before those
+ * that it needs, because an application may need its database to shut down cleanly.
  *
  * The scheduler applies this to services (scheduler/rollout/stop_order.h). A node applies it to the
  * tasks that it stops without a leader (node/task/gates/stop_order_gate.c). Pure.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * dataset - the one answer to "what data does this task have, and where?".
+ * dataset - find out what data a task has, and on which nodes.
  *
  * A dataset is storage whose contents outlast a task: a named volume, the volumes of a slot, a
  * writable host path, or a project file that a program has changed. The state records each kind in
@@ -43,9 +43,10 @@ enum on_loss {
 
 struct dataset_copy {
     const struct node *node; /* NULL if it is no longer in the cluster */
-    /* Then the node that has joined under its name, if any. That is a new machine, or the old one
-     * after a restore of the cluster. Only its disk can tell, so a task is placed there, and the
-     * node holds it back until the data is there (storage_mark.h). Then it becomes @node. */
+    /* If @node is NULL, the node that has since joined under the same name, if any. That is a new
+     * machine, or the old one after a restore of the cluster. Only its disk can tell, so a task is
+     * placed there, and the node holds it back until the data is there (storage_mark.h). Then it
+     * becomes @node. */
     const struct node *namesake;
     const char *node_name;
     bool is_current;   /* false: it is behind, or a task has gone on without it */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * host_path - the absolute paths and devices that services mount: rows, changes, and what a spec
- * asks of them.
+ * host_path - track the absolute paths and devices that services mount from their nodes.
  *
  * Every node reports what it has at each such path (node/task/storage/watch_paths.h), and the
  * scheduler places by that (scheduler/placement/affinity.h). The node where a service may have
@@ -12,7 +11,8 @@
  *        ├──the node reports it empty, and no task there writes to it   │
  *        └───────────────────────────────────────── 'wherry volume abandon' ───┘
  *
- * A home binds from the start, since a node may fail before it has reported what a task wrote.
+ * A home ties the service to its node from the start, since a node may fail before it has reported
+ * what a task wrote.
  *
  * Pure functions; any thread.
  */

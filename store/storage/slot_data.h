@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * slot_data - which node has the slot volumes of a slot: its anonymous volumes and the VOLUMEs of
- * its image.
+ * slot_data - record which node holds the "slot volumes" of each replica: its anonymous volumes and
+ * the VOLUMEs of its image.
  *
  * Only a node knows an image's VOLUMEs, so the row is written when a task claims it
  * (node/task/storage/slot_gate.h). It outlives tasks and the service, as the directories do.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * volume_move - which services go along when a volume moves to another node.
+ * volume_move - find the services that have to move with a volume to another node.
  *
  * A move is a restore (offsite.h) from ORIGIN_MOVE, which the new home carries out. In each phase,
  * a row waits at 100 percent until all rows of its group are there:

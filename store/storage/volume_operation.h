@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * volume_operation - the operations on data (offsite.h), of which a volume has one at a time.
+ * volume_operation - list the moves, restores and conversions (offsite.h) that are under way. A
+ * volume has at most one at a time.
  *
  * Moves and restores are stored as rows. A conversion to another number of copies has a row too,
  * but that is derived from the volume's (replication.h), whose phases have to change together with

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * written_file - single project files that a program has changed.
+ * written_file - track single files of a Compose project that a container has changed.
  *
  * Every node gets its own copy of a file such as ./conf.json. Most are mounted writable but never
  * written, and their tasks can run anywhere. Once a node reports a change to its copy

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * held_task - a task that its node keeps stopped for a backup, a restore or a shutdown. It has not
- * failed.
+ * held_task - recognize a task that its node keeps stopped for a backup, a restore or a shutdown.
+ * Such a task has not failed.
  */
 #ifndef WHERRY_STORE_TASK_HELD_TASK_H
 #define WHERRY_STORE_TASK_HELD_TASK_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * run_once - work that must not be repeated: jobs, migrations and `docker run --rm`.
+ * run_once - the rules for work that must not be repeated: jobs, migrations and `docker run --rm`.
  *
  * A migration is a hook of a deploy, or a service or job that another service of its stack waits
  * for, with service_completed_successfully. These rules hold for all such work:
@@ -31,9 +31,10 @@ int64_t spec_restart_window_ms(const struct spec *spec);
 /* Return false if tasks of @spec are restarted whenever they exit, so that it is no migration. */
 bool spec_may_complete(const struct spec *spec);
 
-/* Return true if an exit with 0 completes a task of @spec in spite of RESTART_ANY. Besides jobs,
- * that is so without a restart setting and ports, unless one of its runs @has_lasted for the
- * restart window. Files for Docker Compose do not say which services only set something up. */
+/* Return true if an exit with 0 completes a task of @spec in spite of RESTART_ANY. This applies to
+ * jobs. It also applies to a service without a restart setting and without ports, unless one of its
+ * runs @has_lasted for the restart window. Files for Docker Compose do not say which services only
+ * set something up. */
 bool spec_completes(const struct spec *spec, bool has_lasted);
 
 /* Return true if a task of @spec could complete. Whether it does shows only afterwards, in

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * task_standing - whether a task does what its service asks for now.
+ * task_standing - classify a task as current, outdated or history, compared with its service.
  *
  * The scheduler, status and the APIs all decide this here. Clients get the result in
  * task_info.standing, and must not compare revisions themselves: the tasks of a job's finished runs

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Notifiers: added, removed, and marked with what they were told. */
+/* Applies the changes that add and remove notifiers, and that record the alerts sent to them. */
 #include "store/apply/apply.h"
 
 #include "base/base.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * saved_labels - a node gets the assigned labels of the one whose place it takes.
+ * saved_labels - keep a node's assigned labels for the node that replaces it.
  *
  * A restore deletes all nodes, so their labels wait in the cluster's row until nodes of the same
  * names join. So do those of a node that is removed while it is down. Inside store/ only.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Git sources: what users change, and what the leader's polls report. */
+/* Applies users' changes to git sources, and the results of the leader's polls. */
 #include "store/apply/git/apply_git.h"
 
 #include "base/base.h"

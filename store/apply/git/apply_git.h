@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * apply_git - what other changes need of git sources, and what the files of their changes share.
+ * apply_git - helpers for applying changes to git sources, and the calls by which deploys and
+ * restores update those sources.
  */
 #ifndef WHERRY_STORE_APPLY_GIT_APPLY_GIT_H
 #define WHERRY_STORE_APPLY_GIT_APPLY_GIT_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The deploy of a commit: its beginning, the stack's change, and its end. */
+/* Applies the start of a commit's deploy, the change to its stack, and the deploy's end. */
 #include "store/apply/git/apply_git.h"
 
 #include "base/base.h"

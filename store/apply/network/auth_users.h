@@ -8,8 +8,8 @@
 
 #include "store/store.h"
 
-/* The word under which the index lists a service of @stack that has @route, or NULL if the route
- * has no forward-auth. It is no valid host. The caller frees it. */
+/* Return the key under which the index lists a service of @stack that has @route, or NULL if the
+ * route has no forward-auth. The key is never a valid host name. The caller frees it. */
 char *auth_users_word(const struct route_spec *route, const char *stack);
 
 /* Write up to @max different ports on which sites ask service @service_id into @ports. Returns

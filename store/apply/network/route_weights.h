@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * route_weights - the weights that 'wherry ingress weight' and 'wherry promote' set.
+ * route_weights - store the traffic weights that 'wherry ingress weight' and
+ * 'wherry ingress promote' set.
  *
  * They override the spec's until the next deploy. From feature level 10 they are kept in the
  * service's row, beside the spec. Below it they are written into the spec, and so into revisions.

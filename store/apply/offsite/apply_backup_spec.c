@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a service says about its backups. */
+/* Validates the backup settings of a service. */
 #include "store/apply/offsite/apply_offsite.h"
 
 #include "base/base.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * apply_offsite - what the changes of store/offsite/offsite.h share, and what other changes do to
- * its rows.
+ * apply_offsite - helpers for applying changes to off-site backups and restores
+ * (store/offsite/offsite.h), and the calls by which other changes update those rows.
  */
 #ifndef WHERRY_STORE_APPLY_OFFSITE_APPLY_OFFSITE_H
 #define WHERRY_STORE_APPLY_OFFSITE_APPLY_OFFSITE_H
@@ -54,7 +54,7 @@ void offsite_restore_on_volume_removed(struct apply *apply, const char *volume);
  * those begin again elsewhere. */
 void offsite_restores_on_node_removed(struct apply *apply, const struct node *node);
 
-/* @stack has been deployed: the restores begin that were held for it. */
+/* Start the restores that were waiting for @stack, which has just been deployed. */
 void offsite_restores_on_deploy(struct apply *apply, const char *stack);
 
 #endif

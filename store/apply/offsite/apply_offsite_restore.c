@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Restores from off-site backups: what users, nodes and other changes do to them. */
+/* Applies the changes that create, advance and end restores from off-site backups. */
 #include "store/apply/offsite/apply_offsite.h"
 
 #include "base/base.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * apply_disk_report - what other changes do to the rows of store/quota/disk_report.h. Inside store/
- * only.
+ * apply_disk_report - delete a node's disk usage report (store/quota/disk_report.h) when the node
+ * is removed. Inside store/ only.
  */
 #ifndef WHERRY_STORE_APPLY_QUOTA_APPLY_DISK_REPORT_H
 #define WHERRY_STORE_APPLY_QUOTA_APPLY_DISK_REPORT_H

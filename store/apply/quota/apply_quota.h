@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * apply_quota - what other changes do to quotas, and quotas to them. Inside store/ only.
+ * apply_quota - enforce quotas while changes are applied. Inside store/ only.
  *
  * Every change passes quota_gate_open() before its handler and quota_gate_close() after it, so no
  * handler can forget the check, and two changes cannot both take the last of a quota.
@@ -17,7 +17,7 @@ struct quota_gate {
     struct quota_amounts before[QUOTA_COVER_MAX + 1];
 };
 
-/* Note the demand on the quotas of the stack that @change can make grow, if there is one. */
+/* If @change can make a stack grow, record the current demand on that stack's quotas. */
 void quota_gate_open(struct apply *apply, const struct change *change, struct quota_gate *ret_gate);
 
 /* Free @gate and return @rv, the handler's result, or ERR_DENIED if the handler has raised a
@@ -27,8 +27,9 @@ int quota_gate_close(struct apply *apply, struct quota_gate *gate, int rv, struc
 /* True when another run of the job @service does not fit. Then @ret_why is a new string. */
 bool quota_refuses_run(struct apply *apply, const struct service *service, char **ret_why);
 
-/* @token is new: a quota that was left by a token of its name covers its stacks too from now on.
- * ERR_CONFLICT, ERR_TOOBIG, or ERR_INVALID for a token that is not limited to stacks. */
+/* Call this for a new @token. If an earlier token of the same name left a quota, that quota now
+ * covers the new token's stacks too. Fails with ERR_CONFLICT, ERR_TOOBIG, or ERR_INVALID for a
+ * token that is not limited to stacks. */
 int quota_follow_token(struct apply *apply, const struct token *token, struct err *err);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What becomes of volumes, changed files, host paths and images when all nodes are lost. */
+/* Decides what happens to volumes, changed files, host paths and images when a cluster is restored
+ * after all its nodes were lost. */
 #include "store/apply/refound/refound_offsite.h"
 
 #include "base/base.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * refound_offsite - the part of refound.h for a state from an off-site backup.
+ * refound_offsite - turn a state from an off-site backup into that of a new cluster (part of
+ * refound.h).
  *
  * Inside store/ only. It runs while the old nodes and tasks are still in the state.
  */
@@ -11,7 +12,7 @@
 #include "store/apply/apply.h"
 #include "store/apply/refound/refound.h"
 
-/* Names for a sentence, each once. */
+/* A list of unique names, for use in a message. */
 struct name_list {
     char **names;
     size_t names_n;
@@ -29,7 +30,7 @@ struct refounding {
     struct disk_survey survey;
 };
 
-/* Do all of it for the cluster @old with its @nodes. */
+/* Run all steps for the cluster @old with its @nodes. */
 int refound_offsite(struct apply *apply, const struct refound *refound, const struct cluster *old,
                     const struct node *nodes, size_t nodes_n, struct err *err);
 

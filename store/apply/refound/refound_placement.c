@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Constraints that name nodes of the cluster that was lost. */
+/* Updates the placement constraints that name nodes of the lost cluster during a restore. */
 #include "store/apply/refound/refound_offsite.h"
 
 #include "base/base.h"

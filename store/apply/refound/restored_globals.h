@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restored_globals - global services of a restored cluster whose nodes have new names.
+ * restored_globals - handle the volumes of global services when a cluster is restored onto nodes
+ * with new names.
  *
  * Each node has its own volumes of a global service, and only the user knows which new node is to
  * get those of an old one. Inside store/ only.

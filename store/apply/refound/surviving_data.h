@@ -1,23 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * surviving_data - a restored cluster uses what its nodes still have (store/storage/disk_survey.h),
- * unless the backup is newer.
+ * surviving_data - decide whether a restored cluster uses the data that is still on its nodes
+ * (store/storage/disk_survey.h) or the backup.
  *
- * Several nodes may have data of one name, for example after a move. The one that the old state
- * names counts as changed when that state was saved, and the one that was changed last is taken.
- * It is used if it was changed after its backup began. Data where the state expects it is also used
- * if other volumes show that its disk is not from an earlier time. Inside store/ only.
+ * Several nodes may have data of one name, for example after a move. The most recently changed copy
+ * is chosen; the copy that the old state names counts as changed when that state was saved. The
+ * chosen copy is used if it was changed after its backup began. Data where the state expects it is
+ * also used if other volumes show that its disk is not from an earlier time. Inside store/ only.
  */
 #ifndef WHERRY_STORE_APPLY_REFOUND_SURVIVING_DATA_H
 #define WHERRY_STORE_APPLY_REFOUND_SURVIVING_DATA_H
 
 #include "store/apply/apply.h"
 
-/* A user starts the restored cluster. Returns true if its nodes are asked first, and then the
- * restores are released with the last report. */
+/* Call this when a user starts the restored cluster. Returns true if the nodes are first asked for
+ * their data. The restores then begin after the last node has reported. */
 bool surviving_data_ask(struct apply *apply);
 
-/* Decide and release the restores, if the nodes have been asked and none is still to report. */
+/* Choose the data and start the restores, once all nodes that were asked have reported. */
 void surviving_data_decide(struct apply *apply);
 
 #endif

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Rows of configs and secrets without what is in them, and the end of those that nobody has.
+ * Reads the rows of configs and secrets without their data, and deletes those that are no longer
+ * used.
  *
- * A row may have half a megabyte, and every member applies every change on its loop: only what
- * stands before the data in the record is read.
+ * A row may have half a megabyte, and every node applies every change on its event loop. So only
+ * the fields before the data are read.
  */
 #include "store/apply/apply.h"
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * apply_autoscale - what other changes have to do for an autoscaled service. Inside store/ only.
+ * apply_autoscale - keep the replica count of an autoscaled service valid during deploys, rollbacks
+ * and manual scaling. Inside store/ only.
  */
 #ifndef WHERRY_STORE_APPLY_SERVICE_APPLY_AUTOSCALE_H
 #define WHERRY_STORE_APPLY_SERVICE_APPLY_AUTOSCALE_H

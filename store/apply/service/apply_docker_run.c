@@ -336,7 +336,7 @@ int apply_solo_act(struct apply *apply, const struct change_solo_act *change, st
                        "--rm or --restart");
     s.updated_ms = apply->now_ms;
     apply_put(apply, TABLE_SERVICE, &s);
-    if (task.id != 0) { /* which wakes its member */
+    if (task.id != 0) { /* which wakes its node */
         set_text(&task.service, str_copy(s.name));
         apply_put(apply, TABLE_TASK, &task);
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * apply_host_path - what other changes do to the rows of host paths (store/storage/host_path.h).
+ * apply_host_path - update the rows of host paths (store/storage/host_path.h) when tasks are
+ * placed, nodes are removed or data is restored.
  *
  * Inside store/ only.
  */
@@ -14,7 +15,8 @@ void host_paths_on_placed(struct apply *apply, const struct service *service,
                           const struct node *node);
 
 /* @task has started on @node, which has checked that its data is there or was given up. So @node is
- * the home of its paths, files and volumes from now on, and no longer only a namesake. */
+ * the home of its paths, files and volumes from now on, and no longer just a node with the old
+ * home's name. */
 void homes_on_task_started(struct apply *apply, const struct task *task, const struct node *node);
 
 /* @node is being removed. Its homes that held data stay: their tasks wait for a user's decision. */
@@ -27,7 +29,8 @@ void host_paths_on_file_restore(struct apply *apply, const char *name);
 /* A restore: drop what the old cluster's nodes reported, and with @forget_homes all homes too. */
 void host_paths_on_restore(struct apply *apply, bool forget_homes);
 
-/* @node says that the storage @key has held data: if that is a host path, its homes there bind. */
+/* @node reports that the storage @key has held data. If @key is a host path, its homes on @node now
+ * keep their services there. */
 void host_paths_on_marked(struct apply *apply, const struct node *node, const char *key);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * apply_replication - what deploys and other changes of a volume mean for its copies.
+ * apply_replication - update the copies of replicated volumes when a volume is deployed, moved,
+ * restored or removed.
  *
  * Inside store/ only.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * storage_marks - what other changes do to the marks of store/storage/storage_mark.h, and with
- * them.
+ * storage_marks - maintain the marks that record which storage has held data on which node
+ * (store/storage/storage_mark.h).
  *
  * Inside store/ only.
  */
@@ -20,8 +20,8 @@ void storage_marks_assume(struct apply *apply, const struct node *node, int clus
 /* Delete the mark of @volume on its home, which it is about to lose. */
 void storage_marks_leave_home(struct apply *apply, const struct volume *volume);
 
-/* @volume waits for a node that is gone, and becomes the directory @path on the node called @node.
- * If it has held data, that directory must have it. */
+/* @volume was waiting for a node that is gone, and now becomes the directory @path on the node
+ * called @node. If the volume has held data, that directory must have the data. */
 void storage_marks_follow(struct apply *apply, const struct volume *volume, const char *node,
                           const char *path);
 

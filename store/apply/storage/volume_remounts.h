@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * volume_remounts - the volumes whose driver options a deploy changes.
+ * volume_remounts - find the volumes whose driver options a deploy changes.
  *
  * The options are not part of a service's spec. Its tasks have to be replaced all the same, or they
  * would get the other file system whenever they happen to start next.
@@ -17,8 +17,8 @@ struct volume_remounts {
     size_t names_n;
 };
 
-/* Those of stack @stack_id that @change mounts differently. Call it before the volumes are written.
- * None below feature level 10, where older nodes apply the same change. */
+/* Return the volumes of stack @stack_id that @change mounts differently. Call it before the volumes
+ * are written. None below feature level 10, where older nodes apply the same change. */
 struct volume_remounts volume_remounts_find(struct store *store, int64_t stack_id,
                                             const struct change_stack_deploy *change);
 

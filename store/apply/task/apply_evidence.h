@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * apply_evidence - what the runs of its tasks have shown about a service.
+ * apply_evidence - record what running tasks prove about their service: that it is long-running,
+ * and that its revision works.
  *
  * - A service without a restart setting is a worker, and no one-shot (store/task/run_once.h), once
  * a task of it has run for the restart window. Its spec then loses restart.implicit, so that later
@@ -22,18 +23,19 @@
 bool evidence_has_lasted(struct apply *apply, const struct spec *spec, const struct task *task,
                          int64_t until_ms);
 
-/* Return true if @task of @service has its revision, and serves as 'wherry deploy' demands it. */
+/* Return true if @task has the revision of @service, and serves as 'wherry deploy' requires. */
 bool evidence_is_serving(struct apply *apply, const struct service *service,
                          const struct task *task);
 
-/* The revision of @service is new, and has yet to show that it works. */
+/* Mark the new revision of @service as not yet proven to work. */
 void evidence_await(struct apply *apply, struct service *service);
 
-/* The rollout of @service has ended. That is proof if one of its tasks is well. */
+/* Call this when the rollout of @service has ended. The revision is proven if one of its tasks
+ * works. */
 void evidence_on_rolled_out(struct apply *apply, struct service *service);
 
-/* The revision of @service is about to be replaced, so it gets no more time. Give it its proof if
- * @task speaks for it, and take that away if @task is a migration that has failed. */
+/* The revision of @service is about to be replaced, so it gets no more time. Mark it as proven if
+ * @task shows that it works, and as unproven if @task is a migration that has failed. */
 void evidence_on_replaced(struct apply *apply, struct service *service, const struct task *task);
 
 /* Return true if the revision of @service has had its chance to work, and has no proof. */
