@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * daemon_parts - who calls.
+ * daemon_parts - the daemon's state for the API: its callers, and counts of the calls in progress.
  */
 #ifndef WHERRY_NODE_API_DAEMON_PARTS_H
 #define WHERRY_NODE_API_DAEMON_PARTS_H
@@ -8,8 +8,8 @@
 #include "node/api/quota.h"
 
 struct verbs_parts {
-    struct callers *callers; /* those who call from elsewhere */
-    struct quota quota;      /* of other members' calls */
+    struct callers *callers; /* remote callers */
+    struct quota quota;      /* limits the open calls of each other node */
     int backup_readers;      /* calls that list the files of backups now */
     int snapshot_readers;    /* calls that list the snapshots at a backup target now */
 };

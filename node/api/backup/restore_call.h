@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restore_call - what the API methods share that read from an off-site backup. Loop thread.
+ * restore_call - helpers for the API methods that read from an off-site backup. Loop thread.
  */
 #ifndef WHERRY_NODE_API_BACKUP_RESTORE_CALL_H
 #define WHERRY_NODE_API_BACKUP_RESTORE_CALL_H
@@ -9,7 +9,7 @@
 
 struct api_call;
 
-/* True when @c was sent on, because this node is a witness and cannot read backups. */
+/* True when @c was forwarded, because this node is a witness and cannot read backups. */
 bool restore_call_is_forwarded(struct api_call *c, const void *request);
 
 /* @path as a path in a volume, without leading slashes and "." components. Free it. */

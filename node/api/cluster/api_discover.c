@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* node.discover: every node asks its own link, and the one that was called merges the answers. */
+/* node.discover: every node searches its own LAN, and the node that was called merges the
+ * answers. */
 #include "cluster/api/api_discover.h"
 #include "base/base.h"
 #include "base/list.h"

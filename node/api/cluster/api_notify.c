@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Verbs about notifiers. */
+/* API methods about notifiers. */
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/time/zone.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The verb about this member's own log. */
+/* The API method that repairs this node's Raft log. */
 #include "node/api/api.h"
 #include "node/cluster/join/daemon_parts.h"
 #include "node/cluster/join/repair.h"

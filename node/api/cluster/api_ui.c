@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Verbs that exist for the web page. */
+/* API methods that exist for the web UI. */
 #include "base/base.h"
 #include "base/net/hostport.h"
 #include "base/reason.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * encryption_check - propose a change of the settings, once the nodes can follow its encryption.
- * Loop thread.
+ * encryption_check - checks that the nodes support an encryption setting, and then proposes the
+ * change. Loop thread.
  */
 #ifndef WHERRY_NODE_API_CLUSTER_ENCRYPTION_CHECK_H
 #define WHERRY_NODE_API_CLUSTER_ENCRYPTION_CHECK_H
@@ -10,7 +10,7 @@ struct api_call;
 struct change_cluster_set;
 
 /* Propose @change (copied) and answer @c. A strict setting is refused with ERR_UNSUPPORTED if a
- * node has no WireGuard, even after it has looked again. */
+ * node has no WireGuard, even after that node has checked again. */
 void encryption_check_and_propose(struct api_call *c, const struct change_cluster_set *change);
 
 #endif

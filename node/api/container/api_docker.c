@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Verbs about how Docker's tools reach this member (cluster/api/api_docker.h). */
+/* API methods about how Docker's tools reach this node (cluster/api/api_docker.h). */
 #include "base/base.h"
 #include "cluster/pki/identity.h"
 #include "node/api/api.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Find the image or the ports, propose the change, and wait until the task shows it. */
+/* The API methods for 'docker run' containers. Each finds the image or the ports, proposes the
+ * change, and waits until the task reflects it. */
 #include "node/api/container/api_docker_run.h"
 
 #include "base/base.h"

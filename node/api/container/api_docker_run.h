@@ -8,15 +8,15 @@
 
 #include "node/api/api.h"
 
-/* Propose @change, which is borrowed, and answer @c when the container's member has carried it out.
- */
+/* Propose @change, which is borrowed, and answer @c when the container's node has carried it
+ * out. */
 void docker_run_act(struct api_call *c, const struct change_solo_act *change);
 
-/* Complete the @spec of a new container: its id, name and host name, and its member where that is
- * not free to choose. */
+/* Complete the @spec of a new container: its id, name and host name, and its node if the scheduler
+ * may not choose one. */
 int docker_run_prepare(struct daemon *d, struct spec *spec, struct err *err);
 
-/* Serve container.create with one. */
+/* Serve container.create by creating such a container. */
 void docker_run_create(struct api_call *c, const struct container_create_request *r);
 
 /* Read a restart policy by Docker's @name for it. */

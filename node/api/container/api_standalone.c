@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Verbs about containers that belong to no stack (cluster/api/api_standalone.h); what they do is in
- * standalone.c. */
+/* API methods about containers that belong to no stack (cluster/api/api_standalone.h); what they do
+ * is in standalone.c. */
 #include "base/mem.h"
 #include "node/api/container/api_docker_run.h"
 #include "node/common/daemon.h"

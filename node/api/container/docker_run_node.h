@@ -2,8 +2,9 @@
 /*
  * docker_run_node - the node that a new standalone container is pinned to.
  *
- * Docker's clients expect one machine, and create containers one at a time: nothing tells what a
- * later one will need of an earlier one. So whatever may be built upon stays on the called node.
+ * Docker's clients expect one machine, and create containers one at a time: we cannot know what a
+ * later container will need from an earlier one. So a container that others may come to depend on
+ * stays on the node that was called.
  *
  * Loop thread.
  */

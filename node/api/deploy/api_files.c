@@ -34,7 +34,7 @@ enum {
 struct work {
     struct api_call *call;
     struct daemon *daemon;
-    void *request; /* both owned, of the verb's types */
+    void *request; /* both owned, of the API method's types */
     void *reply;
     struct volume volume;
     bool touched[FILES_PARTS_MAX];
@@ -80,7 +80,7 @@ static bool may_serve(struct api_call *c, const char *stack, bool needs_disk)
     struct err denied;
     if (stack && stack_access_check(&c->caller, stack, &denied) < 0)
         api_fail(c, &denied);
-    else if (d->witness && needs_disk) /* "unavailable" makes a context turn to its next member */
+    else if (d->witness && needs_disk) /* "unavailable" makes a context turn to its next node */
         api_fail_with(c, ERR_UNAVAILABLE, "%s is a witness and stores no files: use another node",
                       d->name);
     else if (store_level(d->store) < FILES_LEVEL)

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * bind_homes - the home of a new volume that binds a host directory through driver_opts.
+ * bind_homes - chooses the home node of a new volume that binds a host directory through
+ * driver_opts.
  *
- * The scheduler does not look at a volume's device, so the deploy chooses a node that has it. Left
- * to the scheduler are volumes that all nodes have alike, and those of services that are global or
- * have constraints.
+ * The scheduler does not look at a volume's device, so the deploy chooses a node that has it. The
+ * scheduler still places volumes that are the same on all nodes, and the volumes of services that
+ * are global or have constraints.
  *
  * The loop's thread.
  */

@@ -3,8 +3,8 @@
  * default_network - a service that is only in macvlan networks also joins its stack's default
  * network, which it needs for DNS, published ports and probes.
  *
- * The Compose reader does that for the file's own networks. Of external ones only a node knows the
- * driver. Loop thread.
+ * The Compose reader does that for the file's own networks. It cannot do so for external networks,
+ * because only a node knows their driver. Loop thread.
  */
 #ifndef WHERRY_NODE_API_DEPLOY_DEFAULT_NETWORK_H
 #define WHERRY_NODE_API_DEPLOY_DEFAULT_NETWORK_H

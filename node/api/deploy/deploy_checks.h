@@ -20,8 +20,8 @@ struct deploying {
     struct deploy_request request; /* as the checks have completed it */
     bool is_plan;
     int64_t expected_revision; /* of the stack, when the request came */
-    struct deploy_reply reply; /* it has the warnings, also those of a plan */
-    struct plan_reply plan;    /* it has the findings, also those of a deploy */
+    struct deploy_reply reply; /* holds the warnings, even for a plan */
+    struct plan_reply plan;    /* holds the findings, even for a deploy */
     struct content_adds adds;  /* versions of configs and secrets that it brings */
     size_t added;              /* of them, so far */
     /* For the checks: */

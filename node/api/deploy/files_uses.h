@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * files_uses - which paths the services of all stacks write to, and of which they have copies.
+ * files_uses - lists the paths that the services of all stacks write to, and the paths that they
+ * have copies of.
  */
 #ifndef WHERRY_NODE_API_DEPLOY_FILES_USES_H
 #define WHERRY_NODE_API_DEPLOY_FILES_USES_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * joined_namespaces - 'pid: service:NAME' and 'ipc: service:NAME' in a deploy that cannot have
- * them.
+ * joined_namespaces - removes 'pid: service:NAME' and 'ipc: service:NAME' from a deploy that cannot
+ * use them.
  *
  * Release 0.9.0 deployed such files without the sharing, so they must not be refused now. Loop
  * thread.

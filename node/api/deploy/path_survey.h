@@ -2,7 +2,8 @@
 /*
  * path_survey - ask all nodes about the host paths of a stack that is not deployed yet.
  *
- * A plan needs what the nodes would report once it is. Loop thread, but for path_survey_apply().
+ * A plan needs to know what the nodes would report after the deploy. Loop thread, except for
+ * path_survey_apply().
  */
 #ifndef WHERRY_NODE_API_DEPLOY_PATH_SURVEY_H
 #define WHERRY_NODE_API_DEPLOY_PATH_SURVEY_H

@@ -10,7 +10,8 @@
 
 #include "node/cluster/call/call.h"
 
-/* What the stack is to keep of @request, into the empty @ret. A git commit is edited in git. */
+/* Encrypt the files of @request that the stack keeps, into the empty @ret. Nothing is kept for a
+ * git commit, which is edited in git. */
 void stored_files_seal(struct daemon *d, const struct deploy_request *request,
                        struct sealed_project *ret);
 

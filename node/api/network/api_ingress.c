@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Verbs about the web addresses of services. */
+/* API methods about the web addresses of services. */
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/api/api.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * service.halt: stop a service that has filled this member's disk.
+ * service.halt: stop a service that has filled this node's disk.
  *
- * The member takes no changes, so it would never hear of a stop, and the service would use up any
- * room that we made. So the order is reversed: the tasks end first, then the node takes changes
- * again (space.h), and then the caller's stop goes through the log as usual. If that stop never
- * comes, the tasks are replaced like any that were killed.
+ * The node cannot store changes, so it would never learn of a stop, and the service would use up
+ * any space that we freed. So the order is reversed: the tasks end first, then the node takes
+ * changes again (space.h), and then the caller's stop goes through the log as usual. If that stop
+ * never comes, the tasks are replaced like any that were killed.
  */
 #include "base/base.h"
 #include "cluster/raft/consensus.h"
@@ -25,7 +25,7 @@ static bool is_meant(const struct api_call *c, const struct halt_request *r, con
     return false;
 }
 
-/* Removing a container can fail for want of room; it writes no more all the same. */
+/* Removing a container can fail for lack of space, but it has stopped writing anyway. */
 static bool has_ended(const struct agent *a)
 {
     return a->phase == AGENT_GONE || (a->phase == AGENT_REMOVE && a->due_ms != 0);
@@ -54,7 +54,7 @@ void api_service_halt(struct api_call *c, const void *request)
         return;
     if (!d->witness)
         halt_tasks(c, r, &reply);
-    /* The spare room can be used once, so a member that is not needed for this stop keeps it. */
+    /* The spare space can be used once, so a node that is not needed for this stop keeps it. */
     if (reply.done && (reply.tasks > 0 || consensus_leader(d->consensus) == d->id))
         space_allow_stop(d);
     reply.disk_full = space_is_short(d);

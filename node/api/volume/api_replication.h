@@ -7,7 +7,7 @@
 
 #include "node/api/api.h"
 
-/* Fill @ret, which stays zeroed for an ordinary volume. */
+/* Describe the copies of @volume in @ret, which stays zeroed for an ordinary volume. */
 void api_describe_copies(struct store *store, const struct volume *volume, struct copies_info *ret);
 
 /* True after @c was refused, because volume @name is replicated and so cannot @action. */

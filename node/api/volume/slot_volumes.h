@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * slot_volumes - whose a slot volume on this node is, for volume.list, volume.remove and
- * volume.prune.
+ * slot_volumes - finds the owner of a slot volume (store/storage/slot_data.h) on this node, for
+ * volume.list, volume.remove and volume.prune.
  *
  * Read the state on the loop; the copy may then be used on any thread.
  */
