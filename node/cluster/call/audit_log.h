@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * audit_log - what somebody had this member do is in its log, once it is answered.
+ * audit_log - logs each API call that changes something, once this node has answered it.
  *
- * Each call has a number, which goes along where the call is passed on: the log of the member that
- * did it has the same. A retry has the number of the first try. Questions, and the pieces of what
- * is copied, are not noted. Loop thread.
+ * Each call has a number. A forwarded call keeps its number, so the logs of both nodes show the
+ * same one, and a retry has the number of the first try. Read-only calls and the pieces of a
+ * transfer are not logged. Loop thread.
  */
 #ifndef WHERRY_NODE_CLUSTER_CALL_AUDIT_LOG_H
 #define WHERRY_NODE_CLUSTER_CALL_AUDIT_LOG_H
@@ -13,10 +13,10 @@ struct api_call;
 struct call;
 struct reply;
 
-/* @c came in as @call: it has a number from now on. */
+/* Give @c, which arrived as @call, its number. */
 void audit_log_begin(struct api_call *c, const struct call *call);
 
-/* @c is answered with @reply. */
+/* Log that @c was answered with @reply. */
 void audit_log_end(const struct api_call *c, const struct reply *reply);
 
 #endif

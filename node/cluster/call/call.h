@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * call - a call that is being answered, now or later, exactly once. Loop thread.
+ * call - an API call in progress. It must be answered exactly once, now or later. Loop thread.
  */
 #ifndef WHERRY_NODE_CLUSTER_CALL_CALL_H
 #define WHERRY_NODE_CLUSTER_CALL_CALL_H
@@ -22,13 +22,13 @@ struct web;
 /* A call that is being answered. */
 struct api_call {
     struct daemon *daemon;
-    void (*answer)(struct api_call *c, struct reply *reply); /* api.c: say it, and free @c */
-    struct server_call *server; /* where the reply goes; NULL: to @http, or to member @from */
+    void (*answer)(struct api_call *c, struct reply *reply); /* api.c: send it, and free @c */
+    struct server_call *server; /* where the reply goes; NULL: to @http, or to node @from */
     struct http_request *http;
     void (*http_reply)(struct api_call *c, const struct reply *reply);
     void (*http_end)(struct api_call *c);
     const char *http_source; /* the address it came from */
-    int64_t from;            /* the member that forwarded it, 0: none */
+    int64_t from;            /* the node that forwarded it, 0: none */
     int64_t id;
     bool has_request_id;
     unsigned char request_id[16];
@@ -36,21 +36,21 @@ struct api_call {
     int64_t begun_ms; /* … by clock_boot_ms() */
     int64_t begin;    /* index of the state before the request's first try; 0: this is it */
     const struct verb *verb;
-    void *work;              /* its handler's, while it is answered */
+    void *work;              /* the handler's state, until the call is answered */
     struct caller caller;    /* who calls */
     bool local;              /* over this machine's own socket */
     bool parts;              /* the caller takes a long answer in parts */
-    bool brief;              /* … and of a list only what its tables show */
-    bool counted;            /* in the quota of @from */
+    bool brief;              /* … and wants only the fields of a list that its tables show */
+    bool counted;            /* it counts toward the limit on open calls of @from */
     bool bulk;               /* its answer goes over the bulk connection to @from */
-    bool over;               /* it was cut: what is still answered goes nowhere */
+    bool over;               /* it was aborted, so a later answer is dropped */
     struct callers *watcher; /* callers.c: with the list it is in */
     struct api_call *next, *prev;
     struct web *web; /* web.c: with the list it is in */
     struct api_call *web_next, *web_prev;
 };
 
-/* Answer with a record of the verb's reply type (borrowed) and free @c. */
+/* Answer with a record of the API method's reply type (borrowed) and free @c. */
 void api_reply(struct api_call *c, const void *record);
 
 /* Answer with an error and free @c. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * announcer - answers the multicast DNS queries of 'wherry join' and 'wherry node discover'.
+ * announcer - answers the multicast DNS queries of 'wherry node join' and 'wherry node discover'.
  *
  * A daemon that is in no cluster says that it waits to join. A node says where it listens, but only
  * while its cluster has a valid join token. At all other times there is no socket and no timer.
@@ -11,8 +11,8 @@
 
 struct daemon;
 
-/* Begin, change or end, as the daemon's state requires. Call it when the daemon starts or stops,
- * and when its membership, its addresses or the cluster's tokens have changed. */
+/* Start, update or stop the announcements, as the daemon's state requires. Call it when the daemon
+ * starts or stops, and when its membership, its addresses or the cluster's tokens have changed. */
 void announcer_refresh(struct daemon *d);
 
 #endif

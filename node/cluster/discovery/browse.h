@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * browse - asks this node's links for Wherry daemons, for a few seconds.
+ * browse - searches this node's local networks for Wherry daemons, with multicast DNS, for a few
+ * seconds.
  *
  * Anybody on a link can answer, so a result is only a hint. Addresses outside the link's subnets
  * are dropped: an answer cannot make us connect to another network. Loop thread.

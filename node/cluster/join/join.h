@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * join - a machine founds a cluster, or becomes a member of one.
+ * join - creates a cluster on this machine, or joins the machine to an existing one.
  *
- * Joining: the new machine shows its token and key to any member's bus as a stranger; that member
- * has the leader add it, and answers with the cluster's CA, the node id and where the others are.
+ * To join, the new machine connects to the bus of any node as an unknown peer (a "stranger"), and
+ * presents its token and key. That node asks the leader to add it. The answer has the cluster's CA,
+ * the new node's id and the addresses of the other nodes.
  */
 #ifndef WHERRY_NODE_CLUSTER_JOIN_JOIN_H
 #define WHERRY_NODE_CLUSTER_JOIN_JOIN_H
@@ -18,26 +19,27 @@ struct bytes;
 struct daemon;
 struct err;
 
-/* The end of founding or joining. err->code 0: done. Borrowed. */
+/* Called when creating or joining has ended. err->code is 0 on success. @err is borrowed. */
 typedef void (*join_cb)(void *arg, const struct err *err);
 
-/* Found a cluster with this machine as node 1. @pool and @encryption as in struct init_request. */
+/* Create a cluster with this machine as node 1. @pool and @encryption as in struct init_request. */
 void join_found(struct daemon *d, const char *pool, enum encryption encryption, join_cb cb,
                 void *arg);
 
-/* Join the cluster of the member at @address, or with "" of one on our link; @replace: in the place
- * of a member of our name that is down. */
+/* Join the cluster of the node at @address or, if that is "", of a node on the local network. With
+ * @replace, take the place of a node that has our name and is down. */
 void join_cluster(struct daemon *d, const char *address, const char *token, bool replace,
                   join_cb cb, void *arg);
 
-/* Go on with a founding that a crash cut short; called at start. */
+/* Finish creating a cluster if a crash interrupted that. It is called when the daemon starts. */
 void join_resume_founding(struct daemon *d);
 
-/* Before this machine becomes a member in another way: a founding that failed must not be gone on
- * with, nor make the new member's first log. Durable with the next file_write() to the identity. */
+/* Forget a failed attempt to create a cluster, so that it is not resumed and does not supply the
+ * new node's first log. Call it before this machine becomes a node in another way. The change is
+ * durable after the next file_write() to the identity directory. */
 int join_forget_founding(const struct daemon *d, struct err *err);
 
-/* A machine asks to join (bus). */
+/* Handle a join request that has arrived on the bus. */
 void join_on_stranger(struct daemon *d, struct bus_stranger *stranger,
                       const struct bytes *public_key, const void *data, size_t len);
 

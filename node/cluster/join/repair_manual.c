@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A log that works is given up by hand:
+ * Discards this node's Raft log at a user's request, although the log still works:
  *
- *     do we lead? hand that on ──► ask the leader (verb "member.repair") ──► note it on disk ──►
- * stop
+ *     hand over if we lead ──► ask the leader ("member.repair") ──► record it on disk ──► stop
  *
- * A leader does not let itself go: the one after it would not know. It gives out no new raft id yet
- * either, since what the old log still confirms would count for the new one.
+ * A leader does not approve its own request, because the next leader would not know about it. No
+ * new Raft id is assigned yet either, since entries that the old log still acknowledges would count
+ * for the new id.
  */
 #include "base/base.h"
 #include "base/time/clock.h"

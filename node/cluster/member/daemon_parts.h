@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * daemon_parts - changes on their way, who is alive and who belongs.
+ * daemon_parts - the daemon's state for proposals, heartbeats and cluster membership.
  */
 #ifndef WHERRY_NODE_CLUSTER_MEMBER_DAEMON_PARTS_H
 #define WHERRY_NODE_CLUSTER_MEMBER_DAEMON_PARTS_H
@@ -19,7 +19,7 @@ struct member_parts {
     struct members *members;
     struct space *space;
     struct farewell *farewell; /* while it is drained before it stops, or takes tasks again */
-    bool noting_recovery;      /* the state is being told that this member was recovered */
+    bool noting_recovery;      /* the state is being told that this node was recovered */
     bool raising_level;        /* a change of the cluster's level is under way */
     /* True if packets to node @id go through a relay. NULL: none do. */
     bool (*is_relayed)(struct daemon *d, int64_t id);

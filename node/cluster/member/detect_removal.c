@@ -80,8 +80,7 @@ void removal_check_step(struct removal_check *e, int64_t now_ms)
     bus_join(d->bus, address, ca_hash, message.data, message.len, on_answer, d);
 }
 
-/* --- the member that is asked ------------------------------------------------------------------
- */
+/* --- the node that is asked ------------------------------------------------------------------- */
 
 struct question {
     struct daemon *daemon;

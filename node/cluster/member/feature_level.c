@@ -31,7 +31,7 @@ static bool may_be_on_trial(const struct daemon *d, const struct node *node)
            daemon_now_ms(d) - node->status_ms < OS_UPDATE_MS;
 }
 
-/* True when a member does not know @level, named in @who. One that is down and has no vote is not
+/* True when a node does not know @level, named in @who. One that is down and has no vote is not
  * waited for: it stops when it comes back and is still too old. */
 static bool has_laggard(struct daemon *d, int level, char *who, size_t size)
 {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * feature_level - members of different releases in one cluster (store/level.h).
+ * feature_level - lets nodes of different releases run in one cluster (store/level.h).
  *
- * Every member's row has the level of changes that it knows. The leader raises the cluster's level
- * when every voter and every member that is up knows a higher one, and until then refuses to
- * propose what is above. A node whose OS image is on trial reports only the active level.
- * Loop thread.
+ * Every node's row has the highest feature level that it supports. The leader raises the cluster's
+ * level when every voter and every node that is up supports a higher one. Until then it refuses to
+ * propose changes that need the higher level. A node whose OS image is on trial reports only the
+ * active level. Loop thread.
  */
 #ifndef WHERRY_NODE_CLUSTER_MEMBER_FEATURE_LEVEL_H
 #define WHERRY_NODE_CLUSTER_MEMBER_FEATURE_LEVEL_H
@@ -14,11 +14,11 @@
 
 struct daemon;
 
-/* Refuse (ERR_UNAVAILABLE, naming who does not know it) what is above the active level. The
- * leader's side. */
+/* Fail with ERR_UNAVAILABLE if @change needs more than the active level. The error names the node
+ * that does not support it. Call it on the leader. */
 int feature_level_check(struct daemon *d, const struct change *change, struct err *err);
 
-/* The ready leader, now and then: raise the level if it is time. */
+/* Raise the level if the nodes allow it. The leader calls this periodically once it is ready. */
 void feature_level_step(struct daemon *d);
 
 #endif

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * leader_seat - keeps the leader near the majority, as nearness.h decides.
+ * leader_seat - moves the leadership to a node with low latency to the majority, as nearness.h
+ * decides.
  *
- * Followers tell their distance in their heartbeats. Releases before 0.10.0 do not, so nobody hands
- * over to them for this reason. Loop thread.
+ * Followers report their distance in their heartbeats. Releases before 0.10.0 do not, so nobody
+ * hands over to them for this reason. Loop thread.
  */
 #ifndef WHERRY_NODE_CLUSTER_MEMBER_LEADER_SEAT_H
 #define WHERRY_NODE_CLUSTER_MEMBER_LEADER_SEAT_H

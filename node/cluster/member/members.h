@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * members - who belongs to the cluster, and raft's configuration.
+ * members - keeps the bus and Raft's configuration in line with the cluster's list of nodes.
  *
- * The table of nodes in the store says who is a member. Every member keeps its bus to them (keys
- * pinned, addresses dialled). The leader makes raft's configuration follow it, one change at a
- * time, as shape.h says.
+ * The table of nodes in the store says which nodes belong to the cluster. Every node pins their
+ * keys on its bus and dials their addresses. The leader updates Raft's configuration to match, one
+ * change at a time, as shape.h decides.
  */
 #ifndef WHERRY_NODE_CLUSTER_MEMBER_MEMBERS_H
 #define WHERRY_NODE_CLUSTER_MEMBER_MEMBERS_H
@@ -18,45 +18,48 @@ struct err;
 struct members;
 struct node;
 
-/* Begin: everything happens on the loop of the daemon. */
+/* Start tracking the nodes. All functions run on the loop thread. */
 struct members *members_new(struct daemon *d);
 
-/* We were told on good authority that we are no member any more. */
+/* Call this when a trusted source says that this node was removed from the cluster. */
 void members_on_expelled(struct members *m);
 
-/* True for a leader that was removed, and is on the bus only to hand on: what else it says counts
- * no more. */
+/* True for a leader that was removed, and stays on the bus only to hand over the leadership. Its
+ * other messages are ignored. */
 bool members_is_locked_out(const struct members *m, int64_t id);
 
-/* What this member says of itself became another: its row is to follow. */
+/* Call this when this node's description has changed, so that its row is updated. */
 void members_describe(struct members *m);
 
-/* May @change be proposed, as far as it takes away a member or its log? On the leader. ERR_BUSY
- * while raft's configuration has not followed the one before: two at once could leave it with a
- * majority of members that are no more. ERR_BUSY too until a member whose vote is needed has given
- * it up, which this call sets off. One that is let through is waited for. */
+/* On the leader, check whether @change may be proposed if it removes a node or replaces its log.
+ * Fails with ERR_BUSY until Raft's configuration reflects the previous such change, because two at
+ * once could leave a majority of voters that no longer exist. Also fails with ERR_BUSY until a node
+ * whose vote is needed has given it up; this call starts that. Once a change has passed, the next
+ * one waits for it. */
 int members_check_going(struct members *m, const struct change *change, struct err *err);
 
-/* Have the others a majority of the voters without member @id, up and in touch with us?
- * ERR_UNAVAILABLE says how many there are. */
+/* Check that a majority of the voters is up and connected to us without node @id. Otherwise fail
+ * with ERR_UNAVAILABLE, and say how many are. */
 int members_can_spare(struct daemon *d, int64_t id, struct err *err);
 
-/* Member @from asks us, as the leader, whether it may give up its log (verb "member.repair"). If so
- * no other may go until it has a new one, or has not asked for it in time. ERR_NOTLEADER, ERR_BUSY
- * as above, ERR_UNAVAILABLE. */
+/* On the leader, decide whether node @from may discard its log (API method "member.repair"). If it
+ * may, no other node may leave or discard its log until @from has a new one, or has failed to ask
+ * for one in time. Fails with ERR_NOTLEADER, ERR_BUSY as above, or ERR_UNAVAILABLE. */
 int members_let_go(struct members *m, int64_t from, struct err *err);
 
-/* We are about to ask whether we may give up our own log. Until members_end_own_turn() we let
- * nobody else go. ERR_BUSY if we have let another one go, which the next leader would not know. */
+/* Call this before asking to discard our own log. Until members_end_own_turn(), we approve no other
+ * node's request. Fails with ERR_BUSY if we have just approved one, because the next leader would
+ * not know about it. */
 int members_begin_own_turn(struct members *m, struct err *err);
 
-/* We keep our log after all. */
+/* Undo members_begin_own_turn(): this node keeps its log. */
 void members_end_own_turn(struct members *m);
 
-/* The table of nodes changed, or we start: give the bus its peers. */
+/* Update the peers of the bus. Call it at the start, and when the table of nodes has changed. */
 void members_on_change(struct members *m);
 
-/* How every member stands, for shape.h: the rows, and raft's configuration as far as we know it. */
+/* The status of every node, for shape.h: the rows, and raft's configuration as far as we know
+ * it. */
 struct standings {
     struct standing *all;
     size_t n;

@@ -5,7 +5,7 @@
  * Space that is freed goes to whoever asks first, and that is usually the task that has filled the
  * disk. So it is handed out a step at a time, and the Raft log gets its steps inside the very call
  * that has failed for lack of them. libraft has no hook there, and does not survive the failure, so
- * this file defines the program's posix_fallocate(). space.h decides about everything else.
+ * this file defines the binary's posix_fallocate(). space.h decides about everything else.
  *
  * There is one reserve in a process. Blocking; any thread, after reserve_open().
  */

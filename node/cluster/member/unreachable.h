@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * unreachable - the leader's verdict that container traffic does not get to a node which is up.
+ * unreachable - decides on the leader whether a node that is up is cut off from container traffic.
  *
  * Each heartbeat lists the nodes that do not answer its sender's pings. A node is unreachable when
  * no other node reaches it, while two others reach each other. So nobody is blamed in a cluster of

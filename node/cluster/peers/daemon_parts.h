@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * daemon_parts - calls to other members, where they are, and whether they are reached.
+ * daemon_parts - the daemon's state for calling other nodes: forwarding, their addresses, and the
+ * read barrier.
  */
 #ifndef WHERRY_NODE_CLUSTER_PEERS_DAEMON_PARTS_H
 #define WHERRY_NODE_CLUSTER_PEERS_DAEMON_PARTS_H

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * distance - whether another node is at our site, or behind a link that is worth sparing.
+ * distance - whether another node is at our site, or behind a slow link that should carry little
+ * traffic.
  *
  * The label "site" decides if both nodes have it, and otherwise the round trip. Pure.
  */

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * node_label - a member as logs and messages call it.
+ * node_label - formats the name of a node for logs and messages.
  *
  * Ids are given out in the order of joining and written "n3", which may be the name of another
- * member. So an id never stands alone where a name could. Loop thread.
+ * node. So an id never stands alone where a name could. Loop thread.
  *
  *     log_info("raft", "%s leads", node_label(d, id).text);
  */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * portcheck - whether this member can connect to the port of each other one.
+ * portcheck - checks whether this node can connect to the port of every other node.
  *
- * Two members need one connection only, which either may have made: what blocks it one way shows
- * when the other machine boots. So it is tried, by connections that say nothing, when somebody asks
- * how the cluster is. Loop thread.
+ * Two nodes need only one connection, and either may open it. So a firewall that blocks one
+ * direction goes unnoticed until the other machine reboots. This check finds it earlier: when
+ * somebody asks for the cluster's status, it opens connections that send no data. Loop thread.
  */
 #ifndef WHERRY_NODE_CLUSTER_PEERS_PORTCHECK_H
 #define WHERRY_NODE_CLUSTER_PEERS_PORTCHECK_H
@@ -19,11 +19,12 @@ enum {
     PORTCHECK_MS = 1300, /* time enough for a second attempt of TCP */
 };
 
-/* The end of it: @closed are the names of those that could not be connected to. Borrowed. */
+/* Called with the result. @closed has the names of the nodes that could not be reached, and is
+ * borrowed. */
 typedef void (*portcheck_cb)(void *arg, const char *const *closed, size_t n);
 
-/* Try all @nodes, of which one whose address is none counts as open. @cb comes once, within
- * portcheck_time_ms(), and at once when there is none to try. */
+/* Try to connect to all @nodes. A node without a valid address counts as open. @cb is called once,
+ * within portcheck_time_ms(), or at once if there is no node to try. */
 void portcheck_run(struct daemon *d, const struct node *nodes, size_t n, portcheck_cb cb,
                    void *arg);
 

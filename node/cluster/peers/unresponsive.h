@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * unresponsive - members that were asked something and say nothing at all.
+ * unresponsive - detects nodes that have stopped responding while a call to them is open.
  *
- * An answer may take its time, but a member whose loop turns says so when it is asked whether it is
- * there. One that hangs, or that nothing reaches, is not waited for. Pure: the caller tells the
- * time, of which only what passed while its own loop turned may count.
+ * An answer may be slow, but a node whose event loop runs still answers a ping. Calls do not keep
+ * waiting for a node that hangs or is unreachable. Pure: the caller passes the time, and must leave
+ * out any time in which its own loop was stalled.
  */
 #ifndef WHERRY_NODE_CLUSTER_PEERS_UNRESPONSIVE_H
 #define WHERRY_NODE_CLUSTER_PEERS_UNRESPONSIVE_H
@@ -14,16 +14,16 @@
 #include <stdint.h>
 
 enum {
-    SILENCE_MS = 4000,       /* so long nothing may come from a member that was asked */
-    SILENCE_ASK_MS = 1500,   /* of silence before it is asked whether it is there */
-    SILENCE_AGAIN_MS = 1000, /* for one that said nothing the last time */
+    SILENCE_MS = 4000,       /* how long a node that was called may stay silent */
+    SILENCE_ASK_MS = 1500,   /* of silence before it is pinged */
+    SILENCE_AGAIN_MS = 1000, /* the limit for a node that was silent last time */
 };
 
 struct unresponsive {
     struct silent_member {
         int64_t id;
-        int64_t since_ms; /* it was asked, or last heard */
-        int64_t asked_ms; /* whether it is there */
+        int64_t since_ms; /* when it was called, or last heard */
+        int64_t asked_ms; /* when it was last pinged */
         size_t calls;     /* that wait for it */
         bool silent;      /* it was given up, and not heard since */
     } * members;
@@ -32,11 +32,11 @@ struct unresponsive {
 
 enum silence_verdict {
     SILENCE_FINE,
-    SILENCE_ASK, /* ask it now whether it is there */
+    SILENCE_ASK, /* ping it now */
     SILENCE_LONG,
 };
 
-/* A call went to member @id. */
+/* A call went to node @id. */
 void unresponsive_begin(struct unresponsive *s, int64_t id, int64_t now_ms);
 
 /* A call to it is over, however it ended. */
@@ -45,11 +45,12 @@ void unresponsive_end(struct unresponsive *s, int64_t id);
 /* Something came from it. */
 void unresponsive_heard(struct unresponsive *s, int64_t id, int64_t now_ms);
 
-/* What to do about it, whom a call waits for. Its link may hold answers up for @slack_ms. */
+/* Decide what to do about node @id, for which a call is waiting. Its link may delay answers by
+ * @slack_ms. */
 enum silence_verdict unresponsive_poll(struct unresponsive *s, int64_t id, int64_t now_ms,
                                        int64_t slack_ms);
 
-/* For @ms nobody could hear: our own loop stood still. */
+/* Do not count @ms as silence, because our own loop was stalled for that long. */
 void unresponsive_skip(struct unresponsive *s, int64_t ms);
 
 /* Free what it holds. */
