@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `docker system df`, of all members that are up. An image counts once, however many have it. */
+/* `docker system df`, of all nodes that are up. An image counts once, however many have it. */
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/swarm_json.h"
 #include "node/frontend/docker/container/container.h"
 #include "node/frontend/docker/image/images.h"
 #include "node/frontend/docker/swarm/volumes.h"
 
-/* Of the catalog, result has the volumes, and at counts the members that still measure theirs. */
+/* In the catalog, @result has the volumes, and @at counts the nodes that still measure theirs. */
 
 static void on_containers(struct docker_request *q, const struct docker_container *all, size_t n)
 {

@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 
 enum {
-    LOOK_MS = 1000, /* for a certificate, until the machine is a member */
+    LOOK_MS = 1000, /* for a certificate, until the machine is a node */
     AGAIN_MS = 60000,
 };
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * docker - Docker's Engine API for the whole cluster, at docker.sock in the run folder.
+ * docker - Docker's Engine API for the whole cluster, at docker.sock in the run directory.
  *
- * It only translates: it reads the state and calls the verbs with its caller's rights. Each noun
- * has a file with a table of routes (request.h).
+ * It only translates: it reads the state and calls the API methods with its caller's rights. Each
+ * kind of object has a file with a table of routes (request.h).
  *
- * Over TLS a client's certificate carries a token of the cluster, which gives it its role, its end
- * and its revocation. That takes TLS 1.3, where certificates are encrypted. Loop thread.
+ * Over TLS, a client's certificate carries a cluster token, which decides its role, its expiry and
+ * whether it is revoked. That requires TLS 1.3, where certificates are encrypted. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_DOCKER_H
 #define WHERRY_NODE_FRONTEND_DOCKER_DOCKER_H

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Where events come from. Each row of the state has a note of what was last told about it. */
+/* Derives Docker's events from changes of the state. For each row, it remembers what was last
+ * reported. */
 #include "node/frontend/docker/common/events.h"
 
 #include "base/container/signals.h"
@@ -343,7 +344,7 @@ json_t *docker_events_compare(const struct docker_request *q, json_t *before, in
     json_object_foreach (before, key, note) {
         if (json_object_get(c.now, key) || docker_int(note, "gone") || !docker_get(note, "actor"))
             continue;
-        tell_end(&c, note, -1); /* its member never said how */
+        tell_end(&c, note, -1); /* its node never said how */
         tell(&c, note, str_starts(key, "service") || str_starts(key, "node") ? "remove" : "destroy",
              NULL, NULL);
     }

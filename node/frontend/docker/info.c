@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* This member and its cluster: `docker info`, `docker swarm`. */
+/* This node and its cluster: `docker info`, `docker swarm`. */
 #include "base/net/netip.h"
 #include "node/frontend/docker/common/find.h"
 #include "node/frontend/docker/common/routes.h"
@@ -12,7 +12,7 @@
 #include <sys/utsname.h>
 
 enum {
-    COUNT_MS = 2000, /* many commands begin with this request: a silent member must not hold them */
+    COUNT_MS = 2000, /* many commands begin with this request: a silent node must not hold them */
 };
 
 static json_t *cluster_json(struct daemon *d)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* From a request to its handler: version, route, body, rights, a fresh state, the container. */
+/* Routes a request to its handler. On the way it checks the API version, reads the body, checks the
+ * caller's rights, waits for a current state and finds the container. */
 #include "cluster/raft/consensus.h"
 #include "node/api/api.h"
 #include "node/frontend/docker/common/events.h"
@@ -112,7 +113,7 @@ static void handle(struct docker_request *q)
         q->route->handler(q);
 }
 
-/* Without a majority, the machine's own callers still see what this member knows. */
+/* Without a majority, the machine's own callers still see what this node knows. */
 static void on_fresh(struct docker_request *q, const struct err *err, const void *reply, void *arg)
 {
     (void)reply;
@@ -123,7 +124,7 @@ static void on_fresh(struct docker_request *q, const struct err *err, const void
         handle(q);
 }
 
-/* The verbs have checked the token, and have slowed down who guesses. */
+/* The API methods have checked the token, and have slowed down callers who guess. */
 static void on_admitted(struct docker_request *q, const struct err *err, const void *reply,
                         void *arg)
 {

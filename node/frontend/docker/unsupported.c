@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What Docker has and Wherry has not, and what to use instead. */
+/* Answers requests for Docker features that Wherry lacks, and says what to use instead. */
 #include "node/frontend/docker/common/routes.h"
 
 static void no_plugins(struct docker_request *q)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What clients ask first. */
+/* The ping and version requests, which clients send first. */
 #include "node/frontend/docker/common/routes.h"
 
 #include <sys/utsname.h>

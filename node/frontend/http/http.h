@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * http - an HTTP/1.1 server on the daemon's loop. It knows nothing of what is asked.
+ * http - an HTTP/1.1 server on the daemon's loop. It knows nothing about the APIs that it serves.
  *
  *     on_request ─┬─► http_answer                                      a whole answer
  *                 └─► http_watch ─► http_stream  ─┬─► http_write … ─► http_end
@@ -11,8 +11,8 @@
  * from inside these functions, except on_close from http_stop(). Loop thread.
  *
  * Limits: HTTP_CONNECTIONS_MAX, or a quarter of the files that may be open; 48 kB of headers;
- * 64 MiB buffered for all clients together. At a limit the connection that was quiet for longest
- * makes way. A client has a minute to send its headers, and may stall for a minute after that.
+ * 64 MiB buffered for all clients together. At a limit the connection that was quiet for longest is
+ * closed. A client has a minute to send its headers, and may stall for a minute after that.
  */
 #ifndef WHERRY_NODE_FRONTEND_HTTP_HTTP_H
 #define WHERRY_NODE_FRONTEND_HTTP_HTTP_H
@@ -60,10 +60,10 @@ struct http_events {
     void (*on_close)(void *arg);
 };
 
-/* ERR_INVALID: @listen is no address as struct http_config has it. */
+/* ERR_INVALID: @listen is not an address in a form that struct http_config accepts. */
 int http_check_address(const char *listen, struct err *err);
 
-/* True for addresses that only this machine reaches: of the loopback, and unix:. */
+/* True for addresses that only this machine can reach: loopback addresses and unix sockets. */
 bool http_is_local_address(const char *listen);
 
 /* The host of "name:80" or "[::1]:80", without brackets and last dot. The caller frees it. */
@@ -75,12 +75,12 @@ int http_start(const struct http_config *config, struct http **ret_http, struct 
 /* Close all connections and free it. Its memory is gone some turns of the loop later. */
 void http_stop(struct http *http);
 
-/* What is asked; borrowed while the request lives. */
+/* The parts of the request, borrowed while the request lives. */
 const char *http_method(const struct http_request *r);
 const char *http_path(const struct http_request *r);
 /* A parameter behind the '?', decoded; NULL: it is not there. */
 const char *http_query(const struct http_request *r, const char *name);
-/* All of them by number; NULL behind the last. */
+/* All of them by number; NULL after the last. */
 const char *http_query_at(const struct http_request *r, size_t i, const char **ret_value);
 const char *http_body(const struct http_request *r, size_t *ret_len);
 /* The first header called @name, in any case; NULL: there is none. */
@@ -89,13 +89,14 @@ const char *http_header(const struct http_request *r, const char *name);
 const char *http_token(const struct http_request *r);
 /* "Idempotency-Key", or "". */
 const char *http_key(const struct http_request *r);
-/* A browser asks, perhaps for a page of somebody else's: it says where the request came from. */
+/* True if the request says where it came from, as a browser's does. It may be from another site's
+ * page. */
 bool http_is_browser(const struct http_request *r);
 /* The client's address, "10.0.0.7"; "" of a unix socket. */
 const char *http_source(const struct http_request *r);
 /* Its TLS session, in on_request; NULL: it has none. */
 const struct ssl_st *http_tls(const struct http_request *r);
-/* It came over a unix socket, whose owner and group are the check. */
+/* True if it came over a unix socket, whose owner and group control access. */
 bool http_is_local(const struct http_request *r);
 /* That socket, to ask for the client's credentials; -1 for others, or if the client is gone. */
 int http_local_socket(const struct http_request *r);

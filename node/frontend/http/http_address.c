@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* From the text of --http to a listening socket. */
+/* Parses the value of --http and opens the listening socket. */
 #include "node/frontend/http/http_internal.h"
 
 #include "base/base.h"

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* From answers to bytes (RFC 9112). They are only queued here, and sent in the connection's turn.
- */
+/* Encodes responses (RFC 9112). They are only queued here, and sent in the connection's turn. */
 #include "node/frontend/http/http_internal.h"
 
 #include "base/base.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a request asks. */
+/* Accessors for the fields of a request. */
 #include "node/frontend/http/http_internal.h"
 
 #include "base/base.h"

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * oci - every member is a registry: the OCI distribution specification 1.1, below /v2/.
+ * oci - every node is a registry: the OCI distribution specification 1.1, below /v2/.
  *
  * The password is a token of the cluster, with any user name. Viewers pull what was pushed;
- * deployers also push and delete. All members answer alike, except that an upload stays with the
- * member where it began. Digests are sha256, and blobs are deleted only with their images.
- * Loop thread.
+ * deployers also push and delete. All nodes answer alike, except that an upload stays with the node
+ * where it began. Digests are sha256, and blobs are deleted only with their images. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_OCI_REGISTRY_OCI_H
 #define WHERRY_NODE_FRONTEND_OCI_REGISTRY_OCI_H

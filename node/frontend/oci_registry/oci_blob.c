@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The registry's blobs: given out from whichever member has them, and uploaded. */
+/* Downloads and uploads of the registry's blobs. A download is served from whichever node has the
+ * blob. */
 #include "node/frontend/oci_registry/oci_internal.h"
 
 #include "base/base.h"

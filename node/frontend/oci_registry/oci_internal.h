@@ -73,7 +73,7 @@ bool oci_take_digest(struct oci_request *q, const char *digest);
 /* Read q->rows: the repository's tags with @mark ':', its manifests with '@'. */
 void oci_read_rows(struct oci_request *q, char mark);
 
-/* Read the digits at *@text and go behind them. -1: there are none, or too many. */
+/* Read the digits at *@text and advance past them. -1: there are none, or too many. */
 int64_t oci_number(const char **text);
 
 /* The handlers, in oci_blob.c, oci_manifest.c and oci_list.c. */

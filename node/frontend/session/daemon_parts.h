@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * daemon_parts - who is connected to containers; nothing of it on a witness.
+ * daemon_parts - the daemon's state for clients that are connected to containers. A witness has
+ * none of it.
  */
 #ifndef WHERRY_NODE_FRONTEND_SESSION_DAEMON_PARTS_H
 #define WHERRY_NODE_FRONTEND_SESSION_DAEMON_PARTS_H

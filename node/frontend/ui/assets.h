@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * assets - the files of the web page, which build.sh compiles into the program.
+ * assets - the files of the web UI, which build.sh compiles into the binary.
  */
 #ifndef WHERRY_NODE_FRONTEND_UI_ASSETS_H
 #define WHERRY_NODE_FRONTEND_UI_ASSETS_H
@@ -17,7 +17,8 @@ struct asset {
     size_t len;
 };
 
-/* Ends with one whose path is NULL. That is the first in a program built without the page. */
+/* The last entry has a NULL path. In a binary that was built without the web UI, it is the only
+ * entry. */
 extern const struct asset assets[];
 
 #define ASSETS_MISSING                                                                             \

@@ -2,10 +2,10 @@
 /*
  * compose_upload - plans and deploys of Compose files that callers send as text.
  *
- * The daemon does not read them. It starts its own program as `wherry pasted`, which locks itself
- * in with the caller's files (cli/compose_upload.c) and then calls this member like any
- * remote command line, with the caller's token. So messages and rights are those of `wherry
- * deploy`. Loop thread.
+ * The daemon does not read them. It starts its own binary as `wherry pasted`, which enters a
+ * sandbox with the caller's files (cli/compose_upload.c) and then calls this node like any remote
+ * command line, with the caller's token. So messages and rights are those of `wherry deploy`. Loop
+ * thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_UI_COMPOSE_UPLOAD_H
 #define WHERRY_NODE_FRONTEND_UI_COMPOSE_UPLOAD_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * daemon_parts - what the daemon keeps for the web page. Each is NULL until it is first used.
+ * daemon_parts - what the daemon keeps for the web UI. Each is NULL until it is first used.
  */
 #ifndef WHERRY_NODE_FRONTEND_UI_DAEMON_PARTS_H
 #define WHERRY_NODE_FRONTEND_UI_DAEMON_PARTS_H

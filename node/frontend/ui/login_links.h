@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * login_links - tickets that stand for a token, once and for a few minutes.
+ * login_links - single-use login tickets that can be exchanged for a token within a few minutes.
  *
  * A link ends up in a terminal's scrollback and a browser's history, so it must not hold the token
- * itself. Tickets live in the memory of the member that made them. Times are the caller's.
+ * itself. Tickets live in the memory of the node that made them. The caller supplies the time.
  */
 #ifndef WHERRY_NODE_FRONTEND_UI_LOGIN_LINKS_H
 #define WHERRY_NODE_FRONTEND_UI_LOGIN_LINKS_H
@@ -24,7 +24,7 @@ struct login_links *login_links_new(void);
 /* Wipe and free it. NULL is fine. */
 void login_links_free(struct login_links *links);
 
-/* Draw a ticket for @token, which is copied. */
+/* Create a random ticket for @token, which is copied. */
 void login_links_add(struct login_links *links, const char *token, int64_t now_ms,
                      char ret_ticket[LINK_TICKET]);
 

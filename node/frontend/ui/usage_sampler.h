@@ -2,7 +2,7 @@
 /*
  * usage_sampler - keeps samples of this machine and of each service that runs on it, in memory.
  *
- * It starts when it is first asked and ends after 30 days without a question, so a member whose
+ * It starts when it is first asked and ends after 30 days without a question, so a node whose
  * graphs nobody looks at pays nothing. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_UI_USAGE_SAMPLER_H

@@ -3,8 +3,8 @@
  * usage_samples - what one service or machine has used: an hour in fine steps, a day in coarse
  * ones.
  *
- * Two rings of fixed size, 20 kB together. Steps count from the epoch, so those of different
- * members line up. A step without a sample is a gap, not a zero. Pure; a zeroed struct is empty.
+ * Two rings of fixed size, 20 kB together. Steps count from the epoch, so those of different nodes
+ * line up. A step without a sample is a gap, not a zero. Pure; a zeroed struct is empty.
  */
 #ifndef WHERRY_NODE_FRONTEND_UI_USAGE_SAMPLES_H
 #define WHERRY_NODE_FRONTEND_UI_USAGE_SAMPLES_H

@@ -186,7 +186,7 @@ static int show_users(struct site *site, struct err *err)
     return failed ? err_wrap(err, "--http-cert %.80s", o->http_cert) : 0;
 }
 
-/* The member's certificate with @names, in PEM. NULL: we lack the key that signed it. */
+/* The node's certificate with @names, in PEM. NULL: we lack the key that signed it. */
 static char *sign_again(struct daemon *d, const char *names)
 {
     cleanup_secret struct buf secret = BUF_INIT;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * server_name - the names that this member's HTTP server goes by, and its certificate.
+ * server_name - the host names and the TLS certificate of this node's HTTP server.
  *
  * The certificate is the user's own (--http-cert), which is read again when its files change. Else
- * it is the member's, signed again with the names and addresses added, and kept in DATA/http.crt so
- * that a browser's exception outlives a restart. A member without the CA's key (a witness, a locked
+ * it is the node's, signed again with the names and addresses added, and kept in DATA/http.crt so
+ * that a browser's exception outlives a restart. A node without the CA's key (a witness, a locked
  * one) shows its plain certificate instead. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_WEB_SERVER_NAME_H
@@ -26,7 +26,7 @@ void server_name_free(struct site *site);
 /* True when @name is one of ours, in any case. */
 bool server_name_has_name(const struct site *site, const char *name);
 
-/* Show the member's certificate even when the user gave one. */
+/* Show the node's certificate even when the user gave one. */
 void server_name_use_members(struct site *site);
 
 /* True when it speaks TLS: with the user's certificate, or where other machines reach it. */

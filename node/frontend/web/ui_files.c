@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The files of the web page, and the exchange of a link's ticket for its token. */
+/* The files of the web UI, and the exchange of a link's ticket for its token. */
 #include "base/base.h"
 #include "node/common/daemon.h"
 #include "node/frontend/http/http.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * filters - the parameter "filters" of Docker's lists. A key that is not given lets all pass. Pure.
+ * filters - parses and applies the "filters" parameter of Docker's lists. A key that is not given
+ * matches everything. Pure.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_COMMON_FILTERS_H
 #define WHERRY_NODE_FRONTEND_DOCKER_COMMON_FILTERS_H

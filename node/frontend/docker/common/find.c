@@ -14,7 +14,7 @@
 #define WATCHTOWER_LABEL "com.centurylinklabs.watchtower.enable"
 
 enum {
-    ANSWER_MS = 5000, /* then the state alone speaks for a member */
+    ANSWER_MS = 5000, /* then the state alone speaks for a node */
 };
 
 void docker_id(struct daemon *d, const char *kind, int64_t number, char out[DOCKER_ID_TEXT])
@@ -128,7 +128,7 @@ void docker_find_release(struct docker_request *q)
     free(steal(&q->container));
 }
 
-/* A removed standalone container has given up its name, even while its member is down. */
+/* A removed standalone container has given up its name, even while its node is down. */
 static bool is_gone(const struct task *t)
 {
     return t->state == TASK_ENDED || (str_equal(t->stack, SOLO_STACK) && t->desired == DESIRED_END);

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * find - the cluster's containers under the ids and names that Docker's clients know.
+ * find - finds the cluster's containers by the ids and names that Docker's clients use.
  *
  *     what it is                            name           kept
  *     a task of a service                   shop_web.2.ID  in the state
  *     made by `docker run`                  as given       in the state: a service with one task
- *     a machine's own (standalone.h)        as given       by its member, which is asked
+ *     a machine's own (standalone.h)        as given       by its node, which is asked
  *
  * A task also answers to "shop.web.2", to its service's container_name or else to "shop-web-2", and
  * to its host name.
@@ -23,20 +23,20 @@
 
 struct docker_container {
     char id[DOCKER_ID_TEXT];
-    char name[256];   /* without the slash */
-    char node[64];    /* with @local, what the verbs about containers take; "": none yet */
-    char local[256];  /* "t42", "c-cache"; without a node its name */
-    struct task task; /* its id is 0 for a machine's own, and without a node */
-    struct spec spec; /* of a machine's own: only the image */
-    struct container_info info; /* what its member said to docker_list(); else state is NULL */
+    char name[256];                   /* without the slash */
+    char node[64];                    /* with @local, names it in API methods; "": none yet */
+    char local[256];                  /* "t42", "c-cache"; without a node its name */
+    struct task task;                 /* its id is 0 for a machine's own, and without a node */
+    struct spec spec;                 /* of a machine's own: only the image */
+    struct container_info info;       /* what its node said to docker_list(); else state is NULL */
     struct container_details details; /* only in `docker inspect` */
     bool measured;
     int64_t size_bytes; /* of its writable layer */
     int64_t image_bytes;
 };
 
-/* The id of row @number of a @kind ("task", "service", "node", "network"), the same on all members.
- */
+/* The id of row @number of a @kind ("task", "service", "node", "network"), the same on all
+ * nodes. */
 void docker_id(struct daemon *d, const char *kind, int64_t number, char out[DOCKER_ID_TEXT]);
 
 /* Fill @ret with the container of @task. */
@@ -63,7 +63,7 @@ void docker_find(struct docker_request *q, const char *text, docker_step_cb cb);
 typedef void (*docker_list_cb)(struct docker_request *q, const struct docker_container *all,
                                size_t n);
 
-/* All containers that the caller sees, after asking every member that is up. */
+/* All containers that the caller sees, after asking every node that is up. */
 void docker_list(struct docker_request *q, docker_list_cb cb);
 
 /* The same with their sizes, where their nodes report them (sizes.c). */

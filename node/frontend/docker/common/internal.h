@@ -11,7 +11,7 @@ struct docker {
     struct daemon *daemon;
     struct http *socket;
     struct http *viewer_socket;
-    struct http *port; /* NULL until this member has a certificate */
+    struct http *port; /* NULL until this node has a certificate */
     struct site *site; /* NULL: no port is wanted */
     uv_timer_t timer;
     struct docker_request *requests;
@@ -22,7 +22,7 @@ struct docker {
 struct docker_search {
     struct docker_container *all;
     size_t n;
-    size_t asked; /* members that have not answered yet */
+    size_t asked; /* nodes that have not answered yet */
     docker_list_cb listed;
     char *text;
     docker_step_cb found;

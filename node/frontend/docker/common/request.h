@@ -47,7 +47,7 @@ struct docker_route {
 
 struct docker_request {
     struct daemon *daemon;
-    struct http_request *http; /* NULL of a fork */
+    struct http_request *http; /* NULL after docker_fork() */
     const struct docker_route *route;
     struct caller caller;
     bool viewer;                        /* it came through the read-only socket (viewer.h) */
@@ -106,7 +106,7 @@ void docker_abort(struct docker_request *q);
 /* A request without a client and with the rights of @q, for work that outlives @q. */
 struct docker_request *docker_fork(const struct docker_request *q);
 
-/* Either @err is set, or @reply is, a record of the verb's reply type. Both are borrowed. */
+/* Either @err is set, or @reply is, a record of the API method's reply type. Both are borrowed. */
 typedef void (*docker_reply_cb)(struct docker_request *q, const struct err *err, const void *reply,
                                 void *arg);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * routes - the tables of routes: docker_NAME_routes is in NAME.c.
+ * routes - lists the route tables of the Engine API. Each docker_NAME_routes is defined in the file
+ * that has its handlers.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_COMMON_ROUTES_H
 #define WHERRY_NODE_FRONTEND_DOCKER_COMMON_ROUTES_H
@@ -19,7 +20,7 @@
     /* the cluster */ \
     X(networks) X(network_change) X(volumes) X(info) X(disk_usage) \
     X(services) X(service_change) X(tasks) X(nodes) X(contents) \
-    /* last, what is not there */ \
+    /* last: unsupported routes */ \
     X(missing)
 /* clang-format on */
 

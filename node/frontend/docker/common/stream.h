@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stream - what the long answers of the Engine API share. Loop thread.
+ * stream - helpers for the streaming responses of the Engine API. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_COMMON_STREAM_H
 #define WHERRY_NODE_FRONTEND_DOCKER_COMMON_STREAM_H
@@ -18,7 +18,7 @@ enum docker_stream {
 enum {
     DOCKER_WAIT_MS = 20000, /* of one call that waits for news */
     DOCKER_RETRY_MS = 1000,
-    DOCKER_RETRIES = 50, /* so a stream outlives the restart of another member's daemon */
+    DOCKER_RETRIES = 50, /* so a stream outlives the restart of another node's daemon */
 };
 
 /* Append output of @stream: in a frame, or as it is if it comes from a @tty. */
@@ -27,7 +27,7 @@ void docker_frame(struct buf *out, bool tty, int stream, const void *data, size_
 /* Begin such output on a watched request. With @raw the connection is taken over, both ways. */
 void docker_begin_output(struct docker_request *q, bool tty, bool raw);
 
-/* True when a member could not be reached, and may be soon. */
+/* True if @err is temporary, as when a node could not be reached. */
 bool docker_may_pass(const struct err *err);
 
 /* Read "1700000000.5" or an RFC 3339 time, as nanoseconds. "" is 0. */
@@ -36,7 +36,7 @@ bool docker_parse_time(const char *text, int64_t *ret_ns);
 /* Read the parameters since and until. False: @q was refused. */
 bool docker_read_period(struct docker_request *q, int64_t *ret_since_ns, int64_t *ret_until_ns);
 
-/* The first request behind @after (NULL: of all) whose release function is @kind, or NULL. */
+/* The first request after @after (NULL: of all) whose release function is @kind, or NULL. */
 struct docker_request *docker_next_of(const struct docker_request *q,
                                       const struct docker_request *after, docker_step_cb kind);
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * swarm_id - services, tasks, members and networks under the ids and names that Docker's clients
- * use.
+ * swarm_id - services, tasks, nodes and networks under the ids and names that Docker's clients use.
  *
  * shop.web is "shop_web" with the label of its stack. A service that a client creates outside any
  * stack is in SWARM_LOOSE_STACK, and keeps the name that it was given. Loop thread.
@@ -52,10 +51,11 @@ bool swarm_get(struct docker_request *q, enum table table, void *ret_row);
 /* The name of stack @id as a new string; NULL when there is none. */
 char *swarm_stack_name(struct daemon *d, int64_t id);
 
-/* A new object with the fields that all of Swarm's have. */
+/* A new object with the fields that all Swarm objects have. */
 json_t *swarm_object(const char *id, int64_t version, int64_t created_ms, int64_t updated_ms);
 
-/* True when the client read @version of what it changes. Otherwise @q is answered. */
+/* True if the client's "version" parameter is @version, the current one of the object that it
+ * changes. Otherwise @q is answered. */
 bool swarm_in_sequence(struct docker_request *q, int64_t version);
 
 /* True when @q has only @known filters. Otherwise it is answered. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * transfer - archives between a client and the uploads of any member, a piece at a time, and the
- * jobs that make or read them. The request's state begins with a struct docker_transfer. A failure
- * answers the request. Loop thread.
+ * transfer - streams archives in pieces between a client and an upload on any node, and runs the
+ * jobs that create or read them. The request's state begins with a struct docker_transfer. A
+ * failure answers the request. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_COMMON_TRANSFER_H
 #define WHERRY_NODE_FRONTEND_DOCKER_COMMON_TRANSFER_H

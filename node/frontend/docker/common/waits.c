@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a request waits for: a verb's reply, a change of the state, the clock. */
+/* Lets a request wait for the reply of an API method, a change of the state, or a timer. */
 #include "node/api/api.h"
 #include "node/api/callers.h"
 #include "node/frontend/docker/common/internal.h"
@@ -8,7 +8,7 @@
 
 #include <utlist.h>
 
-/* Freed by the verbs as their struct api_call, perhaps long after the request. */
+/* Freed by the API methods as their struct api_call, perhaps long after the request. */
 struct verb_call {
     struct api_call call;
     struct docker_wait *wait; /* NULL: nobody listens */

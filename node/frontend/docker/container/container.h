@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * container - a container between Docker's JSON and our spec. Loop thread.
+ * container - converts a container between Docker's JSON and our spec. Loop thread.
  *
  * Readers take the body of a create, and add to a spec that the caller releases, also on failure.
  */
@@ -87,7 +87,7 @@ json_t *docker_health_show(const struct docker_container *c, bool runs);
 
 /* --- container_inspect.c ---------------------------------------------------------------------- */
 
-/* "created", "running", "paused", "restarting", "exited"; "dead" while its member is down. */
+/* "created", "running", "paused", "restarting", "exited"; "dead" while its node is down. */
 const char *docker_container_status(struct daemon *d, const struct docker_container *c);
 
 /* Add SizeRw and SizeRootFs to @json, if @c was measured. */

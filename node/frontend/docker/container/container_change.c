@@ -41,7 +41,7 @@ static void on_changed(struct docker_request *q, const struct err *err, const vo
         docker_answer(q, 200, json_pack("{s[]}", "Warnings"));
 }
 
-/* The member has the new limits; now the state gets them, with the restart policy. */
+/* The node has the new limits; now the state gets them, with the restart policy. */
 static void on_limited(struct docker_request *q, const struct err *err, const void *reply,
                        void *arg)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* POST /containers/create: find the image on some member, make a spec, have it placed. */
+/* POST /containers/create: find the image on some node, make a spec, have it placed. */
 #include "base/container/signals.h"
 #include "base/list.h"
 #include "node/frontend/docker/common/routes.h"
@@ -10,7 +10,7 @@
 #include "node/plan/pin_rules.h"
 
 struct creating {
-    size_t asked; /* members that have not answered */
+    size_t asked; /* nodes that have not answered */
     bool found;
     json_t *warnings;
     json_t *volumes; /* still to be created: see docker_mounts_read() */
@@ -70,7 +70,7 @@ static int settle_command(const json_t *body, const struct image_record *image, 
                : err_set(err, ERR_INVALID, "no command specified");
 }
 
-/* Other members fetch an image by name and digest, so an id will not do. */
+/* Other nodes fetch an image by name and digest, so an id will not do. */
 static int settle_image(const struct image_record *image, struct spec *spec, struct err *err)
 {
     const char *digest = str_or_empty(image->digest);
@@ -237,7 +237,7 @@ static void drop_reported_node(json_t *labels)
     json_object_del(labels, DOCKER_SCHEDULED_LABEL);
 }
 
-/* @arg is set for this member, which is asked before the others. */
+/* @arg is set for this node, which is asked before the others. */
 static void on_image(struct docker_request *q, const struct err *err, const void *reply, void *arg)
 {
     struct creating *w = q->state;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* GET /containers/{id}/json: the state's view, completed by the container's member. */
+/* GET /containers/{id}/json: the state's view, completed by the container's node. */
 #include "base/legacy_errors.h"
 #include "base/reason.h"
 #include "node/frontend/docker/common/routes.h"
@@ -18,7 +18,7 @@ const char *docker_container_status(struct daemon *d, const struct docker_contai
 {
     const struct task *t = &c->task;
     const char *seen = str_equal(c->info.state, "lost") ? "exited" : c->info.state;
-    /* Its member says "running" a moment before a command can be run in it. */
+    /* Its node says "running" a moment before a command can be run in it. */
     if (t->id != 0 && (t->run == 0 || (t->run == 1 && t->state == TASK_STARTING)))
         return "created";
     if (t->run == 1 && t->ready &&

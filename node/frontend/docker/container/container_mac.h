@@ -15,8 +15,8 @@ struct docker_mac {
 void docker_mac_read(struct daemon *d, const json_t *json, struct attachment *attachment,
                      struct err *err);
 
-/* Append a warning if the MAC address in @json will have no effect, or not be the only one that is
- * asked for one interface. @spec has the container's networks. */
+/* Append a warning if the MAC address in @json will have no effect, or if another address is
+ * requested for the same interface. @spec has the container's networks. */
 void docker_mac_warn(struct daemon *d, const json_t *json, const struct spec *spec,
                      json_t *warnings);
 

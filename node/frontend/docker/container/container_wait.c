@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* POST /containers/{id}/wait. The head goes out at once: `docker run` starts the container only
- * then. */
+/* POST /containers/{id}/wait. The response headers are sent at once: `docker run` starts the
+ * container only then. */
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/container/container.h"
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * detach_keys - the keys with which a client leaves a terminal and lets it run on. Pure.
+ * detach_keys - recognizes the keys with which a client detaches from a terminal and leaves it
+ * running. Pure.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_DETACH_KEYS_H
 #define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_DETACH_KEYS_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Commands in containers. Each is a fork on the member that was called, from its creation until
- * some minutes after its end. */
+/* `docker exec`. Each command is tracked by a forked request (docker_fork()) on the node that was
+ * called, from its creation until a few minutes after it ends. */
 #include "base/digest.h"
 #include "base/reason.h"
 #include "node/frontend/docker/common/events.h"

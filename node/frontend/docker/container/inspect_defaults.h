@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* inspect_defaults - what Docker's inspect shows although no client has sent it. Pure. */
+/* inspect_defaults - adds the default values that `docker inspect` shows for fields that no client
+ * has set. Pure. */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_INSPECT_DEFAULTS_H
 #define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_INSPECT_DEFAULTS_H
 

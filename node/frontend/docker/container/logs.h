@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * logs - logs of containers on any member, as Docker sends them. Loop thread.
+ * logs - logs of containers on any node, as Docker sends them. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_LOGS_H
 #define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_LOGS_H

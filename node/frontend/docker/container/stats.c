@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What containers use: `docker stats`. Dashboards hold a stream for every container, so
- * the streams about one member share a sampler, a fork that asks once a second. */
+/* `docker stats`. Dashboards keep a stream open for every container, so the streams about one node
+ * share a sampler: a forked request (docker_fork()) that polls once a second. */
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/stream.h"
 #include "node/frontend/docker/container/container.h"
 
 enum {
     SAMPLE_MS = 1000,
-    TOGETHER_MIN = 8, /* from so many streams on, one call asks for all containers of the member */
+    TOGETHER_MIN = 8, /* from so many streams on, one call asks for all containers of the node */
 };
 
 struct watcher {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * task_config - what the Config and HostConfig of a task have from elsewhere than its spec. Loop
- * thread.
+ * task_config - adds the parts of a task's Config and HostConfig that do not come from its spec.
+ * Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_TASK_CONFIG_H
 #define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_TASK_CONFIG_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `docker top`. Docker runs ps with the client's arguments; of those, -o is understood here. */
+/* `docker top`. Docker runs ps with the client's arguments; we support only -o. */
 #include "node/frontend/docker/common/events.h"
 #include "node/frontend/docker/container/container.h"
 

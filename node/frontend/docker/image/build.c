@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `docker build`, in the protocol from before BuildKit, on the member that suits best. */
+/* `docker build`, in the protocol from before BuildKit, on the node that suits best. */
 #include "node/frontend/docker/common/events.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/swarm_id.h"

@@ -91,7 +91,7 @@ void docker_catalog_list(struct docker_request *q, docker_step_cb then)
         then(q);
 }
 
-/* True when no earlier copy is of the same image: on any member, or only @on_node. */
+/* True when no earlier copy is of the same image: on any node, or only @on_node. */
 static bool is_first(const struct docker_catalog *c, const struct image_copy *copy, bool on_node)
 {
     for (const struct image_copy *other = c->copies; other < copy; other++)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * catalog - the images of all members that are up, as one store.
+ * catalog - the images of all nodes that are up, as one store.
  *
  * An image's id is the digest of its manifest. A request about images has a struct docker_catalog
  * as its state. A step that fails answers the request. Loop thread.
@@ -10,10 +10,10 @@
 
 #include "node/frontend/docker/common/transfer.h"
 
-/* The store keeps no image without a name. Those that are called so are shown as <none>. */
+/* The image store needs a name for every image. Names with this prefix are shown as <none>. */
 #define DOCKER_UNTAGGED "wherry.invalid/untagged:"
 
-/* One name of an image on one member. */
+/* One name of an image on one node. */
 struct image_copy {
     const struct node *node;
     struct image_info info;
@@ -27,9 +27,9 @@ typedef void (*docker_job_cb)(struct docker_request *q, const struct err *err,
 
 struct docker_catalog {
     struct docker_transfer transfer; /* its node is where the work is done: at first nodes[0] */
-    struct node *nodes;              /* that have images, this member first */
+    struct node *nodes;              /* that have images, this node first */
     size_t nodes_n;
-    struct image_copy *copies; /* by member, in no order */
+    struct image_copy *copies; /* by node, in no order */
     size_t copies_n;
 
     /* The handler's. */
@@ -52,7 +52,7 @@ struct docker_catalog {
 /* Give @q its state, still without copies. */
 struct docker_catalog *docker_catalog_new(struct docker_request *q);
 
-/* Ask the members for their copies. Those that do not answer are left out. */
+/* Ask the nodes for their copies. Those that do not answer are left out. */
 void docker_catalog_list(struct docker_request *q, docker_step_cb then);
 
 /* Fill in the details. They stay zeroed for what is no image, or has gone meanwhile. */
@@ -67,7 +67,7 @@ bool docker_is_tag(const struct image_copy *copy);
 /* The names of image @digest that have a tag, or else those by digest, as Docker writes them. */
 json_t *docker_catalog_names(const struct docker_catalog *c, const char *digest, bool tags);
 
-/* The containers that are made from image @digest, on all members. */
+/* The containers that are made from image @digest, on all nodes. */
 int64_t docker_catalog_users(const struct docker_catalog *c, const char *digest);
 
 /* "nginx:1" of "docker.io/library/nginx:1". */
@@ -85,7 +85,8 @@ char *docker_catalog_name_at(const struct docker_catalog *c, size_t i);
 
 /* --- catalog_work.c --- */
 
-/* Send @json, which is taken, as a line of progress. @q must be watched. False: wait for room. */
+/* Send @json, which is taken, as a line of progress. @q must be watched. False: wait for
+ * on_room. */
 bool docker_catalog_say(struct docker_request *q, json_t *json);
 
 /* End @q with @err: as its status, or inside the progress once that has begun. */
@@ -95,9 +96,9 @@ void docker_catalog_fail(struct docker_request *q, const struct err *err);
 void docker_catalog_job(struct docker_request *q, const char *node, const char *verb,
                         const void *request, docker_job_cb cb);
 
-/* The names were just given on the transfer's node. Move them on the members that have them for
- * older images, which would run those and outvote the new one in a deploy. Lists the copies anew.
- */
+/* Call this after the names were set on the transfer's node. It moves them on the nodes where they
+ * still point to older images, because those nodes would run the old image and outvote the new one
+ * in a deploy. Then it lists the copies again. */
 void docker_catalog_spread(struct docker_request *q, docker_step_cb then);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Long work on images: its progress, its jobs, and names that move on all members. */
+/* Long operations on images: reporting progress, following jobs, and moving tags on all nodes. */
 #include "base/reason.h"
 #include "node/frontend/docker/image/catalog.h"
 

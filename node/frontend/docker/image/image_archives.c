@@ -101,7 +101,7 @@ static bool is_on(const struct docker_catalog *c, const struct image_info *info,
     return false;
 }
 
-/* The member that has the first image writes the archive, and fetches the others for it. */
+/* The node that has the first image writes the archive, and fetches the others for it. */
 static void gather(struct docker_request *q)
 {
     struct docker_catalog *c = q->state;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Giving and taking names of images, on all members: `docker tag`, `rmi` and `image prune`. */
+/* Adds and removes image names on all nodes: `docker tag`, `rmi` and `image prune`. */
 #include "node/frontend/docker/common/events.h"
 #include "node/frontend/docker/common/filters.h"
 #include "node/frontend/docker/common/routes.h"
@@ -148,7 +148,7 @@ static void remove_chosen(struct docker_request *q)
             continue;
         if (!used)
             return remove_name(q, NULL, NULL, copy);
-        /* A member does not give up the last name of an image that is in use. */
+        /* A node does not give up the last name of an image that is in use. */
         cleanup_free char *spare =
             str_printf(DOCKER_UNTAGGED "%.16s", copy->info.digest + strlen("sha256:"));
         struct image_tag_request request = {copy->info.digest, spare, copy->node->name};

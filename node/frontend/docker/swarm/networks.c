@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Networks, listed and inspected. Whatever its driver is called, each spans all members. */
+/* Networks, listed and inspected. Whatever its driver is called, each spans all nodes. */
 #include "node/frontend/docker/swarm/networks.h"
 
 #include "node/frontend/docker/common/filters.h"

@@ -7,8 +7,8 @@
 
 #include "node/frontend/docker/common/request.h"
 
-/* Labels of networks and volumes that hold what a client said and a row has no field for. Compose
- * compares these with its file. Docker's clients do not see them as labels. */
+/* Labels of networks and volumes that hold settings from a client for which the row has no field.
+ * Compose compares these with its file. Docker's clients do not see them as labels. */
 #define NOTE_PREFIX          "wherry.docker."
 #define NOTE_NO_IPAM_OPTIONS NOTE_PREFIX "no-ipam-options" /* Docker then shows null, not {} */
 #define NOTE_CREATED         NOTE_PREFIX "created"         /* wall time in milliseconds */

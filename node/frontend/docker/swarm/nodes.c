@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Members as Swarm's nodes. Each of them takes every call, so each is a manager. */
+/* Shows the cluster's nodes as Swarm nodes. Every node accepts every call, so each is shown as a
+ * manager. */
 #include "base/net/hostport.h"
 #include "cluster/raft/consensus.h"
 #include "node/frontend/docker/common/filters.h"

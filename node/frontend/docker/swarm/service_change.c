@@ -94,7 +94,7 @@ static void on_deployed(struct docker_request *q, const struct err *err, const v
         on_written(q, err, NULL, arg);
 }
 
-/* Tasks are pulled long after the request, by any member, so only the cluster's login serves. */
+/* Tasks are pulled long after the request, by any node, so only the cluster's login serves. */
 static void check_login(struct docker_request *q, const char *image, json_t *warnings)
 {
     cleanup_of(registry) struct registry row = {0};

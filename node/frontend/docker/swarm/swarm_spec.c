@@ -73,7 +73,7 @@ json_t *swarm_spec_show(const struct swarm_scope *scope, const struct spec *spec
 
 /* --- compared --------------------------------------------------------------------------------- */
 
-/* Equal but for empty members, which clients drop and add. */
+/* Equal but for empty JSON fields, which clients drop and add. */
 static bool is_alike(json_t *a, json_t *b)
 {
     const char *key;

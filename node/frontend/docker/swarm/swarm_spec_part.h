@@ -23,7 +23,7 @@ enum part_kind {
     PART_TEXT,
     PART_FLAG,
     PART_NUMBER,
-    PART_NANO,  /* billionths there, thousandths here: durations and processors */
+    PART_NANO,  /* durations and CPUs: billionths in Docker, thousandths in the spec */
     PART_RATIO, /* thousandths here */
     PART_CHOICE,
     PART_STRINGS,

@@ -26,8 +26,9 @@ enum swarm_use swarm_use(const json_t *uses, const char *kind, const char *name)
  * again later. Takes q->state until it returns false. */
 bool swarm_await_unused(struct docker_request *q, const char *kind, const char *name);
 
-/* What a Compose file brought goes with its stack, perhaps before `docker stack rm` asks for that.
- * Remember the @id of such a thing, which a client was shown; and ask for it when it is gone. */
+/* An object that a Compose file created is removed with its stack, perhaps before `docker stack rm`
+ * asks to remove it. The first function remembers the @id of such an object when a client is shown
+ * it. The second recognizes that id after the object is gone. */
 void swarm_note_owned(const char *id);
 bool swarm_was_owned(const char *id);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Tasks, listed and inspected. A slot that no member fits is a pending task, with the reason. */
+/* Tasks, listed and inspected. A slot that fits on no node is shown as a pending task, with the
+ * reason. */
 #include "node/cluster/leader/leader.h"
 #include "node/frontend/docker/common/filters.h"
 #include "node/frontend/docker/common/find.h"

@@ -12,7 +12,7 @@
 
 #define ANONYMOUS "com.docker.volume.anonymous"
 
-/* NULL: the caller does not see it. Another member's data folder is taken to be where ours is. */
+/* NULL: the caller does not see it. Another node's data directory is taken to be where ours is. */
 static json_t *describe(struct docker_request *q, const struct volume *v)
 {
     struct daemon *d = q->daemon;
@@ -253,7 +253,7 @@ static void remove_one(struct docker_request *q)
 }
 
 /* Docker's prune is about one machine, and older clients take named volumes without saying so. It
- * must not reach what stacks have left on all members, or what waits for its member's return. As in
+ * must not reach what stacks have left on all nodes, or what waits for its node's return. As in
  * Docker, a volume that mounts something stays. */
 static bool may_prune(struct daemon *d, const char *name, bool named)
 {
