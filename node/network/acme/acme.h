@@ -8,8 +8,8 @@
  * CA that forgot us needs no special case. All that the CA says is hostile.
  *
  * Errors: ERR_UNAVAILABLE when the CA is down or slow, ERR_NOTFOUND when it does not know the
- * account or the order, ERR_BUSY at a rate limit, ERR_DENIED when it refuses or talks nonsense.
- * Blocking: for jobs.
+ * account or the order, ERR_BUSY at a rate limit, ERR_DENIED when it refuses or sends an invalid
+ * response. Blocking: for jobs.
  */
 #ifndef WHERRY_NODE_NETWORK_ACME_ACME_H
 #define WHERRY_NODE_NETWORK_ACME_ACME_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * cert_work - the leader's work on one certificate, as far as it needs no CA. Loop thread.
+ * cert_work - the steps of the leader's work on one certificate that need no CA. Loop thread.
  */
 #ifndef WHERRY_NODE_NETWORK_ACME_CERT_WORK_H
 #define WHERRY_NODE_NETWORK_ACME_CERT_WORK_H

@@ -11,7 +11,7 @@
 
 enum {
     PROBE_MS = 5000,
-    STRICT_MISSES = 5, /* for so many tries every address must answer: members may be starting */
+    STRICT_MISSES = 5, /* for so many tries every address must answer: nodes may be starting */
     HOOK_MISSES = 2,   /* then a hook replaces HTTP-01; before, HAProxy may lack the route */
     MEMBERS_MS = 30000,
     MEMBERS_POLL_MS = 200,
@@ -236,7 +236,7 @@ static int run_hook(const struct order *o, const char *action, const char *name,
                    "the DNS hook exited with status %d; its output is in the leader's log", rv);
 }
 
-/* Returns the first of @servers that still lacks the proof in the end, or NULL. A member that does
+/* Returns the first of @servers that still lacks the proof in the end, or NULL. A node that does
  * not answer at all is not waited for. */
 static const char *await_proof(const struct order *o, const struct lookup *servers,
                                const char *name, int64_t patience_ms, int64_t poll_ms)
@@ -313,7 +313,7 @@ int challenge_present(struct order *o, struct err *err)
         return provider ? present_by_provider(o, provider, err) : present_by_hook(o, err);
     cleanup_free char *name =
         str_printf("%s.%s", base_name(o), str_or_empty(o->keys.issuer.acme.zone));
-    /* A member that never shows it runs another server on that port, and is not in DNS. */
+    /* A node that never shows it runs another server on that port, and is not in DNS. */
     await_proof(o, &o->members, name, MEMBERS_MS, MEMBERS_POLL_MS);
     return 0;
 }

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * challenge - prove to a CA that a name is ours, and never ask it to look before the proof shows.
+ * challenge - proves to a CA that we control a name. The CA is asked to validate only once the
+ * proof is visible.
  *
  *     DNS-01 by the zone   when _acme-challenge.NAME is a CNAME into it (zone.h)
  *     DNS-01 by the hook   for wildcards, and for names without a public address
  *       or the provider    (dns_provider.h)
- *     HTTP-01              otherwise: HAProxy answers on every member
+ *     HTTP-01              otherwise: HAProxy answers on every node
  *
  * Blocking: for jobs.
  */

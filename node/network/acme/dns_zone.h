@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * dns_zone - members as the name servers of one small zone, for DNS-01 without a DNS provider's
- * API.
+ * dns_zone - makes the nodes the name servers of one small zone, for DNS-01 without a DNS
+ * provider's API.
  *
  *     NAME.ZONE  TXT  the proofs of the orders for NAME and *.NAME that are under way
  *     ZONE       TXT  the start of the cluster's id, by which the leader checks the delegation
@@ -19,7 +19,7 @@ struct buf;
 struct daemon;
 struct store;
 
-/* Begin. */
+/* Start serving the zone, if one is set. */
 struct acme_zone *acme_zone_new(struct daemon *d);
 
 /* Why it does not listen although it should, or NULL. Borrowed. */

@@ -12,7 +12,7 @@
 struct daemon;
 struct issuing;
 
-/* Begin. */
+/* Start the loop. */
 struct issuing *issuing_new(struct daemon *d);
 
 /* Look again soon: routes, certificates or the leader changed. */

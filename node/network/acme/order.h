@@ -3,7 +3,7 @@
  * order - get one certificate from a CA, a step at a time.
  *
  * A step turns a row into the next one, which the leader stores before it takes the next step. So
- * all members know a challenge before the CA asks, and a new leader finishes the same order.
+ * all nodes know a challenge before the CA asks, and a new leader finishes the same order.
  *
  *     the row has      the step
  *     no order         checks DNS, chooses a challenge, makes a key
@@ -29,7 +29,7 @@ struct order {
     const struct runtime *runtime;
     struct site_keys keys;
     struct certificate row;
-    char cluster[17];      /* what members answer at /.well-known/wherry */
+    char cluster[17];      /* what nodes answer at /.well-known/wherry */
     bool dns_is_wrong;     /* this try failed for the host's DNS records, which no retry fixes */
     struct lookup members; /* addresses of those that are up */
     int64_t misses;        /* steps that failed since the last certificate */

@@ -7,7 +7,8 @@
 
 #include "store/network/site.h"
 
-/* After two thirds of its lifetime. One that came nearly used up still gets a third of the rest. */
+/* The time to renew a certificate: after two thirds of its lifetime. One that was nearly expired
+ * when it arrived is still used for a third of the time that was left. */
 int64_t renewal_by_lifetime(int64_t from_ms, int64_t until_ms, int64_t now_ms);
 
 /* A moment from @start to @end (RFC 3339), which the CA suggests (RFC 9773): random, but always the

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * settings - what an admin may say about the CA and its challenges. Pure.
+ * settings - validates an admin's settings for the CA and its challenges. Pure.
  */
 #ifndef WHERRY_NODE_NETWORK_ACME_SETTINGS_H
 #define WHERRY_NODE_NETWORK_ACME_SETTINGS_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Certificates from others: a user's own, or a CA's answer. */
+/* Parses certificates that come from outside: from a user, or in a CA's answer. */
 #include "node/network/acme/site_cert.h"
 
 #include "base/base.h"

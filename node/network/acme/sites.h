@@ -2,8 +2,8 @@
 /*
  * sites - certificates of sites, as the rest of the daemon uses them.
  *
- * The leader keeps a row with a certificate for every https host (issuing.h), and every member
- * serves what the rows have. Loop thread.
+ * The leader keeps a row with a certificate for every https host (issuing.h), and every node serves
+ * what the rows have. Loop thread.
  */
 #ifndef WHERRY_NODE_NETWORK_ACME_SITES_H
 #define WHERRY_NODE_NETWORK_ACME_SITES_H
@@ -17,7 +17,7 @@ struct daemon;
 struct deploy_request;
 struct health_reply;
 
-/* Begin, on a member that is not a witness. */
+/* Begin, on a node that is not a witness. */
 void sites_start(struct daemon *d);
 
 /* The name of the certificate for @route, which has https: its host or a wildcard. Free it. */
@@ -27,11 +27,11 @@ char *sites_certificate_name(struct daemon *d, const struct route_spec *route);
  * being ordered, a valid one for the wildcard above is better than a stand-in. */
 void sites_served(struct daemon *d, const struct route_spec *route, struct certificate *ret);
 
-/* Append the chain and key of @row to @out, which the caller wipes. ERR_UNAVAILABLE while this
- * member is locked. */
+/* Append the chain and key of @row to @out, which the caller wipes. ERR_UNAVAILABLE while this node
+ * is locked. */
 int sites_pem(struct daemon *d, const struct certificate *row, struct buf *out, struct err *err);
 
-/* site_keys_open() by this member's cluster key. */
+/* site_keys_open() by this node's cluster key. */
 int sites_open(struct daemon *d, struct site_keys *keys, struct err *err);
 
 /* Give @keys a new site key, account key and site CA. */
@@ -44,7 +44,7 @@ struct change_issuer_set sites_close(struct daemon *d, struct site_keys *keys);
 int sites_read_secret(struct daemon *d, const struct content *secret, const char *host,
                       struct site_cert *ret, struct err *err);
 
-/* Why this member does not answer for the zone of DNS-01; NULL: all is well. Borrowed. */
+/* Why this node does not answer for the zone of DNS-01; NULL: all is well. Borrowed. */
 const char *sites_zone_problem(const struct daemon *d);
 
 /* --- sites_status.c --------------------------------------------------------------------------- */

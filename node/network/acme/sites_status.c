@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Certificates in words: for lists, for the status, and for a deploy that cannot get one. */
+/* Describes certificates for users: in lists, in the status, and for a deploy that cannot get
+ * one. */
 #include "node/network/acme/sites.h"
 
 #include "base/base.h"

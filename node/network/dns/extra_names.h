@@ -8,8 +8,9 @@
  *     _PORT._PROTO.NAME     SRV records for a named service port
  *
  * A lookup tries the asker's domains (spec.domains) first, and then the name as it is. Services of
- * one stack may share a name. Of several stacks the asker's own counts, or else the one that has
- * had its service longest: two applications that both have a "db" must never get each other's.
+ * one stack may share a name. If several stacks have the name, the asker's own stack wins, or else
+ * the one that has had its service longest: two applications that both have a "db" must never get
+ * each other's.
  */
 #ifndef WHERRY_NODE_NETWORK_DNS_EXTRA_NAMES_H
 #define WHERRY_NODE_NETWORK_DNS_EXTRA_NAMES_H

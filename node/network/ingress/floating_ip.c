@@ -22,7 +22,7 @@
 enum {
     TICK_MS = 200,
     SILENT_TICKS = 5,
-    RANK_TICKS = 2, /* that each member waits longer than the one before it */
+    RANK_TICKS = 2, /* that each node waits longer than the one before it */
     RANKS = 3,
     START_TICKS = 10, /* for the connections to come up */
     RENEW_TICKS = 5,
@@ -117,7 +117,7 @@ static int64_t count_others(const struct floating_ip *f, int64_t limit)
     return n;
 }
 
-/* A drained member is about to go, and a locked one may lack certificates. They hold the addresses
+/* A drained node is about to go, and a locked one may lack certificates. They hold the addresses
  * only while nobody else does. */
 static bool is_last_resort(const struct floating_ip *f)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * haproxy_answer - a 502 for the failures that HAProxy does not answer, and the relay cannot hide.
+ * haproxy_answer - sends a 502 for failures that HAProxy would leave unanswered and that the relay
+ * cannot hide.
  *
  * HAProxy 2.6 drops a request without a response if the server closes while the body is being sent
  * (http_request_forward_body in http_ana.c). So does every version for a gRPC call, which cannot

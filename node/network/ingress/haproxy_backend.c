@@ -157,7 +157,7 @@ static void put_handling(const struct route_spec *spec, struct buf *out)
                       " application/javascript application/json application/xml image/svg+xml\n");
 }
 
-/* The cookie follows from the task's address, so it means the same on every member. */
+/* The cookie follows from the task's address, so it means the same on every node. */
 static void put_cookie(const struct route_spec *spec, struct buf *out)
 {
     const struct route_rules *rules = &spec->rules;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What all routes share: the process, the frontends, the maps. */
+/* Writes the parts of HAProxy's configuration that all routes share: the process settings, the
+ * frontends and the maps. */
 #include "node/network/ingress/haproxy_config.h"
 
 #include "base/base.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * haproxy_relay - a request that reached a task is answered, and a safe one is repeated only once.
+ * haproxy_relay - makes sure that a request which reached a task gets a response, and that a safe
+ * request is retried only once.
  *
  * When a server closes without a response, HAProxy often closes the client's connection too, or
  * sends REFUSED_STREAM, and logs nothing. The client then sends the request again. Version 2.6.12

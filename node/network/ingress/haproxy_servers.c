@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The servers of the running HAProxy follow the tasks. HAProxy is asked which ones it has. */
+/* Keeps the servers of the running HAProxy in line with the tasks. It asks HAProxy which servers it
+ * has. */
 #include "node/network/ingress/haproxy_sync.h"
 
 #include "base/base.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * haproxy_usage - what the running HAProxy has sent to tasks, and what it still has open with those
- * that get no new requests.
+ * haproxy_usage - counts the requests that the running HAProxy has sent to tasks, and those still
+ * open with tasks that get no new requests.
  *
  * Processes from before a reload cannot be asked. Blocks; any thread.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * ingress - this member answers for the cluster's web sites, through HAProxy.
+ * ingress - serves the cluster's web sites on this node, through HAProxy.
  *
  *     store ─► routes (loop) ─► haproxy_sync (a thread of its own) ─► HAProxy ─► tasks anywhere
  *
@@ -17,11 +17,11 @@ struct daemon;
 struct drain_message;
 struct ingress;
 
-/* Begin, on a member that is not a witness. */
+/* Begin, on a node that is not a witness. */
 void ingress_start(struct daemon *d);
 
-/* These tables changed (a set of TABLE_BIT()); 0: which members are reached may have. @ingress
- * may be NULL, here and below. */
+/* These tables changed (a set of TABLE_BIT()); 0 means that the set of reachable nodes may have
+ * changed. @ingress may be NULL, here and below. */
 void ingress_on_change(struct ingress *ingress, uint64_t tables);
 
 /* A drain_ingress_cb (node/task/agent/task_drain.h). */
@@ -31,7 +31,7 @@ bool ingress_answer_drain(struct daemon *d, const struct drain_message *question
 /* True while HAProxy runs here. */
 bool ingress_serves(const struct ingress *ingress);
 
-/* What keeps this member from serving all routes as the state has them; "": nothing. Borrowed. */
+/* What keeps this node from serving all routes as the state has them; "": nothing. Borrowed. */
 const char *ingress_problem(const struct ingress *ingress);
 
 #endif

@@ -15,10 +15,10 @@ struct store;
 /* Refuse files of users and maintenance pages that come with @request and cannot be used. Pure. */
 int route_report_check(const struct deploy_request *request, struct err *err);
 
-/* Why no member serves any route, or NULL. Free it. */
+/* Why no node serves any route, or NULL. Free it. */
 char *route_report_blocked(struct store *store);
 
-/* Add what is wrong with this member's ingress and with the routes @caller sees. Loop thread. */
+/* Add what is wrong with this node's ingress and with the routes @caller sees. Loop thread. */
 void route_report_health(struct daemon *d, const struct caller *caller, struct health_reply *to);
 
 #endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * routes - every web address of the cluster, with the tasks that answer it as this member sees
- * them.
+ * routes - every web address of the cluster, with the tasks that answer it as this node sees them.
  *
  * Read from the store on the loop. The result owns all it points to, so a job may use it.
  */
@@ -20,7 +19,7 @@ enum {
     ROUTES_WEIGHT_MAX = 256, /* HAProxy's */
 };
 
-/* A healthy task that this member reaches. */
+/* A healthy task that this node reaches. */
 struct route_task {
     int64_t id, slot, node_id;
     char address[INET6_ADDRSTRLEN]; /* IPv6 only for a task in its node's own network */
@@ -66,7 +65,7 @@ struct routes {
     struct cluster cluster;
     char **container_ranges; /* of IPv4; only listed if a route has the rule "allow" */
     size_t container_ranges_n;
-    int64_t *lost; /* members that are out of reach, or silent */
+    int64_t *lost; /* nodes that are out of reach, or silent */
     size_t lost_n;
     struct service *services;
     size_t services_n;

@@ -2,7 +2,7 @@
 /*
  * traffic - what this machine's HAProxy has answered: the latest requests, and counters.
  *
- * Both live in its memory, begin anew when it is reloaded, and cost the daemon nothing until they
+ * Both live in its memory, are reset when it is reloaded, and cost the daemon nothing until they
  * are asked for. Blocks; any thread.
  */
 #ifndef WHERRY_NODE_NETWORK_INGRESS_TRAFFIC_H
@@ -13,7 +13,7 @@ struct err;
 struct ingress_log_reply;
 struct runtime;
 
-/* Fill the empty @reply with the requests behind the cursor @after. None when it does not run. */
+/* Fill the empty @reply with the requests after the cursor @after. None when it does not run. */
 int traffic_log(const struct runtime *rt, const char *after, struct ingress_log_reply *reply,
                 struct err *err);
 

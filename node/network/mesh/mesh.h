@@ -51,7 +51,8 @@ bool mesh_is_active(const struct mesh *m);
 
 struct mesh_view mesh_view(const struct mesh *m, int64_t id);
 
-/* Counts the changes of the two above. Pass it to mesh_on_applied() once the kernel has them. */
+/* A counter that grows when the result of mesh_is_active() or mesh_view() changes. Pass it to
+ * mesh_on_applied() once the kernel has the changes. */
 int64_t mesh_generation(const struct mesh *m);
 void mesh_on_applied(struct mesh *m, int64_t generation);
 

@@ -39,8 +39,6 @@ struct routing {
 static struct path *routing_path(struct routing *r, int64_t id);
 static void routing_warn(struct routing *r, const char *what, const struct err *err);
 
-/* --- hints, and the bus inside the mesh ------------------------------------------------------- */
-
 enum {
     RETELL_MS = 3000
 };
@@ -104,7 +102,7 @@ void routing_on_peer(struct routing *r, int64_t id, bool up)
         path->told = false;
 }
 
-/* --- hints -------------------------------------------------------------------------------- */
+/* --- hints ------------------------------------------------------------------------------------ */
 
 static bool is_own_address(const char *text)
 {
@@ -324,7 +322,7 @@ static void routing_probe(struct routing *r, int64_t now_ms)
         probe(r, &r->paths.all[i], now_ms);
 }
 
-/* --- the step, and what is kept on disk ------------------------------------------------------- */
+/* --- helpers ---------------------------------------------------------------------------------- */
 
 enum {
     WARN_EVERY_MS = 60000,
@@ -501,7 +499,7 @@ void routing_observe(struct routing *r)
     r->hold_ms = 0;
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- creating and freeing --------------------------------------------------------------------- */
 
 struct routing *routing_new(struct mesh *m)
 {
