@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * daemon_parts - the tasks of this machine and its other containers; a witness has only reports.
+ * daemon_parts - the daemon's state for the tasks and other containers on this node. A witness has
+ * only the reports.
  */
 #ifndef WHERRY_NODE_TASK_DAEMON_PARTS_H
 #define WHERRY_NODE_TASK_DAEMON_PARTS_H
@@ -15,7 +16,7 @@ struct volume;
 struct task_parts {
     struct reconcile *reconcile;
     struct lease *lease;          /* to run tasks of single services */
-    struct container_poll *looks; /* at the containers of tasks; reconcile makes and ends it */
+    struct container_poll *looks; /* polls the containers of tasks; owned by reconcile */
     struct netsync *netsync;
     drain_ingress_cb ask_ingress;
     bool has_ingress; /* node/network/ingress sets it while HAProxy runs */
@@ -23,7 +24,7 @@ struct task_parts {
     struct task_history *history;
     struct standalone *standalone; /* standalone containers */
     struct data_watch *data_watch;
-    struct device_watch *devices;    /* reconcile makes and ends it */
+    struct device_watch *devices;    /* owned by reconcile */
     struct quota_keeper *quotas;     /* likewise */
     struct sleepers *sleepers;       /* NULL until the first task with sleep */
     struct heard_sleep *heard_sleep; /* sleep_status.h's; a witness has it too */

@@ -15,7 +15,7 @@ struct daemon;
 struct device_inventory;
 struct device_watch;
 
-/* Start watching. @d must be in a cluster, and no witness. */
+/* Start watching. @d must be in a cluster, and not be a witness. */
 struct device_watch *device_watch_new(struct daemon *d);
 
 /* The last list; NULL before the first, and for a NULL @watch. Borrowed until the loop runs. */

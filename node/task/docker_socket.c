@@ -60,7 +60,7 @@ int docker_socket_link(const char *data_dir, const char *run_dir, const char *pa
         unlink(before.data);
     if (!*path)
         return unlink(note) == 0 ? file_sync_parent(note, err) : 0;
-    /* Again: /run and /var/run are two names of one folder. */
+    /* Again: /run and /var/run are two names of one directory. */
     return make_link(path, socket, err) < 0 ? err->code
                                             : file_write(note, path, strlen(path), 0644, err);
 }

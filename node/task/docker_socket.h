@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * docker_socket - this member's docker.sock where tools look for Docker's: as a link on the
- * machine, and mounted in containers. A real Docker's socket is only replaced for viewers.
+ * docker_socket - puts this node's docker.sock where tools look for Docker's: as a symlink on the
+ * host, and as a mount in containers. A real Docker's socket is only replaced for viewers.
  * Blocking; any thread.
  */
 #ifndef WHERRY_NODE_TASK_DOCKER_SOCKET_H
@@ -34,8 +34,8 @@ bool docker_socket_is_wanted(const struct spec *spec);
 char *docker_socket_source(const char *run_dir, const struct spec *spec,
                            const struct mount_spec *mount);
 
-/* A mount keeps the socket of the daemon that made it. Give the running container @id the present
- * one. */
+/* Mount the current socket in the running container @id. Its old mount still has the socket of the
+ * previous daemon. */
 int docker_socket_remount(struct runtime *rt, const char *run_dir, const char *id,
                           const struct spec *spec, struct err *err);
 

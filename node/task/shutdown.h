@@ -15,8 +15,8 @@
 
 struct daemon;
 
-/* The daemon was signalled to exit. Returns true if daemon_stop() will be called when it may, and
- * false if it may now, as on every later call. */
+/* The daemon was signalled to exit. Returns true if the daemon must wait; daemon_stop() is then
+ * called later. Returns false if it may stop now, and on every later call. */
 bool shutdown_begin(struct daemon *d);
 
 /* Return true once the machine is known to be shutting down. */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * agent_owner - where the task of an agent (agent.h) comes from: the cluster's state, or the local
- * record of a standalone container (standalone.h). The rules are the agent's for both. Loop thread.
+ * record of a standalone container (standalone.h). The agent applies the same rules to both. Loop
+ * thread.
  */
 #ifndef WHERRY_NODE_TASK_AGENT_AGENT_OWNER_H
 #define WHERRY_NODE_TASK_AGENT_AGENT_OWNER_H

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * agent_steps - what an agent does about its task's init containers (store/spec/pod_spec.h).
+ * agent_steps - runs the init containers of a task, which are called steps here
+ * (store/spec/pod_spec.h).
  *
  *     START ──► RUN (a->step is 1) ──exit 0──► START ──► … ──► RUN (a->step is 0)
  *                 └──failed──► the restart policy, and then that step again

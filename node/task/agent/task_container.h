@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * task_container - what a task's spec means on this machine: from struct spec to container_spec.
+ * task_container - converts a task's struct spec to the container_spec that this node runs.
  *
  * Its container_options pass through as they are, but for names and networks. Pure, any thread.
  */
@@ -25,8 +25,8 @@ struct container_of {
     const char *node_address;   /* what "host-gateway" means; NULL: nothing */
     const char *netns;          /* path of its network namespace */
     int64_t partner_task;       /* as in its row */
-    const char *resolv_conf;    /* NULL: what asks our resolver */
-    char *const *mount_sources; /* each mount's folder here; NULL: the spec's; "": left out */
+    const char *resolv_conf;    /* NULL: a file that points to our resolver */
+    char *const *mount_sources; /* each mount's directory here; NULL: the spec's; "": left out */
     char *const *file_sources;  /* of each config, then of each secret: its file here */
     int64_t step;               /* whose mounts and files it gets (store/spec/pre_start.h) */
     const char *scratch_owner;  /* the container that has its scratch directories */
@@ -39,8 +39,9 @@ struct container_of {
 /* Fill @ret_spec, which owns what it holds: record_release(&container_spec_type, …). */
 void task_container(const struct container_of *from, struct container_spec *ret_spec);
 
-/* The host name of @task, "web-2" unless its spec has one or is stateful. Of a service whose name
- * is too long for that, it begins as the name and stays the same and its own. The caller frees. */
+/* The host name of @task, "web-2" unless its spec has one or is stateful. If the service's name is
+ * too long for that, the host name starts like it, and is stable and unique. The caller frees
+ * it. */
 char *container_hostname(const struct spec *spec, const struct task *task);
 
 /* Return $(task.name) as a new string. It is the host name, but with lifecycle.unique_names it is

@@ -2,7 +2,7 @@
 /*
  * task_drain - a task that is being replaced finishes its requests before it gets its stop signal.
  *
- * Its node asks every node whether that has stopped sending to the task, and how many requests its
+ * Its node asks every node whether it has stopped sending to the task, and how many requests its
  * ingress still has there. For published ports and service addresses it watches the task's own
  * connections (open_requests.h). The drain is over when nothing is left, or after OPEN_REQUEST_MS.
  *
@@ -45,8 +45,8 @@ typedef bool (*drain_ingress_cb)(struct daemon *d, const struct drain_message *q
 /* Begin to drain the task of @a, whose row says that it is to end. Sets a->drain. */
 void task_drain_begin(struct agent *a);
 
-/* Go on. True when the task may be stopped, as always without task_drain_begin(). Otherwise
- * a->due_ms is set, or a job has begun. */
+/* Advance the drain. Returns true when the task may be stopped, which is always so without
+ * task_drain_begin(). Otherwise a->due_ms is set, or a job has begun. */
 bool task_drain_step(struct agent *a);
 
 /* Free a->drain, if there is one. No job may be under way. */

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Every start waits for those of its needs (store/spec/needs.h) that are on their way up, as after
- * a reboot. It does not wait for one that is failing or stopped: the task may be of use without it.
- * The first start of a service, and every wait for a migration, is the scheduler's
+ * Makes a starting task wait for its dependencies (store/spec/needs.h) that are still starting, as
+ * after a reboot. It does not wait for one that is failing or stopped: the task may be of use
+ * without it. The first start of a service, and every wait for a migration, is the scheduler's
  * (scheduler/rollout/depends.h).
  *
- * A dependency that sleeps is on its way up too, because the wait wakes it.
+ * A dependency that sleeps counts as starting too, because the wait wakes it.
  */
 #include "node/task/gates/depends_gate.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * depends_gate - the part of that gate (gate.h) which a waking task needs outside of a start.
- * Loop thread.
+ * depends_gate - the functions of the depends_on gate (gate.h) that a waking task needs outside of
+ * a start. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_GATES_DEPENDS_GATE_H
 #define WHERRY_NODE_TASK_GATES_DEPENDS_GATE_H

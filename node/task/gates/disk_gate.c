@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The gate of disk quotas is in node/storage/usage, which this directory may not call by name. */
+/* Forwards to the gate for disk quotas in node/storage/usage, which this directory may not call
+ * directly. */
 #include "node/common/daemon.h"
 #include "node/task/agent/agent.h"
 #include "node/task/daemon_parts.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A container of 'docker run' (store/spec/docker_run.h) runs when its client has asked for a run
- * that it has not had yet, and rests otherwise. */
+/* Lets a container of 'docker run' (store/spec/docker_run.h) run only when its client has asked for
+ * a run that it has not had yet. Otherwise the container stays stopped. */
 #include "base/reason.h"
 #include "base/time/clock.h"
 #include "node/task/agent/agent.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * gate - how a feature holds a task back or ends its run.
+ * gate - a check by which a feature delays a task or stops its run.
  *
  * A gate only answers a question about a task that it cannot change. The agent (agent.h) asks the
  * gates in the order of the table GATES, and alone decides what follows from a verdict.
@@ -17,7 +17,7 @@ struct agent;
 enum gate_stage {
     STAGE_FETCH,  /* get the image and files */
     STAGE_CREATE, /* create the container */
-    STAGE_WANTED, /* leave its rest: a task that waits here is reported as ready */
+    STAGE_WANTED, /* prepare to run: a task that waits here is reported as ready */
     STAGE_START,  /* start a run */
     STAGE_RUN,    /* let a run go on; it may be stopping, or have just ended */
     STAGE_STOP,   /* begin to stop a run */
@@ -58,7 +58,7 @@ struct gate {
     void (*on_running)(struct agent *a);
 };
 
-/* The first closed gate is the one that is reported, and that works to open. */
+/* Only the first closed gate is reported, and only its on_wait() is called. */
 #define GATES(X)                                                                                   \
     X(docker_run_gate) /* a container of 'docker run' is created, stopped or restarted */          \
     X(stopped_gate)    /* 'docker stop' of a service's task */                                     \

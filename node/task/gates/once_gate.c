@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The scheduler lets work that runs once finish, but ends it while it only waits. So before it
- * starts, its row must say that the wait is over.
+ * Delays work that runs once until its row no longer says that it is waiting. The scheduler lets
+ * such work finish once it runs, but may stop it while it is only waiting.
  */
 #include "base/reason.h"
 #include "node/task/agent/agent.h"

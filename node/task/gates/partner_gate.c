@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A task that joins another's network, PID or IPC namespace begins when that one runs here. */
+/* Makes a task that joins another task's network, PID or IPC namespace wait until the other task
+ * runs on this node. */
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"

@@ -3,9 +3,10 @@
  * sidecar_gate - the order in which a task and its sidecars start and become ready
  * (store/spec/lifecycle_spec.h).
  *
- * An early sidecar needs the network namespace and the volumes of its host, but not its program.
- * So the host passes all other gates first, and then waits at this one before the init container or
- * program that comes after the sidecar. Only that lets the sidecar begin. Loop thread.
+ * The "host" is the task that a sidecar belongs to. An early sidecar needs the host's network
+ * namespace and volumes, but not its program. So the host passes all other gates first, and then
+ * waits at this one before the init container or program that comes after the sidecar. Only that
+ * lets the sidecar begin. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_GATES_SIDECAR_GATE_H
 #define WHERRY_NODE_TASK_GATES_SIDECAR_GATE_H

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Tasks that this node stops together, as for a shutdown or a backup, stop before those that they
- * need. Services that a person stops or removes are ordered by scheduler/rollout/stop_order.h.
- * Early sidecars (sidecar_gate.h) stop last in either case.
+ * Orders the tasks that this node stops together, as for a shutdown or a backup: each stops before
+ * the tasks that it depends on. Services that a person stops or removes are ordered by
+ * scheduler/rollout/stop_order.h. Early sidecars (sidecar_gate.h) stop last in either case.
  */
 #include "base/base.h"
 #include "node/common/daemon.h"

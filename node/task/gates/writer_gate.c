@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A task waits for those of a removed service that write to the same storage, as after a rename. */
+/* Makes a task wait while tasks of a removed service still write to the same storage, as after a
+ * rename. */
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"

@@ -59,7 +59,7 @@ void earlier_task_keep(struct runtime *rt, const char *id, struct earlier_task *
  * Without such a note *@ret is zeroed. The caller releases it. */
 void earlier_task_keep_stray(struct runtime *rt, const char *id, struct earlier_task *ret);
 
-/* Read the one that is called @name into *@ret, or return false if that is an invalid name. */
+/* Read the earlier task called @name into *@ret, or return false if that is an invalid name. */
 bool earlier_task_load(struct runtime *rt, const char *name, struct earlier_task *ret);
 
 #endif

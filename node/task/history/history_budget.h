@@ -2,9 +2,9 @@
 /*
  * history_budget - decides which earlier tasks a node forgets.
  *
- * While there is too much, the stack that has the most gives up the oldest task of its service that
- * has the most. So a service that logs a lot or is replaced often only displaces itself. The last
- * log of a service loses its beginning before it is deleted. Pure.
+ * While the history is too large, the largest service of the largest stack loses its oldest task.
+ * So a service that logs a lot or is replaced often only displaces itself. The last log of a
+ * service loses its beginning before it is deleted. Pure.
  */
 #ifndef WHERRY_NODE_TASK_HISTORY_HISTORY_BUDGET_H
 #define WHERRY_NODE_TASK_HISTORY_HISTORY_BUDGET_H

@@ -93,8 +93,8 @@ static void free_job(struct net_job *job)
     free(job);
 }
 
-/* NULL: the state has not arrived yet. An idle member reads it once more after the last change,
- * and from then on applies the same. */
+/* NULL: the state has not arrived yet. An idle node reads it once more after the last change, and
+ * from then on applies the same. */
 static struct net_job *next_job(struct netsync *n)
 {
     struct daemon *d = n->daemon;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * quota_claim - what a node has to tell the cluster after a round (quota_round.h). While its tasks'
- * use stays about the same that is nothing, so an idle cluster writes nothing. Pure functions.
+ * quota_claim - works out how much of each quota this node must claim after a round
+ * (quota_round.h). It claims nothing new while its tasks' usage stays about the same, so an idle
+ * cluster writes nothing. Pure functions.
  */
 #ifndef WHERRY_NODE_TASK_QUOTA_QUOTA_CLAIM_H
 #define WHERRY_NODE_TASK_QUOTA_QUOTA_CLAIM_H

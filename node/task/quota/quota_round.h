@@ -79,7 +79,7 @@ struct quota_round {
 struct quota_round *quota_round_read(struct store *store, int64_t node_id,
                                      const struct quota_round *before);
 
-/* NULL is fine. */
+/* Free @round. NULL is fine. */
 void quota_round_free(struct quota_round *round);
 
 /* The entry of @task_id, or NULL. */

@@ -122,7 +122,7 @@ static void sleepers_share_memory(struct sleepers *all);
 static void sleeper_stop_awaiting(struct sleeper *s);
 static void sleeper_on_tick(struct sleeper *s);
 
-/* --- the clock, and the descriptors that are waited for --------------------------------------- */
+/* --- what all sleeping tasks of this node share ----------------------------------------------- */
 
 /* While all sleepers rest, no timer runs. */
 
@@ -144,7 +144,7 @@ static struct sleeper *sleepers_next(const struct sleepers *all, const struct sl
     return a ? a->sleeper : NULL;
 }
 
-/* --- the clock -------------------------------------------------------------------------------- */
+/* --- timers ----------------------------------------------------------------------------------- */
 
 static void arm(struct sleepers *all, int64_t due_ms)
 {
@@ -258,7 +258,7 @@ static void sleeper_stop_awaiting(struct sleeper *s)
     s->awaited_fd = 0;
 }
 
-/* --- beginning and end ------------------------------------------------------------------------ */
+/* --- starting and stopping the controller ----------------------------------------------------- */
 
 static void stop(void *self)
 {
@@ -542,7 +542,7 @@ static void begin(struct sleeper *s, struct sleep_job *job, job_work_cb work,
     daemon_job(a->daemon, POOL_SLEEP, work, on_done, job);
 }
 
-/* --- what the task does ----------------------------------------------------------------------- */
+/* --- jobs: is the task idle? ------------------------------------------------------------------ */
 
 /* Fill in the verdict. Returns true if the task is idle. */
 static bool judge(struct sleep_job *job)
@@ -659,7 +659,7 @@ static void sleeper_run_measure(struct sleeper *s)
     begin(s, new_job(s), work_measure, sleeper_on_measured);
 }
 
-/* --- falling asleep --------------------------------------------------------------------------- */
+/* --- jobs: putting a task to sleep ------------------------------------------------------------ */
 
 /* Once nothing can slip past any more, see whether something just has. */
 static bool is_still_idle(struct sleep_job *job)
@@ -745,7 +745,7 @@ static void sleeper_run_attempt(struct sleeper *s)
     begin(s, job, work_attempt, sleeper_on_attempted);
 }
 
-/* --- the watch -------------------------------------------------------------------------------- */
+/* --- jobs: watching for traffic --------------------------------------------------------------- */
 
 static void work_watch(void *arg)
 {
@@ -801,7 +801,7 @@ static void sleeper_drop_watch(struct sleeper *s)
     free_job(job);
 }
 
-/* --- a stopped task --------------------------------------------------------------------------- */
+/* --- jobs: a stopped task --------------------------------------------------------------------- */
 
 static void work_hold(void *arg)
 {
@@ -868,7 +868,7 @@ static void sleeper_run_release(struct sleeper *s)
     begin(s, new_job(s), work_release, NULL);
 }
 
-/* --- a frozen task ---------------------------------------------------------------------------- */
+/* --- jobs: a frozen task ---------------------------------------------------------------------- */
 
 static void work_recheck(void *arg)
 {
@@ -1528,7 +1528,7 @@ void sleep_release(struct agent *a)
     free(s);
 }
 
-/* --- questions -------------------------------------------------------------------------------- */
+/* --- queries ---------------------------------------------------------------------------------- */
 
 bool sleep_is_hidden(const struct agent *a)
 {

@@ -27,7 +27,7 @@ struct sleeper;
 struct container_state;
 struct daemon;
 
-/* Go on from a container that an earlier daemon left. True if it is a stopped sleeper. */
+/* Adopt a container that an earlier daemon left. Returns true if it was stopped to sleep. */
 bool sleep_adopt(struct agent *a, const struct container_state *state);
 
 /* Its container was found running, and @asleep or not. */
@@ -65,7 +65,7 @@ void sleeper_on_needed(struct sleeper *s);
 /* Return what other nodes are told of @s. */
 enum sleep_shown sleeper_shown(const struct sleeper *s);
 
-/* Free what @a has for sleeping. A sleeper sleeps on. */
+/* Free what @a has for sleeping. A sleeping task stays asleep. */
 void sleep_release(struct agent *a);
 
 #endif

@@ -3,7 +3,8 @@
  * wake_order - which tasks may wake when more want to than fit into the node's memory.
  *
  * Those that fit wake at once. With swap, the others follow one at a time, since the kernel can
- * make room for them. Without swap they wait, since it could only kill. Pure.
+ * make room for them. Without swap they wait, since the kernel could only free memory by killing.
+ * Pure.
  */
 #ifndef WHERRY_NODE_TASK_SLEEP_WAKE_ORDER_H
 #define WHERRY_NODE_TASK_SLEEP_WAKE_ORDER_H
@@ -29,8 +30,9 @@ struct wake_request {
     bool forced; /* it was admitted though it does not fit */
 };
 
-/* Sort @requests by their turn, and admit some. @room is without what earlier ones are still to
- * take. With @may_force, one may be forced. Returns true if memory is short afterwards. */
+/* Sort @requests by priority, and admit some. @room must exclude the memory that tasks admitted
+ * earlier have yet to take. With @may_force, one request that does not fit may be admitted. Returns
+ * true if memory is short afterwards. */
 bool wake_order_admit(struct wake_request *requests, size_t n, const struct memory_room *room,
                       bool may_force);
 

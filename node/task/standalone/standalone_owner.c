@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the state does for the agent of a container of 'docker run', done with a local record. */
+/* The owner (agent_owner.h) of this machine's own containers (standalone.h). Their agents work from
+ * a local record instead of the cluster's state. */
 #include "base/base.h"
 #include "base/log.h"
 #include "base/time/clock.h"

@@ -33,7 +33,7 @@ struct watched {
     void *data;       /* the kind's; zeroed at first */
     int inotify_fd;   /* for work(); -1 if there is none */
     uint64_t changed; /* the tables that have changed since the last prepare() */
-    bool has_event;   /* so has something that it watches with inotify */
+    bool has_event;   /* inotify has reported an event since then */
     bool is_checking;
     bool is_proposing;
     bool is_reported; /* its last proposal was accepted; the kind may clear this */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * slot_gate - a task starts only when it has its slot's data, or the cluster knows that it has not.
+ * slot_gate - lets a task start only when it has its slot's data, or when the cluster has recorded
+ * that it starts without the data.
  *
  *     read the container's mounts ─► wait for the slot's other tasks ─► where is the data?
  *         here, or nowhere yet    create the volumes, start, and claim them in the background

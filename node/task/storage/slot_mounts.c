@@ -158,7 +158,7 @@ static bool mounts_target(struct runtime *rt, const struct slot_owner *owner,
     return owner->kept && str_starts(volume_of(rt, mount), name);
 }
 
-/* A per-replica volume is none: it is not known by its path (replica_volumes.h). */
+/* A per-replica volume does not count, because it is not known by its path (replica_volumes.h). */
 static bool is_slot_mount(struct runtime *rt, const struct slot_owner *owner,
                           const struct container_mount *mount)
 {

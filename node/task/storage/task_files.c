@@ -58,7 +58,7 @@ static int take_copy(const struct task_files *task, size_t i, char **ret_folder,
     return rv < 0 ? err_wrap(err, "%.80s", copy.source) : 0;
 }
 
-/* Rights are checked by mount.in_place, so naming the volume alone must not reach the folder. */
+/* Rights are checked by mount.in_place, so naming the volume alone must not reach the directory. */
 static int make_folder(const struct task_files *task, const struct mount_spec *m,
                        const struct volume *v, struct err *err)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * task_files - the mounts of a task that stand for files and folders beside its Compose file.
+ * task_files - the mounts of a task that stand for files and directories beside its Compose file.
  *
  * Blocking; for the jobs of an agent.
  */
@@ -39,8 +39,8 @@ int task_files_prepare(const struct task_files *task, struct err *err);
  * has the result of task_files_mount() for each mount. */
 int task_files_follow_links(const struct task_files *task, char *const *paths, struct err *err);
 
-/* Note that the container has the files of its spec. True when it had others until now and is to
- * get its on_change signal. */
+/* Record that the container has the files of its spec. Returns true if it had different files until
+ * now and must get its on_change signal. */
 bool task_files_note(const struct task_files *task);
 
 /* True when the files of @spec may change while its tasks run. Pure. */

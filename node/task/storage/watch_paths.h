@@ -13,7 +13,7 @@
 
 struct daemon;
 
-/* Add the paths to the watcher (data_watch.h). @d must be in a cluster, and no witness. */
+/* Add the paths to the watcher (data_watch.h). @d must be in a cluster, and not be a witness. */
 void watch_paths_start(struct daemon *d);
 
 #endif

@@ -3,9 +3,9 @@
  * watch_records - keep this node's records of storage (runtime/volume/identity.h) up to date.
  *
  * A power cut may follow the first write to a volume at once, so empty storage is watched with
- * inotify instead of being polled. The directory of the records is watched too: whoever writes one
- * has it watched and copied to the cluster's state without saying so. Storage from before there
- * were records is adopted when the daemon starts. Loop thread.
+ * inotify instead of being polled. The directory of the records is watched too: any new record is
+ * watched and copied to the cluster's state, without its writer having to ask. Storage from before
+ * there were records is adopted when the daemon starts. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_STORAGE_WATCH_RECORDS_H
 #define WHERRY_NODE_TASK_STORAGE_WATCH_RECORDS_H
