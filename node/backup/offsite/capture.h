@@ -23,11 +23,11 @@ struct capture {
     struct secret_mask *mask; /* owned */
     struct backup_spec backup;
     int64_t dump_max_bytes; /* 0: no limit */
-    /* The workers'. */
+    /* Set by the worker threads. */
     struct err err; /* not 0: it has failed */
     enum offsite_method method;
     bool needs_hold;              /* its writers must be stopped ... */
-    bool in_place;                /* ... until it is uploaded, since there is no room for a copy */
+    bool in_place;                /* ... until it is uploaded, since there is no space for a copy */
     int64_t bytes;                /* 0: not known */
     int64_t time_ms;              /* of its content */
     char *copy;                   /* the directory; NULL: it has none */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * claim - jobs that this node has claimed together, from BEGIN until every END has been applied.
+ * claim - runs a group of backup jobs that this node has claimed together
+ * (store/offsite/offsite.h), from their BEGIN until every END has been applied.
  *
  *     BEGINNING ──► RUNNING ──all jobs ended──► CLEANING ──► REPORTING ──► done
  *         └──refused────────────────────────────────────────────────────────┘
@@ -64,7 +65,7 @@ struct claim {
     _Atomic(struct claim_job *) current; /* that the repository's progress is about */
     char *dir;                           /* for temporary files; the first work creates it */
     int64_t reserve_bytes;               /* that the Raft log needs */
-    void *data;                          /* the kind's */
+    void *data;                          /* owned by the claim_ops of its kind */
     claim_work_cb work;                  /* that is under way, or NULL */
     /* The kind sets this to the boot time since which it has waited for a service, as for its dump
      * or its stop. The claim may then lose its turn at the target (offsite.h). Before it uploads,
@@ -90,7 +91,8 @@ struct claim *claim_begin(struct daemon *d, const struct offsite_target *target,
 struct claim *claim_adopt(struct daemon *d, const struct offsite_target *target,
                           const struct offsite_job *job, void (*on_change)(void *arg), void *arg);
 
-/* Go on. Returns the milliseconds after which it wants the next poll, or -1 when it is done. */
+/* Advance the claim. Returns the milliseconds after which it wants the next poll, or -1 when it is
+ * done. */
 int64_t claim_poll(struct claim *claim);
 
 /* Make its jobs fail soon with @why, unless it is canceled already. */

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * damage - the check that a drill and a prune begin with, and its report.
+ * damage - checks a backup repository for damage and reports the result. Every drill (a test
+ * restore) and every prune begins with this check.
  *
  * A check changes nothing at the target. What looks like damage may be a disk that is offline for a
  * moment, or this node's bad memory, so only a person repairs a repository.
  *
  *     intact ──a job finds damage──► damaged ──a drill of the same depth passes──► intact
  *
- * On both edges everything is backed up again. In between no prune runs, the drill is repeated on
- * one node after the other, and the second one that fails adds a rescue target (rescue.h).
+ * At both transitions, everything is backed up again. In between no prune runs, the drill is
+ * repeated on one node after the other, and the second one that fails adds a rescue target
+ * (rescue.h).
  */
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_DAMAGE_H
 #define WHERRY_NODE_BACKUP_OFFSITE_DAMAGE_H

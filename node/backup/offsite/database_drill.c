@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A claim of a database's drill (store/offsite/offsite_drills.h). It restores each SQLite file of
- * the last backup and checks it, and loads the dump into a scratch container the way that a restore
- * would.
+ * The claim (claim.h) that tests the backup of a database (store/offsite/offsite_drills.h). It
+ * restores each SQLite file of the last backup and checks it, and loads the dump into a scratch
+ * container the way that a restore would.
  *
  * A step that returns ERR_UNSUPPORTED could not test something. That is reported, but is no
  * failure.

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A claim of the drill. It checks that no backup is missing, reads a part of the
- * repository's data, and restores one volume. The part and the volume are other ones each time.
- * Only a drill that passes ends the damage of a target (damage.h).
+ * The claim (claim.h) that runs a drill, which is a test of a target's backups. It checks that no
+ * backup is missing, reads a part of the repository's data, and restores one volume. The part and
+ * the volume are different each time. Only a drill that passes ends the damage of a target
+ * (damage.h).
  */
 #include "base/base.h"
 #include "base/fs/file.h"

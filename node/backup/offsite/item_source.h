@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * item_source - the directory of a volume or a changed file on this node, if it still has its data.
+ * item_source - finds the directory to back up for a volume or a changed file on this node, and
+ * checks that it still has its data.
  *
  *     item_source_read()     loop thread
  *     item_source_open()     a worker, before anything reads it

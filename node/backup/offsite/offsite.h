@@ -3,8 +3,8 @@
  * offsite - runs this node's off-site backups, prunes and drills when they are due.
  *
  * It is level-triggered: changes and one timer only wake it, and the state decides. For each
- * target, one claim (store/offsite/offsite.h) at a time has the turn. One that waits long for a
- * service stands aside, so that a service cannot hold up the backups of other stacks. Without a
+ * target, one claim (store/offsite/offsite.h) runs at a time. A claim that waits long for a service
+ * lets others go first, so that a service cannot hold up the backups of other stacks. Without a
  * target, it has no timer, thread or memory. Loop thread.
  */
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_OFFSITE_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A claim of the prune. It forgets and deletes nothing unless the repository has just passed a
- * check: the backups that the retention drops may be the only intact ones.
+ * The claim (claim.h) that prunes old backups. It forgets and deletes nothing unless the repository
+ * has just passed a check: the backups that the retention drops may be the only intact ones.
  *
  *     choose() ──► announce() ──► delete_chosen()
  *

@@ -17,8 +17,9 @@ struct prune_view {
     size_t snapshots_n;
 };
 
-/* True for this cluster's snapshot of an image that nothing needs. A state of any cluster needs the
- * newest one that is not later than itself, or else the newest; so does a service. */
+/* True for this cluster's snapshot of an image that nothing needs. Each saved state, of any
+ * cluster, needs the newest snapshot of the image that is not later than the state, or else the
+ * newest of all. The same goes for a service. */
 bool prune_is_unused_image(const struct prune_view *view, const struct restic_snapshot *snapshot);
 
 /* True when the row of @job is to go: its item is gone, or its good snapshot is missing. */

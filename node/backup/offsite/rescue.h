@@ -16,8 +16,8 @@
 
 #include "node/backup/offsite/claim.h"
 
-/* True when the target of @claim can get a rescue target: it is none itself, has had none for this
- * damage, and the name is free. */
+/* True when the target of @claim can get a rescue target: it is not a rescue target itself, has not
+ * had one for this damage, and the name is free. */
 bool rescue_is_possible(const struct claim *claim);
 
 /* Create the repository, or open the one from an earlier damage, and return its ID. */

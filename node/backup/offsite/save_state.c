@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A claim of the state. It first saves the images that the state needs and the repository lacks, so
- * the repository alone says which are saved.
+ * The claim (claim.h) that backs up the cluster's state. It first saves the images that the state
+ * needs and the repository lacks, so the repository is the only record of which images are saved.
  */
 #include "base/base.h"
 #include "base/fs/file.h"

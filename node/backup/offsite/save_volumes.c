@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A claim of volumes that share writers, or of one changed file.
+ * The claim (claim.h) that backs up one changed file, or volumes that the same services write to.
  *
  *     inspect() ──► DUMPS ──► HOLD ──► UPLOADS
  *                   dump()    hold()   upload()

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * backup_download - a file or directory of a snapshot on its way to a client.
+ * backup_download - streams a file or directory of a snapshot to a client.
  *
  * restic writes to a pipe that the client's calls drain, so nothing is stored on this node. A
  * download that is not read for a while is given up. Loop thread.

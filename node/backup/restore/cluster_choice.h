@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * cluster_choice - which snapshots of a repository bring a cluster back.
+ * cluster_choice - chooses the snapshots from which a cluster is restored.
  *
- * A repository may have backups of several clusters. One that was restored from another follows it
- * in time, so the last one is meant. The user has to choose if they ran side by side, or if the
- * last one backed up for less than a week, as a rehearsal would. Pure functions; any thread.
+ * A repository may have backups of several clusters. A cluster that was restored from another comes
+ * after it in time, so the latest cluster is the default. The user has to choose if they ran side
+ * by side, or if the last one backed up for less than a week, as a rehearsal would. Pure functions;
+ * any thread.
  */
 #ifndef WHERRY_NODE_BACKUP_RESTORE_CLUSTER_CHOICE_H
 #define WHERRY_NODE_BACKUP_RESTORE_CLUSTER_CHOICE_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * cluster_survey - find the data that this node still has of a lost cluster
+ * cluster_survey - find the data that a lost cluster has left on this node
  * (store/storage/disk_survey.h).
  *
  * Data that is only partly restored, or that was set aside as old, is not reported.

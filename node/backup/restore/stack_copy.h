@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stack_copy - the deploy that brings back a stack of a backed-up state.
+ * stack_copy - builds the deploy request that restores one stack from a backup of the cluster's
+ * state.
  *
  * Under another name the stack runs beside the original, so it gets nothing through which it could
  * take the original's traffic or change its data. Pure; the thread of the state.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offsite_file - a changed project file (store/storage/written_file.h) as the content of a
- * snapshot.
+ * offsite_file - saves and restores a changed project file (store/storage/written_file.h) in an
+ * off-site snapshot.
  *
  * The snapshot's "data" is the directory that contains the file. Its tag "version" is the digest of
  * the deployed version that was changed.

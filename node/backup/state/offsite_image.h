@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offsite_image - an image or file set (store/offsite/offsite_images.h) as the content of a
- * snapshot.
+ * offsite_image - saves and restores an image or file set (store/offsite/offsite_images.h) in an
+ * off-site snapshot.
  *
  * It is a directory in the OCI image layout, with one file for each blob, so restic stores a shared
  * layer once. Any node can save any image: it gets the blobs that it lacks from the other nodes.

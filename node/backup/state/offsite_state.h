@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offsite_state - the state and the cluster key as the content of a snapshot.
+ * offsite_state - saves the cluster's state and key in an off-site snapshot, and reads them back.
  *
  *     offsite_state_copy()    loop thread: at one index, with the images that it needs
  *     offsite_state_write()   a job: two files in the run directory, for restic_backup()

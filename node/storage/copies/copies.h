@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * copies - the copies of replicated volumes on this node (local_copy.h).
+ * copies - manages the copies of replicated volumes on this node (local_copy.h).
  *
  * It finds them in the state, on the disk and among the DRBD devices, and wakes them. While there
  * is none, no timer runs. It changes nothing until this node's state has once been current: an old
@@ -17,7 +17,7 @@ struct copies;
 struct daemon;
 struct err;
 
-/* Manage the copies on @d's node. @d must outlive the result. */
+/* Start managing the copies on @d's node. */
 void copies_start(struct daemon *d);
 
 /* Run as the process that releases them at a shutdown: see runtime/drbd/drbd_guard.h. */

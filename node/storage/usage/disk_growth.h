@@ -17,8 +17,9 @@ struct disk_growth {
     struct disk_parts parts; /* at that time */
 };
 
-/* Take in @scan, whose parts it may take over, and which left the stack with @room. Calls @stop
- * with each task that writes to a part which caused the growth, perhaps more than once. */
+/* Process @scan, whose parts this may take over. @room is what is left of the stack's quota after
+ * it. Calls @stop with each task that writes to a part which caused the growth, perhaps more than
+ * once. */
 void disk_growth_update(struct disk_growth *growth, struct disk_scan *scan,
                         const struct disk_room *room, void (*stop)(void *arg, int64_t task_id),
                         void *arg);

@@ -48,7 +48,7 @@ struct disk_scan {
     size_t tasks_n;
     char **volumes; /* names of its named volumes, wherever they are */
     size_t volumes_n;
-    uint32_t project;             /* 0: it has no quota */
+    uint32_t project;             /* its project ID; 0: the stack has no quota */
     struct disk_amount allowance; /* on this node */
     struct disk_amount margin;
     /* In: skip the scan if the tasks' CPU time is still this; -1: never. Out: what it is. */

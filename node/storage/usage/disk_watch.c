@@ -153,7 +153,7 @@ static void disk_stack_judge(struct disk_stack *s)
     s->due |= (moved && w->project_quotas) || (s->room.level == DISK_OVER && !s->growth.over);
 }
 
-/* --- the balance ------------------------------------------------------------------------------ */
+/* --- what is left of each quota --------------------------------------------------------------- */
 
 /* This node knows better than its row in the state, except just after a start. */
 static void read_balance(struct disk_watch *w)
@@ -719,7 +719,7 @@ static const uint64_t watched_tables = TABLE_BIT(TABLE_STACK_QUOTA) | TABLE_BIT(
                                        TABLE_BIT(TABLE_VOLUME) | TABLE_BIT(TABLE_TASK) |
                                        TABLE_BIT(TABLE_SLOT_DATA) | TABLE_BIT(TABLE_STORAGE_MARK);
 
-/* --- what calls for a scan -------------------------------------------------------------------- */
+/* --- what triggers a scan --------------------------------------------------------------------- */
 
 static void read_disk(struct disk_watch *w, int64_t now)
 {

@@ -17,7 +17,7 @@
 struct daemon;
 struct disk_watch;
 
-/* Start. @d must have its reconcile. */
+/* Start. d->task->reconcile must exist already. */
 void disk_watch_start(struct daemon *d);
 
 /* Have @stack, or all if it is "", scanned unless that was done within @age_ms, or so recently that
