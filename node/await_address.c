@@ -26,7 +26,7 @@ struct await {
     char text[400];
 };
 
-/* What this member told the others last. */
+/* What this node told the others last. */
 static char *last_address(const struct daemon *d)
 {
     cleanup_free char *dir = str_printf("%s/identity", d->data_dir);

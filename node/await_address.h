@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * await_address - a member whose machine has no address yet waits for it: by DHCP or Wi-Fi it comes
- * late.
+ * await_address - delays the start of a node until its machine has an IP address, which can take a
+ * while with DHCP or Wi-Fi.
  *
- * Meanwhile calls are answered with what is waited for (repair_text()), and containers run on. Loop
- * thread.
+ * Meanwhile, calls are answered with what the node is waiting for (repair_text()), and containers
+ * keep running. Loop thread.
  */
 #ifndef WHERRY_NODE_AWAIT_ADDRESS_H
 #define WHERRY_NODE_AWAIT_ADDRESS_H
@@ -12,8 +12,8 @@
 struct daemon;
 struct err;
 
-/* Have @start make this machine the member that it is: now, or as soon as it has its address. What
- * fails later than now stops the daemon. */
+/* Call @start, which starts the node, now or as soon as the machine has its address. If @start
+ * fails after this function has returned, the daemon stops. */
 int await_address(struct daemon *d, int (*start)(struct daemon *d, struct err *err),
                   struct err *err);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * describe - what this node is, from the daemon's options and the kernel. Loop thread.
+ * describe - describes this node, from the daemon's options and the kernel. Loop thread.
  */
 #ifndef WHERRY_NODE_DESCRIBE_H
 #define WHERRY_NODE_DESCRIBE_H

@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * watchdog - the service manager hears that this daemon answers calls, that its loop still turns,
- * and in a line how the member is: what `systemctl status` shows, and what the watchdog waits for.
+ * watchdog - tells the service manager that the daemon is ready and that its loop still runs, which
+ * systemd's watchdog waits for. It also sends the one-line status that `systemctl status` shows.
  *
- * Its timer keeps no loop alive. Loop thread.
+ * Its timer does not keep the loop alive. Loop thread.
  */
 #ifndef WHERRY_NODE_WATCHDOG_H
 #define WHERRY_NODE_WATCHDOG_H
 
 struct daemon;
 
-/* Begin: the first turn of the loop says that it is ready. NULL when nobody wants to know. */
+/* Start reporting. Readiness is sent in the loop's first iteration. Does nothing if no service
+ * manager listens. */
 void watchdog_start(struct daemon *d);
 
 #endif

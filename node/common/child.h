@@ -2,8 +2,8 @@
 /*
  * child - run a program whose input is secret, with a time limit and a way to give up.
  *
- * The input is a file in memory at descriptor 3, so it shows in no argument, environment or folder.
- * Blocking: for jobs (job.h).
+ * The input is a file in memory at descriptor 3, so it shows in no argument, environment or
+ * directory. Blocking: for jobs (job.h).
  */
 #ifndef WHERRY_NODE_COMMON_CHILD_H
 #define WHERRY_NODE_COMMON_CHILD_H

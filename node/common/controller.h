@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * controller - the one kind of loop in the daemon.
+ * controller - the reconcile loop on which the daemon's background work is built.
  *
  * A controller calls its step when it is woken: by a change of the state, by a timer, or by another
  * part. A step looks at how things are, not at why it was woken, so an extra step does no harm. It

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* storage_use - what the cluster's state adds to a check of storage (runtime/volume/identity.h). */
+/* storage_use - collects the facts from the cluster's state that a check of storage needs
+ * (runtime/volume/identity.h). */
 #ifndef WHERRY_NODE_COMMON_STORAGE_USE_H
 #define WHERRY_NODE_COMMON_STORAGE_USE_H
 

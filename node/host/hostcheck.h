@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * hostcheck - has this machine what a member needs? Before a daemon is started, or when one does
- * not start. It looks at the machine, and runs a trial (host_trial.h) that leaves nothing behind
- * but loaded modules and the AppArmor profile.
+ * hostcheck - checks whether this machine has what a node needs. It is used before a daemon is
+ * started, or when one does not start. It inspects the machine and runs a trial (host_trial.h),
+ * which leaves nothing behind except loaded modules and the AppArmor profile.
  */
 #ifndef WHERRY_NODE_HOST_HOSTCHECK_H
 #define WHERRY_NODE_HOST_HOSTCHECK_H
@@ -20,7 +20,7 @@ void hostcheck(const char *data_dir, struct host_checks *ret);
 #define HOSTCHECK_OK      "ok"
 #define HOSTCHECK_WARNING "warning"
 #define HOSTCHECK_FAILED  "failed"
-#define HOSTCHECK_POOL    "10.192.0.0/10" /* of networks, unless init is told another */
+#define HOSTCHECK_POOL    "10.192.0.0/10" /* the default address pool of networks */
 
 /* Add the @result of checking @what to @checks. */
 void hostcheck_say(struct host_checks *checks, const char *what, const char *result, int reason,

@@ -2,10 +2,10 @@
 /*
  * copies_check - whether the volumes of a deploy can get their two copies, before anything changes.
  *
- * The deploy is tried on a copy of the state (foresee.h), to see where the copies would go. A
- * volume whose file asks for them refuses the deploy if it cannot have them. One that only the
- * cluster's default asks them for gets one copy, with a warning, so that an unchanged file still
- * deploys.
+ * The deploy is tried on a copy of the state (foresee.h), to see where the copies would go. If the
+ * Compose file asks for two copies and a volume cannot have them, the deploy is refused. If only
+ * the cluster's default asks for them, the volume gets one copy and a warning, so that an unchanged
+ * file still deploys.
  *
  * Any thread that owns the store.
  */
@@ -31,7 +31,7 @@ bool copies_check_is_needed(struct store *store, const struct deploy_request *re
 int copies_check(struct store *store, const struct change_stack_deploy *deploy,
                  const struct plan_facts *facts, struct copies_outcome *outcome, struct err *err);
 
-/* Fails unless @node_id has room for copies of volume @name and of those that move with it. */
+/* Fails unless @node_id has space for copies of volume @name and of those that move with it. */
 int copies_check_move(struct store *store, const char *name, int64_t node_id,
                       const struct plan_facts *facts, struct err *err);
 

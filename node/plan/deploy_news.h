@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * deploy_news - whether a deploy from git has anything new for its stack.
+ * deploy_news - decides whether a deploy from git has anything new for its stack.
  *
  * A commit to another part of the repository must not bring back a release that was rolled back,
  * and a webhook must not undo a scale just because it has looked for new images.

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * kept_behaviour - a deployed service keeps what it may rely on when a default changes.
+ * kept_behaviour - keeps the old behaviour for a deployed service when a default changes.
  *
- * It keeps restarting after an exit with 0. If it has data in the VOLUMEs of its image, it keeps
- * those volumes, and if it has any data of its own, it keeps its host names, by which some programs
- * find that. --renew-anon-volumes gives up the last two. Pure but for reading the store.
+ * Such a service still restarts after an exit with 0. If it has data in the VOLUMEs of its image,
+ * it keeps those volumes. If it has any data of its own, it keeps its host names, because some
+ * programs find their data by them. --renew-anon-volumes gives up the volumes and the host names.
+ * Pure, except that it reads the store.
  */
 #ifndef WHERRY_NODE_PLAN_KEPT_BEHAVIOUR_H
 #define WHERRY_NODE_PLAN_KEPT_BEHAVIOUR_H

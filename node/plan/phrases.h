@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * phrases - the parts of a sentence, in which items with the same lead are listed together:
+ * phrases - builds a sentence in which items with the same leading words are listed together:
  *
  *     only n1 has volume a and volume b; only n2 can run shop.gpu
  *

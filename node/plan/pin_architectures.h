@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * pin_architectures - the architectures of a registry's image, for placement.
+ * pin_architectures - looks up the architectures of an image in a registry, for placement.
  *
  * Registries limit how many manifests may be read, and a deploy is planned first, so the last
  * answers are remembered by digest. Blocks; any thread.
@@ -10,7 +10,7 @@
 
 #include "runtime/image/image.h"
 
-/* As image_architectures(). A failure is logged and gives "": any member may then try the image. */
+/* As image_architectures(). A failure is logged and gives "": any node may then try the image. */
 void pin_architectures(struct runtime *rt, const char *image, const char *digest,
                        char ret[IMAGE_ARCHITECTURES_SIZE]);
 

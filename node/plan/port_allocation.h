@@ -2,9 +2,9 @@
 /*
  * port_allocation - numbers for the ports that a file publishes without one.
  *
- * A service keeps the number it has. For a new port the search starts at a place that its name
- * gives: a plan and its deploy agree, and two deploys at once are unlikely to want the same number.
- * Pure but for reading the store.
+ * A service keeps the number it has. For a new port the search starts at a number derived from the
+ * service's name, so a plan and its deploy agree, and two deploys at once are unlikely to want the
+ * same number. Pure but for reading the store.
  */
 #ifndef WHERRY_NODE_PLAN_PORT_ALLOCATION_H
 #define WHERRY_NODE_PLAN_PORT_ALLOCATION_H

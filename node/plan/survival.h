@@ -16,8 +16,8 @@
 #include "node/plan/storage_plan.h"
 
 /* Append the verdict about @stack to @reply (PLAN_SURVIVES and the like), and perhaps advice.
- * Unless states->after has come to @rest, the verdict is PLAN_UNCHECKED. That state is changed.
- * Blocks. */
+ * @rests says whether scheduling has settled in states->after; if not, the verdict is
+ * PLAN_UNCHECKED. That state is changed. Blocks. */
 void survival_plan(const struct plan_states *states, bool rests, const char *stack,
                    const struct plan_facts *facts, struct plan_reply *reply);
 

@@ -16,7 +16,7 @@ struct risks {
     struct phrases causes;   /* why it does not survive */
     struct phrases advice;   /* what would change that */
     struct phrases unknowns; /* why it may not */
-    struct phrases limits;   /* what it survives only with, or without */
+    struct phrases limits;   /* the conditions and limits of its survival */
 };
 
 /* Add the risks of the cluster's voters, and of each service of @stack. @lookup is of @store. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * git_listing - what the output of `git ls-remote --symref` means for a source. The server's text
- * is hostile. Pure; any thread.
+ * git_listing - parses the output of `git ls-remote --symref` for a git source. The server's text
+ * is untrusted. Pure; any thread.
  */
 #ifndef WHERRY_NODE_AUTOMATION_GIT_GIT_LISTING_H
 #define WHERRY_NODE_AUTOMATION_GIT_GIT_LISTING_H

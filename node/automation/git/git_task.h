@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * git_task - one child of the leader, from the change before it to the change after it. Shared by
- * the files of node/automation/git; loop thread.
+ * git_task - one child process that the leader runs for a git source, together with the changes
+ * that are proposed before and after it. Shared by the files of node/automation/git; loop thread.
  */
 #ifndef WHERRY_NODE_AUTOMATION_GIT_GIT_TASK_H
 #define WHERRY_NODE_AUTOMATION_GIT_GIT_TASK_H

@@ -15,7 +15,7 @@
 struct daemon;
 struct gitops;
 
-/* Begin. */
+/* Start the controller. */
 void gitops_start(struct daemon *d);
 
 /* Take another step soon if there is anything to do. */

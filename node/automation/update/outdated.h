@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * outdated - which services could run a newer image: the verb image.outdated.
+ * outdated - which services could run a newer image: the API method image.outdated.
  *
  * Each image is asked for once, however many services run it and however many callers wait. The
- * answers stay in this member's memory for six hours, failures for five minutes. Loop thread.
+ * answers stay in this node's memory for six hours, failures for five minutes. Loop thread.
  */
 #ifndef WHERRY_NODE_AUTOMATION_UPDATE_OUTDATED_H
 #define WHERRY_NODE_AUTOMATION_UPDATE_OUTDATED_H

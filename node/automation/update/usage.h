@@ -9,8 +9,9 @@ struct image_usage;
 struct service;
 struct store;
 
-/* Required are those of the nodes with tasks of @service or, without tasks, of all nodes that can
- * run its image. Possible are those of all nodes. Equal lists have equal bytes. */
+/* The required architectures are those of the nodes that have tasks of @service or, if it has no
+ * tasks, of all nodes that can run its image. The possible ones are those of all nodes. Equal lists
+ * are equal byte for byte. */
 void usage_of_service(struct store *store, const struct service *service, struct image_usage *ret);
 
 #endif

@@ -43,7 +43,7 @@ struct build_job {
     struct network_prefix *nodes;
     size_t nodes_n;
     int64_t now_ms;
-    int64_t second; /* the member that gets a copy of the image; 0: none */
+    int64_t second; /* the node that gets a copy of the image; 0: none */
     bool done;      /* loop only; after it the loop reads the next two */
     struct build_result result;
     struct err err;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* build.find: which images exist already, and which member should build the others. */
+/* build.find: which images exist already, and which node should build the others. */
 #include "node/image/builds/builds.h"
 
 #include "base/base.h"
@@ -23,7 +23,7 @@ enum {
     ROOMY_BYTES = 2000 << 20,
 };
 
-/* What makes a member suit, the weightiest first; below these count its MiB of memory. */
+/* What makes a node suitable, the most important first. Below these, its MiB of memory count. */
 #define RANK_ROOMY  (1LL << 43)
 #define RANK_ACTIVE (1LL << 42)
 #define RANK_CALLER (1LL << 41) /* the command runs on it */
@@ -191,7 +191,7 @@ static void find_deployed(struct store *store, const char *stack, struct build_w
     wish->deployed = str_copy(spec->image_digest);
 }
 
-/* A witness has no images: it has another member answer. */
+/* A witness has no images: it has another node answer. */
 static bool pass_on(struct api_call *c, const void *request)
 {
     struct node *nodes;
@@ -231,6 +231,6 @@ void builds_find(struct api_call *c, const void *request)
     record_copy(&build_find_request_type, r, &s->request);
     for (size_t i = 0; i < r->wishes_n && !r->own; i++)
         find_deployed(d->store, r->stack, &s->request.wishes[i], &s->deployed[i]);
-    /* Apart, so that two members who ask each other never wait for each other's threads. */
+    /* Apart, so that two nodes who ask each other never wait for each other's threads. */
     daemon_job(d, r->own ? POOL_BLOBS : POOL_REGISTRIES, work, on_done, s);
 }

@@ -12,7 +12,7 @@
 struct api_call;
 struct daemon;
 
-/* Answer build.find: ask all members what they have built and whether they can build. */
+/* Answer build.find: ask all nodes what they have built and whether they can build. */
 void builds_find(struct api_call *c, const void *request);
 
 /* Answer build.start. */
@@ -21,10 +21,10 @@ void builds_start(struct api_call *c, const void *request);
 /* Answer build.read, once there is news. */
 void builds_read(struct api_call *c, const void *request);
 
-/* At the daemon's start: remove what a build of the last one left, in the background. */
+/* At the daemon's start: remove what a build of the previous daemon left, in the background. */
 void builds_sweep(struct daemon *d);
 
-/* False, and @c is answered, when its caller may not know of @stack or nobody can build yet. */
+/* Answer @c and return false if its caller may not see @stack, or if no node can build yet. */
 bool builds_admit(struct api_call *c, const char *stack);
 
 #endif

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * blob_patch - a blob from a similar one here, and only the rest from another member.
+ * blob_patch - builds a blob from a similar local one, and fetches only the differences from
+ * another node.
  *
  * It writes the blob from its start, window by window, and just stops at any fault: the holder is
- * gone, or is too old to know the verbs, or the old blob was pruned. blob_transfer() then goes on
- * as after a transfer that broke off, and checks the digest of the whole.
+ * gone, or is too old to know the API methods, or the old blob was pruned. blob_transfer() then
+ * goes on as after a transfer that broke off, and checks the digest of the whole.
  */
 #include "node/image/local/blobs_get.h"
 
@@ -95,7 +96,7 @@ static void patch(struct patch *p, const struct runtime *rt, int64_t have)
         patch_gzip(p, rt);
     if (p->done < have / CHUNKS_WINDOW * CHUNKS_WINDOW)
         p->done = have / CHUNKS_WINDOW * CHUNKS_WINDOW;
-    /* A blob that is mostly new comes faster whole, from several members at once. */
+    /* A blob that is mostly new comes faster whole, from several nodes at once. */
     for (bool good = like >= LIKE_PARTLY; good && p->done < p->job->size;)
         good = write_window(p, &old);
     free(old.chunks);

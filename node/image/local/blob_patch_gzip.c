@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* blob_patch_gzip - a gzip layer from the tokens of an older one (base/delta/gzip_tokens.h). */
+/* blob_patch_gzip - rebuilds a gzip layer from the tokens of an older one
+ * (base/delta/gzip_tokens.h). */
 #include "node/image/local/blob_patch_internal.h"
 
 #include "base/base.h"
@@ -85,7 +86,7 @@ static bool write_window(struct gzip_patch *g)
     return good;
 }
 
-/* A blob that is mostly new comes faster whole, from several members at once. */
+/* A blob that is mostly new comes faster whole, from several nodes at once. */
 static bool saves_bytes(const struct patch *p)
 {
     return p->done < p->job->size / 4 || p->done < CHUNKS_WINDOW || p->received < p->done / 10 * 9;

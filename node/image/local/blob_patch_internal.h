@@ -31,7 +31,7 @@ struct patch_source {
     int64_t start;    /* of the window, as ranges count */
 };
 
-/* Tell how far it is. False: it was canceled. */
+/* Report progress. Returns false if the pull was canceled. */
 bool patch_goes_on(const struct patch *p);
 
 /* Ask the holder about the blob, and wait. The caller releases @ret. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * daemon_parts - images from and to other members; nothing of it on a witness.
+ * daemon_parts - the daemon's state for exchanging images with other nodes. A witness has none of
+ * it.
  */
 #ifndef WHERRY_NODE_IMAGE_LOCAL_DAEMON_PARTS_H
 #define WHERRY_NODE_IMAGE_LOCAL_DAEMON_PARTS_H

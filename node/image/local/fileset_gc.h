@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * fileset_gc - the file sets (base/fs/fileset.h) that this member has to have.
+ * fileset_gc - fetches and keeps the file sets (base/fs/fileset.h) that this node must have.
  *
- * The first FILES_KEEPERS members that are up fetch every set that a service, an earlier revision
- * or a volume names; when one of them is lost, the next steps in. The home of a volume also merges
- * the newest set into it. imagecare.c says when.
+ * The first FILES_KEEPERS nodes that are up fetch every set that a service, an earlier revision or
+ * a volume names; when one of them is lost, the next steps in. The home of a volume also merges the
+ * newest set into it. imagecare.c says when.
  */
 #ifndef WHERRY_NODE_IMAGE_LOCAL_FILESET_GC_H
 #define WHERRY_NODE_IMAGE_LOCAL_FILESET_GC_H
@@ -26,16 +26,16 @@ struct fileset_gc {
 /* Note the sets that @spec mounts. */
 void fileset_gc_add_spec(struct fileset_gc *care, const struct spec *spec);
 
-/* Note the sets of volumes, and what this member has to do. Loop thread. */
+/* Note the sets of volumes, and what this node has to do. Loop thread. */
 void fileset_gc_plan(struct fileset_gc *care, struct daemon *d);
 
-/* Do it. False when something failed and should be tried again. Blocks. */
+/* Do the planned work. Returns false if something failed and should be tried again. Blocks. */
 bool fileset_gc_work(const struct fileset_gc *care, struct daemon *d);
 
 /* Free what @care holds and zero it. */
 void fileset_gc_release(struct fileset_gc *care);
 
-/* The names of the members that are up and no witnesses, oldest first; the caller frees them.
+/* The names of the nodes that are up and are not witnesses, oldest first; the caller frees them.
  * Returns how many there would be if all were up. Loop thread. */
 size_t fileset_gc_members(struct store *store, char ***ret_names, size_t *ret_n);
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * push.manifest: an image is acknowledged once two members have it on disk and the state lists it.
+ * push.manifest: an image is acknowledged once two nodes have it on disk and the state lists it.
  *
  *     work_here ─► ask_next ─► on_kept ─► on_listed ─► work_names ─► on_done
- *     stored here     ▲ failed   │        in the state  the tag moves on the members
+ *     stored here     ▲ failed   │        in the state  the tag moves on the nodes
  *                     └──────────┘
  *
  * A push that breaks off leaves a copy that is pruned like any unused image.
@@ -114,7 +114,7 @@ static void on_kept(void *arg, const struct err *err, const struct reply *reply)
     ask_next(m);
 }
 
-/* Each repository has its own order of members, so its images share their layers there. */
+/* Each repository has its own order of nodes, so its images share their layers there. */
 static bool is_better(const struct commit *m, const struct node *a, const struct node *b)
 {
     char key[DIGEST_TEXT];

@@ -30,7 +30,7 @@ static void note_copy(struct held_blob *blob, int64_t member, int64_t size)
     }
 }
 
-/* With @any the first holder of the first blob is enough. Member @but does not count. */
+/* With @any the first holder of the first blob is enough. Node @but does not count. */
 static size_t ask(struct daemon *d, struct held_blob *blobs, size_t n, bool any, int64_t but)
 {
     char *digests[BLOB_HAVE_MAX];

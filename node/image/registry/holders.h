@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * holders - which members have a blob, and reading it from any of them without keeping a copy.
+ * holders - which nodes have a blob, and reading it from any of them without keeping a copy.
  *
  * Blocking: for jobs, unless a function says otherwise.
  */
@@ -16,18 +16,19 @@ struct buf;
 struct daemon;
 struct err;
 
-/* Begin with a valid digest, and zeros. */
+/* The caller sets a valid digest and zeroes the rest. */
 struct held_blob {
     char digest[IMAGE_DIGEST_SIZE];
     int64_t size;
-    int64_t holder; /* the first member that has it; 0: none */
+    int64_t holder; /* the first node that has it; 0: none */
     size_t copies;
 };
 
-/* Find a member that has @blob, this one first. ERR_NOTFOUND. */
+/* Find a node that has @blob, this one first. ERR_NOTFOUND. */
 int holders_find(struct daemon *d, struct held_blob *blob, struct err *err);
 
-/* Count the copies of at most BLOB_HAVE_MAX blobs. Returns how many members answered, with us. */
+/* Count the copies of at most BLOB_HAVE_MAX blobs. Returns how many nodes answered, including this
+ * one. */
 size_t holders_count(struct daemon *d, struct held_blob *blobs, size_t n);
 
 /* Append the next piece of a blob that was found, from @offset and not beyond @end. If its holder

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The verbs around a push; receive.c has those of blobs, commit.c the manifest's. */
+/* The API methods for pushing images. Those for blobs are in receive.c, and the one for the
+ * manifest is in commit.c. */
 #include "node/image/registry/push.h"
 
 #include "base/base.h"
@@ -154,12 +155,12 @@ void push_offer(struct api_call *c, const void *request)
         api_fail(c, &err);
     else if (r->layers_n > IMAGE_LAYERS_MAX)
         api_fail_with(c, ERR_TOOBIG, "the image has too many layers (limit %d)", IMAGE_LAYERS_MAX);
-    else if (push_admit(c)) /* apart, so that two members never wait for each other's threads */
+    else if (push_admit(c)) /* apart, so that two nodes never wait for each other's threads */
         daemon_job(c->daemon, c->from ? POOL_CALLS : POOL_PUSHES, work_offer, on_done,
                    work_new(c, r));
 }
 
-/* --- between members -------------------------------------------------------------------------- */
+/* --- between nodes ---------------------------------------------------------------------------- */
 
 static void work_keep(void *arg)
 {

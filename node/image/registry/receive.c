@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* push.similar and push.blob: a blob from `wherry push`, whole or as a difference. */
+/* push.similar and push.blob: a blob from `wherry image upload`, whole or as a difference. */
 #include "node/image/registry/push.h"
 
 #include "base/base.h"

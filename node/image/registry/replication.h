@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * replication - keeps the catalog of pushed images and the members' disks in step.
+ * replication - keeps the catalog of pushed images and the nodes' disks in step.
  *
- * Every member tells its runtime the catalog. The first two that are up also count the copies, once
- * a minute and when members change. They fetch an image that a service needs if only one copy is
- * left, and unlist a manifest when every member says that it has none. Nothing runs while the
- * catalog is empty. Loop thread.
+ * Every node tells its runtime the catalog. The first two that are up also count the copies, once a
+ * minute and when nodes change. They fetch an image that a service needs if only one copy is left,
+ * and unlist a manifest when every node says that it has none. Nothing runs while the catalog is
+ * empty. Loop thread.
  */
 #ifndef WHERRY_NODE_IMAGE_REGISTRY_REPLICATION_H
 #define WHERRY_NODE_IMAGE_REGISTRY_REPLICATION_H

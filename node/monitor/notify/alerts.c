@@ -123,7 +123,7 @@ static bool has(const struct alert *list, size_t n, const struct alert *a, bool 
     return false;
 }
 
-/* A silent member reports no full disk, and a service that is starting may yet fail again. */
+/* A silent node reports no full disk, and a service that is starting may yet fail again. */
 static bool is_undecided(const struct alert *a, const struct health_reply *health)
 {
     bool of_members = str_equal(a->kind, "member") || str_equal(a->kind, "network");

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * alerts - which findings are news to a notifier.
+ * alerts - decides which findings a notifier must be told about.
  *
- * A finding is news once it has lasted for rules.after_ms, and over once it has been gone as long.
- * Shorter gaps do not count, so a task that crashes again and again makes one message. Pure.
+ * A finding is reported once it has lasted for rules.after_ms, and is resolved once it has been
+ * gone for as long. Shorter gaps do not count, so a task that keeps crashing causes one message.
+ * Pure.
  */
 #ifndef WHERRY_NODE_MONITOR_NOTIFY_ALERTS_H
 #define WHERRY_NODE_MONITOR_NOTIFY_ALERTS_H
@@ -35,7 +36,7 @@ struct sighting {
     int64_t last_ms;
 } RECORD(sighting);
 
-/* What this member has seen lately. Zeroed when it begins to watch. */
+/* What this node has seen lately. Zeroed when it begins to watch. */
 struct sightings {
     int64_t since_ms;
     struct sighting *seen;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * delivery - takes one notice to one notifier, at most once.
+ * delivery - sends one notice to one notifier, at most once.
  *
  *     open the address ─► note it as sent ─► send ─► note the outcome
  *
- * The note comes first, so no crash and no second member can send it twice. It is taken back when
- * the notice has certainly not arrived. The price: a member that dies between the note and the
- * request loses that notice.
+ * The notice is recorded as sent first, so neither a crash nor a second node can send it twice.
+ * That note is withdrawn if the notice has certainly not arrived. The price is that a node which
+ * dies between the note and the request loses that notice.
  *
  * After a server has asked for a pause, the note's time is the end of that pause, so that every
  * node waits. Loop thread.
@@ -18,8 +18,8 @@
 
 struct daemon;
 
-/* The end; err->code is 0 when it arrived, and ERR_UNKNOWN when it must not be sent again although
- * not everybody may have it. Comes once, perhaps before delivery_send() returns. */
+/* Called with the result. err->code is 0 when it arrived, and ERR_UNKNOWN when it must not be sent
+ * again although not everybody may have it. Comes once, perhaps before delivery_send() returns. */
 typedef void (*courier_cb)(void *arg, const struct err *err);
 
 /* Everything is copied. With neither @open nor @marker nothing is noted. */

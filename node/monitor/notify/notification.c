@@ -25,7 +25,7 @@ static char *make_title(const struct notice *n)
     if (count == 0)
         return str_copy("Wherry: a test");
     const struct alert *list = n->problems_n ? n->problems : n->resolved;
-    /* A member that is down says more than what follows from it for the cluster. */
+    /* A node that is down says more than what follows from it for the cluster. */
     const struct alert *a =
         &list[count > 1 && !*str_or_empty(list->about) && str_equal(list[0].level, list[1].level)];
     buf_printf(&title, "Wherry: %s%s%.130s%s", n->problems_n ? "" : "resolved for ",

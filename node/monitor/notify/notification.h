@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * notification - a message in words, and in the form that each service takes.
+ * notification - writes the text of a notice, and sends it in the format that each kind of notifier
+ * expects.
  *
  * Findings may quote what a container wrote. That stays text: it cannot add a header, mention
  * people or hide a link. Any thread.

@@ -50,7 +50,7 @@ static void put_string(struct form *f, const char *before, const char *text, con
 
 static void form_ntfy(struct form *f, bool broken)
 {
-    /* By way of JSON, which mends bad UTF-8: ntfy would take that for an attachment. */
+    /* By way of JSON, which fixes bad UTF-8: ntfy would take that for an attachment. */
     cleanup_buf struct buf quoted = BUF_INIT;
     buf_put_json(&quoted, f->notice->text);
     json_t *text = json_loads(quoted.data, JSON_DECODE_ANY, NULL);

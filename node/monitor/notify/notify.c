@@ -20,10 +20,10 @@ enum {
     SOON_MS = 1000,
     LOOKS = 3, /* within rules.after_ms */
     LOOK_MAX_MS = 20000,
-    LOOK_MEMBER_MS = 200, /* each look has every member call every other one */
+    LOOK_MEMBER_MS = 200, /* each look has every node call every other one */
     RETRY_MAX_MS = 300000,
     STAND_INS = 3,
-    ALONE_MS = 5000, /* members that start need a moment to find each other */
+    ALONE_MS = 5000, /* nodes that start need a moment to find each other */
 };
 
 /* One message at a time, with growing pauses after failures. */
@@ -32,7 +32,7 @@ struct lane {
     int64_t pause_ms, next_ms;
 };
 
-/* What this member keeps in memory for a notifier. */
+/* What this node keeps in memory for a notifier. */
 struct watch {
     struct watch *next;
     int64_t notifier_id;
@@ -94,7 +94,7 @@ static bool is_quiet(const struct daemon *d, const struct notifier_rules *rules)
     return quiet;
 }
 
-/* How many members that could send come before us. @missing gets those we do not reach. */
+/* How many nodes that could send come before us. @missing gets those we do not reach. */
 static size_t count_ahead(struct daemon *d, struct buf *missing)
 {
     struct node *nodes;

@@ -2,11 +2,12 @@
 /*
  * notify - watches what `wherry status` would show, and tells the notifiers.
  *
- * The leader watches. While a message cannot be delivered, the first few other members watch too:
- * the leader may be locked, or have no way out. The state says what was sent (delivery.h).
+ * The leader watches. While a message cannot be delivered, the first few other nodes watch too: the
+ * leader may be locked, or be unable to reach the notifier. The state says what was sent
+ * (delivery.h).
  *
- * Without a leader nothing can be agreed on. Then the first of the members that still reach each
- * other says so, keeps a file as its note, and says when it is over.
+ * Without a leader nothing can be agreed on. In that case the first of the nodes that still reach
+ * each other sends the alert, records it in a local file, and later reports the recovery.
  *
  * A cluster without notifiers has no timer and no thread for this. Loop thread.
  */
@@ -20,7 +21,7 @@ struct health_reply;
 struct notify;
 struct verb;
 
-/* Begin. @health is the verb cluster.health. */
+/* Start watching. @health is the API method cluster.health. */
 struct notify *notify_new(struct daemon *d, const struct verb *health);
 
 /* What users may know of @notifier. The caller releases @ret. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* How notifiers are, for `wherry notify ls` and `wherry status`. */
+/* Describes the status of notifiers, for `wherry cluster notify ls` and `wherry status`. */
 #include "node/monitor/notify/notify.h"
 
 #include "base/base.h"

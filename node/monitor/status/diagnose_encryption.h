@@ -10,7 +10,7 @@ struct health_reply;
 struct network_status_reply;
 struct network_way;
 
-/* Add what node @name has to say about itself. @net has its ways to all other nodes. */
+/* Add what node @name has to say about itself. @net has its paths to all other nodes. */
 void diagnose_encryption_node(const char *name, const struct network_status_reply *net,
                               struct health_reply *to);
 

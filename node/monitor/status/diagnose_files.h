@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * diagnose_files - report tasks that run away from their changes to a project file
- * (store/storage/written_file.h). That happens when the first write comes after the task was moved:
- * as it shuts down, or just before its node fails. Pure.
+ * diagnose_files - report tasks that run on a different node from the one that has their changes to
+ * a project file (store/storage/written_file.h). That happens when the first write comes after the
+ * task was moved: as it shuts down, or just before its node fails. Pure.
  */
 #ifndef WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_FILES_H
 #define WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_FILES_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offsite_report - how the off-site backups are, from the state.
+ * offsite_report - reports the status of the off-site backups, from the cluster's state.
  *
  * `backup ls`, `status`, the metrics and the web UI all show this one report. Without a target it
  * costs one query. Pure functions; the store's thread.

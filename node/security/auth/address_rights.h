@@ -28,7 +28,7 @@ int address_rights_check_subnet(struct store *store, const char *network, const 
                                 struct err *err);
 
 /* Return ERR_DENIED if @token has domains and @host is in none of them, or if a token that is not
- * for @stack has been given @host more closely. */
+ * for @stack has a more specific domain for @host. */
 int address_rights_check_domain(struct store *store, const struct token *token, const char *stack,
                                 const char *host, struct err *err);
 

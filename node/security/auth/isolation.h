@@ -3,7 +3,7 @@
  * isolation - the cluster's rules for who must run in virtual machines ('wherry cluster set
  * --isolate').
  *
- * The member that takes a deploy writes "runtime: vm" into its services. The leader checks a
+ * The node that takes a deploy writes "runtime: vm" into its services. The leader checks a
  * deployer's specs again, also the old ones that a rollback brings back. Loop thread.
  */
 #ifndef WHERRY_NODE_SECURITY_AUTH_ISOLATION_H
@@ -16,7 +16,7 @@ struct spec;
 struct store;
 
 /* Put the services of @request into virtual machines if a rule covers it. ERR_UNSUPPORTED when a
- * service in one, by a rule or by its own wish, has a key that cannot work there. */
+ * service in one, by a rule or at its own request, has a key that cannot work there. */
 int isolation_apply(struct store *store, const struct caller *caller,
                     struct deploy_request *request, struct err *err);
 
@@ -30,7 +30,8 @@ int isolation_check(struct store *store, const struct caller *caller, const char
 int isolation_apply_one(struct store *store, const struct caller *caller, const char *stack,
                         struct spec *spec, struct err *err);
 
-/* As isolation_check(), for going into a task. Admins may: they could lift the rule. */
+/* As isolation_check(), for entering a task. Admins may always enter, because they could lift the
+ * rule. */
 int isolation_check_enter(struct store *store, const struct caller *caller, const char *stack,
                           const struct spec *spec, struct err *err);
 

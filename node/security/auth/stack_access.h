@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* stack_access - the refusal of a stack that a token is not for. Pure. */
+/* stack_access - refuses a deploy to a stack that the caller's token does not cover. Pure. */
 #ifndef WHERRY_NODE_SECURITY_AUTH_STACK_ACCESS_H
 #define WHERRY_NODE_SECURITY_AUTH_STACK_ACCESS_H
 

@@ -2,19 +2,19 @@
 /*
  * kept_secrets - secrets whose stored value wins over the one that a deploy brings.
  *
- * Tools that render a file draw new passwords at each run, while a database remembers the first.
- * So for a secret that is marked to be kept:
+ * Tools that render a file generate new passwords at each run, while a database remembers the
+ * first. So for a secret that is marked to be kept:
  *
  * - a single value (one line that is no URL, a PEM file, or binary data) stays as it is stored;
  * - a text follows the deploy, but each word in it that looks random stays as it is stored, if the
  *   stored text has such a word of the same length after the same context.
  *
- * The reader of Kubernetes manifests marks secrets, named NAME.KEY, on suspicion. Such a value
- * stays only if it looks drawn (base/text/drawn_secret.h). That goes for every name with a dot
- * unless the request has `kept_by_user`, which a client of release 0.10.0 never sets.
+ * The reader of Kubernetes manifests marks secrets, named NAME.KEY, as a guess. Such a value stays
+ * only if it looks randomly generated (base/text/drawn_secret.h). That goes for every name with a
+ * dot unless the request has `kept_by_user`, which a client of release 0.10.0 never sets.
  *
- * Wherever another secret of the deploy has a drawn value that was dropped, it gets the stored one
- * too, so that all agree. Any thread that owns the store.
+ * Wherever another secret of the deploy has a generated value that was dropped, it gets the stored
+ * one too, so that all agree. Any thread that owns the store.
  */
 #ifndef WHERRY_NODE_SECURITY_TRUST_KEPT_SECRETS_H
 #define WHERRY_NODE_SECURITY_TRUST_KEPT_SECRETS_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * notifiers - their addresses, sealed by the cluster key: a webhook's URL is a password. Loop
- * thread.
+ * notifiers - encrypts and decrypts the addresses of notifiers with the cluster key, because a
+ * webhook's URL is a password. Loop thread.
  */
 #ifndef WHERRY_NODE_SECURITY_TRUST_NOTIFIERS_H
 #define WHERRY_NODE_SECURITY_TRUST_NOTIFIERS_H
@@ -18,7 +18,7 @@ void notifier_seal(const struct seal_key *key, const char *name,
 /* ERR_UNAVAILABLE, with what to do, when a restore has left @notifier without its address. */
 int notifier_check_address(const struct notifier *notifier, struct err *err);
 
-/* Open the address of @notifier. Fails while this member lacks the key. */
+/* Open the address of @notifier. Fails while this node lacks the key. */
 int notifier_open(struct daemon *d, const struct notifier *notifier, struct notify_address *ret,
                   struct err *err);
 

@@ -3,8 +3,8 @@
  * offsite_keys - the recovery key and the SSH key that a backup target gets.
  *
  * New ones are derived from the cluster key. So every node and every try arrives at the same keys
- * before anything is stored, and a repository that a broken-off try has created still opens.
- * Loop thread.
+ * before anything is stored, and a repository that an interrupted try has created still opens. Loop
+ * thread.
  */
 #ifndef WHERRY_NODE_SECURITY_TRUST_OFFSITE_KEYS_H
 #define WHERRY_NODE_SECURITY_TRUST_OFFSITE_KEYS_H
@@ -14,9 +14,9 @@
 struct daemon;
 struct err;
 
-/* The recovery key of the target @name, or with "" the one that all targets share. With @or_next,
- * if there is no such key, the one that a new target gets: that of the oldest target, or a new one.
- * Fails while this node lacks the cluster key. The caller frees *@ret_key. */
+/* Get the recovery key of the target @name or, with "", the one that all targets share. If there is
+ * no such key and @or_next is set, get the key that a new target would have: that of the oldest
+ * target, or a new one. Fails while this node lacks the cluster key. The caller frees *@ret_key. */
 int offsite_keys_recovery(struct daemon *d, const char *name, bool or_next, char **ret_key,
                           struct err *err);
 

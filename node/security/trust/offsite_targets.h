@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offsite_targets - their credentials and recovery keys, sealed by the cluster key. Loop thread.
+ * offsite_targets - encrypts and decrypts the credentials and recovery keys of backup targets with
+ * the cluster key. Loop thread.
  */
 #ifndef WHERRY_NODE_SECURITY_TRUST_OFFSITE_TARGETS_H
 #define WHERRY_NODE_SECURITY_TRUST_OFFSITE_TARGETS_H

@@ -52,8 +52,8 @@ int site_keys_unseal(const struct site_keys *keys, const char *host, const struc
 /* The site key as text. The caller frees it. */
 char *site_key_text(const struct site_keys *keys);
 
-/* Seal the key @text of the backup in @store by a new cluster's key. ERR_DENIED: it is not that
- * backup's. */
+/* Encrypt @text, the site key of the backup in @store, with a new cluster's key. ERR_DENIED: @text
+ * is not that backup's site key. */
 int site_key_restore(struct store *store, const char *text, const struct seal_key *cluster_key,
                      struct sealed *ret, struct err *err);
 

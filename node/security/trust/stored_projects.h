@@ -2,8 +2,8 @@
 /*
  * stored_projects - encrypt and decrypt the stored project of a stack (stored_project.h).
  *
- * Like a secret, it is sealed by a key of its own, and that by the cluster key. Both are bound to
- * the stack's name. Loop thread.
+ * Like a secret, it is encrypted with a key of its own, which is encrypted with the cluster key.
+ * Both are bound to the stack's name. Loop thread.
  */
 #ifndef WHERRY_NODE_SECURITY_TRUST_STORED_PROJECTS_H
 #define WHERRY_NODE_SECURITY_TRUST_STORED_PROJECTS_H
