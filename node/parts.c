@@ -26,7 +26,7 @@
 #include "node/image/local/blobs.h"
 #include "node/image/local/daemon_parts.h"
 #include "node/image/local/imagecare.h"
-#include "node/image/registry/replication.h"
+#include "node/image/registry/pushed_image_copies.h"
 #include "node/monitor/notify/notify.h"
 #include "node/network/acme/sites.h"
 #include "node/network/dns/dns.h"

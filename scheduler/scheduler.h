@@ -94,7 +94,8 @@ struct view {
      * knows. */
     const struct outage *outages;
     size_t outages_n;
-    const struct node_disk *disks; /* likewise; a node that is not listed has room (copy_room.h) */
+    const struct node_disk
+        *disks; /* likewise; a node that is not listed has room (copy_disk_space.h) */
     size_t disks_n;
     const int64_t *far_nodes; /* likewise: the ids of those behind a slow link (site_cut.h) */
     size_t far_nodes_n;

@@ -16,13 +16,13 @@
 #ifndef WHERRY_STORE_CHANGE_H
 #define WHERRY_STORE_CHANGE_H
 
-#include "store/catalog.h"
 #include "store/git/git_source.h"
 #include "store/model.h"
 #include "store/network/egress_policy.h"
 #include "store/network/site.h"
 #include "store/notifier.h"
 #include "store/offsite/offsite.h"
+#include "store/pushed_image.h"
 #include "store/quota/disk_report.h"
 #include "store/quota/stack_quota.h"
 #include "store/spec/docker_run.h"

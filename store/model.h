@@ -179,7 +179,7 @@ enum stop_cause {
     STOP_YIELDED,      /* it belongs to a preview that has made room for production */
 } WORDS(stop_cause);
 
-/* Whether a revision has shown that it works (store/apply/task/apply_evidence.h). */
+/* Whether a revision has shown that it works (store/apply/task/revision_proof.h). */
 enum proof {
     PROOF_GIVEN,   /* a task of it has worked; or it is a job's, or from an earlier release */
     PROOF_UNTRIED, /* no task of it has been placed */

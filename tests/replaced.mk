@@ -14,7 +14,7 @@ SEPARATE += $(addprefix base/,time/clock.c digest.c log.c os/process_wait.c) \
     cluster/leader/leader.c) \
   $(addprefix cli/git/,git_fetch.c git_sandbox.c) $(addprefix node/network/ingress/,haproxy.c haproxy_sync.c) \
   $(addprefix node/network/dns/,dns.c dns_egress.c dns_forward.c resolvers.c) \
-  $(addprefix node/cluster/member/,heartbeat.c leader_seat.c members.c propose.c space.c) \
+  $(addprefix node/cluster/member/,heartbeat.c leader_placement.c members.c propose.c space.c) \
   $(addprefix node/cluster/peers/,addresses.c exchange.c forward.c portcheck.c read.c) \
   $(addprefix node/task/,agent/agent_jobs.c container_poll.c gates/gates.c health/health.c gates/lease.c network/netpaths.c \
     network/netstate.c network/netsync.c health/port_check.c quota/quota_keeper.c reconcile.c report.c storage/slot_gate.c \

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "cli/builds/build_follow.h"
 #include "cli/builds/build_source.h"
-#include "cli/common/stand_ins.h"
+#include "cli/common/placeholder_files.h"
 #include "cli/text/units.h"
 
 /* One image. Several services may run it. */
@@ -111,7 +111,7 @@ static void find_lfs_pointers(struct run *run, const struct unit *u,
 {
     cleanup_free char *what = str_printf("the build of %s", u->service->name);
     for (size_t i = 0; i < source->scans_n; i++) {
-        const char *message = stand_ins_report_lfs(run->project, &source->scans[i], what);
+        const char *message = placeholder_files_report_lfs(run->project, &source->scans[i], what);
         if (message)
             cli_warn("%s", message);
     }

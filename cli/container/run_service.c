@@ -7,8 +7,8 @@
 #include "cli/common/current_project.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/mounts/local_mounts.h"
+#include "cli/service/compose_compat_check.h"
 #include "cli/service/project.h"
-#include "cli/service/upgrade_check.h"
 #include "store/spec/pre_start.h"
 
 #include <fcntl.h>
@@ -187,7 +187,7 @@ static int prepare(struct cli *cli, struct compose_project *project, const char 
     cleanup_close int output = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
     if (output >= 0)
         dup2(STDERR_FILENO, STDOUT_FILENO);
-    int rv = upgrade_check(cli, project, err);
+    int rv = compose_compat_check(cli, project, err);
     if (rv == 0)
         rv = project_build(cli, project, &(struct build_options){0}, NULL, err);
     keep_only(project, service);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Decides which mounted paths stay in place, and scans the others for upload. */
 #include "base/base.h"
-#include "cli/common/stand_ins.h"
+#include "cli/common/placeholder_files.h"
 #include "cli/mounts/local_mounts_internal.h"
 
 #include <fnmatch.h>
@@ -117,8 +117,8 @@ static void warn_missing(struct local_mounts *b, const struct source *s)
 static void warn_of_stand_ins(struct local_mounts *b, const struct source *s)
 {
     cleanup_free char *what = str_printf("the mount of %s", s->name);
-    const char *lfs = stand_ins_report_lfs(b->project, &s->scan, what);
-    const char *encrypted = stand_ins_find_encrypted(&s->scan);
+    const char *lfs = placeholder_files_report_lfs(b->project, &s->scan, what);
+    const char *encrypted = placeholder_files_find_encrypted(&s->scan);
     if (lfs)
         buf_printf(&b->warnings, "%s\n", lfs);
     if (encrypted)

@@ -7,6 +7,7 @@
 #include "cli/common/commands.h"
 #include "cli/compose/compose_inputs.h"
 #include "cli/mounts/local_mounts.h"
+#include "cli/service/compose_compat_check.h"
 #include "cli/service/deploy_findings.h"
 #include "cli/service/plan.h"
 #include "cli/service/project.h"
@@ -17,7 +18,6 @@
 #include "cli/service/slot_advice.h"
 #include "cli/service/stack_claim.h"
 #include "cli/service/stored_update.h"
-#include "cli/service/upgrade_check.h"
 #include "cli/text/table.h"
 
 #include <time.h>
@@ -115,7 +115,7 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
     builds.pull = o->pull;
     builds.dry_run = true;
     if (!cli->program->update &&
-        (upgrade_check(cli, &project, err) < 0 ||
+        (compose_compat_check(cli, &project, err) < 0 ||
          project_build(cli, &project, &builds, &images, err) < 0 ||
          local_mounts_dry_run(cli, &project, &o->beside, &mounts, err) < 0)) {
         stack_claim_explain(cli, &project, err->code);
@@ -469,7 +469,7 @@ int project_deploy_commit(struct cli *cli, struct compose_project *project,
         .builds.commit = from->commit,
         .git = *from};
     if ((o.prune && selection_find_deployed(cli, project, err) < 0) ||
-        upgrade_check(cli, project, err) < 0 ||
+        compose_compat_check(cli, project, err) < 0 ||
         project_build(cli, project, &o.builds, NULL, err) < 0 ||
         local_mounts_prepare(cli, project, &o.beside, err) < 0)
         return err->code;
@@ -509,7 +509,7 @@ static int load_and_deploy(struct cli *cli, const void *options, int words_n, ch
     builds.pull = o->pull;
     bool ready =
         cli->program->update || ((o->adopt || stack_claim_check(cli, &project, err) == 0) &&
-                                 upgrade_check(cli, &project, err) >= 0 &&
+                                 compose_compat_check(cli, &project, err) >= 0 &&
                                  project_build(cli, &project, &builds, NULL, err) >= 0 &&
                                  local_mounts_prepare(cli, &project, &o->beside, err) >= 0);
     int rv = ready ? deploy(cli, o, &project, NULL, &stored, err) : err->code;

@@ -7,10 +7,10 @@
 #include "cli/compose/compose_inputs.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/compose/compose_sources.h"
+#include "cli/service/compose_compat_check.h"
 #include "cli/service/data_keys.h"
 #include "cli/service/keep_deployed.h"
 #include "cli/service/project.h"
-#include "cli/service/upgrade_check.h"
 
 #include <errno.h>
 #include <unistd.h>
@@ -188,7 +188,7 @@ static int keep_rest(struct stored_update *u, struct cli *cli, struct compose_pr
                      struct err *err)
 {
     cleanup_of(service_list_reply) struct service_list_reply deployed = {0};
-    if (upgrade_check(cli, project, err) < 0 ||
+    if (compose_compat_check(cli, project, err) < 0 ||
         cli_call(cli, "service.list", &(struct filter_request){.name = project->name}, &deployed,
                  err) < 0)
         return err->code;

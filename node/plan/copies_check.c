@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "node/cluster/leader/leader.h"
 #include "node/plan/foresee.h"
-#include "scheduler/storage/copy_room.h"
+#include "scheduler/storage/copy_disk_space.h"
 #include "scheduler/storage/volume_groups.h"
 #include "store/quota/quota_cover.h"
 #include "store/replication/replication_check.h"
@@ -229,7 +229,7 @@ static void find_new(struct trial *t)
 {
     size_t place;
     for (size_t i = 0; i < t->view.nodes_n; i++)
-        t->left[i] = copy_room_left(&t->lookup, t->view.nodes[i].id);
+        t->left[i] = copy_disk_space_left(&t->lookup, t->view.nodes[i].id);
     for (size_t i = 0; i < t->view.volumes_n; i++) {
         const struct volume *volume = &t->view.volumes[i];
         t->is_new[i] = volume->stack_id == t->stack_id && volume_is_replicated(volume) &&

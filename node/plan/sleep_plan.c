@@ -5,7 +5,7 @@
 #include "cluster/api/api.h"
 #include "node/cluster/leader/leader.h"
 #include "scheduler/placement/filter.h"
-#include "scheduler/placement/sleep_share.h"
+#include "scheduler/placement/sleep_reservation.h"
 #include "store/store.h"
 
 enum {

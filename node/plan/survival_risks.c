@@ -7,7 +7,7 @@
 #include "scheduler/placement/colocation.h"
 #include "scheduler/placement/device_fit.h"
 #include "scheduler/placement/filter.h"
-#include "scheduler/storage/copy_room.h"
+#include "scheduler/storage/copy_disk_space.h"
 #include "store/replication/replication_check.h"
 #include "store/replication/replication_text.h"
 #include "store/storage/dataset.h"
@@ -99,7 +99,7 @@ static bool is_room(const struct subject *s, const struct volume *volume)
     size_t roomy = 0;
     for (size_t i = 0; i < s->view->nodes_n; i++) {
         const struct node *node = &s->view->nodes[i];
-        if (copy_room_left(s->lookup, node->id) >= copy_planned_size(volume))
+        if (copy_disk_space_left(s->lookup, node->id) >= copy_planned_size(volume))
             roomy += node_can_replicate(node);
         else if (node->id == volume->home_node_id)
             return false;

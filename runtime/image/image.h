@@ -84,7 +84,7 @@ struct image_pull_options {
     bool peers_only;               /* ask no registry (peers.h); ERR_NOTFOUND: no peer has it */
     bool registry_only;            /* it must grant access, even if all content is here */
     bool is_repeated;              /* the caller retries by itself, so a busy registry gets a pause
-                                      (image_pause.h) */
+                                      (pull_backoff.h) */
     image_progress_cb progress;    /* may be NULL */
     void *arg;
 };

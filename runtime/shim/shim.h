@@ -11,7 +11,7 @@
  *     stream.c   output to log and ring           input.c    standard input
  *     clients.c  those who attach                 log.c, record.c  files
  *     guard.c    waking a sleeper                 log_reopen.c  a log that the caller rotates
- *     hold.c     process 1 of a pod               leftovers.c   the end in a shared PID namespace
+ *     pid_holder.c  process 1 of a pod            leftovers.c   the end in a shared PID namespace
  */
 #ifndef WHERRY_RUNTIME_SHIM_SHIM_H
 #define WHERRY_RUNTIME_SHIM_SHIM_H
@@ -142,7 +142,7 @@ int shim_check_main(char **argv);
 /* What is due by the clock. */
 void shim_exec_tick(struct shim *shim);
 
-/* --- hold.c: SHIM_MODE_HOLD, and what it starts as SHIM_PAUSE_PATH. */
+/* --- pid_holder.c: SHIM_MODE_HOLD, and what it starts as SHIM_PAUSE_PATH. */
 int shim_hold_main(struct shim *shim, char **argv);
 int shim_pause_main(struct shim *shim);
 

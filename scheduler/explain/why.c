@@ -3,7 +3,7 @@
 
 #include "scheduler/explain/affinity_explain.h"
 #include "scheduler/placement/filter.h"
-#include "scheduler/placement/sleep_share.h"
+#include "scheduler/placement/sleep_reservation.h"
 
 #include "base/base.h"
 #include "base/container/vm_options.h"

@@ -4,8 +4,8 @@
 #include "scheduler/placement/affinity.h"
 #include "scheduler/placement/companion.h"
 #include "scheduler/placement/device_fit.h"
-#include "scheduler/placement/sleep_share.h"
-#include "scheduler/storage/copy_room.h"
+#include "scheduler/placement/sleep_reservation.h"
+#include "scheduler/storage/copy_disk_space.h"
 #include "scheduler/storage/volume_affinity.h"
 
 #include "base/base.h"
@@ -48,7 +48,7 @@ static bool is_room_anywhere(const struct demand *demand, const struct lookup *l
         const struct node *node = &lookup->view->nodes[i];
         if (node->status == NODE_UP && node->availability == AVAILABLE_ACTIVE &&
             node_can_replicate(node) && filter_machine(demand->spec, node) == REFUSED_MAX &&
-            copy_room_left(lookup, node->id) >= demand->copy_bytes)
+            copy_disk_space_left(lookup, node->id) >= demand->copy_bytes)
             return true;
     }
     return false;
@@ -242,7 +242,7 @@ static enum refusal filter_needs(const struct demand *demand, const struct node 
         return REFUSED_DRBD;
     struct tenant *tenant = demand->tenant;
     if (tenant && demand->copy_bytes > 0 &&
-        copy_room_left(tenant->lookup, node->id) < demand->copy_bytes)
+        copy_disk_space_left(tenant->lookup, node->id) < demand->copy_bytes)
         return REFUSED_DRBD;
     if (tenant && (tenant->may_be_tied || tenant->uses.n > 0 ||
                    options_request_devices(&demand->spec->options)))

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/placement/ledger.h"
 
-#include "scheduler/placement/sleep_share.h"
+#include "scheduler/placement/sleep_reservation.h"
 
 #include "base/container/vm_options.h"
 #include "base/mem.h"

@@ -2,7 +2,7 @@
 #include "scheduler/storage/volume_groups.h"
 
 #include "scheduler/placement/companion.h"
-#include "scheduler/storage/copy_room.h"
+#include "scheduler/storage/copy_disk_space.h"
 #include "scheduler/storage/volume_affinity.h"
 
 #include "base/base.h"
@@ -111,7 +111,7 @@ enum refusal volume_groups_refusal(const struct volume_groups *groups, size_t gr
 int64_t volume_groups_room_left(const struct volume_groups *groups, size_t group, int64_t node_id)
 {
     const struct view *view = groups->lookup->view;
-    int64_t left = copy_room_left(groups->lookup, node_id);
+    int64_t left = copy_disk_space_left(groups->lookup, node_id);
     for (size_t i = 0; i < view->volumes_n; i++) {
         const struct volume *volume = &view->volumes[i];
         if (groups->of_volume[i] == group && volume_is_replicated(volume) &&

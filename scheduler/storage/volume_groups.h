@@ -26,7 +26,7 @@ void volume_groups_release(struct volume_groups *groups);
 enum refusal volume_groups_refusal(const struct volume_groups *groups, size_t group, size_t place);
 
 /* The bytes that @node_id would have left with a copy of each replicated volume of @group; negative
- * if they do not fit (copy_room.h). */
+ * if they do not fit (copy_disk_space.h). */
 int64_t volume_groups_room_left(const struct volume_groups *groups, size_t group, int64_t node_id);
 
 #endif

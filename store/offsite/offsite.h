@@ -162,7 +162,8 @@ struct offsite_run {
     char *live_database FIELD(.since = 11);  /* the kind of one that changed while it was read */
     char **mounts FIELD(.since = 11);        /* inside its directory, as relative paths */
     size_t mounts_n;
-    int64_t order_ms FIELD(.since = 11); /* its snapshot's tag "order" (offsite_choice.h), or 0 */
+    int64_t
+        order_ms FIELD(.since = 11); /* its snapshot's tag "order" (snapshot_selection.h), or 0 */
     /* Of a database's drill: why it could not be tested; "": it was. */
     char *untested FIELD(.since = 11);
     /* Of one that is running: a user has asked its node to end it. */

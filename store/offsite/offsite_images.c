@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/fs/fileset.h"
-#include "store/catalog.h"
+#include "store/pushed_image.h"
 #include "store/spec/pre_start.h"
 #include "store/store.h"
 

@@ -12,7 +12,7 @@
 #include "node/security/trust/keys.h"
 #include "store/git/git_state.h"
 #include "store/secret/age_key.h"
-#include "store/secret/content_versions.h"
+#include "store/secret/secret_lookup.h"
 
 enum {
     DATA_KEY_BYTES = 32, /* of sops; nothing else is decrypted */

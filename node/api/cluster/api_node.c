@@ -12,7 +12,7 @@
 #include "node/common/daemon.h"
 #include "node/common/waiters.h"
 #include "node/plan/impact.h"
-#include "scheduler/placement/sleep_share.h"
+#include "scheduler/placement/sleep_reservation.h"
 
 static const char *role_of(struct daemon *d, int64_t id, bool *ret_votes)
 {

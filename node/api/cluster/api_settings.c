@@ -7,7 +7,7 @@
 #include "node/cluster/join/leave.h"
 #include "node/common/daemon.h"
 #include "node/plan/impact.h"
-#include "scheduler/placement/sleep_share.h"
+#include "scheduler/placement/sleep_reservation.h"
 #include "store/spec/docker_access.h"
 
 void api_cluster_inspect(struct api_call *c, const void *request)

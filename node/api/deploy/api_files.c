@@ -9,7 +9,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/common/volume_files.h"
-#include "node/image/local/fileset_gc.h"
+#include "node/image/local/fileset_sync.h"
 #include "node/security/auth/stack_access.h"
 #include "runtime/common/peers.h"
 #include "runtime/container/mounts/mount_probe.h"
@@ -197,7 +197,8 @@ void api_files_look(struct api_call *c, const void *request)
     struct work *w = work_new(c, request);
     struct files_look_reply *reply = w->reply;
     reply->node = str_copy(d->name);
-    reply->members_all = (int64_t)fileset_gc_members(d->store, &reply->members, &reply->members_n);
+    reply->members_all =
+        (int64_t)fileset_sync_members(d->store, &reply->members, &reply->members_n);
     list_volumes(d->store, stack, reply);
     list_services(d->store, stack, reply);
     list_suitable(d->store, r, reply);

@@ -2,7 +2,7 @@
 #include "node/automation/update/outdated.h"
 
 #include "base/base.h"
-#include "node/automation/update/usage.h"
+#include "node/automation/update/required_architectures.h"
 #include "node/cluster/call/call.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"

@@ -5,11 +5,11 @@
 #include "base/log.h"
 #include "base/time/cron.h"
 #include "node/automation/update/outdated.h"
-#include "node/automation/update/usage.h"
+#include "node/automation/update/required_architectures.h"
 #include "node/cluster/member/controller_propose.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/plan/pin_architectures.h"
+#include "node/plan/architecture_cache.h"
 #include "node/plan/pin_rules.h"
 #include "runtime/image/image_newer.h"
 

@@ -21,7 +21,7 @@
 #include "node/task/agent/agent.h"
 #include "node/task/health/port_check.h"
 #include "node/task/secret_mask.h"
-#include "runtime/database/scratch_container.h"
+#include "runtime/database/clone_container.h"
 #include "runtime/database/sqlite_helper.h"
 #include "runtime/volume/volume_exchange.h"
 #include "store/offsite/offsite_drills.h"
@@ -123,7 +123,7 @@ static int check_sqlite_files(struct claim *claim, struct err *err)
 /* --- the dump --------------------------------------------------------------------------------- */
 
 /* Without a network it may never pass its check, and still be able to load the dump. */
-static bool becomes_healthy(const struct database_drill *drill, const struct scratch_container *s)
+static bool becomes_healthy(const struct database_drill *drill, const struct clone_container *s)
 {
     const struct health_spec *health = &drill->health;
     cleanup_free const char **argv = mem_alloc(health->test_n + 1, sizeof(*argv));
@@ -152,18 +152,18 @@ static int load_in_scratch(struct claim *claim, const char *data, struct dump_lo
     const struct database_drill *drill = claim->data;
     cleanup_free char *id = str_printf("drill-%" PRId64, claim->index);
     cleanup_free char *netns = str_printf("%s/netns/%s", claim->daemon->run_dir, id);
-    const struct scratch_container scratch = {.rt = load.rt,
-                                              .id = id,
-                                              .netns = netns,
-                                              .original = drill->container,
-                                              .service = drill->service.name,
-                                              .dir = claim->dir,
-                                              .data = {.volume = claim->jobs->item.storage,
-                                                       .from = drill->directory,
-                                                       .to = data,
-                                                       .reserve_bytes = claim->reserve_bytes,
-                                                       .cancel = load.cancel},
-                                              .lifetime_ms = DUMP_DEADLINE_MS};
+    const struct clone_container scratch = {.rt = load.rt,
+                                            .id = id,
+                                            .netns = netns,
+                                            .original = drill->container,
+                                            .service = drill->service.name,
+                                            .dir = claim->dir,
+                                            .data = {.volume = claim->jobs->item.storage,
+                                                     .from = drill->directory,
+                                                     .to = data,
+                                                     .reserve_bytes = claim->reserve_bytes,
+                                                     .cancel = load.cancel},
+                                            .lifetime_ms = DUMP_DEADLINE_MS};
     _Atomic enum dump_load_task task = LOADER_RUNNING;
     _Atomic int64_t percent = 0;
     load.container = id;
@@ -172,18 +172,18 @@ static int load_in_scratch(struct claim *claim, const char *data, struct dump_lo
     load.percent = &percent;
     claim->jobs->step = "loading the dump";
     claim->service_wait_ms = clock_boot_ms();
-    int rv = scratch_container_start(&scratch, err);
+    int rv = clone_container_start(&scratch, err);
     if (rv < 0)
         secret_mask_error(drill->mask, err);
     if (rv == 0 && !load.data_dir && becomes_healthy(drill, &scratch))
         task = LOADER_HEALTHY;
     if (rv == 0)
         rv = dump_load_run(&load, err);
-    if (rv == ERR_FAILED && !load.data_dir && scratch_container_missed_network(&scratch)) {
+    if (rv == ERR_FAILED && !load.data_dir && clone_container_missed_network(&scratch)) {
         err->code = ERR_UNSUPPORTED;
         rv = err_wrap(err, "it needs a network, which a drill does not have");
     }
-    scratch_container_remove(&scratch);
+    clone_container_remove(&scratch);
     return rv;
 }
 

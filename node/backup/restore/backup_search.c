@@ -67,19 +67,19 @@ int backup_search_init(struct backup_search *search, struct daemon *d,
     return search->candidates_n == 0 ? why.code : 0;
 }
 
-static struct offsite_choice choice_of(const struct offsite_repository *repository,
-                                       const char *path, int64_t at_ms)
+static struct snapshot_selection choice_of(const struct offsite_repository *repository,
+                                           const char *path, int64_t at_ms)
 {
-    return (struct offsite_choice){.target = &repository->target,
-                                   .cluster = repository->cluster,
-                                   .path = path,
-                                   .at_ms = at_ms};
+    return (struct snapshot_selection){.target = &repository->target,
+                                       .cluster = repository->cluster,
+                                       .path = path,
+                                       .at_ms = at_ms};
 }
 
 static int search_in(struct backup_search *search, struct offsite_repository *repository,
                      struct err *err)
 {
-    struct offsite_choice choice = choice_of(repository, search->path, search->selector.at_ms);
+    struct snapshot_selection choice = choice_of(repository, search->path, search->selector.at_ms);
     choice.id = search->selector.snapshot;
     record_free_list(&restic_snapshot_type, steal(&search->snapshots), search->snapshots_n);
     search->snapshots_n = 0;
@@ -109,7 +109,7 @@ int backup_search_run(struct backup_search *search, struct err *err)
 const struct restic_snapshot *backup_search_choose(const struct backup_search *search,
                                                    const char *path, int64_t at_ms)
 {
-    const struct offsite_choice choice = choice_of(search->repository, path, at_ms);
+    const struct snapshot_selection choice = choice_of(search->repository, path, at_ms);
     struct err ignored;
     return offsite_choose(&choice, search->snapshots, search->snapshots_n, &ignored);
 }

@@ -13,7 +13,7 @@
 
 #include "cluster/api/api_offsite_restore.h"
 #include "node/backup/offsite/offsite_repository.h"
-#include "node/backup/state/offsite_choice.h"
+#include "node/backup/state/snapshot_selection.h"
 
 struct backup_search {
     struct backup_selector selector;

@@ -5,7 +5,7 @@
 #include "base/offsite/offsite_ssh.h"
 #include "base/reason.h"
 #include "node/backup/offsite/offsite_repository.h"
-#include "node/backup/restore/cluster_choice.h"
+#include "node/backup/restore/cluster_snapshots.h"
 #include "node/backup/restore/cluster_survey.h"
 #include "node/backup/state/offsite_state.h"
 #include "node/backup/state/restore.h"
@@ -176,20 +176,20 @@ static void prepare_target(struct cluster_restore *r, const char *repository_id)
     offsite_target_seal(&r->state.key, target->name, &r->request.access, &target->access);
 }
 
-static void explain_unreadable(const struct cluster_choice *choice,
+static void explain_unreadable(const struct cluster_snapshots *choice,
                                const struct restic_snapshot *state, struct err *err)
 {
-    const struct restic_snapshot *before = cluster_choice_state_before(choice, state);
+    const struct restic_snapshot *before = cluster_snapshots_state_before(choice, state);
     const struct err cause = *err;
     char when[32], earlier[32];
-    cluster_choice_time(state->time_ms, when);
+    cluster_snapshots_time(state->time_ms, when);
     if (cause.code != ERR_CORRUPT && cause.reason != REASON_BACKUP_DAMAGED)
         err_wrap(err, "read the backup from %s", when);
     else if (before)
         err_set_reason(err, ERR_CORRUPT, REASON_BACKUP_DAMAGED, NULL,
                        "the backup of the state from %s is damaged; to restore the one from %s "
                        "with the newest data, add --at %.8s",
-                       when, cluster_choice_time(before->time_ms, earlier), before->id);
+                       when, cluster_snapshots_time(before->time_ms, earlier), before->id);
     else
         err_set_reason(err, ERR_CORRUPT, REASON_BACKUP_DAMAGED, NULL,
                        "the backup of the state from %s is damaged, and there is no older one "
@@ -202,19 +202,19 @@ static void work_read(void *arg)
     struct cluster_restore *r = arg;
     const struct restic *restic = &r->repository->restic;
     struct restic_snapshot *snapshots;
-    struct cluster_choice choice = {
+    struct cluster_snapshots choice = {
         .cluster = r->request.cluster, .state = r->request.snapshot, .at_ms = r->request.at_ms};
     char id[RESTIC_ID_SIZE];
     if (restic_open(restic, id, NULL, &r->err) < 0 ||
         restic_snapshots(restic, NULL, &snapshots, &choice.snapshots_n, &r->err) < 0)
         return;
     choice.snapshots = snapshots;
-    const struct restic_snapshot *state = cluster_choice_state(&choice, &r->err);
+    const struct restic_snapshot *state = cluster_snapshots_state(&choice, &r->err);
     if (state && offsite_state_fetch(restic, state, &r->state, &r->err) < 0) {
         explain_unreadable(&choice, state, &r->err);
     } else if (state) {
         prepare_target(r, id);
-        cluster_choice_backups(&choice, state, &r->offsite);
+        cluster_snapshots_backups(&choice, state, &r->offsite);
         if (r->request.dry_run)
             cluster_survey_run(r->daemon->runtime, r->state.store, &r->found, &r->err);
     }

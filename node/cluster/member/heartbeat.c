@@ -9,7 +9,7 @@
 #include "cluster/bus/link.h"
 #include "cluster/raft/consensus.h"
 #include "node/cluster/member/daemon_parts.h"
-#include "node/cluster/member/leader_seat.h"
+#include "node/cluster/member/leader_placement.h"
 #include "node/cluster/member/propose.h"
 #include "node/cluster/member/space.h"
 #include "node/cluster/member/unreachable.h"
@@ -196,7 +196,7 @@ static void send_beat(struct heartbeat *h, int64_t to, bool answer)
     if (answer)
         list_full(h, &beat);
     else if (!h->stopping)
-        beat.offer = 1 + leader_seat_offer_ms(h->daemon);
+        beat.offer = 1 + leader_placement_offer_ms(h->daemon);
     if (!answer)
         beat.pings = own_pings(h);
     if (!answer || consensus_is_quiesced(h->daemon->consensus)) {

@@ -61,7 +61,7 @@ int64_t heartbeat_free_bytes(const struct heartbeat *h, int64_t id);
 /* While we lead: @id has told us, since we do, that its disk is not full. */
 bool heartbeat_has_room(const struct heartbeat *h, int64_t id);
 
-/* While we lead: the distance that @id has just offered to lead at (leader_seat.h), or -1. */
+/* While we lead: the distance that @id has just offered to lead at (leader_placement.h), or -1. */
 int64_t heartbeat_offer_ms(const struct heartbeat *h, int64_t id);
 
 /* Milliseconds since a leader last answered us; 0 while we lead. */

@@ -14,7 +14,7 @@
 #include "node/cluster/member/feature_level.h"
 #include "node/cluster/member/heartbeat.h"
 #include "node/cluster/member/introduce.h"
-#include "node/cluster/member/leader_seat.h"
+#include "node/cluster/member/leader_placement.h"
 #include "node/cluster/member/nearness.h"
 #include "node/cluster/member/propose.h"
 #include "node/cluster/member/recovered.h"
@@ -288,7 +288,7 @@ static void step(void *self)
     bool at_rest = consensus_is_quiesced(m->daemon->consensus) && m->described && !m->changing &&
                    !m->leave_ms && !m->daemon->leave;
     m->steady &= at_rest;
-    if (!m->changing && leader_seat_step(m->daemon, &m->nearness, now))
+    if (!m->changing && leader_placement_step(m->daemon, &m->nearness, now))
         m->steady = false;
     if (consensus_is_ready(m->daemon->consensus) && !m->steady && recovered_step(m->daemon) &&
         !m->changing && now >= m->steer_ms)

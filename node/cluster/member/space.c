@@ -6,9 +6,9 @@
 #include "base/time/clock.h"
 #include "cluster/raft/consensus.h"
 #include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/disk_reserve.h"
 #include "node/cluster/member/heartbeat.h"
 #include "node/cluster/member/members.h"
-#include "node/cluster/member/reserve.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 

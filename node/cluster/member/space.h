@@ -8,8 +8,8 @@
  * goes on by itself once there is room again. Nothing of this is in the log: members say it in
  * their heartbeats.
  *
- * The task that has filled the disk takes whatever is freed, so what is set aside (reserve.h) is
- * released only like this:
+ * The task that has filled the disk takes whatever is freed, so what is set aside (disk_reserve.h)
+ * is released only like this:
  *
  *  - The log gets what it needs, when it needs it. So the daemon starts on a full disk.
  *  - One step is freed for other small writes when the disk runs out, at a start, and at a stop.

@@ -14,7 +14,7 @@
 #include "node/frontend/http/http.h"
 #include "node/image/registry/holders.h"
 #include "runtime/image/image_upload.h"
-#include "store/catalog.h"
+#include "store/pushed_image.h"
 
 struct oci_request;
 

@@ -7,7 +7,7 @@
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/image/local/daemon_parts.h"
-#include "node/image/local/fileset_gc.h"
+#include "node/image/local/fileset_sync.h"
 #include "runtime/builder/builder.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"
@@ -44,7 +44,7 @@ struct keep_job {
     char **refs; /* NULL-terminated */
     size_t n;
     size_t cap;
-    struct fileset_gc files;
+    struct fileset_sync files;
     bool fetched;
     struct err err;
 };
@@ -82,7 +82,7 @@ static void add_image(struct keep_job *job, const struct spec *spec)
 
 static void add_spec(struct keep_job *job, const struct spec *spec)
 {
-    fileset_gc_add_spec(&job->files, spec);
+    fileset_sync_add_spec(&job->files, spec);
     for (size_t step = 0; step <= spec->pre_start_n; step++) {
         const struct spec used = pre_start_image(spec, step);
         add_image(job, &used);
@@ -107,7 +107,7 @@ static void work_keep(void *arg)
 
 static void free_job(struct keep_job *job)
 {
-    fileset_gc_release(&job->files);
+    fileset_sync_release(&job->files);
     image_strings_free(job->refs);
     free(job);
 }
@@ -115,7 +115,7 @@ static void free_job(struct keep_job *job)
 static void work_files(void *arg)
 {
     struct keep_job *job = arg;
-    job->fetched = fileset_gc_work(&job->files, job->care->daemon);
+    job->fetched = fileset_sync_work(&job->files, job->care->daemon);
 }
 
 static void done_files(void *arg)
@@ -152,7 +152,7 @@ static void keep(void *self)
     job->care = care;
     store_each(d->store, TABLE_SERVICE, add_service, job);
     store_each(d->store, TABLE_REVISION, add_revision, job);
-    fileset_gc_plan(&job->files, d);
+    fileset_sync_plan(&job->files, d);
     for (size_t i = 0; i < job->files.digests_n; i++)
         add_ref(job, str_copy(job->files.digests[i]));
     care->has_files = job->files.digests_n > 0;

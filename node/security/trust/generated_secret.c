@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "node/security/trust/contents.h"
-#include "store/secret/content_versions.h"
+#include "store/secret/secret_lookup.h"
 
 /* Letters and digits need no quoting in URLs, shells or configuration files. */
 static void put_random(size_t length, struct buf *out)

@@ -21,7 +21,7 @@
 #define WHERRY_RUNTIME_IMAGE_INDEX_INDEX_H
 
 #include "runtime/image/image_flight.h"
-#include "runtime/image/image_pause.h"
+#include "runtime/image/pull_backoff.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

@@ -12,7 +12,7 @@
 #include "base/record/record_scan.h"
 #include "store/network/route.h"
 #include "store/secret/age_key.h"
-#include "store/secret/content_versions.h"
+#include "store/secret/secret_lookup.h"
 
 /* --- heads --------------------------------------------------------------------------------- */
 

@@ -9,7 +9,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "store/apply/task/apply_evidence.h"
+#include "store/apply/task/revision_proof.h"
 #include "store/level.h"
 #include "store/spec/spec_change.h"
 #include "store/task/run_once.h"
@@ -74,7 +74,7 @@ int revision_spec(struct apply *apply, const struct service *service, int64_t re
 struct task_census {
     size_t wanted, held;
     size_t completed, serving; /* of the wanted ones */
-    bool any_lasted;           /* see apply_evidence.h */
+    bool any_lasted;           /* see revision_proof.h */
     bool current_lasted;       /* the same, of the service's own revision */
 };
 

@@ -14,7 +14,7 @@
 #include "store/apply/network/route_weights.h"
 #include "store/apply/service/apply_sidecars.h"
 #include "store/apply/service/deploy_hooks.h"
-#include "store/apply/task/apply_evidence.h"
+#include "store/apply/task/revision_proof.h"
 #include "store/level.h"
 #include "store/network/egress.h"
 #include "store/network/route.h"

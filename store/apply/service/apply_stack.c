@@ -19,7 +19,7 @@
 #include "store/apply/storage/apply_replication.h"
 #include "store/apply/storage/storage_marks.h"
 #include "store/apply/storage/volume_remounts.h"
-#include "store/apply/task/apply_evidence.h"
+#include "store/apply/task/revision_proof.h"
 #include "store/level.h"
 #include "store/network/egress.h"
 #include "store/network/route.h"

@@ -15,7 +15,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/apply/storage/apply_host_path.h"
-#include "store/apply/task/apply_evidence.h"
+#include "store/apply/task/revision_proof.h"
 #include "store/level.h"
 
 enum {

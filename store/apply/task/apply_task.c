@@ -4,7 +4,7 @@
 #include "store/apply/network/address.h"
 #include "store/apply/network/address6.h"
 #include "store/apply/storage/apply_host_path.h"
-#include "store/apply/task/apply_evidence.h"
+#include "store/apply/task/revision_proof.h"
 
 #include "base/base.h"
 #include "base/reason.h"

@@ -11,7 +11,7 @@
 #include "runtime/container/exec/attach.h"
 #include "runtime/container/exec/exec.h"
 #include "runtime/container/inspect/processes.h"
-#include "runtime/database/scratch_container.h"
+#include "runtime/database/clone_container.h"
 #include "runtime/shim/message.h"
 
 #include <poll.h>
@@ -59,7 +59,7 @@ int container_processes(struct runtime *rt, const char *id, struct container_pro
 }
 
 /* The guarantees would count a twin as another task of its service. */
-int scratch_container_start(const struct scratch_container *scratch, struct err *err)
+int clone_container_start(const struct clone_container *scratch, struct err *err)
 {
     (void)scratch;
     return err_set(err, ERR_UNSUPPORTED, "the simulation has no scratch containers");

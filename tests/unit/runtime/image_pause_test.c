@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "runtime/image/image_pause.h"
+#include "runtime/image/pull_backoff.h"
 
 #include "base/err.h"
 

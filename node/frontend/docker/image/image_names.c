@@ -5,7 +5,7 @@
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/image/images.h"
 #include "runtime/image/image.h"
-#include "store/catalog.h"
+#include "store/pushed_image.h"
 
 static void tagged(struct docker_request *q)
 {

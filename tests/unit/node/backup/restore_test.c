@@ -6,7 +6,7 @@
 #include "node/backup/offsite/dump_load.h"
 #include "node/backup/restore/backup_search.h"
 #include "node/backup/restore/restore_run.h"
-#include "node/backup/state/offsite_choice.h"
+#include "node/backup/state/snapshot_selection.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -29,7 +29,7 @@ static const char *choose(int64_t at_ms, const char *id, struct err *err)
                                           .ancestors_n = 1,
                                           .rejected = (char *[]){"f1"},
                                           .rejected_n = 1};
-    const struct offsite_choice choice = {&target, "own", "/volumes/v", id, at_ms};
+    const struct snapshot_selection choice = {&target, "own", "/volumes/v", id, at_ms};
     const struct restic_snapshot *found =
         offsite_choose(&choice, snapshots, ARRAY_SIZE(snapshots), err);
     return found ? found->id : "none";

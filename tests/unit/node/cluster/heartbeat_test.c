@@ -76,7 +76,7 @@ bool bus_is_connected(const struct bus *bus, int64_t id)
     return true;
 }
 
-int64_t leader_seat_offer_ms(struct daemon *d)
+int64_t leader_placement_offer_ms(struct daemon *d)
 {
     (void)d;
     return -1;

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * placeholder_files - detect files in a checkout that do not hold their real content: Git LFS
+ * pointers, and files that sops has encrypted.
+ */
+#ifndef WHERRY_CLI_COMMON_PLACEHOLDER_FILES_H
+#define WHERRY_CLI_COMMON_PLACEHOLDER_FILES_H
+
+struct compose_project;
+struct files_scan;
+
+/* If @scan, which is for @what ("./www"), has a pointer, add a dangerous finding to @project and
+ * return its message, which the caller shows. Otherwise return NULL. */
+const char *placeholder_files_report_lfs(struct compose_project *project,
+                                         const struct files_scan *scan, const char *what);
+
+/* Return the path in @scan of a file that sops has encrypted, or NULL. Of a directory, only the
+ * first files that are named like settings are read. */
+const char *placeholder_files_find_encrypted(const struct files_scan *scan);
+
+#endif

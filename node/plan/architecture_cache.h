@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * architecture_cache - looks up the architectures of an image in a registry, for placement.
+ *
+ * Registries limit how many manifests may be read, and a deploy is planned first, so the last
+ * answers are remembered by digest. Blocks; any thread.
+ */
+#ifndef WHERRY_NODE_PLAN_ARCHITECTURE_CACHE_H
+#define WHERRY_NODE_PLAN_ARCHITECTURE_CACHE_H
+
+#include "runtime/image/image.h"
+
+/* As image_architectures(). A failure is logged and gives "": any node may then try the image. */
+void pin_architectures(struct runtime *rt, const char *image, const char *digest,
+                       char ret[IMAGE_ARCHITECTURES_SIZE]);
+
+#endif

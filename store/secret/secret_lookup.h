@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * secret_lookup - finds versions of secrets without reading their data. Any thread that owns the
+ * store.
+ */
+#ifndef WHERRY_STORE_SECRET_SECRET_LOOKUP_H
+#define WHERRY_STORE_SECRET_SECRET_LOOKUP_H
+
+#include "store/store.h"
+
+/* Read the newest version of secret @base that is marked as generated. ERR_NOTFOUND. */
+int store_generated_secret(struct store *store, const char *base, struct content *ret);
+
+/* Read all versions of all age keys (age_key.h), oldest first. Free with record_free_list(). */
+void store_age_keys(struct store *store, struct content **ret, size_t *ret_n);
+
+#endif
