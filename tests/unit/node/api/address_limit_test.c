@@ -2,7 +2,7 @@
 /* A container with more networks than a node can connect is refused. */
 #include "node/api/deploy/address_limit.h"
 
-#include "placement.h"
+#include "tests/unit/node/placement.h"
 
 #include "cluster/api/api.h"
 

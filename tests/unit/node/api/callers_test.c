@@ -2,7 +2,7 @@
 /* Who calls from elsewhere: let in, refused slowly, cut off. The carriers, the clock and the
  * contact with a leader are replaced; the file itself is part of this program, so that its timer
  * ticks when the test says so. */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
 #include "node/api/callers.c" /* NOLINT(bugprone-suspicious-include) */
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Git sources: URLs and listings, the order of commits across leaders, and what previews own. */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
 #include "base/base.h"
 #include "cli/git/submodule_url.h"

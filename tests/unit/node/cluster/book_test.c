@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Signed addresses: which record is believed, and which of two is the newer. */
-#include "../cluster/fixture.h"
+#include "tests/unit/cluster/fixture.h"
 
 #include "base/buf.h"
 #include "cluster/pki/signature.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who is judged up or down, and when. Time, raft, the bus and proposals are replaced: the file
  * itself is part of this program, so that its judge can be called when the test says so. */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
 #include "node/cluster/member/daemon_parts.h"
 #include "node/cluster/member/heartbeat.c" /* NOLINT(bugprone-suspicious-include) */

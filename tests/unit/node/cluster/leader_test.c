@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The leader's loop: it never sleeps while there is something to do, nor spins when it cannot. */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
 #include "tests/unit/node/controllers.h"
 

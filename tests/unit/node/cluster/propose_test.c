@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A change's way to the leader and back. Raft, the bus and the clock are replaced; the file itself
  * is part of this program, so that its timer ticks when the test says so. */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
 #include "node/cluster/member/daemon_parts.h"
 #include "node/cluster/member/propose.c" /* NOLINT(bugprone-suspicious-include) */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* When a controller steps, and when it is released. Jobs run on real threads. */
-#include "controllers.h"
+#include "tests/unit/node/controllers.h"
 
 #include "base/base.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What status, plans and metrics say about off-site backups, and who may request one. */
-#include "placement.h"
+#include "tests/unit/node/placement.h"
 
 #include "node/frontend/web/metrics_offsite.h"
 #include "node/monitor/status/diagnose.h"

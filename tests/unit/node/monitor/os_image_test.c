@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a node reads about its OS image, and what status says of it. */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
 #include "base/fs/file.h"
 #include "node/common/os_image.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is read of a node's swap, and what status and plans say of it. None is turned on. */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
 #include "base/fs/file.h"
 #include "node/monitor/status/diagnose.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Certificates as users have them, the rules of renewal, settings, and the zone of DNS-01. */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
 #include "base/base.h"
 #include "base/fs/file.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The name server as a program sees it: questions and answers over real sockets on loopback. */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
 #include "node/network/dns/dns_internal.h"
 #include "node/network/dns/resolvers.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The names that specs give their services, within a stack and between stacks. */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
 #include "node/network/dns/names.h"
 #include "store/network/cluster_network.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
 #include "node/network/dns/names.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Deploys that cannot get their copies: the real store and scheduler, with the nodes' answers
  * given. */
-#include "replicated.h"
+#include "tests/unit/node/replicated.h"
 
 #include "node/plan/copies_check.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Placement by GPUs and CDI devices, from the deploy to the task. */
 #pragma GCC diagnostic ignored "-Wunused-function" /* helpers of placement.h */
-#include "placement.h"
+#include "tests/unit/node/placement.h"
 
 #include "base/container/device_request.h"
 #include "scheduler/placement/filter.h"

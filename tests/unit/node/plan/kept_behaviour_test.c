@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Manifests that release 0.10.0 has deployed, and that are deployed again. */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
 #include "cluster/api/api.h"
 #include "node/plan/kept_behaviour.h"

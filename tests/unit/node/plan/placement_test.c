@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Placement by host paths, devices, ties and volumes, from the deploy to the task. */
-#include "placement.h"
+#include "tests/unit/node/placement.h"
 
 #include "node/plan/stackplan.h"
 #include "scheduler/explain/why.h"

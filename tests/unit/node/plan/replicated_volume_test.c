@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Replicated volumes from the deploy to the task: the real store and scheduler, with the changes
  * that the nodes would make. */
-#include "replicated.h"
+#include "tests/unit/node/replicated.h"
 
 #include "base/reason.h"
 #include "node/monitor/notify/alerts.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a plan says about the loss of a node: the real store and scheduler, with the nodes' answers
  * given. */
-#include "replicated.h"
+#include "tests/unit/node/replicated.h"
 
 #include "node/plan/plan_facts.h"
 #include "node/plan/stackplan.h"

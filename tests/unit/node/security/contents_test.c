@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a member checks before it proposes a config or a secret. */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
 #include "node/common/daemon.h"
 #include "node/security/trust/contents.h"

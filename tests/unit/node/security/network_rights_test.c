@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Networks of other stacks: who may join them, and what happens when their stack goes. */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
 #include "node/security/auth/rights.h"
 #include "store/network/cluster_network.h"

@@ -4,7 +4,7 @@
  *
  * A new table of the state needs a row in tables[], and a new kind of thing one in things[].
  */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
 #include "base/base.h"
 #include "base/reason.h"

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How the runtime is told of registries: with the key, without it, after it came or changed. */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
 #include "base/err.h"
 #include "base/fs/file.h"
 #include "cluster/pki/keyring.h"
-#include "controllers.h"
 #include "node/cluster/member/daemon_parts.h"
 #include "node/common/daemon.h"
 #include "node/security/trust/daemon_parts.h"
 #include "node/security/trust/keys.h"
 #include "node/security/trust/registries.h"
 #include "runtime/common/registry.h"
+#include "tests/unit/node/controllers.h"
 
 #include <stdio.h>
 #include <string.h>

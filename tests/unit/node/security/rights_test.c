@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who may call what, and have what changed: every verb and every change, for every role, with and
  * without a scope. A verb or change that is new stands here, or it is for admins alone. */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
 #include "base/digest.h"
 #include "cluster/pki/identity.h"

@@ -6,7 +6,7 @@
  * A new field of a spec, a volume or a network needs a row in ways_out[] or stack_ways_out[], or
  * its name in harmless[].
  */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
 #include "base/base.h"
 #include "cluster/api/api.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who is behind a service's address and its published port while members come and go. What pings
  * say of them is replaced at link time. */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
 #include "node/common/daemon.h"
 #include "node/task/daemon_parts.h"

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* When the network's job runs, and when it reads the state anew. The job itself and the clock are
  * replaced: the file is part of this program, so that its timer fires when the test says so. */
-#include "../store/world.h"
+#include "tests/unit/store/world.h"
 
-#include "controllers.h"
 #include "node/task/agent/agent.h"
+#include "tests/unit/node/controllers.h"
 
 #include <uv.h>
 
