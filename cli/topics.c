@@ -72,7 +72,7 @@ const struct topic topics[] = {
      "once. {source: db_password, x-wherry: {env: NAME}} in a service's list makes it\n"
      "a variable. For files that sops has encrypted, see 'wherry secret key --help'.\n\n"
      "Changing the content creates a new version. Services that use it are updated one\n"
-     "task at a time, and 'wherry rollback' restores the old version.\n",
+     "task at a time, and 'wherry rollback SERVICE' restores the old version.\n",
      "guides/secrets.md"},
     {"updates", "how a deploy updates running tasks, and how to roll back",
      "A deploy replaces only the tasks that changed, one at a time. Each new task is\n"

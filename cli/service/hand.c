@@ -316,6 +316,25 @@ static int choose_rollback(struct cli *cli, const char *word, int64_t revision,
     return 0;
 }
 
+/* A password that was changed on purpose must not come back unnoticed. */
+static void warn_of_old_secrets(const char *name, const struct spec *before, const struct spec *now)
+{
+    for (const struct content_ref *r = now->secrets; r && r < now->secrets + now->secrets_n; r++) {
+        const char *at = strrchr(str_or_empty(r->source), '@');
+        for (size_t i = 0; at && i < before->secrets_n; i++) {
+            const char *was = str_or_empty(before->secrets[i].source);
+            const size_t len = (size_t)(at - r->source) + 1;
+            if (strncmp(was, r->source, len) != 0 ||
+                strtoll(was + len, NULL, 10) <= strtoll(at + 1, NULL, 10))
+                continue;
+            cli_warn("%s has version %s of secret %.*s again, instead of %s; the next deploy gives "
+                     "it the newest",
+                     name, at + 1, (int)len - 1, r->source, was + len);
+            break;
+        }
+    }
+}
+
 /* The default target need not be the revision just before, so say which one it is. */
 static void print_target(struct cli *cli, char *name)
 {
@@ -331,6 +350,9 @@ static void print_target(struct cli *cli, char *name)
                    str_or_empty(r->cause), str_or_empty(r->image));
     }
     fflush(stdout);
+    if (history.revisions_n > 1)
+        warn_of_old_secrets(name, &history.revisions[history.revisions_n - 2].spec,
+                            &history.revisions[history.revisions_n - 1].spec);
 }
 
 /* A rollback that cannot be foreseen says why itself, but --strict must not go on unchecked. */

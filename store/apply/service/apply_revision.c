@@ -252,7 +252,7 @@ bool service_revise_among(struct apply *apply, struct service *service, const st
         set_spec(service, spec);
     } else {
         const struct task_census census = take_census(apply, service);
-        if (str_equal(cause, CAUSE_DEPLOYED) && is_only_monitored(apply, service, &census))
+        if (cause_rollback_target(cause) == 0 && is_only_monitored(apply, service, &census))
             service->rollout = ROLLOUT_DONE;
         keep_revision(apply, service, &census);
         if (is_stable(service))

@@ -2,6 +2,8 @@
 /* A deploy that has succeeded is the one to go back to, however soon the next one follows. */
 #include "stage.h"
 
+#include "base/fs/file.h"
+
 STAGED_RUN(quick_deploys_roll_back_to_the_one_that_has_just_succeeded)
 {
     form_cluster_of(1);
@@ -33,4 +35,45 @@ STAGED_RUN(a_deploy_through_a_node_that_lags_is_not_taken_for_a_later_one)
         world->machines[N2].disk_full = false;
         expect(wherry_await(deploy)->status == 0);
     }
+}
+
+static void set_secret(const char *command, const char *value)
+{
+    cleanup_free char *path = machine_path(N1, "/root/key");
+    expect(file_write_fast(path, value, strlen(value), 0600, NULL) == 0);
+    succeeds(N1, "secret %s key key", command);
+}
+
+static void deploy_with_secret(int version)
+{
+    compose("app",
+            "services: {web: {image: web, environment: {SERVICE: web, V: %d}, secrets: [key]}}\n"
+            "secrets: {key: {external: true}}\n",
+            version);
+    succeeds(N1, "deploy -f app/compose.yaml");
+}
+
+/* The command has reported the second deploy as done while its rollout is still monitored. */
+STAGED_RUN(a_deploy_counts_as_good_if_a_secret_changes_right_after_it)
+{
+    form_cluster_of(1);
+    set_secret("create", "old");
+    deploy_with_secret(1);
+    deploy_with_secret(2);
+    set_secret("update", "new");
+    deploy_with_secret(3);
+    expect(lines(succeeds(N1, "rollback app"), "rolled back to [23],"));
+}
+
+STAGED_RUN(a_rollback_says_that_it_brings_an_old_secret_back)
+{
+    form_cluster_of(1);
+    set_secret("create", "old");
+    deploy_with_secret(1);
+    deploy_with_secret(2);
+    expect(!lines(succeeds(N1, "rollback app"), "secret"));
+    deploy_with_secret(3);
+    set_secret("update", "new");
+    pass_time(20000);
+    expect(lines(succeeds(N1, "rollback app"), "app.web has version 1 of secret key again"));
 }
