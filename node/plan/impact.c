@@ -284,6 +284,8 @@ static void explain(const struct view *view, const struct node *node, const stru
         buf_printf(out, "%s would stop and cannot be rescheduled: ", name);
     unplaced_explain(u, out);
     buf_puts(out, ".\n");
+    if (node->status == NODE_UP && u->refused[REFUSED_VOLUME] > 0)
+        buf_puts(out, "To keep it running, first run 'wherry volume move VOLUME NODE'.\n");
 }
 
 /* Copy the host paths of @view, without the homes that @node loses because it has nothing there. */

@@ -317,9 +317,8 @@ static void judge_restored(const struct diagnose_cluster *c, struct health_reply
             continue;
         /* The state does not tell whether the machine was wiped. */
         cleanup_free char *advice =
-            str_printf("if the data is gone, as after 'wherry machine rm', run 'wherry volume rm "
-                       "%s', or if a service uses it, 'wherry volume restore' or 'wherry volume "
-                       "abandon'; otherwise join that node again",
+            str_printf("join that node again; if the data is gone and no service needs it, run "
+                       "'wherry volume rm %s'",
                        v->name);
         diagnose_add(to, REASON_VOLUME_UNAVAILABLE, FINDING_WARNING, "volume", v->name, advice,
                      "its data was on %s, which was removed or has not joined since a restore",

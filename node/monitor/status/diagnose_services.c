@@ -320,6 +320,20 @@ static void say_fails(const struct looked *l, struct health_reply *to)
         blame_namesake(l, t->slot, t->node_id, to);
 }
 
+/* Return advice if a volume of the service waits for a node that is not in the cluster, or NULL. */
+static char *advise_on_removed_home(const struct looked *l)
+{
+    cleanup_datasets struct datasets all = data_of(l, l->after->slot);
+    for (const struct dataset *data = all.list; data && data < all.list + all.list_n; data++)
+        if (data->volume && !volume_is_replicated(data->volume) && data->copies_n > 0 &&
+            !dataset_copy_node(data->copies))
+            return str_printf(
+                "join %s again; if its data is lost, run 'wherry volume restore %s --at latest "
+                "--node NODE', or without a backup 'wherry volume abandon %s'",
+                data->copies->node_name, data->name, data->name);
+    return NULL;
+}
+
 /* Waiting is a note only while its end is on the way. Returns true if it is more than that. */
 static bool say_blocked(const struct looked *l, struct health_reply *to)
 {
@@ -331,6 +345,14 @@ static bool say_blocked(const struct looked *l, struct health_reply *to)
         unplaced_explain(l->after, &text);
         diagnose_add(to, REASON_WAITING_FOR_QUOTA, level_of_outage(l), "service", l->name,
                      "see 'wherry cluster quota ls'", "%s", text.data);
+        set_condition(l, "waiting", to);
+        return true;
+    }
+    cleanup_free char *way_out = advise_on_removed_home(l);
+    if (way_out) {
+        unplaced_explain(l->after, &text);
+        diagnose_add(to, REASON_WAITING_FOR_DEPENDENCY, level_of_outage(l), "service", l->name,
+                     way_out, "%s", text.data);
         set_condition(l, "waiting", to);
         return true;
     }

@@ -136,3 +136,14 @@ STAGED_RUN(abandon_cancels_a_restore_only_if_the_volume_has_no_other_data)
     succeeds(via, "volume abandon app_data");
     expect(db_machine() != home);
 }
+
+STAGED_RUN(abandon_and_restore_are_advised_while_a_removed_node_has_the_volume)
+{
+    const int home = deploy_with_volume();
+    expect(lines(wherry(N1, "node drain n%d", home + 1)->output, "wherry volume move"));
+    const int via = lose(home);
+    succeeds(via, "node rm --yes n%d", home + 1);
+    pass_time(5000);
+    const char *status = exits(1, via, "status");
+    expect(lines(status, "^Broken") && lines(status, "wherry volume restore app_data --at latest"));
+}

@@ -214,9 +214,8 @@ static void test_cluster(void **state)
                  "more -> start its daemon, or run 'wherry node rm n3' if it is "
                  "permanently lost\n"
                  "warning volume f: its data was on old, which was removed or has not joined since "
-                 "a restore -> if the data is gone, as after 'wherry machine rm', run 'wherry "
-                 "volume rm f', or if a service uses it, 'wherry volume restore' or 'wherry volume "
-                 "abandon'; otherwise join that node again\n"
+                 "a restore -> join that node again; if the data is gone and no service "
+                 "needs it, run 'wherry volume rm f'\n"
                  "note member n2: drained: its tasks are moved to other nodes -> run 'wherry node"
                  " activate n2'\n");
 }
