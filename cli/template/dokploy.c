@@ -122,6 +122,10 @@ static bool put_call(struct blueprint *b, const char *call, const char *label, s
             template_fail(app, ERR_INVALID, "invalid time in '${%.60s}'", call);
         buf_printf(out, "%" PRId64, str_equal(kind, "timestamps") ? ms / 1000 : ms);
     } else {
+        /* In a file, which has no label, "${name:16}" may be a script's. */
+        if (*label && *argument && !argument[strspn(argument, "0123456789")])
+            TEMPLATE_REPORT(app, warnings,
+                            "the generator '${%.60s}' is unknown, so .env has that as text", call);
         return false;
     }
     return true;

@@ -27,6 +27,43 @@ void template_find_required(struct app_template *app)
     yaml_each_scalar(app->compose, on_required_text, app);
 }
 
+struct empty_variables {
+    struct app_template *app;
+    char **names;
+    size_t names_n;
+};
+
+static void on_text_with_empty(void *data, struct yaml *scalar)
+{
+    struct empty_variables *empty = data;
+    const struct template_report *report = &empty->app->report;
+    struct variable_use use;
+    for (const char *text = scalar->text; variable_use_next(&text, &use);) {
+        bool is_known = use.sign != 0 || *str_or_empty(template_get(empty->app, use.name));
+        for (size_t i = 0; i < report->required_n; i++)
+            is_known |= str_equal(report->required[i], use.name);
+        if (!is_known)
+            template_list_add(&empty->names, &empty->names_n, "%s", use.name);
+    }
+}
+
+/* A template does not say whether its application works without them. */
+static void warn_of_empty_variables(struct app_template *app)
+{
+    struct empty_variables empty = {.app = app};
+    cleanup_buf struct buf names = BUF_INIT;
+    yaml_each_scalar(app->compose, on_text_with_empty, &empty);
+    for (size_t i = 0; i < empty.names_n; i++) {
+        buf_printf(&names, "%s%s", i ? ", " : "", empty.names[i]);
+        free(empty.names[i]);
+    }
+    free(empty.names);
+    if (names.len > 0)
+        TEMPLATE_REPORT(app, warnings,
+                        "these variables are empty, so set those that you need in .env: %.400s",
+                        names.data);
+}
+
 /* At a deploy, the user's environment counts before .env. */
 static void check_environment(struct app_template *app, const char *name)
 {
@@ -167,6 +204,7 @@ void template_review(struct app_template *app, const char *directory)
     }
     compose_errors_release(errors);
     yaml_each_scalar(app->compose, on_any_text, app);
+    warn_of_empty_variables(app);
     review_resources(app);
     for (size_t i = 0; i < project.services_n; i++) {
         review_access(app, &project.services[i]);

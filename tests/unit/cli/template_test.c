@@ -240,6 +240,18 @@ static void required_variables_are_listed(void **state)
     has(content_of("out/.env"), "\nPORT=80\nTOKEN=\n");
 }
 
+static void empty_variables_and_unknown_generators_get_warnings(void **state)
+{
+    (void)state;
+    assert_int_equal(dokploy(WEB
+                             "    environment: ['A=${A}', 'B=$B', 'C=${C:-}', 'D=${D}', 'E=$B']\n",
+                             "[config]\nenv = ['A=', 'D=${pasword:16}']\n"),
+                     0);
+    assert_int_equal(app.report.warnings_n, 2);
+    has(app.report.warnings[0], "${pasword:16}");
+    has(app.report.warnings[1], ": A, B");
+}
+
 static void what_would_read_or_write_elsewhere_is_refused(void **state)
 {
     static const char *const hostile[] = {
@@ -461,6 +473,7 @@ int main(void)
         CASE(the_users_values_win_and_arrive_unchanged),
         CASE(coolify_becomes_a_project),
         CASE(required_variables_are_listed),
+        CASE(empty_variables_and_unknown_generators_get_warnings),
         CASE(what_would_read_or_write_elsewhere_is_refused),
         CASE(what_reaches_further_is_a_risk),
         CASE(a_file_cannot_take_the_place_of_the_projects_own),
