@@ -10,6 +10,7 @@
 #include "cli/cluster/backup_file.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
+#include "cli/text/confirm.h"
 #include "cli/text/part_file.h"
 #include "cli/text/progress.h"
 #include "cli/text/units.h"
@@ -149,6 +150,16 @@ static int run_backup(struct cli *cli, const void *options, int words_n, char **
     if (standard && isatty(STDOUT_FILENO))
         return err_set(err, ERR_INVALID,
                        "refusing to write a backup to a terminal: redirect it to a file");
+    /* A bare word may have been meant as a subcommand or a stack. Scripts cannot be asked. */
+    const bool is_bare = !standard && !cli->json && !strpbrk(words[0], "./");
+    if (is_bare && cli->command == &command_backup && confirm_is_possible()) {
+        cleanup_free char *warning =
+            str_printf("'%.60s' is not a backup command (see 'wherry backup --help'). As a file "
+                       "name, it gets the cluster state, without any volume data.",
+                       words[0]);
+        if (confirm(warning, "write that file", err) < 0)
+            return err->code;
+    }
     progress_init(&progress, stderr);
     int rv = standard ? fetch(cli, STDOUT_FILENO, &progress, &header, &size, err)
                       : backup_to_file(cli, words[0], o->force, &progress, &header, &size, err);
@@ -163,8 +174,7 @@ static int run_backup(struct cli *cli, const void *options, int words_n, char **
         printf("%s: cluster %s at index %" PRId64 ", %" PRId64 " service%s, %s.\n", words[0],
                header.cluster, header.index, header.services, plural(header.services),
                units_size(size, text));
-    /* A bare word may have been meant as a subcommand or a stack. */
-    if (!standard && !cli->json && !strpbrk(words[0], "./"))
+    if (is_bare)
         cli_warn("wrote the file ./%s, which has no volume data; for off-site backups, see "
                  "'wherry backup --help'",
                  words[0]);

@@ -280,5 +280,8 @@ test_case "the next shows only the new one" has_but_lacks SECOND FIRST at_termin
 test_case "and counts the others" has_but_lacks "[0-9] earlier warnings" SECOND at_terminal deploy
 test_case "a plan shows them all" has_but_lacks FIRST earlier at_terminal plan
 test_case "so does a script" has_but_lacks FIRST earlier env XDG_CACHE_HOME="$LAB_RUN/cache" "$WHERRY" -H "unix://$LAB_RUN/1/wherry.sock" deploy -f "$LAB_RUN/idle.yaml"
+asks_first() { echo n | script -qec "cd $LAB_RUN/cache && $WHERRY -H unix://$LAB_RUN/1/wherry.sock backup nightly" /dev/null; }
+test_case "at a terminal, a word after backup is not taken for a file unasked" says 'not a backup command' asks_first
+test_case "and nothing is written" [ ! -e "$LAB_RUN/cache/nightly" ]
 test_case "garbage on the socket does no harm" garbage
 finish
