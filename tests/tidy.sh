@@ -3,7 +3,7 @@
 # tidy.sh [FILE...]: clang-tidy, as .clang-tidy says, on the C files that were added since 0.8.0, or on those among FILE.
 # A renamed file is not new (new_files.sh). Without the history there is nothing to compare with, and nothing is checked.
 # LONG=10 has the analyzer follow about as many paths as by default, which takes five times as long.
-# QUICK=1 runs the analyzer only on files that changed since the last release; the others get the other checks.
+# QUICK=1 runs the analyzer only on files whose code changed since the last release; the others get the other checks.
 cd "$(dirname "$0")/.." || exit 2
 since=22d5497 last_release=2e1982f
 
@@ -60,7 +60,7 @@ export -f tidy check check_lightly
 
 analyzed=$files
 if [ -n "${QUICK:-}" ]; then
-    changed=$(SINCE=$last_release tests/changed.sh files) || exit 2
+    changed=$(SINCE=$last_release tests/changed.sh code) || exit 2
     analyzed=$(grep -xF "$changed" <<<"$files")
     mapfile -t others < <(grep -vxF "$changed" <<<"$files")
     light=$(grouped "${others[@]}") || exit 2
