@@ -24,9 +24,9 @@ struct key {
     const struct key *items;
 };
 
-#define KEY(key)            .to = key
-#define KEY_AS(key, as)     .to = key, .form = FORM_##as
-#define ITEMS(key, kind)    .to = key, .items = kind##_keys
+#define KEY(key)            .to = (key)
+#define KEY_AS(key, as)     .to = (key), .form = FORM_##as
+#define ITEMS(key, kind)    .to = (key), .items = kind##_keys
 #define NO_KEY              .to = NULL
 #define ROW(path, key, ...) {path, key},
 

@@ -43,6 +43,7 @@ enum sleep_state {
 };
 
 /* Times are boot times, and 0 is none. */
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): its fields are grouped by meaning */
 struct sleeper {
     struct agent *agent;
     struct sleepers *all;

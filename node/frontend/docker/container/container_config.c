@@ -35,14 +35,14 @@ struct config_reading {
 
 struct config_field {
     const char *path;
-    bool is_copied; /* It means the same as the member at @offset of struct spec. */
+    bool is_copied;        /* It means the same as the member at @offset of struct spec. */
+    bool shows_tasks_only; /* @show is not used for a container of `docker run`. */
     enum field_kind kind;
     size_t offset, count_offset;
     /* Read what a copy does not cover, and set r->err if it is invalid. */
     void (*read)(struct config_reading *r, const struct config_field *f);
     /* Return the value in place of the copy, or NULL to leave the default. */
     json_t *(*show)(const struct spec *spec, const struct config_field *f);
-    bool shows_tasks_only;
 };
 
 /* --- fields that are copied ------------------------------------------------------------------- */
