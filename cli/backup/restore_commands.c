@@ -20,9 +20,10 @@ static int suggest_volume(struct cli *cli, const char *name, struct err *err)
     const struct err was = *err;
     if (!volume.known.name)
         return was.code;
-    return err_set_from(
-        err, &was, was.code,
-        "that is a volume, not a stack: run 'wherry volume restore %.150s --at latest'", name);
+    return err_set_from(err, &was, was.code,
+                        "that is a volume, not a stack: run 'wherry volume restore %.100s --at "
+                        "latest', and add --path for a single file",
+                        name);
 }
 
 static int run_stack(struct cli *cli, const void *options, int words_n, char **words,

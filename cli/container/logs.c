@@ -257,7 +257,7 @@ static void say_nothing(const struct logs_options *o, const char *name)
 {
     bool none_wanted = o->tail.given && o->tail.value == 0;
     if (!o->follow && !none_wanted)
-        cli_warn("no logs for %s%s; run 'wherry why %s' to check whether it is running", name,
+        cli_warn("no logs for %s%s; if it should have written some, see 'wherry why %s'", name,
                  o->since || o->until ? " in that time range" : "", name);
 }
 

@@ -39,7 +39,9 @@ int restic_layout_no_entry(const char *entry, struct err *err)
     /* Users name a file by its path in the volume. */
     entry = str_or_empty(entry);
     entry += str_starts(entry, "data/") ? strlen("data/") : 0;
-    return err_set(err, ERR_NOTFOUND, "no such file in the backup: %.180s", entry);
+    return err_set(err, ERR_NOTFOUND,
+                   "no such file in the backup: %.150s (paths start at the top of the volume)",
+                   entry);
 }
 
 char *restic_layout_pattern(const char *path)
