@@ -145,7 +145,10 @@ static int insert_trigger(struct dockerfile *file, size_t stage, int64_t at, con
         return dockerfile_error(file, line, err, "%s", why.msg);
     if (parsed.steps_n != 1 || str_equal(parsed.steps->keyword, "FROM") ||
         str_equal(parsed.steps->keyword, "ONBUILD"))
-        return dockerfile_error(file, line, err, "invalid ONBUILD step '%.60s'", text);
+        return dockerfile_error(
+            file, line, err,
+            "invalid ONBUILD step '%.60s': expected one instruction other than FROM or ONBUILD",
+            text);
     if (file->steps_n == DOCKERFILE_STEPS_MAX)
         return dockerfile_error(file, line, err, "too many instructions (limit %d)",
                                 DOCKERFILE_STEPS_MAX);

@@ -101,7 +101,7 @@ int tree_item_decode(struct tree_bytes *bytes, struct tree_item *ret, struct err
     if (!is_whole || !path || !link || !take_bytes(bytes, &data) || n[ITEM_KIND] == TREE_END ||
         n[ITEM_KIND] > TREE_REMOVE || n[ITEM_UID] >= UINT32_MAX || n[ITEM_GID] >= UINT32_MAX ||
         n[ITEM_SIZE] > INT64_MAX || n[ITEM_OFFSET] > INT64_MAX)
-        return err_set(err, ERR_CORRUPT, "invalid description of a file");
+        return err_set(err, ERR_CORRUPT, "invalid file metadata in the data being copied");
     *ret = (struct tree_item){
         .kind = (enum tree_item_kind)n[ITEM_KIND],
         .path = path,

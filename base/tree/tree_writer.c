@@ -162,7 +162,8 @@ static int write_data(struct tree_writer *w, const struct tree_item *item, struc
 {
     const int punch = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
     if (w->file < 0)
-        return err_set(err, ERR_CORRUPT, "data arrived that belongs to no file");
+        return err_set(err, ERR_CORRUPT,
+                       "invalid copy stream: received file data without a file header");
     if (item->kind == TREE_HOLE)
         return fallocate(w->file, punch, item->offset, item->size) < 0
                    ? err_errno(err, errno, "make a hole in a file")
@@ -225,7 +226,8 @@ static int put_tree_entry(struct tree_writer *w, const struct tree_item *item,
     const bool patches = item->kind == TREE_UPDATE && S_ISREG(item->mode);
     const bool stays = patches || (S_ISDIR(item->mode) && S_ISDIR(found->st_mode));
     if (patches && !S_ISREG(found->st_mode))
-        return err_set(err, ERR_CORRUPT, "the first copy of %.150s is gone", item->path);
+        return err_set(err, ERR_CORRUPT, "cannot update %.150s: the file copied earlier is missing",
+                       item->path);
     if (found->st_mode && !stays && file_remove_at(w->parent, name, err) < 0)
         return err->code;
     if (S_ISDIR(item->mode))
@@ -259,7 +261,9 @@ int tree_writer_put(struct tree_writer *w, const struct tree_item *item, struct 
     if (rv < 0 && removes && is_gone(-rv))
         return 0;
     if (rv == -ENOTDIR)
-        return err_set(err, ERR_CORRUPT, "'%.150s' is below a link or a file", item->path);
+        return err_set(err, ERR_CORRUPT,
+                       "cannot write '%.150s': a parent in its path is a link or a file",
+                       item->path);
     if (rv < 0 || (fstatat(w->parent, base_name(item->path), &found, AT_SYMLINK_NOFOLLOW) < 0 &&
                    errno != ENOENT))
         return err_errno(err, rv < 0 ? -rv : errno, "open %.150s", item->path);

@@ -188,7 +188,9 @@ const struct offsite_target_info *local_prune_find_target(const struct local_pru
         err_set(err, ERR_INVALID,
                 "target %s is not append-only, so the nodes prune it: omit --repo", found->name);
     else
-        err_set(err, ERR_NOTFOUND, "no target has that repository (see 'wherry backup target ls')");
+        err_set(err, ERR_NOTFOUND,
+                "no backup target uses the repository given with --repo (see 'wherry backup target "
+                "ls')");
     return NULL;
 }
 

@@ -135,8 +135,9 @@ static int judge(const struct restore_info *r, struct err *err)
         return 0;
     }
     if (!str_equal(r->phase, "failed"))
-        cli_warn("it is retried until you restore another backup or run 'wherry volume %s %s'",
-                 r->no_other_data ? "abandon" : "cancel", r->name);
+        cli_warn(
+            "the restore is retried until you restore another backup or run 'wherry volume %s %s'",
+            r->no_other_data ? "abandon" : "cancel", r->name);
     if (r->code != 0) {
         err_from_peer(err, r->code, r->error, r->reason, r->name);
         return str_equal(r->origin, "move")

@@ -112,7 +112,7 @@ static int await_services(struct cli *cli, const struct git_stack *row, struct e
     cleanup_of(service_list_reply) struct service_list_reply list = {0};
     if (!*str_or_empty(row->deployed))
         return err_set(err, ERR_CONFLICT,
-                       "a later deploy replaced this one, and took the stack over");
+                       "a later deploy replaced this one, so the stack no longer runs this commit");
     if (cli_brief(cli, "service.list", &(struct filter_request){row->name}, &list, err) < 0)
         return err->code;
     cleanup_free const char **names = mem_alloc(list.services_n, sizeof(char *));

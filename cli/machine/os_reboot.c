@@ -65,7 +65,8 @@ int os_reboot_await_trial(struct machine *m, struct os_slots *slots, struct err 
         machine_say(m, "waiting for the trial of %s to end", slots->running.version);
         if (clock_boot_ms() > end_ms)
             return err_set(err, ERR_TIMEOUT,
-                           "%.63s is still on trial: see 'wherry machine os status'",
+                           "%.63s is still on trial (the node has not yet confirmed that this OS "
+                           "version is healthy): see 'wherry machine os status'",
                            slots->running.version);
         sleep(POLL_SECONDS);
         os_slots_read(m, slots, &rebooting);
@@ -89,7 +90,8 @@ static int await_outcome(const struct os_reboot *r, struct machine *m, const cha
             rv = err_set(err, ERR_TIMEOUT, "it has not rebooted");
         } else if (rv == 0 && now->on_trial) {
             machine_say(m, "%s is on trial", now->running.version);
-            rv = err_set(err, ERR_TIMEOUT, "it is still on trial");
+            rv = err_set(err, ERR_TIMEOUT,
+                         "it is still on trial (the OS version is not yet confirmed as healthy)");
         }
         if (rv == 0)
             return 0;
@@ -98,7 +100,8 @@ static int await_outcome(const struct os_reboot *r, struct machine *m, const cha
         if (task_hold_is_interrupted() && !must_see_it_back(r, m))
             return err_set(err, ERR_CANCELED, "interrupted");
         if (task_hold_is_interrupted() && !warned) {
-            cli_warn("stopping as soon as %s is back", m->name);
+            cli_warn("interrupted: waiting for %s to finish rebooting before this command exits",
+                     m->name);
             warned = true;
         }
     }
@@ -152,7 +155,7 @@ static int prepare(const struct os_reboot *r, struct machine *m, struct err *err
         restart_safety_await_copies(m, err) < 0) {
         if (!r->best_effort || task_hold_is_interrupted())
             return err->code;
-        cli_warn("%s is rebooted without a full drain: %s", m->name, err->msg);
+        cli_warn("rebooting %s although it could not be fully drained: %s", m->name, err->msg);
     }
     if (task_hold_node(r->hold, m, true, err) == 0)
         return 0;

@@ -35,7 +35,9 @@ int os_slots_parse(const struct buf *status, const char *node, struct os_slots *
 {
     cleanup_free char *slot = script_value(status, "slot");
     if (!str_equal(slot, "a") && !str_equal(slot, "b"))
-        return err_set(err, ERR_CORRUPT, "'wherry-slot status' does not name the running slot");
+        return err_set(err, ERR_CORRUPT,
+                       "cannot tell which of its two OS partitions the node booted from: "
+                       "unexpected output from 'wherry-slot status'");
     *ret = (struct os_slots){
         .node = str_copy(node),
         .boot_id = script_value(status, "boot"),

@@ -104,7 +104,9 @@ void task_hold_unpause(struct task_hold *hold, struct machine *m)
     if (hold->level < NODE_HOLD_LEVEL)
         activate(hold, m->name);
     else if (renew_hold(hold, m, &err) < 0)
-        cli_warn("%s stays paused until the time for its restart is over: %s", m->name, err.msg);
+        cli_warn(
+            "cannot unpause node %s; it gets no new tasks until its restart timeout expires: %s",
+            m->name, err.msg);
 }
 
 static int pause_others(struct task_hold *hold, struct machine *m, bool reboot, struct err *err)
@@ -145,7 +147,9 @@ void task_hold_release_node(struct task_hold *hold)
     /* After an interruption the node may still be away, so its hold is left to expire. */
     if (end.name && !task_hold_is_interrupted() &&
         cli_call(hold->cli, "node.hold", &end, &(struct empty){0}, &err) < 0)
-        cli_warn("%s stays held until the time for its restart is over: %s", end.name, err.msg);
+        cli_warn("cannot turn failover back on for node %s; it stays off until the restart timeout "
+                 "expires: %s",
+                 end.name, err.msg);
     for (size_t i = 0; i < hold->paused_n; i++) {
         activate(hold, hold->paused[i]);
         free(hold->paused[i]);

@@ -58,7 +58,8 @@ static int check_request(const struct build_options *o, const char *example, str
     struct utsname system;
     uname(&system);
     if (!*str_or_empty(o->output))
-        return err_set(err, ERR_INVALID, "specify where to write it, as in: -o %s", example);
+        return err_set(err, ERR_INVALID, "specify where to write the output, as in: -o %s",
+                       example);
     if (o->arch && !is_amd64(o->arch))
         return err_set(err, ERR_UNSUPPORTED,
                        "unsupported architecture '%.20s': the OS image is only available for amd64",

@@ -32,7 +32,8 @@ static int run_here(const char *const *argv, struct buf *out, struct err *err)
     cleanup_subprocess struct subprocess child = {.argv = argv};
     cleanup_buf struct buf notes = BUF_INIT;
     if (geteuid() != 0)
-        return err_set(err, ERR_DENIED, "the slots can only be accessed as root");
+        return err_set(err, ERR_DENIED,
+                       "accessing this machine's OS partitions requires root: use sudo");
     if (subprocess_run(&child, err) < 0 || script_outcome(&child, &notes, err) < 0)
         return err->code;
     for (char *rest = notes.data; rest && *rest;)

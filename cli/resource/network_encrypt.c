@@ -191,11 +191,12 @@ static int run_encrypt(struct cli *cli, const void *options, int words_n, char *
         printf("Not ready: %s. See 'wherry status'.\n", late.data);
     if (!wait || late.len == 0)
         return 0;
-    return err_set_reason(err, ERR_TIMEOUT, REASON_ENCRYPTION_PENDING, NULL,
-                          "%.100s did not switch yet, and keep trying: %s", late.data,
-                          info.mode == ENCRYPTION_OFF
-                              ? "see 'wherry status'"
-                              : "open 7400/udp between them, and see 'wherry status'");
+    return err_set_reason(
+        err, ERR_TIMEOUT, REASON_ENCRYPTION_PENDING, NULL,
+        "%.100s did not switch yet; the nodes keep trying to change the encryption mode: %s",
+        late.data,
+        info.mode == ENCRYPTION_OFF ? "see 'wherry status'"
+                                    : "open 7400/udp between them, and see 'wherry status'");
 }
 
 const struct command command_network_encrypt = {

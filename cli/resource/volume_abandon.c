@@ -311,8 +311,8 @@ static int abandon_file(const struct abandoning *a, const char *name, struct err
         is_lost = misses_changes(a, file, file->services[i]);
     if (!is_lost)
         return err_set(err, ERR_CONFLICT,
-                       "no task misses the changes to %.100s, which are on %.60s; to give them up "
-                       "anyway, add --force",
+                       "no task is waiting for the changes to %.100s, which are on %.60s; to "
+                       "abandon them anyway, add --force",
                        name, file->homes[0]);
     if (forget_home(a, name, err) < 0)
         return err->code;

@@ -80,9 +80,10 @@ int volume_switch(struct cli *cli, const struct volume_info *volume, char *node,
         buf_puts(&shown, state.data);
         deadline = clock_boot_ms() + (timeout_ms > 0 ? timeout_ms : SWITCH_TIMEOUT_MS);
     } while (clock_boot_ms() < deadline);
-    return err_set(err, ERR_TIMEOUT,
-                   "volume %.100s is not on %.60s yet, but is still to move: see 'wherry status'",
-                   volume->name, node);
+    return err_set(
+        err, ERR_TIMEOUT,
+        "volume %.100s is not on %.60s yet; the move is still pending: see 'wherry status'",
+        volume->name, node);
 }
 
 void volume_await_removal(struct cli *cli, const char *name)

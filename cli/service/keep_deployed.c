@@ -89,8 +89,9 @@ static int keep_image(const struct versions *v, const struct compose_project *ed
             built = &deployed->services[i].spec;
     /* A build with image: is skipped if that image exists, and then nothing was built. */
     if (!built && build && !(build->named && str_equal(v->deployed->image, spec->image)))
-        return err_set(err, ERR_UNSUPPORTED, "%.63s: no deployed service has its built image",
-                       v->name);
+        return err_set(
+            err, ERR_UNSUPPORTED,
+            "%.63s: its image must be built, because no deployed service runs that image", v->name);
     if (!built)
         return 0;
     free(spec->image_digest);

@@ -107,7 +107,7 @@ static int read_before(struct stored_update *u, struct cli *cli, struct err *err
         return 0;
     return err_set(err, ERR_CONFLICT,
                    "the stored files do not give the same result on the node as on the command "
-                   "line, which may be of another version");
+                   "line, possibly because their Wherry versions differ");
 }
 
 static char *path_of(const struct stored_update *u, const char *name)

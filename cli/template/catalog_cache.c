@@ -72,9 +72,11 @@ int catalog_cache_get(const char *url, char **ret_directory, int *ret_lock, stru
     char name[DIGEST_HEX + 1], ago[UNITS_TEXT];
     struct stat st;
     if (!top)
-        return err_set(err, ERR_INVALID,
-                       "there is no place for the catalog: set XDG_CACHE_HOME, or set HOME to your "
-                       "own directory");
+        return err_set(
+            err, ERR_INVALID,
+            "there is no cache directory for the template catalog: set XDG_CACHE_HOME, or "
+            "set HOME to your "
+            "own directory");
     if (file_mkdirs(top, 0700, err) < 0)
         return err->code;
     digest_of(url, strlen(url), digest);

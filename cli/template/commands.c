@@ -221,9 +221,10 @@ static int run_new(struct cli *cli, const void *options, int words_n, char **wor
     cleanup_free char *stack = compose_plain_name(path_name(real ? real : directory));
     struct app_template app = {.stack = stack};
     if (!name_is_valid(stack))
-        return err_set(err, ERR_INVALID,
-                       "the directory names the stack, so '%.100s' must have a letter or digit",
-                       directory);
+        return err_set(
+            err, ERR_INVALID,
+            "the stack is named after the directory, so '%.100s' must have a letter or digit",
+            directory);
     const int rv = create_project(options, words[0], directory, &app, err);
     if (rv == 0 && cli->json)
         cli_print_json_one(cli, &template_report_type, &app.report);

@@ -85,7 +85,9 @@ static int check_all(const struct forward_auth *auth, const char *own, struct er
         return err_set(err, ERR_INVALID,
                        "invalid path '%.100s': expected one such as /api/authz/forward-auth", path);
     if (*callback && is_within(own, callback))
-        return err_set(err, ERR_INVALID, "callback %.100s would take all requests of the route",
+        return err_set(err, ERR_INVALID,
+                       "callback %.100s would send all requests of the route to the auth service; "
+                       "use a more specific path",
                        callback);
     if (auth->headers_n > FORWARD_AUTH_LIST_MAX || auth->exempt_n > FORWARD_AUTH_LIST_MAX)
         return err_set(err, ERR_INVALID, "too many headers or exempt paths (limit %d)",

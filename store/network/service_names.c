@@ -76,7 +76,8 @@ static int check_ports(const struct spec *spec, struct err *err)
     }
     if (service_ports_translate(spec) && without_address(spec))
         return err_set(err, ERR_INVALID,
-                       "service-ports: %s has no address that could translate ports",
+                       "service-ports: %s has no address (virtual IP), which is required to map a "
+                       "port to a different target",
                        without_address(spec));
     return 0;
 }
@@ -109,8 +110,9 @@ static int check_names(const struct spec *spec, struct err *err)
         if (check_name("domains", spec->domains[i], err) < 0)
             return err->code;
     if (spec->names_n + spec->domains_n > 0 && *str_or_empty(spec->network_of))
-        return err_set(err, ERR_INVALID,
-                       "names and domains belong to the service whose network this one shares");
+        return err_set(
+            err, ERR_INVALID,
+            "names and domains must be set on the service whose network this one shares");
     return 0;
 }
 

@@ -34,7 +34,9 @@ int secret_variable_check(const struct content_ref *ref, struct err *err)
                        "the format of variable %.64s is too long (limit %d bytes)", name,
                        FORMAT_BYTES_MAX);
     if (*format && secret_variable_is_list(ref))
-        return err_set(err, ERR_INVALID, "the variables %.64s cannot have a format", name);
+        return err_set(
+            err, ERR_INVALID,
+            "the variables %.64s cannot have a format: it applies only to a single variable", name);
     if (*format && !strstr(format, SECRET_PLACEHOLDER))
         return err_set(err, ERR_INVALID,
                        "the format of variable %.64s must contain " SECRET_PLACEHOLDER, name);

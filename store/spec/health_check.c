@@ -83,7 +83,8 @@ int health_checks_validate(const struct spec *spec, const char *object, struct e
     for (size_t i = 0; i < ARRAY_SIZE(all); i++) {
         const struct health_spec *health = all[i].check;
         if (!has_valid_numbers(health, health == &spec->health))
-            return err_set(err, ERR_INVALID, "%s: %s: a time or a count is out of range", object,
+            return err_set(err, ERR_INVALID,
+                           "%s: %s: an interval, timeout or retry count is out of range", object,
                            all[i].name);
         if (health->probe == PROBE_COMMAND)
             continue;

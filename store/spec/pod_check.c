@@ -38,7 +38,8 @@ static int check_mount(const struct spec *spec, const struct mount_spec *m, stru
     const char *target = str_or_empty(m->target);
     bool owns = *str_or_empty(m->uid) || *str_or_empty(m->gid) || m->mode != 0;
     if (!is_step(spec, m->step))
-        return err_set(err, ERR_INVALID, "volumes: %.100s belongs to no pre_start step", target);
+        return err_set(err, ERR_INVALID,
+                       "volumes: %.100s refers to a pre_start step that does not exist", target);
     if (owns && m->kind != MOUNT_VOLUME)
         return err_set(err, ERR_INVALID, "volumes: %.100s: only a volume has uid, gid and mode",
                        target);
@@ -89,7 +90,10 @@ static int check_scratch(const struct spec *spec, size_t index, struct err *err)
     if (s->size_bytes < 0 || s->size_bytes > MEMORY_BYTES_MAX || (s->size_bytes && !s->memory))
         return err_set(err, ERR_INVALID, "%s: a size requires 'memory: true'", name);
     if (!is_id(s->gid) || !is_step(spec, s->step))
-        return err_set(err, ERR_INVALID, "%s: invalid gid or step", name);
+        return err_set(err, ERR_INVALID,
+                       "%s: gid must be a numeric group ID, and the mount must belong to the "
+                       "service or one of its pre_start steps",
+                       name);
     if (is_target_taken(spec, index))
         return err_set(err, ERR_INVALID, "duplicate mount point %.100s", target);
     for (size_t i = 0; i < index; i++)
@@ -139,7 +143,8 @@ int pod_validate(const struct spec *spec, struct err *err)
         const struct content_ref *ref =
             i < spec->configs_n ? &spec->configs[i] : &spec->secrets[i - spec->configs_n];
         if (!is_step(spec, ref->step))
-            return err_set(err, ERR_INVALID, "%.100s belongs to no pre_start step",
+            return err_set(err, ERR_INVALID,
+                           "config or secret %.100s refers to a pre_start step that does not exist",
                            str_or_empty(ref->source));
     }
     for (size_t i = 0; i < spec->scratch_n; i++)

@@ -95,7 +95,8 @@ static int check_settings(const struct spec *spec, const char *object, struct er
 int stateful_validate(const struct spec *spec, const char *object, struct err *err)
 {
     if (!spec->stateful.on && !record_equal(&stateful_type, &spec->stateful, &(struct stateful){0}))
-        return err_set(err, ERR_INVALID, "%s: stateful has settings, but is off", object);
+        return err_set(err, ERR_INVALID,
+                       "%s: stateful options are set, but the service is not stateful", object);
     if (spec->stateful.on && check_settings(spec, object, err) < 0)
         return err->code;
     for (size_t i = 0; i < spec->mounts_n; i++)

@@ -23,7 +23,9 @@ void compose_read_backoff(struct reader *r, const struct yaml *value, void *obje
     compose_section(r, value, backoff_keys, ARRAY_SIZE(backoff_keys), policy);
     if (value->kind == YAML_MAP &&
         (policy->delay_ms == 0 || policy->max_delay_ms < policy->delay_ms))
-        compose_error(r, value, "requires a 'first' above 0, and a 'max' that is at least as long");
+        compose_error(r, value,
+                      "invalid restart delays: expected 'first' above 0, and 'max' at least as "
+                      "long as 'first'");
 }
 
 void compose_read_deploy_hook(struct reader *r, const struct yaml *value, void *object)

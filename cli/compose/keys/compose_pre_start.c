@@ -119,7 +119,8 @@ static void read_step(struct reader *r, const struct yaml *node, struct compose_
     if (own->command_n == 0 && !s.draft.image && !own->entrypoint_set)
         compose_error(r, node, "requires command: or image:");
     if (own->options.tmpfs_n > 0)
-        compose_error(r, node, "a step cannot mount a tmpfs; use scratch: with 'memory: true'");
+        compose_error(r, node,
+                      "a pre_start step cannot mount a tmpfs; use scratch: with 'memory: true'");
     if (spec->mounts_n + own->mounts_n > COMPOSE_MOUNTS_MAX)
         compose_error(r, node, "too many mounts (limit %d per service)", COMPOSE_MOUNTS_MAX);
     add_step(spec, &s);

@@ -72,7 +72,8 @@ static void read_hostname(struct reader *r, const struct yaml *value, void *obje
     size_t len = strlen(str_or_empty(*name));
     if (*name && strstr(*name, "{{")) {
         compose_warn(r, value,
-                     "Swarm templates are not expanded; each task's host name is SERVICE-SLOT");
+                     "Swarm templates are not expanded; each task's host name is SERVICE-SLOT, "
+                     "where SLOT is the replica number");
         free(steal(name));
     }
     if (*name && (len == 0 || len > 63 || strspn(*name, letters) != len || (*name)[0] == '-'))

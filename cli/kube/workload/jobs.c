@@ -97,7 +97,8 @@ static void translate_suspend(struct workload *w, const struct yaml *spec)
         return;
     const struct yaml *at = kube_get(w->k, spec, "suspend");
     kube_put_text(w->k, w->pod->service, "x-wherry.schedule", at, COMPOSE_SCHEDULE_NEVER);
-    kube_warn(w->k, at, "it gets a schedule that never comes; start it with 'wherry job run %s.%s'",
+    kube_warn(w->k, at,
+              "a suspended job never runs automatically; start it with 'wherry job run %s.%s'",
               w->k->stack, w->pod->name);
 }
 

@@ -124,8 +124,8 @@ static void list_downward(struct listing *l, const struct yaml *source)
         if (template_has_reference(template)) {
             file.text = l->mount->container->workload->object->name;
             kube_warn(k, item,
-                      "all replicas get the same file, with the text '%.63s'; use a variable for a "
-                      "value of the pod's own",
+                      "all replicas get the same file, with the text '%.63s'; use an environment "
+                      "variable for a value that differs per pod",
                       file.text);
         }
         add_file(l, file);

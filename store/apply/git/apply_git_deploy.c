@@ -212,8 +212,8 @@ static int claim_preview(struct apply *apply, const struct change_stack_deploy *
     if (!row->owns_stack &&
         (change->expected_revision != 0 || git_stack_has_slot_data(apply->store, row->name)))
         return err_set_reason(err, ERR_EXISTS, REASON_STACK_EXISTS, row->name,
-                              "stack %s, or data of it, exists already; remove that, or rename the "
-                              "branch",
+                              "stack %s, or data left from it, exists already; remove that, or "
+                              "rename the branch to give the preview another name",
                               row->name);
     row->owns_stack = true;
     return claim_volumes(apply, change, row, err);

@@ -26,7 +26,7 @@ static int find_or_create(struct apply *apply, const char *target,
     if (offsite_job_find(apply->store, target, key->kind, key->item, ret) == 0)
         return 0;
     if (store_count(apply->store, TABLE_OFFSITE_JOB) >= OFFSITE_JOBS_MAX)
-        return err_set(err, ERR_TOOBIG, "too many things to back up (limit %d)", OFFSITE_JOBS_MAX);
+        return err_set(err, ERR_TOOBIG, "too many backup jobs (limit %d)", OFFSITE_JOBS_MAX);
     *ret = (struct offsite_job){.id = apply_next_id(apply),
                                 .name = offsite_job_name(target, key->kind, key->item),
                                 .target = str_copy(target),
@@ -248,7 +248,8 @@ static int check_exclusion(struct apply *apply, const char *target, bool is_prun
     }
     record_free_list(&offsite_job_type, jobs, n);
     if (rv == 0 && is_prune && offsite_restore_reads(apply, target))
-        return err_set(err, ERR_BUSY, "a restore needs target %s", target);
+        return err_set(err, ERR_BUSY,
+                       "cannot prune backup target %s while a restore is reading from it", target);
     return rv;
 }
 

@@ -579,8 +579,8 @@ static int claim(struct apply *apply, struct offsite_restore *row, const struct 
     offsite_restore_place(apply->store, row, &place);
     if (row->phase == RESTORE_HELD || node->witness ||
         (place.node_id != node->id && !place.anywhere))
-        return err_set(err, ERR_CONFLICT, "%.130s is not restored on %s", row->destination,
-                       node->name);
+        return err_set(err, ERR_CONFLICT, "the restore of %.130s is not assigned to node %s",
+                       row->destination, node->name);
     if (row->node_id == node->id &&
         str_equal(str_or_empty(row->storage), str_or_empty(place.storage)))
         return 0;
@@ -743,7 +743,7 @@ int offsite_restore_progress(struct apply *apply, const struct change_offsite_re
     cleanup_of(offsite_restore) struct offsite_restore row = {0};
     cleanup_of(node) struct node node = {0};
     if (change->restores_n != 1)
-        return err_set(err, ERR_INVALID, "a node reports one restore at a time");
+        return err_set(err, ERR_INVALID, "invalid progress report: expected exactly one restore");
     if (apply_get(apply, TABLE_NODE, change->node_id, &node, err) < 0 ||
         apply_get(apply, TABLE_OFFSITE_RESTORE, change->restores->id, &row, err) < 0)
         return err->code;

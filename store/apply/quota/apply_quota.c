@@ -101,7 +101,7 @@ static int cover_token(struct apply *apply, struct stack_quota *quota, struct er
                             quota->name);
     else if (tokens[i].stacks_n == 0)
         rv = err_set(err, ERR_INVALID,
-                     "token %s is not limited to stacks, so no quota can hold it; create a token "
+                     "token %s is not limited to stacks, so it cannot have a quota; create a token "
                      "with 'wherry token create --role deployer --stack STACK'",
                      quota->name);
     else

@@ -199,10 +199,11 @@ int replication_move(struct apply *apply, struct volume *volume, int64_t node_id
     cleanup_of(node) struct node node = {0};
     struct replication *r = &volume->replication;
     if (node_id == 0 || r->phase != REPLICATION_ACTIVE)
-        return err_set(err, ERR_CONFLICT,
-                       "volume %.100s has two copies, and cannot change its node now: see 'wherry "
-                       "status'",
-                       volume->name);
+        return err_set(
+            err, ERR_CONFLICT,
+            "volume %.100s has two copies, and cannot move to another node right now: see 'wherry "
+            "status'",
+            volume->name);
     if (task_node_get(apply, node_id, &node, err) < 0)
         return err->code;
     if (!node_can_replicate(&node))
@@ -324,8 +325,10 @@ int apply_copy(struct apply *apply, const struct change_copy *change, struct err
         return err->code;
     if (change->operation == COPY_OP_COPIED_AHEAD &&
         !volume_conversion_may_stop_tasks(apply->store, volume.name))
-        return err_set(err, ERR_CONFLICT, "the conversion of volume %.130s has to wait",
-                       volume.name);
+        return err_set(
+            err, ERR_CONFLICT,
+            "the conversion of volume %.130s has to wait: its tasks cannot be stopped yet",
+            volume.name);
     record_copy(&volume_type, &volume, &old);
     if (replication_change(&volume, change, apply->now_ms, err) < 0)
         return err->code;

@@ -96,7 +96,9 @@ static int add_targets(struct slot_copy *copy, const struct change_slot_claim *c
             continue;
         if ((*target != '/' && !per_replica_is_target(target)) ||
             strlen(target) >= TARGET_BYTES_MAX || copy->targets_n >= SLOT_TARGETS_MAX)
-            return err_set(err, ERR_INVALID, "invalid volume path '%.100s', or too many", target);
+            return err_set(err, ERR_INVALID,
+                           "invalid volume path '%.100s', or the task has too many volumes",
+                           target);
         LIST_ADD(copy->targets) = str_copy(target);
     }
     return 0;
@@ -208,7 +210,8 @@ int apply_slot_claim(struct apply *apply, const struct change_slot_claim *change
         apply_get(apply, TABLE_NODE, task.node_id, &node, err) < 0)
         return err->code;
     if (store_task_spec(apply->store, &task, &spec) < 0 || mode_is_job(spec.mode))
-        return err_set(err, ERR_INVALID, "task %" PRId64 " has no slot volumes", task.id);
+        return err_set(err, ERR_INVALID,
+                       "task %" PRId64 " has no anonymous or per-replica volumes to keep", task.id);
     bool global = mode_is_global(spec.mode);
     if (!find_row(apply->store, &task, global, node.name, &data)) {
         if (change->targets_n == 0)

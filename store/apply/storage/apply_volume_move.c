@@ -58,7 +58,8 @@ static int get_movable(struct apply *apply, const char *name, struct volume *ret
                        name);
     if (volume_is_replicated(ret))
         return err_set(err, ERR_UNSUPPORTED,
-                       "volume %.100s has two copies, so it moves alone: if its services have "
+                       "volume %.100s has two copies, so it cannot move together with other "
+                       "volumes: if its services have "
                        "volumes with one copy too, stop them first",
                        name);
     return check_no_container(apply, name, err);
@@ -128,7 +129,8 @@ void volume_move_advance(struct apply *apply, int64_t group)
         cleanup_free char *work = volume_move_awaited_work(apply->store, row->destination);
         if (get_movable(apply, row->destination, &volume, &why) < 0 ||
             (volume.home_node_id != row->from_node_id &&
-             err_set(&why, ERR_CONFLICT, "the volume has got another home meanwhile") < 0)) {
+             err_set(&why, ERR_CONFLICT,
+                     "the volume was assigned to another node during the move") < 0)) {
             volume_move_fail(apply, group, &why);
             return;
         }
