@@ -365,10 +365,11 @@ int dangers_check_directory(struct store *store, const struct deploy_request *r,
     store_list(store, TABLE_STACK, BY_NONE, 0, &stacks, &n);
     for (const struct stack *s = stacks; n > 0 && s < stacks + n && rv == 0; s++)
         if (str_equal(s->inputs.directory, directory))
-            rv = err_set_reason(err, ERR_EXISTS, REASON_PROJECT_MOVED, s->name,
-                                "this directory was renamed after stack %.40s was deployed from "
-                                "it; run 'wherry deploy --adopt %.40s', or name a second stack",
-                                s->name, s->name);
+            rv = err_set_reason(
+                err, ERR_EXISTS, REASON_PROJECT_MOVED, s->name,
+                "this directory was renamed after stack %.40s was deployed from it; run 'wherry "
+                "deploy --adopt %.40s', or give a stack name to deploy a second one",
+                s->name, s->name);
     record_free_list(&stack_type, stacks, n);
     return rv;
 }

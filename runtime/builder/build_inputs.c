@@ -218,7 +218,8 @@ static int gather_image(struct build *b, const char *name, const char *input,
         image_json_load("config", config_text.data, config_text.len, &config, err) < 0)
         return err->code;
     if (as_cache && !strstr(config_text.data, BUILD_MARK_END))
-        return err_set(err, ERR_UNSUPPORTED, "%.100s was not built by Wherry with cache_from",
+        return err_set(err, ERR_UNSUPPORTED,
+                       "%.100s has no build cache: it was not built by Wherry with cache_from",
                        name);
     if (!as_cache) { /* see script_settings.c */
         json_t *settings = json_object_get(config, "config");

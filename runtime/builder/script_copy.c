@@ -214,7 +214,7 @@ static int put_selected_of_stage(struct script *s, const struct copy *c, struct 
     cleanup_free char *name = str_printf("wherry-copy-%s", c->directory);
     cleanup_free char *request = describe_selection(s, c);
     if (!request)
-        return err_set(err, ERR_INVALID, "a source or pattern is not UTF-8");
+        return err_set(err, ERR_INVALID, "a COPY source or exclude pattern is not UTF-8");
     buf_puts(&command, "--mount=type=tmpfs,target=" BUILD_STEP_HELPER " --mount=type=bind,from=");
     script_put_name(s, str_or_empty(c->from), &command);
     buf_puts(&command, ",target=" BUILD_STEP_MOUNT BUILD_SELECT_FROM " [\"" BUILD_HELPER_PATH

@@ -134,7 +134,7 @@ int pod_check(const struct container_spec *spec, struct err *err)
 {
     if (!spec->pod.enabled &&
         !record_equal(&pod_options_type, &spec->pod, &(struct pod_options){0}))
-        return err_set(err, ERR_INVALID, "pod: its options require 'enabled'");
+        return err_set(err, ERR_INVALID, "pod: options are set, but 'enabled' is not");
     int rv = check_paths(&spec->pod, err);
     if (rv == 0)
         rv = check_namespaces(spec, err);

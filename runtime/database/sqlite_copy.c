@@ -130,8 +130,10 @@ static int update_bytes(const struct drafts *all, int from, int to, off_t size, 
         if (volume_capture_check(all->capture, differs, err) < 0)
             return err->code;
         if (all->deadline_ms != 0 && clock_boot_ms() > all->deadline_ms)
-            return err_set(err, ERR_TIMEOUT, "a pause of %d s was too short to copy it",
-                           PAUSE_MAX_MS / 1000);
+            return err_set(
+                err, ERR_TIMEOUT,
+                "the database could not be copied while its containers were paused (limit %d s)",
+                PAUSE_MAX_MS / 1000);
         errno = ENOSPC; /* for a short write */
         if (differs && pwrite(to, new, (size_t)n, at) != n)
             return err_errno(err, errno, "write its copy");
@@ -192,7 +194,10 @@ static int update_frozen(void *arg, struct err *err)
 {
     struct drafts *all = arg;
     all->deadline_ms = clock_boot_ms() + all->pause_left_ms;
-    return update_all(all, true) ? 0 : err_set(err, ERR_BUSY, "it was being written in each pause");
+    return update_all(all, true) ? 0
+                                 : err_set(err, ERR_BUSY,
+                                           "the database was in the middle of a write each time "
+                                           "its containers were paused");
 }
 
 /* Returns the longest pause. */

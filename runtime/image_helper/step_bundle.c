@@ -131,7 +131,9 @@ static int isolate_network(json_t *config, struct err *err)
         if (str_equal(text_of(json_array_get(namespaces, i), "type"), "network"))
             json_array_remove(namespaces, i);
     if (json_array_append_new(namespaces, json_pack("{ss}", "type", "network")) < 0)
-        return err_set(err, ERR_INVALID, "the step's container has no namespaces");
+        return err_set(err, ERR_INVALID,
+                       "cannot isolate the network of a RUN instruction: its container's "
+                       "configuration lists no namespaces");
     return 0;
 }
 

@@ -31,6 +31,7 @@ int step_select_run(const char *request, struct err *err)
             staging_add(&staging, str_or_empty(json_string_value(json_array_get(sources, i))), err);
     dockerignore_release(&excluded);
     if (rv == 0 && staging.count == 0)
-        return err_set(err, ERR_NOTFOUND, "no file of the stage or image matches");
+        return err_set(err, ERR_NOTFOUND,
+                       "COPY --from: no file of the stage or image matches the source paths");
     return rv;
 }

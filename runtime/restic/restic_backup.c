@@ -254,7 +254,8 @@ static int read_back(const struct restic *r, const char *id, const char *marker_
     restic_run_init(&run, r, RESTIC_READS | RESTIC_UNCACHED, "dump", id, marker_path, NULL);
     int rv = restic_run(&run, err);
     if (rv == 0 && !str_equal(run.out.data, marker))
-        rv = err_set(err, ERR_CORRUPT, "the target returned other data than was saved");
+        rv = err_set(err, ERR_CORRUPT,
+                     "the data from the backup target differs from what was saved");
     return rv;
 }
 

@@ -150,7 +150,8 @@ static int overwrite_from(const struct volume_exchange *exchange, const char *si
     cleanup_free char *to = replaced_path(exchange);
     struct stat st;
     if (lstat(from, &st) < 0 || !S_ISDIR(st.st_mode))
-        return err_set(err, ERR_CONFLICT, "only a directory can replace %.150s", to);
+        return err_set(err, ERR_CONFLICT,
+                       "cannot replace %.150s: the data to restore is not a directory", to);
     if (clear_below(AT_FDCWD, to, 0, err) < 0 || tree_copy_path(from, to, NULL, err) < 0)
         return err->code;
     return sync_mounts(exchange, err);

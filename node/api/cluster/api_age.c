@@ -181,7 +181,8 @@ static int unwrap_with(struct api_call *c, const struct content *key, const char
     if (out->len == DATA_KEY_BYTES)
         return 0;
     seal_wipe(out);
-    return err_set(err, ERR_CORRUPT, "the age key entry does not hold a data key of sops");
+    return err_set(err, ERR_CORRUPT,
+                   "invalid sops metadata: the age key entry does not hold a data key");
 }
 
 static int unwrap(struct api_call *c, const struct age_unwrap_request *r, struct buf *out,

@@ -77,9 +77,13 @@ void api_page_connect(struct api_call *c, const void *request)
     if (check_link(d, NULL, &err) < 0)
         api_fail(c, &err);
     else if (d->witness)
-        api_fail_with(c, ERR_UNSUPPORTED, "%s is a witness and opens no tunnels", d->name);
+        api_fail_with(
+            c, ERR_UNSUPPORTED,
+            "%s is a witness and cannot forward connections to the web UI: use another node",
+            d->name);
     else if (r->task_id || *str_or_empty(r->container) || *str_or_empty(r->node))
-        api_fail_with(c, ERR_INVALID, "page.connect takes no task, container or node");
+        api_fail_with(c, ERR_INVALID,
+                      "invalid page.connect request: expected no task, container or node");
     else
         tunnel_connect(d->session->tunnels, c, &(struct tunnel_target){.address = d->page->listen},
                        r);

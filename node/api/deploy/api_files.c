@@ -238,7 +238,9 @@ static void begin_set(struct api_call *c, const struct files_request *r, enum jo
         valid = fileset_is_digest(r->blobs[i].digest) && r->blobs[i].size > 0 &&
                 r->blobs[i].size <= FILESET_BYTES_MAX;
     if (!valid)
-        api_fail_with(c, ERR_INVALID, "invalid file set");
+        api_fail_with(c, ERR_INVALID,
+                      "invalid file upload: expected valid digests, and sizes and a blob count "
+                      "within the limits");
     else if (may_serve(c, NULL, true))
         daemon_job(c->daemon, pool, work, on_done, work_new(c, r));
 }
@@ -377,7 +379,8 @@ void api_files_compare(struct api_call *c, const void *request)
         return;
     struct work *w = work_new(c, r);
     if (!fileset_is_digest(r->digest) || r->parts_n > FILES_PARTS_MAX)
-        err_set(&w->err, ERR_INVALID, "invalid file set, or too many mounts of it (limit %d)",
+        err_set(&w->err, ERR_INVALID,
+                "the uploaded files have an invalid digest, or too many mounts use them (limit %d)",
                 FILES_PARTS_MAX);
     else if (*volume && (store_find(d->store, TABLE_VOLUME, volume, &w->volume) < 0 ||
                          !volume_may_be_of_stack(d->store, &w->volume, stack) ||

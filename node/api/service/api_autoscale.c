@@ -84,7 +84,9 @@ void api_service_load(struct api_call *c, const void *request)
     struct err err;
     size_t n;
     if (leader == 0) {
-        api_fail_with(c, ERR_UNAVAILABLE, "there is no leader, and only the leader samples load");
+        api_fail_with(c, ERR_UNAVAILABLE,
+                      "cannot show autoscaling status: there is no leader, and only the leader "
+                      "measures the load of services");
         return;
     }
     if (call_goes_on(c, leader, r, 0))

@@ -269,11 +269,11 @@ static int64_t find_path_home(struct api_call *c, const char *key)
     if (store_find(c->daemon->store, TABLE_NODE, row.homes[0].node, &home) == 0 &&
         home.status == NODE_UP)
         return home.id;
-    api_fail_with(
-        c, ERR_CONFLICT,
-        "the path's home is %.50s, which %s: to go on without the data, run 'wherry volume "
-        "abandon %s'",
-        row.homes[0].node, home.id ? "is down" : "was removed", strlen(key) <= 90 ? key : "PATH");
+    api_fail_with(c, ERR_CONFLICT,
+                  "the path's data is on node %.50s, which %s: to go on without the data, run "
+                  "'wherry volume abandon %s'",
+                  row.homes[0].node, home.id ? "is down" : "was removed",
+                  strlen(key) <= 90 ? key : "PATH");
     return -1;
 }
 
@@ -345,7 +345,8 @@ void api_volume_start_empty(struct api_call *c, const void *request)
     bool is_gone = *gone && (!*str_or_empty(r->node) || str_equal(r->node, gone));
     cleanup_free char *key = key_of(d, name, &volume);
     if (!key && !is_gone) {
-        api_fail_with(c, ERR_INVALID, "tasks never wait for the data of %.150s", name);
+        api_fail_with(c, ERR_INVALID, "nothing to abandon: tasks never wait for the data of %.150s",
+                      name);
         return;
     }
     if (!is_gone && send_on(c, r, &volume, key))

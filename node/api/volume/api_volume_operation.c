@@ -153,7 +153,8 @@ static int read_move(struct beginning *b, const struct volume_move_request *r)
 {
     struct store *store = b->call->daemon->store;
     if (r->names_n == 0 || r->names_n > VOLUME_MOVE_MAX)
-        return err_set(&b->err, ERR_INVALID, "name 1 to %d volumes", VOLUME_MOVE_MAX);
+        return err_set(&b->err, ERR_INVALID, "invalid number of volumes to move: expected 1 to %d",
+                       VOLUME_MOVE_MAX);
     if (get_node(b->call->daemon, str_or_empty(r->to), &b->to, &b->err) < 0)
         return b->err.code;
     b->move = (struct change_volume_move){.node_id = b->to.id, .force = r->force};
@@ -258,7 +259,10 @@ static int read_origin(const struct volume_replace_request *r, struct offsite_re
     row->snapshot = str_copy(r->digest);
     if (row->origin == ORIGIN_OLD_DATA)
         row->entry = str_copy(r->entry);
-    return given == 1 ? 0 : err_set(err, ERR_INVALID, "name one archive, snapshot or old volume");
+    return given == 1 ? 0
+                      : err_set(err, ERR_INVALID,
+                                "invalid restore source: expected exactly one archive, snapshot or "
+                                "old volume");
 }
 
 static bool is_used_there(struct store *store, const struct offsite_restore *row,

@@ -208,7 +208,8 @@ static int check_dump(struct claim *claim, struct err *err)
     const bool is_known = dump_load_find_databases(data, &database) == 1;
     cleanup_free char *data_dir = is_known ? str_printf("%s/%s", data, database) : NULL;
     if (!is_known && !loader.is_given)
-        return err_set(err, ERR_UNSUPPORTED, "the volume does not have exactly one known database");
+        return err_set(err, ERR_UNSUPPORTED,
+                       "the volume contains no database of a supported type, or more than one");
     const struct dump_load load = {.rt = claim->daemon->runtime,
                                    .mask = drill->mask,
                                    .data_dir = data_dir,

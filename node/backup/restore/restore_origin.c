@@ -68,7 +68,8 @@ static int fetch_archive(struct restore_work *work, const char *path, struct err
     cleanup_free char *upload = str_printf("%s/upload/%s", work->rt->data_dir, work->in.row.source);
     cleanup_close int fd = open(upload, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0)
-        return err_set(err, ERR_NOTFOUND, "the archive no longer exists: start again");
+        return err_set(err, ERR_NOTFOUND,
+                       "the uploaded archive no longer exists: run the restore again");
     unlink(upload);
     return volume_archive_read(
         work->rt, &(struct volume_archive){fd, work->in.row.snapshot, is_wanted, work}, path, err);

@@ -131,7 +131,8 @@ static int fetch_file(const struct restic *r, const struct restic_snapshot *snap
         return err_errno(err, errno, "create a file in memory");
     int rv = restic_dump(r, snapshot, name, fd, err);
     if (rv == ERR_NOTFOUND && err->reason != REASON_NO_REPOSITORY)
-        return err_set_reason(err, ERR_CORRUPT, REASON_BACKUP_DAMAGED, NULL, "it has no %s", name);
+        return err_set_reason(err, ERR_CORRUPT, REASON_BACKUP_DAMAGED, NULL,
+                              "the file %s is missing from the backup", name);
     if (rv < 0)
         return rv;
     cleanup_free char *path = str_printf("/proc/self/fd/%d", fd);
@@ -145,7 +146,8 @@ static int parse_key(const struct buf *file, struct store *store, struct seal_ke
     const char *text = str_or_empty(file->data), *space = strrchr(text, ' ');
     char hex[KEY_DIGITS + 1];
     if (str_starts(text, "wherry key ") && !str_starts(text, KEY_FORMAT))
-        return err_set(err, ERR_UNSUPPORTED, "a newer release made it; upgrade Wherry");
+        return err_set(err, ERR_UNSUPPORTED,
+                       "the backup was made by a newer release; upgrade Wherry");
     store_get(store, TABLE_CLUSTER, 1, &cluster);
     ret->generation = cluster.keys.generation;
     str_fill(hex, sizeof(hex), space ? space + 1 : "");

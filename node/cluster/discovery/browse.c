@@ -79,8 +79,10 @@ int browse_start(struct daemon *d, const struct browse_config *config, struct br
         return err_set(err, ERR_UNSUPPORTED, "discovery is turned off (--no-discovery)");
     const size_t n = mdns_links(d, links);
     if (n == 0)
-        return err_set(err, ERR_UNAVAILABLE, "%s is not on a link with other machines",
-                       str_or_empty(d->listen));
+        return err_set(
+            err, ERR_UNAVAILABLE,
+            "cannot discover other machines: %s is not on a local network with multicast",
+            str_or_empty(d->listen));
     struct browse *b = mem_alloc(1, sizeof(*b));
     *b = (struct browse){.config = *config, .left_ms = config->duration_ms, .gap_ms = FIRST_GAP_MS};
     for (size_t i = 0; i < n; i++)

@@ -62,9 +62,9 @@ static int check_order(const struct caller *caller, const struct build_order *or
     struct build_limits usual = builder_defaults();
     if (!order->image || !has_keys(recipe->folders, recipe->folders_n) ||
         !has_keys(recipe->images, recipe->images_n))
-        return err_set(
-            err, ERR_INVALID,
-            "invalid build request: the image name, or the name of a build context, is missing");
+        return err_set(err, ERR_INVALID,
+                       "invalid build request: expected a name for the image and for each "
+                       "additional build context");
     if (order->tags_n + order->secrets_n + order->ssh_n + order->cache_from_n > LIST_MAX)
         return err_set(err, ERR_TOOBIG,
                        "too many tags, secrets, keys or caches in a build (limit %d)", LIST_MAX);

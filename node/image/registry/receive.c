@@ -130,7 +130,9 @@ void push_blob(struct api_call *c, const void *request)
     unsigned char id[UPLOAD_ID_BYTES];
     if (!hex_decode(str_or_empty(r->upload), id, sizeof(id)) || r->runs_n > PUSH_RUNS_MAX ||
         (r->runs_n > 0 && !image_digest_valid(str_or_empty(r->similar))))
-        api_fail_with(c, ERR_INVALID, "invalid upload");
+        api_fail_with(
+            c, ERR_INVALID,
+            "invalid upload request: bad upload ID or similar-layer digest, or too many ranges");
     else
         begin(c, r, work_blob);
 }

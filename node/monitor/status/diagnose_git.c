@@ -54,7 +54,7 @@ static void note_rollback(struct store *store, const struct git_stack *row, stru
     cleanup_free char *advice =
         str_printf("push a fix, or run 'wherry git sync --force %s'", row->name);
     diagnose_add(to, REASON_GIT_ROLLED_BACK, FINDING_NOTE, KIND, row->name, advice,
-                 "it was rolled back, and stays so until a commit changes it");
+                 "it was rolled back, and is not deployed again until a commit changes it");
 }
 
 /* A branch that does not deploy is no fault of the cluster. */

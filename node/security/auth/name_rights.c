@@ -73,12 +73,12 @@ int name_rights_check(struct store *store, const struct caller *caller, const ch
     if (may_be_own && (name_is_unambiguous(name) || store_level(store) < OWNER_LEVEL ||
                        (kind == OWNED_VOLUME && is_mounted_by(store, name, stack))))
         return 0;
-    return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, name,
-                          may_be_own ? "it is not known which stack %s %.100s is for; "
-                                       "have an admin deploy this once"
-                                     : "%s %.100s does not belong to a stack that this token can "
-                                       "access",
-                          word, name);
+    return err_set_reason(
+        err, ERR_DENIED, REASON_NOT_OWNER, name,
+        may_be_own ? "cannot tell which stack owns %s %.100s; have an admin deploy this once"
+                   : "%s %.100s does not belong to a stack that this token can "
+                     "access",
+        word, name);
 }
 
 /* --- names of services ------------------------------------------------------------------------ */
@@ -161,9 +161,10 @@ static int check_network(struct naming *n, const char *stack, const struct spec 
         name_rights_check(n->store, n->caller, stack, OWNED_NETWORK, network, NULL) == 0)
         return 0;
     if (str_equal(network, SOLO_NETWORK) && !find_attachment(stack, &n->deployed.spec, network))
-        return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, network,
-                              "service %.63s: network %s is that of all standalone containers; %s",
-                              n->service, network, rights_grant_advice(n->store, stack));
+        return err_set_reason(
+            err, ERR_DENIED, REASON_NOT_OWNER, network,
+            "service %.63s: network %s is shared by all standalone containers; %s", n->service,
+            network, rights_grant_advice(n->store, stack));
     for (size_t i = 0; i < in->aliases_n && rv == 0; i++)
         rv = check_dns_name(n, network, str_or_empty(in->aliases[i]), err);
     for (size_t i = 0; i < spec->names_n && rv == 0; i++)

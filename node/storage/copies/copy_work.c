@@ -89,7 +89,9 @@ static int measure(struct copy_work *w, struct err *err)
                        : drbd_copy_fs_measure_source(w->runtime, &w->drbd);
     int64_t bytes = copy_first_size(used, w->bounds);
     if (used > 0 && used + REPLICATION_MIN_BYTES / 4 > bytes)
-        return err_set(err, ERR_NOSPACE, "its files leave no room within its size: raise that");
+        return err_set(err, ERR_NOSPACE,
+                       "the volume's size is too small for its files: raise its size in "
+                       "driver_opts and deploy");
     w->needed_bytes = bytes;
     return 0;
 }

@@ -78,7 +78,9 @@ static int check_source(struct volume_source *s)
 static int begin_pass(struct volume_source *s)
 {
     if (s->is_in_pass || s->is_last)
-        return err_set(&s->err, ERR_INVALID, "no other pass can begin now");
+        return err_set(&s->err, ERR_INVALID,
+                       "cannot start another pass of the volume copy: one is in progress, or the "
+                       "final one has run");
     s->pass = s->request.pass;
     s->is_last = s->request.is_last;
     if (check_source(s) < 0)

@@ -109,7 +109,9 @@ static int set_namespaces(const struct spec_draft *d, const struct sandbox_entry
     if (config_check_namespaces(own, err) < 0)
         return err->code;
     if (own->network == CRI_MODE(NODE) && of_pod->network != CRI_MODE(NODE))
-        return err_set(err, ERR_INVALID, "the host's network requires a sandbox that has it");
+        return err_set(err, ERR_INVALID,
+                       "a container can use the host's network only if its pod sandbox does "
+                       "(hostNetwork: true)");
     if (d->isolated && (pid == CRI_MODE(NODE) || pid == CRI_MODE(TARGET) || ipc == CRI_MODE(NODE)))
         return err_set(err, ERR_UNSUPPORTED,
                        "runtime class %s cannot join the namespaces of the host or a container",

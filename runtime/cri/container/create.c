@@ -31,7 +31,7 @@ static int check_sibling(const struct container_entry *entry, const struct cri_c
     const CRI(ContainerMetadata) *own = entry->container.config->metadata;
     const CRI(ContainerMetadata) *name = other->config->metadata;
     if (str_equal(name->name, own->name) && name->attempt == own->attempt)
-        return err_set(err, ERR_EXISTS, "attempt %u of container %.64s is already container %s",
+        return err_set(err, ERR_EXISTS, "attempt %u of container %.64s already exists, with ID %s",
                        own->attempt, own->name, other->id);
     if (entry->sandbox->sandbox.isolated && cri_container_status(other).state == CRI_RUNNING)
         return err_set(err, ERR_UNSUPPORTED,

@@ -148,7 +148,9 @@ static int read_profile(const char *kind, const CRI(SecurityProfile) *new, const
         return err_set(err, ERR_UNSUPPORTED, "unknown %s profile type %d", kind, (int)p.type);
     if ((p.type == PROFILE(Localhost)) != (*p.name != '\0'))
         return err_set(err, ERR_INVALID,
-                       "%s: the type Localhost, and no other, needs a profile name", kind);
+                       "invalid %s profile: expected a profile name for type Localhost, and none "
+                       "for other types",
+                       kind);
     *ret = p;
     return 0;
 }

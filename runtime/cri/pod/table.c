@@ -155,7 +155,8 @@ int table_reserve_sandbox(struct sandbox_entry *entry, struct err *err)
         if (other->phase != SANDBOX_ABANDONED && name->attempt == wanted->attempt &&
             str_equal(name->uid, wanted->uid) && str_equal(name->name, wanted->name) &&
             str_equal(name->namespace_, wanted->namespace_))
-            return err_set(err, ERR_EXISTS, "attempt %u of pod %.60s/%.60s is already sandbox %s",
+            return err_set(err, ERR_EXISTS,
+                           "attempt %u of pod %.60s/%.60s already exists, with sandbox ID %s",
                            name->attempt, name->namespace_, name->name, other->sandbox.id);
     }
     insert_sandbox(pods, entry);

@@ -99,7 +99,8 @@ void docker_task_stop(struct docker_request *q, int64_t grace_ms)
     const struct docker_container *c = q->container;
     if (store_level(q->daemon->store) < STOP_LEVEL)
         docker_refuse(q, 409,
-                      "%s would be replaced at once: upgrade all nodes, or use 'wherry stop %s.%s'",
+                      "cannot stop %s, because its service would replace it at once: upgrade all "
+                      "nodes, or use 'wherry stop %s.%s'",
                       c->name, c->task.stack, c->task.service);
     else
         propose(q, false, grace_ms);
