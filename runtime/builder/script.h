@@ -3,6 +3,9 @@
  * script - the Dockerfile that buildah gets, while build_script() writes it.
  *
  * Errors of these functions do not name the Dockerfile's line: build_script.c adds it.
+ *
+ * A "step" is one instruction of that Dockerfile. A "salt" is a digest that is written before a
+ * step, so that buildah's cache misses when something changes that buildah itself would overlook.
  */
 #ifndef WHERRY_RUNTIME_BUILDER_SCRIPT_H
 #define WHERRY_RUNTIME_BUILDER_SCRIPT_H

@@ -8,6 +8,8 @@
  * are global or have constraints.
  *
  * The loop's thread.
+ *
+ * The "home" of a volume is the node that holds its data, so the tasks that mount it run there.
  */
 #ifndef WHERRY_NODE_API_DEPLOY_BIND_HOMES_H
 #define WHERRY_NODE_API_DEPLOY_BIND_HOMES_H

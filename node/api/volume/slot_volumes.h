@@ -4,6 +4,9 @@
  * volume.list, volume.remove and volume.prune.
  *
  * Read the state on the loop; the copy may then be used on any thread.
+ *
+ * A slot volume is an anonymous or per-replica volume. It belongs to one replica of a service (a
+ * "slot"), and outlives that replica's tasks.
  */
 #ifndef WHERRY_NODE_API_VOLUME_SLOT_VOLUMES_H
 #define WHERRY_NODE_API_VOLUME_SLOT_VOLUMES_H

@@ -5,6 +5,10 @@
  * The method of each volume is the first that applies: a reflink snapshot, its service's dump, a
  * stop of its writers, or its live files. Among live files, copies take the place of SQLite
  * databases (saved_databases.h).
+ *
+ * A "claim" (claim.h) is a group of backup jobs that this node has taken on, and a "capture" is the
+ * state of one of them. Call capture_wake() and capture_inspect() first. capture_dump() and
+ * capture_copy() follow as the methods require, then capture_upload() and capture_release().
  */
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_CAPTURE_H
 #define WHERRY_NODE_BACKUP_OFFSITE_CAPTURE_H

@@ -8,6 +8,13 @@
  *
  * While it is RUNNING, the claim_ops of its kind do the work. Loop thread, but a claim_work_cb runs
  * on a worker. Meanwhile the loop changes only the atomic and the private fields.
+ *
+ * No node assigns backup jobs. A node "claims" a job that is due by proposing BEGIN, which Raft
+ * grants to one node at a time, and reports the result with END. The "kind" of a claim is its sort
+ * of work: a backup, a prune or a drill (a test restore).
+ *
+ * Call claim_begin() or claim_adopt(), then claim_poll() until it returns -1, and then
+ * claim_free().
  */
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_CLAIM_H
 #define WHERRY_NODE_BACKUP_OFFSITE_CLAIM_H

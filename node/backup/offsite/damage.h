@@ -11,6 +11,9 @@
  * At both transitions, everything is backed up again. In between no prune runs, the drill is
  * repeated on one node after the other, and the second one that fails adds a rescue target
  * (rescue.h).
+ *
+ * A "claim" is the group of backup jobs that this node is running (claim.h). The "ledger" of a
+ * target is the state's list of the snapshots that its repository should have.
  */
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_DAMAGE_H
 #define WHERRY_NODE_BACKUP_OFFSITE_DAMAGE_H

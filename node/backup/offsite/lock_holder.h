@@ -4,6 +4,8 @@
  *
  * It names the cluster, the node and the claimed run. Work without a claim, such as a restore, has
  * run index 0, so its locks stay until its node is removed or they are 30 minutes old.
+ *
+ * A run is "claimed" when a node has reserved its backup job in the cluster's state (claim.h).
  */
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_LOCK_HOLDER_H
 #define WHERRY_NODE_BACKUP_OFFSITE_LOCK_HOLDER_H

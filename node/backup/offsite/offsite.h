@@ -6,6 +6,9 @@
  * target, one claim (store/offsite/offsite.h) runs at a time. A claim that waits long for a service
  * lets others go first, so that a service cannot hold up the backups of other stacks. Without a
  * target, it has no timer, thread or memory. Loop thread.
+ *
+ * A "target" is a backup repository, and a "drill" is a test restore from it. A "claim" is a group
+ * of jobs that this node has reserved in the cluster's state, so that no other node runs them.
  */
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_OFFSITE_H
 #define WHERRY_NODE_BACKUP_OFFSITE_OFFSITE_H

@@ -3,6 +3,10 @@
  * blob_patch_internal - what the two ways of blob_patch() share: by the blob's bytes
  * (blob_patch.c), and by the tokens of a gzip layer (blob_patch_gzip.c). On the thread of a pull.
  * Functions return false at any fault.
+ *
+ * blob_patch() rebuilds a blob from an older local one, and downloads only the differences from the
+ * "holder", a node that has it. It works on one "window" of the blob at a time. "Tokens" are a
+ * decoded form of gzip data, in which a small change stays small (base/delta/gzip_tokens.h).
  */
 #ifndef WHERRY_NODE_IMAGE_LOCAL_BLOB_PATCH_INTERNAL_H
 #define WHERRY_NODE_IMAGE_LOCAL_BLOB_PATCH_INTERNAL_H
@@ -38,7 +42,8 @@ bool patch_goes_on(const struct patch *p);
 bool patch_ask(struct patch *p, const char *verb, struct blob_read_request request,
                struct blob_read_reply *ret);
 
-/* Fill the window with @runs, which must fit into it. */
+/* Fill the window with @runs, which must fit into it. Each run is read from the old blob, or else
+ * downloaded from the holder. */
 bool patch_fill(struct patch *p, const struct patch_source *source, const struct chunk_runs *runs);
 
 /* Write the blob's next @len bytes. */

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * diagnose_slots - report services whose tasks started without their slot volumes. Pure.
+ *
+ * Slot volumes are the anonymous and per-replica volumes that a replica keeps from task to task
+ * (store/storage/slot_data.h).
  */
 #ifndef WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_SLOTS_H
 #define WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_SLOTS_H

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * cert_work - the steps of the leader's work on one certificate that need no CA. Loop thread.
+ *
+ * A "chore" is the next thing that a certificate needs (enum chore in wanted_certs.h). Call
+ * cert_work_prepare(), then cert_work_run(), and at last cert_work_release().
  */
 #ifndef WHERRY_NODE_NETWORK_ACME_CERT_WORK_H
 #define WHERRY_NODE_NETWORK_ACME_CERT_WORK_H

@@ -9,13 +9,17 @@
  *     HTTP-01              otherwise: HAProxy answers on every node
  *
  * Blocking: for jobs.
+ *
+ * The "hook" is the admin's own command that sets DNS records. Call challenge_choose() before the
+ * order is placed, challenge_present() before the CA validates, and challenge_clean() afterwards.
  */
 #ifndef WHERRY_NODE_NETWORK_ACME_CHALLENGE_H
 #define WHERRY_NODE_NETWORK_ACME_CHALLENGE_H
 
 #include "node/network/acme/order.h"
 
-/* Choose one that can succeed, and note it in the row. An error names what is missing. */
+/* Choose a kind of challenge that can succeed, and note it in order->row. An error names what is
+ * missing. */
 int challenge_choose(struct order *order, struct err *err);
 
 /* Publish the proof, and wait until every server that the CA may ask has it. */

@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * mesh_internal - what the files of node/network/mesh share. Loop thread.
+ *
+ * A "card" has what others need for a tunnel to a node, such as its public key. A "knock" is a TCP
+ * connection through a tunnel, which proves that packets cross it both ways. A "pair" is this node
+ * and one peer (pair.h). The "bus" is the control connection between nodes, and the "book" is the
+ * list of their signed addresses.
  */
 #ifndef WHERRY_NODE_NETWORK_MESH_MESH_INTERNAL_H
 #define WHERRY_NODE_NETWORK_MESH_MESH_INTERNAL_H

@@ -18,6 +18,10 @@
  *
  * A pair that is encrypted under auto, on or wan is locked. Only a later off, or a later wan if the
  * nodes share a link, unlocks it. Pure.
+ *
+ * A pair is "sealed" when it also refuses plain text. A "knock" is a TCP connection through the
+ * tunnel: any answer proves that packets cross it both ways. The "setting" is the cluster's
+ * encryption setting, of which auto, on, wan and off are values.
  */
 #ifndef WHERRY_NODE_NETWORK_MESH_PAIR_H
 #define WHERRY_NODE_NETWORK_MESH_PAIR_H

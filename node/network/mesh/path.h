@@ -23,6 +23,10 @@
  * They agree because both apply the same rule to the same hints.
  *
  * Pure functions on plain data. Times are of one clock.
+ *
+ * The "bus" is the control connection between nodes. A "hint" is what another node reports about
+ * where it sees a peer (hints.h). A "twin" is a peer behind another router that has this node's
+ * address.
  */
 #ifndef WHERRY_NODE_NETWORK_MESH_PATH_H
 #define WHERRY_NODE_NETWORK_MESH_PATH_H

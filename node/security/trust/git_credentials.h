@@ -2,6 +2,8 @@
 /*
  * git_credentials - the token, deploy key and webhook secret of a git source, sealed by the cluster
  * key. Loop thread.
+ *
+ * To "seal" is to encrypt for storage in the cluster's state, and to "open" is to decrypt.
  */
 #ifndef WHERRY_NODE_SECURITY_TRUST_GIT_CREDENTIALS_H
 #define WHERRY_NODE_SECURITY_TRUST_GIT_CREDENTIALS_H

@@ -10,6 +10,14 @@
  * is frozen, so the steps that unfreeze it must not wait for them.
  *
  * Pure functions; any thread.
+ *
+ * "The row" is the volume's struct replication in the cluster's state, and "the facts" are what
+ * this node has found on its disk and in DRBD. A "step" is one action: a change of the row, or work
+ * on the device or the file system. A "stamp" is a counter, on the disk and in the row, which shows
+ * that a disk went back to a snapshot. The "permit" lets a primary write without its peer.
+ *
+ * Call copy_step_observe(), copy_step_next() and copy_step_begin(). Then take the step, and call
+ * copy_step_succeeded() if it has worked.
  */
 #ifndef WHERRY_NODE_STORAGE_COPIES_COPY_STEPS_H
 #define WHERRY_NODE_STORAGE_COPIES_COPY_STEPS_H

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * copy_work - the blocking part of a step (copy_steps.h). It runs as a job, and owns its data.
+ *
+ * A "step" is one action on this node's copy of a replicated volume, such as attaching or mounting
+ * it.
  */
 #ifndef WHERRY_NODE_STORAGE_COPIES_COPY_WORK_H
 #define WHERRY_NODE_STORAGE_COPIES_COPY_WORK_H

@@ -4,6 +4,10 @@
  * (copy_steps.h), and reports what went wrong.
  *
  * Loop thread.
+ *
+ * A "step" is one action on the copy, such as attaching or mounting it. The DRBD device and the
+ * file system each have a "lane", which runs one step at a time. The "row" is the volume's record
+ * in the cluster's state.
  */
 #ifndef WHERRY_NODE_STORAGE_COPIES_LOCAL_COPY_H
 #define WHERRY_NODE_STORAGE_COPIES_LOCAL_COPY_H

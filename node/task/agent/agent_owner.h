@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * agent_owner - where the task of an agent (agent.h) comes from: the cluster's state, or the local
- * record of a standalone container (standalone.h). The agent applies the same rules to both. Loop
- * thread.
+ * record of a standalone container (standalone.h). The agent applies the same rules to both.
+ *
+ * An agent is the state machine that runs one task on this node. Its owner creates and frees it,
+ * and gives it this table of callbacks for all that differs between the two sources. A "step" is
+ * one call of agent_step(), which does whatever is due. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_AGENT_AGENT_OWNER_H
 #define WHERRY_NODE_TASK_AGENT_AGENT_OWNER_H
@@ -15,19 +18,25 @@ struct task_observation;
 
 struct agent_owner {
     bool creates_container; /* the owner has done that, so the agent skips FETCH and CREATE */
-    /* Return the gates of its agents in their order, followed by NULL. */
+    /* Return the gates of its agents in their order, followed by NULL. A gate is a check that can
+     * delay a task or stop its run (gate.h). */
     const struct gate *const *(*gates)(void);
-    /* These begin a job, with the contracts of agent_run_start(), _look() and _remove(). */
+    /* Each of these three begins a job on a worker thread, as agent_run_start(), agent_run_look()
+     * and agent_run_remove() do. start() begins run a->run of the container, which must end at
+     * a->deadline_ms unless that is 0. look() polls the runtime for the container's state. remove()
+     * removes the container, its network namespace and its own volumes. */
     void (*start)(struct agent *a);
     void (*look)(struct agent *a);
     void (*remove)(struct agent *a);
-    /* Pass on what has changed about the task. It may be NULL. */
+    /* Pass on what has changed about the task. This callback may be NULL. */
     void (*report)(struct agent *a, const struct task_observation *observation);
-    /* A container with --rm is done: have its task ended. This is repeated until it is. */
+    /* Have the task ended, because its container has --rm and is done. The agent repeats this call
+     * until the task has ended. */
     void (*request_end)(struct agent *a);
-    /* The agent has taken a step, and needs the next at agent_due_ms(). Do not free it here. */
+    /* The agent has taken a step, and needs the next at agent_due_ms(). Do not free the agent
+     * here. */
     void (*on_stepped)(struct agent *a);
-    /* Its container has been removed. Do not free it here. */
+    /* The agent's container has been removed. Do not free the agent here. */
     void (*on_removed)(struct agent *a);
 };
 

@@ -2,6 +2,9 @@
 /*
  * depends_gate - the functions of the depends_on gate (gate.h) that a waking task needs outside of
  * a start. Loop thread.
+ *
+ * A gate is a check that can delay a task. This one makes a task wait for its dependencies, which
+ * may be asleep: frozen or stopped while they are idle (node/task/sleep/sleep.h).
  */
 #ifndef WHERRY_NODE_TASK_GATES_DEPENDS_GATE_H
 #define WHERRY_NODE_TASK_GATES_DEPENDS_GATE_H

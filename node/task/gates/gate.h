@@ -5,6 +5,10 @@
  * A gate only answers a question about a task that it cannot change. The agent (agent.h) asks the
  * gates in the order of the table GATES, and alone decides what follows from a verdict.
  * To add a gate, write one file and add one line to that table. Loop thread.
+ *
+ * A gate is "open" when it answers GATE_GO, and "closed" otherwise. Its answer, with the cause, is
+ * a "ruling". A "run" lasts from one start of the task's container to its exit. A "step" is one
+ * call of agent_step().
  */
 #ifndef WHERRY_NODE_TASK_GATES_GATE_H
 #define WHERRY_NODE_TASK_GATES_GATE_H

@@ -10,7 +10,8 @@
 
 struct agent;
 
-/* The lease was renewed, or a second has passed: extend the deadline of @a, and step it. */
+/* Call this when the lease was renewed, and once a second. It extends the time at which the shim
+ * kills the container of @a. It calls agent_step() if @a waits to start or has to stop. */
 void lease_gate_on_lease(struct agent *a);
 
 #endif

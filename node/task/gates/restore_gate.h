@@ -5,6 +5,9 @@
  *
  * Only the state decides, so the gate stays closed through restarts and on every node. The tasks
  * stop and start as for a hold (volume_hold.h). Loop thread.
+ *
+ * A gate (gate.h) is a check that can delay a task or stop its run. It is "closed" while it does
+ * so.
  */
 #ifndef WHERRY_NODE_TASK_GATES_RESTORE_GATE_H
 #define WHERRY_NODE_TASK_GATES_RESTORE_GATE_H
@@ -15,7 +18,8 @@
 struct daemon;
 struct restore_waits;
 
-/* These tables changed. True when the agents should be stepped. */
+/* Call this when @tables of the state have changed. Returns true if agent_step() should then be
+ * called for the agents. */
 bool restore_gate_on_change(struct daemon *d, uint64_t tables);
 
 /* True when no task that has to wait for restore @id is running, on any node that is up. */

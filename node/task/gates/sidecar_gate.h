@@ -7,6 +7,9 @@
  * namespace and volumes, but not its program. So the host passes all other gates first, and then
  * waits at this one before the init container or program that comes after the sidecar. Only that
  * lets the sidecar begin. Loop thread.
+ *
+ * A gate (gate.h) is a check that can delay a task. An "early" sidecar is one that starts before
+ * the main program of its host.
  */
 #ifndef WHERRY_NODE_TASK_GATES_SIDECAR_GATE_H
 #define WHERRY_NODE_TASK_GATES_SIDECAR_GATE_H

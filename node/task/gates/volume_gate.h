@@ -4,6 +4,9 @@
  *
  * The gate closes as soon as the row asks tasks to stop, so a volume that is not in use then stays
  * so. node/storage/copies mounts the volumes. Loop thread.
+ *
+ * A gate (gate.h) is a check that can delay a task, and is "closed" while it does so. "The row" is
+ * the volume's record in the cluster's state.
  */
 #ifndef WHERRY_NODE_TASK_GATES_VOLUME_GATE_H
 #define WHERRY_NODE_TASK_GATES_VOLUME_GATE_H

@@ -3,6 +3,10 @@
  * quota_claim - works out how much of each quota this node must claim after a round
  * (quota_round.h). It claims nothing new while its tasks' usage stays about the same, so an idle
  * cluster writes nothing. Pure functions.
+ *
+ * A quota covers the whole cluster. A "grant" is one node's part of it in the cluster's state. A
+ * "claim" is that node's request to change or give up its grant. Call quota_claims_make(), and then
+ * quota_claims_note() when you propose the change.
  */
 #ifndef WHERRY_NODE_TASK_QUOTA_QUOTA_CLAIM_H
 #define WHERRY_NODE_TASK_QUOTA_QUOTA_CLAIM_H

@@ -8,6 +8,9 @@
  *
  * A task that was running before its quota was set is a stray: it is outside that cgroup until it
  * restarts. The node's part is then divided again, between the cgroup and caps on the strays.
+ *
+ * A "pool" is a quota that has tasks on this node. A "grant" is this node's part of a quota in the
+ * cluster's state, and a "claim" asks to change it (quota_claim.h).
  */
 #ifndef WHERRY_NODE_TASK_QUOTA_QUOTA_ROUND_H
 #define WHERRY_NODE_TASK_QUOTA_QUOTA_ROUND_H

@@ -14,6 +14,9 @@
  *
  * Its gate (gate.h) suspends the task and holds its start. These are the agent's other calls. Loop
  * thread.
+ *
+ * A "sleeper" is a task that has spec.sleep. A gate is a check by which the agent, the task's state
+ * machine, delays a start or stops a run.
  */
 #ifndef WHERRY_NODE_TASK_SLEEP_SLEEP_H
 #define WHERRY_NODE_TASK_SLEEP_SLEEP_H
@@ -30,10 +33,12 @@ struct daemon;
 /* Adopt a container that an earlier daemon left. Returns true if it was stopped to sleep. */
 bool sleep_adopt(struct agent *a, const struct container_state *state);
 
-/* Its container was found running, and @asleep or not. */
+/* Call this when a poll has found the container of @a running. @asleep says whether it is frozen as
+ * a sleeper. */
 void sleep_on_looked(struct agent *a, bool asleep);
 
-/* Somebody has touched its name in container_exits_dir(). */
+/* Call this when the container's file in container_exits_dir() was touched. It wakes a stopped
+ * sleeper if container_use() waits for it. */
 void sleep_on_touched(struct agent *a);
 
 /* Its run has ended or could not begin. True when it was stopped to sleep, to which the restart

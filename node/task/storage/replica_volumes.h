@@ -7,6 +7,10 @@
  * perhaps only an init container or a companion mounts them.
  *
  * Blocking; any thread.
+ *
+ * A "slot" is the place of one replica in a service. The slot gate (slot_gate.h) delays a task
+ * until the slot's volumes are on this node, and "claims" them by recording that in the cluster's
+ * state.
  */
 #ifndef WHERRY_NODE_TASK_STORAGE_REPLICA_VOLUMES_H
 #define WHERRY_NODE_TASK_STORAGE_REPLICA_VOLUMES_H

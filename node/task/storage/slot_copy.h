@@ -6,6 +6,9 @@
  *
  * The files are gathered in DATA_DIR/volumes/.moves, and become volumes only once all of them are
  * complete. Blocking, unless said otherwise; one thread at a time.
+ *
+ * A "slot" is the place of one replica in a service, and keeps its volumes from task to task. It
+ * gets a new "generation" of them when it changes nodes or is renewed (store/storage/slot_data.h).
  */
 #ifndef WHERRY_NODE_TASK_STORAGE_SLOT_COPY_H
 #define WHERRY_NODE_TASK_STORAGE_SLOT_COPY_H

@@ -16,6 +16,10 @@
  * not claimed is made again. Below feature level 10 there are no rows, and data stays on its node.
  *
  * Loop thread.
+ *
+ * A "slot" is the place of one replica in a service, and outlives the tasks that fill it. Its data
+ * is its anonymous and per-replica volumes. To "claim" the data is to record in the slot's row that
+ * this node has it. A gate (node/task/gates/gate.h) is a check that can delay a task.
  */
 #ifndef WHERRY_NODE_TASK_STORAGE_SLOT_GATE_H
 #define WHERRY_NODE_TASK_STORAGE_SLOT_GATE_H

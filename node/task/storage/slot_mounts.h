@@ -11,6 +11,10 @@
  * task. Such a "legacy" container runs on as it is, and its data is rescued when it is removed.
  *
  * Blocking, except slot_owner_of(); any thread.
+ *
+ * A "slot" is the place of one replica in a service. Its volumes outlive each task, and are the
+ * anonymous volumes and the VOLUMEs of the image. Their names contain a "generation", which changes
+ * when the slot moves to another node or is renewed.
  */
 #ifndef WHERRY_NODE_TASK_STORAGE_SLOT_MOUNTS_H
 #define WHERRY_NODE_TASK_STORAGE_SLOT_MOUNTS_H

@@ -7,6 +7,10 @@
  *
  * Nothing of it is durable. What an unfinished move has copied is deleted when it ends, or else
  * when the next daemon starts. Loop thread.
+ *
+ * A "slot" is the place of one replica in a service, and keeps its volumes from task to task. Call
+ * slot_move_new(), then slot_move_finish() once the old task has stopped, and slot_move_end() in
+ * any case.
  */
 #ifndef WHERRY_NODE_TASK_STORAGE_SLOT_MOVE_H
 #define WHERRY_NODE_TASK_STORAGE_SLOT_MOVE_H

@@ -5,6 +5,10 @@
  * A record (runtime/volume/identity_record.h) takes precedence over a mark
  * (store/storage/storage_mark.h). A mark without a record comes from an earlier machine of this
  * name, and becomes a record. Loop thread.
+ *
+ * Both say that a volume or host path has held data, so that no container starts on an empty one by
+ * mistake. A "record" is a file on this node's disk. A "mark" is its copy in the cluster's state,
+ * under the node's name.
  */
 #ifndef WHERRY_NODE_TASK_STORAGE_STORAGE_SYNC_H
 #define WHERRY_NODE_TASK_STORAGE_STORAGE_SYNC_H

@@ -3,6 +3,10 @@
  * task_storage - the mounts of a container that have an identity (runtime/volume/identity.h).
  *
  * The list is read from the state on the loop, and then used by a job.
+ *
+ * The "identity" of a volume or host path is this node's record of which directory it is and
+ * whether it has held data. Call task_storage_read(), then task_storage_check(), and
+ * task_storage_note() just before the start.
  */
 #ifndef WHERRY_NODE_TASK_STORAGE_TASK_STORAGE_H
 #define WHERRY_NODE_TASK_STORAGE_TASK_STORAGE_H
@@ -37,12 +41,13 @@ struct stored_mount *task_storage_add(struct task_storage *storage, char *key);
 /* Free what @storage owns. */
 void task_storage_release(struct task_storage *storage);
 
-/* storage_identity_check() for each mount. Call it before anything creates or fills one. Blocking.
- */
+/* Fail if a mount has lost its data, as storage_identity_check() decides. Call it before anything
+ * creates or fills a mount. Blocking. */
 int task_storage_check(const struct runtime *rt, const struct task_storage *storage,
                        struct err *err);
 
-/* storage_identity_note() for each mount, just before the container starts. Blocking. */
+/* Record what is at each mount that is not check_only, with storage_identity_note(). Call it just
+ * before the container starts. Blocking. */
 void task_storage_note(const struct runtime *rt, const struct task_storage *storage);
 
 #endif

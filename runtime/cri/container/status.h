@@ -6,6 +6,9 @@
  * core; one that is decided here is written to the container's record.
  *
  * Blocking. The caller holds the container's lock for syncing.
+ *
+ * The "core" is Wherry's own container runtime (runtime/container). The "lock for syncing" is
+ * container_entry.syncing.
  */
 #ifndef WHERRY_RUNTIME_CRI_CONTAINER_STATUS_H
 #define WHERRY_RUNTIME_CRI_CONTAINER_STATUS_H

@@ -10,6 +10,9 @@
  *                   follows the route into the tunnel
  *     mesh_out      nothing that belongs in a tunnel leaves by another route, if ours are flushed
  *     mesh_source   plain VXLAN has this node's address, and never comes from a container
+ *
+ * The "mesh" is the set of WireGuard tunnels between nodes. A peer is "sealed" once its container
+ * traffic is accepted only through its tunnel (node/network/mesh/pair.h).
  */
 #ifndef WHERRY_RUNTIME_NET_FIREWALL_RULESET_MESH_H
 #define WHERRY_RUNTIME_NET_FIREWALL_RULESET_MESH_H

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * internal - what the core of the Engine API shares: listeners, router, requests and their waits.
+ *
+ * A "wait" is an API call (docker_call()) or a timer (docker_after()) whose callback is still to
+ * come.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_COMMON_INTERNAL_H
 #define WHERRY_NODE_FRONTEND_DOCKER_COMMON_INTERNAL_H
@@ -38,7 +41,7 @@ char *docker_client_token(const struct http_request *r);
 /* Drop the calls and timers of @q. */
 void docker_waits_cancel(struct docker_request *q);
 
-/* Drop those that would call @cb or @step. */
+/* Drop only the calls and timers of @q whose callback is @cb or @step. */
 void docker_waits_drop(struct docker_request *q, docker_reply_cb cb, docker_step_cb step);
 
 /* Free q->search and q->container. */

@@ -2,7 +2,10 @@
 /*
  * container - converts a container between Docker's JSON and our spec. Loop thread.
  *
- * Readers take the body of a create, and add to a spec that the caller releases, also on failure.
+ * The _read functions take the body of POST /containers/create, and add to a spec that the caller
+ * releases, also on failure. A create calls docker_config_read(), docker_mounts_read(),
+ * docker_networks_read() and docker_shared_read(), in that order. The functions that return JSON
+ * build parts of `docker inspect`, and the caller owns the result.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_CONTAINER_H
 #define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_CONTAINER_H
@@ -19,16 +22,18 @@
 
 /* --- container_config.c: the process, its limits and its rights ------------------------------- */
 
-/* Read them. What cannot be honoured is added to the list @warnings. */
+/* Read the settings of the process, its limits and its rights from @body into @spec. Settings that
+ * cannot be honoured are added to the list @warnings. */
 int docker_config_read(const json_t *body, struct spec *spec, json_t *warnings, struct err *err);
 
-/* The limits alone, from a HostConfig. Those that it lacks stay. */
+/* Read only the CPU, memory and process limits from the HostConfig @host. A limit that @host does
+ * not set keeps its value in @limits. */
 void docker_limits_read(const json_t *host, struct resources *limits, struct err *err);
 
-/* Config of @spec, with HostConfig in it. */
+/* Return Docker's Config object for @spec, with the HostConfig inside it. */
 json_t *docker_config_show(const struct spec *spec);
 
-/* The bytes of "64m"; -1: it is not a size. */
+/* Return the bytes of a size such as "64m", or -1 if @text is not a size. */
 int64_t docker_size(const char *text);
 
 /* --- container_mounts.c ----------------------------------------------------------------------- */
@@ -38,12 +43,13 @@ int64_t docker_size(const char *text);
 int docker_mounts_read(struct docker_request *q, const struct image_record *image,
                        struct spec *spec, json_t *volumes, json_t *warnings, struct err *err);
 
-/* Put the container of @spec on the node of @other. ERR_INVALID if it mounts a path or device of
- * this node, and that is another one. */
+/* Constrain @spec to the node of the container @other, unless it is already. Otherwise, fail with
+ * ERR_INVALID if @spec mounts a path or device of this node while @other is on a different node. */
 int docker_place_with(struct daemon *d, const struct docker_container *other, struct spec *spec,
                       struct err *err);
 
-/* Mounts of container @c, with the slot volumes of its task. */
+/* Return the Mounts list of @c. It includes the slot volumes of its task: the anonymous and
+ * per-replica volumes that stay with a replica when its task is replaced. */
 json_t *docker_mounts_of(struct daemon *d, const struct docker_container *c);
 
 /* --- container_shared.c ----------------------------------------------------------------------- */
@@ -53,23 +59,25 @@ int docker_shared_read(struct docker_request *q, struct spec *spec, struct err *
 
 /* --- container_network.c ---------------------------------------------------------------------- */
 
-/* Read the networks, links and ports. */
+/* Read the networks, links and ports from the body of @q into @spec. */
 int docker_networks_read(struct docker_request *q, struct spec *spec, struct err *err);
 
-/* Add the network with the name or id @text, as @endpoint says. */
+/* Attach @spec to the network with the name or id @text, unless it is attached already. @endpoint
+ * is Docker's EndpointSettings. Fails with ERR_NOTFOUND if there is no such network. */
 int docker_endpoint_read(struct docker_request *q, const char *text, const json_t *endpoint,
                          struct spec *spec, struct err *err);
 
 /* Add to @warnings the settings of @endpoint that have no effect. */
 void docker_endpoint_warn(const json_t *endpoint, json_t *warnings);
 
-/* Where a standalone container is attached to the network @name, or NULL. Borrowed. */
+/* Return the entry for the network @name in the @spec of a standalone container, or NULL. It is
+ * borrowed. */
 struct attachment *docker_attachment(const struct spec *spec, const char *name);
 
-/* "host" or "none" for a container with that network mode; else NULL. */
+/* Return "host" or "none" if @c has that network mode, and otherwise NULL. */
 const char *docker_network_mode(const struct docker_container *c);
 
-/* NetworkSettings. @exposed is Config.ExposedPorts. */
+/* Return the NetworkSettings of @c. @exposed is its Config.ExposedPorts. */
 json_t *docker_networks_show(struct daemon *d, const struct docker_container *c, json_t *exposed);
 
 /* --- top.c ------------------------------------------------------------------------------------ */
@@ -79,21 +87,22 @@ void docker_top(struct docker_request *q);
 
 /* --- container_health.c ----------------------------------------------------------------------- */
 
-/* Config.Healthcheck of @check; NULL if it checks nothing. */
+/* Return Config.Healthcheck for @check, or NULL if it checks nothing. */
 json_t *docker_healthcheck_show(const struct health_spec *check);
 
-/* State.Health of @c, which @runs or not; NULL if it has no check. */
+/* Return State.Health of @c, or NULL if it has no check. @runs says whether @c is running. */
 json_t *docker_health_show(const struct docker_container *c, bool runs);
 
 /* --- container_inspect.c ---------------------------------------------------------------------- */
 
-/* "created", "running", "paused", "restarting", "exited"; "dead" while its node is down. */
+/* Return Docker's status of @c: "created", "running", "paused", "restarting" or "exited", or "dead"
+ * while its node is down. */
 const char *docker_container_status(struct daemon *d, const struct docker_container *c);
 
-/* Add SizeRw and SizeRootFs to @json, if @c was measured. */
+/* Add SizeRw and SizeRootFs to @json, if the sizes of @c are known (c->measured). */
 void docker_size_show(const struct docker_container *c, json_t *json);
 
-/* All that `docker inspect` shows. @image may be NULL. */
+/* Return all that `docker inspect` shows for @c. @image may be NULL. */
 json_t *docker_container_show(struct daemon *d, const struct docker_container *c,
                               const struct image_record *image);
 

@@ -14,10 +14,12 @@ struct docker_detach {
     size_t typed; /* of them, and held back */
 };
 
-/* Read "ctrl-a,d"; "" is ctrl-p, ctrl-q. ERR_INVALID. */
+/* Parse a key sequence such as "ctrl-a,d" into @ret. "" means ctrl-p, ctrl-q. Fails with
+ * ERR_INVALID if @text is malformed. */
 int docker_detach_parse(const char *text, struct docker_detach *ret, struct err *err);
 
-/* Append @input to @out, up to the keys. True: they were typed. */
+/* Append @input to @out, up to the detach keys. Bytes that may begin the sequence are held back.
+ * Returns true once the whole sequence has been typed. */
 bool docker_detach_scan(struct docker_detach *d, const char *input, size_t len, struct buf *out);
 
 #endif

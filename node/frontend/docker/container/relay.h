@@ -6,6 +6,10 @@
  *
  * The session belongs to the fork, because a command may outlive its client. Each side waits for
  * the other when that is slow. Loop thread.
+ *
+ * A session is an exec or an attach on any node. The "fork" is a request without a client, from
+ * docker_fork(). Fill in the public fields of its state, and call docker_relay_connect() if there
+ * is a client. Call docker_relay_start() once the session exists.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_RELAY_H
 #define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_RELAY_H
@@ -37,22 +41,25 @@ struct docker_relay {
     int failures;
 };
 
-/* Take over the connection of @client, which has no state yet. It may be over afterwards. */
+/* Take over the connection of @client, which has no state yet. If the client has left, its request
+ * is freed before this returns. */
 void docker_relay_connect(struct docker_request *fork, struct docker_request *client);
 
-/* Carry the session that has @started. */
+/* Begin to relay the input and output of the session that @started describes. */
 void docker_relay_start(struct docker_request *fork, const struct session_started *started);
 
-/* End with exit status @code; the client is shown @message unless that is NULL. */
+/* End the relay with exit status @code, and call on_end. The client is shown @message unless that
+ * is NULL. */
 void docker_relay_end(struct docker_request *fork, int code, const char *message);
 
-/* Set the terminal's size, now or when it is there. */
+/* Set the terminal's size, now or once the session has started. An invalid size is ignored. */
 void docker_relay_resize(struct docker_request *fork, int64_t rows, int64_t columns);
 
-/* For the fork's release function. */
+/* End the client's request and the session, and free the buffers. Call it from the release function
+ * of @fork. */
 void docker_relay_release(struct docker_request *fork);
 
-/* Read the parameters h and w. False: @q was refused. */
+/* Read the terminal's size from the query parameters h and w. Returns false if @q was refused. */
 bool docker_read_size(struct docker_request *q, int64_t *ret_rows, int64_t *ret_columns);
 
 #endif

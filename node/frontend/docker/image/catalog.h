@@ -4,6 +4,10 @@
  *
  * An image's id is the digest of its manifest. A request about images has a struct docker_catalog
  * as its state. A step that fails answers the request. Loop thread.
+ *
+ * Call docker_catalog_new() first, then docker_catalog_list(), and then docker_catalog_describe()
+ * if you need the details. These two ask the nodes and continue in @then. A "copy" is one name of
+ * an image on one node.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_IMAGE_CATALOG_H
 #define WHERRY_NODE_FRONTEND_DOCKER_IMAGE_CATALOG_H
@@ -58,16 +62,18 @@ void docker_catalog_list(struct docker_request *q, docker_step_cb then);
 /* Fill in the details. They stay zeroed for what is no image, or has gone meanwhile. */
 void docker_catalog_describe(struct docker_request *q, docker_step_cb then);
 
-/* The best copy for a name, an id or its first digits. NULL: @q was refused. */
+/* Return the best copy for @text, which is a name, an id or the first digits of an id. If no image
+ * matches, or several do, answer @q with an error and return NULL. */
 struct image_copy *docker_catalog_find(struct docker_request *q, const char *text);
 
 /* True when @copy's name is one with a tag, as users give them. */
 bool docker_is_tag(const struct image_copy *copy);
 
-/* The names of image @digest that have a tag, or else those by digest, as Docker writes them. */
+/* Return a new, sorted list of the names of image @digest, as Docker writes them. With @tags these
+ * are the names that have a tag, and otherwise the names by digest. */
 json_t *docker_catalog_names(const struct docker_catalog *c, const char *digest, bool tags);
 
-/* The containers that are made from image @digest, on all nodes. */
+/* Return how many containers on all nodes are made from image @digest. */
 int64_t docker_catalog_users(const struct docker_catalog *c, const char *digest);
 
 /* "nginx:1" of "docker.io/library/nginx:1". */
