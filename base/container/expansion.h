@@ -7,6 +7,8 @@
  * order, and a variable does not count while its own value is being expanded.
  *
  * Pure; any thread, but one at a time for each struct expansion.
+ *
+ * Facts are what a task can learn about itself, such as $(task.address).
  */
 #ifndef WHERRY_BASE_CONTAINER_EXPANSION_H
 #define WHERRY_BASE_CONTAINER_EXPANSION_H

@@ -3,8 +3,8 @@
 #ifndef WHERRY_BASE_FS_PATH_DOTS_H
 #define WHERRY_BASE_FS_PATH_DOTS_H
 
-/* Resolve them in @path, in place and by the text alone, as Docker does; ".." stops at the root.
- * A path that has none, is relative or is NULL stays as it is. Returns @path. */
+/* Resolve "." and ".." in @path, in place and by the text alone, as Docker does; ".." stops at the
+ * root. A path that has neither, is relative or is NULL stays as it is. Returns @path. */
 char *path_resolve_dots(char *path);
 
 #endif

@@ -9,10 +9,10 @@
 
 struct cli;
 
-/* Say that the node is older than off-site backups. Returns ERR_UNSUPPORTED. */
+/* Set @err to say that the node is too old for off-site backups. Returns ERR_UNSUPPORTED. */
 int target_list_too_old(struct err *err);
 
-/* Say that there is no target @name. Returns ERR_NOTFOUND. */
+/* Set @err to say that there is no target @name. Returns ERR_NOTFOUND. */
 int target_list_no_such(const char *name, struct err *err);
 
 /* Fetch the targets and jobs. ERR_UNSUPPORTED from a node that is older than off-site backups. */

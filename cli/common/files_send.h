@@ -10,15 +10,16 @@
 
 struct cli;
 
-/* How many bytes files_send() would send. */
+/* Set *@ret_bytes to the number of bytes that files_send() would send. */
 int files_missing(struct cli *cli, const struct files_scan *scan, int64_t *ret_bytes,
                   struct err *err);
 
-/* Send @scan, which is on the node's disk afterwards. A terminal shows the progress of @label. */
+/* Send @scan, which is on the node's disk afterwards, and set *@ret_bytes to the number of bytes
+ * that the node lacked. A terminal shows the progress under the name @label. */
 int files_send(struct cli *cli, const struct files_scan *scan, const char *label,
                int64_t *ret_bytes, struct err *err);
 
-/* Have @node fetch the set that was sent, and wait until it has it. */
+/* After files_send(), have the other @node fetch the set, and wait until it has it. */
 int files_spread(struct cli *cli, const struct files_scan *scan, const char *node, struct err *err);
 
 /* How long a call may take that reads or moves all of @scan. */

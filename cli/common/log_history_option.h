@@ -10,7 +10,8 @@
 
 struct err;
 
-/* Parse a size such as "2g". "off" and "0" give -1, as in struct cluster. */
+/* Parse a size such as "2g" into bytes. "off" and "0" give -1, as in struct cluster. Any other
+ * value must be at least 1 MiB, or this fails with ERR_INVALID. */
 int log_history_parse(const char *text, int64_t *ret_bytes, struct err *err);
 
 /* Return a text that parses to @bytes, or to the default for 0. The caller frees it. */

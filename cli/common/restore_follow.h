@@ -31,9 +31,10 @@ struct restore_options {
         RESTORE_OPTION(ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",                         \
                        "stop waiting after this time")
 
-/* Say that @what is being restored, and with @lists from which backup each volume is. Unless the
- * options say otherwise, show the progress until the restores of @reply have ended or wait for the
- * user. Fails if one has failed or keeps failing. The restores go on without the caller. */
+/* Print that @what is being restored. If @lists is set, also print which backup each volume comes
+ * from. Unless the options say otherwise, show the progress until the restores of @reply have ended
+ * or wait for the user. Fails if one has failed or keeps failing. The restores go on without the
+ * caller. */
 int restore_follow(struct cli *cli, const struct restore_options *o, const char *what,
                    struct restore_list_reply *reply, bool lists, struct err *err);
 

@@ -11,8 +11,8 @@
 
 #include "cli/compose/compose_reader.h"
 
-/* Add the variables of the encrypted @text to @env. It is the env file @path, named at @place, and
- * with @raw it has `format: raw`. */
+/* Decrypt @text, the content of the env file @path, and add its variables to @env. @place is where
+ * the Compose file names it. @raw says that it has `format: raw`. */
 int compose_sops_env(struct compose_place *place, const char *path, const struct buf *text,
                      bool raw, struct compose_env *env, struct err *err);
 

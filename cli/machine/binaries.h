@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * binaries - gather the Wherry binaries to install, and send each machine the ones that fit it.
+ *
+ * Call binaries_gather() or binaries_open(), then binaries_stage() for each machine, and
+ * binaries_clean() at the end.
  */
 #ifndef WHERRY_CLI_MACHINE_BINARIES_H
 #define WHERRY_CLI_MACHINE_BINARIES_H

@@ -8,8 +8,8 @@
 
 #include "cli/machine/cluster_file.h"
 
-/* Add KEY=VALUE to a list. ERR_INVALID if a shell or systemd would not take it as one plain word.
- */
+/* Add @word, which is KEY=VALUE, to the *@n *@pairs. Fails with ERR_INVALID if a shell or systemd
+ * would not take it as one plain word. */
 int node_flags_add_pair(const char *word, struct pair **pairs, size_t *n, struct err *err);
 
 /* Fill the empty *@ret with what @options say. */

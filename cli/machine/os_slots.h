@@ -3,6 +3,9 @@
  * os_slots - the two slots of a node that runs the OS image, as its wherry-slot reports them.
  *
  * deploy/os/slots/ has that tool. Any thread.
+ *
+ * The disk has room for two systems, in the slots "a" and "b". The node runs from one. An update is
+ * written to the other, and its first boot is a trial that may fall back (os_reboot.h).
  */
 #ifndef WHERRY_CLI_MACHINE_OS_SLOTS_H
 #define WHERRY_CLI_MACHINE_OS_SLOTS_H

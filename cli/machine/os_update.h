@@ -4,6 +4,10 @@
  *
  * An update is the directory that 'wherry machine os build' writes. The node has the last word on
  * whether it can be installed (deploy/os/slots/update.sh); the checks here only spare an upload.
+ *
+ * Call os_update_open() once, and then os_update_stage() and os_update_install() for each node. A
+ * slot is one of the two places for a system on its disk (os_slots.h); os_reboot.h boots the new
+ * one.
  */
 #ifndef WHERRY_CLI_MACHINE_OS_UPDATE_H
 #define WHERRY_CLI_MACHINE_OS_UPDATE_H

@@ -2,6 +2,14 @@
 /*
  * restart_safety - the steps before and after a node's restart that keep its services available.
  * Main thread.
+ *
+ * An upgrade calls them in this order:
+ *
+ *     restart_safety_note()          once, before the first node
+ *     restart_safety_ask_key()
+ *     restart_safety_vacate()        or restart_safety_drain() before a reboot
+ *     restart_safety_await_copies()  then the caller restarts the node
+ *     restart_safety_await()
  */
 #ifndef WHERRY_CLI_MACHINE_RESTART_SAFETY_H
 #define WHERRY_CLI_MACHINE_RESTART_SAFETY_H
@@ -15,7 +23,7 @@ int restart_safety_await_member(struct machine *m, struct err *err);
  * it. */
 int restart_safety_ask_key(struct machine *m, struct err *err);
 
-/* List the services, to compare with later. */
+/* List the services as they are now. The other steps take this list as @before. */
 int restart_safety_note(struct cli *cli, struct service_list_reply *ret, struct err *err);
 
 /* Move the task of each single-replica service off @m, starting its replacement first. Tasks that

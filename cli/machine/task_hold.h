@@ -10,6 +10,9 @@
  * paused instead, and below feature level 10 rebalancing is turned off. Only this process can undo
  * that, so SIGINT, SIGTERM and SIGHUP are put off from task_hold_begin() to task_hold_end().
  * Main thread.
+ *
+ * Call task_hold_begin() first and task_hold_end() last. In between, put task_hold_node() and
+ * task_hold_release_node() around the restart of each node.
  */
 #ifndef WHERRY_CLI_MACHINE_TASK_HOLD_H
 #define WHERRY_CLI_MACHINE_TASK_HOLD_H

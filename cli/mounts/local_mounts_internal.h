@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * local_mounts_internal - the types and steps shared by the files that implement local_mounts.h.
+ *
+ * A source is a local path that services mount, and its fate is how it gets into their containers.
+ * The main steps are local_mounts_find(), local_mounts_scan(), local_mounts_compare() and
+ * local_mounts_rewrite(), in this order.
  */
 #ifndef WHERRY_CLI_MOUNTS_LOCAL_MOUNTS_INTERNAL_H
 #define WHERRY_CLI_MOUNTS_LOCAL_MOUNTS_INTERNAL_H
@@ -89,7 +93,8 @@ const struct mount_spec *local_mounts_deployed(const struct local_mounts *b, con
 /* True when the absolute @path is named like a file rather than a folder. */
 bool local_mounts_is_like_file(const char *path);
 
-/* The path of @inner in the folder @outer; NULL if it is not in there, or a link leads out. */
+/* Return the path of @inner relative to the directory @outer. Returns NULL if it is not in there,
+ * or if a link leads out. */
 const char *local_mounts_inside(const struct source *inner, const struct source *outer);
 
 /* Free what @b holds. */
@@ -126,7 +131,8 @@ int local_mounts_compare(struct local_mounts *b, struct source *s, struct err *e
  * the volumes. */
 int local_mounts_rewrite(struct local_mounts *b, struct err *err);
 
-/* The folder of this machine that is the volume of @s, which is in place. The caller frees it. */
+/* Return the directory on this machine that serves as the volume of @s, which has in_place set. The
+ * caller frees it. */
 char *local_mounts_place(const struct source *s);
 
 /* True when the volume of @root is a user's folder, on whichever node. */

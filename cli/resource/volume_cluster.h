@@ -15,8 +15,9 @@
  * when it has no such volume. */
 bool volume_locate(struct cli *cli, const char *name, struct volume_info *ret);
 
-/* Whether the cluster's state is known to have no volume @name. If so, *@ret_meant is NULL or a
- * stack's volume with that short name, such as "shop_data" for "data"; the caller frees it. */
+/* Return true if the cluster's state is known to have no volume @name. *@ret_meant is then NULL, or
+ * the name of a stack's volume with that short name, such as "shop_data" for "data". The caller
+ * frees it. */
 bool volume_is_new(struct cli *cli, const char *name, char **ret_meant);
 
 /* The volume that a user means. */
@@ -27,8 +28,9 @@ struct volume_address {
 };
 
 /* Return what the user means by volume @name. With a @node (--node), it is the volume of exactly
- * that name there. Otherwise it is the one that services use, on its home, which for a slot may
- * have a suffix that @name lacks. A command that deletes a volume must not use this. */
+ * that name there. Otherwise it is the one that services use, on the node that holds their data. A
+ * replica's own volume (store/storage/slot_data.h) may have a suffix there that @name lacks. A
+ * command that deletes a volume must not use this. */
 struct volume_address volume_resolve(struct cli *cli, const char *node, const char *name);
 
 /* Free what @address has. */

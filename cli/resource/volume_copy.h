@@ -12,8 +12,8 @@ struct command;
 struct err;
 struct volume_info;
 
-/* Ask the nodes that are up which of them is the home of @volume. The caller releases *@ret.
- * ERR_NOTFOUND. */
+/* Ask the nodes that are up which of them is the home of @volume, the node that holds its data. The
+ * caller releases *@ret. Fails with ERR_NOTFOUND if none of them is. */
 int volume_find_home(struct cli *cli, char *volume, struct volume_info *ret, struct err *err);
 
 /* Extract the tar archive words[1] into the volume words[0]. @on_node may be NULL. */

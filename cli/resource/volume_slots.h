@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * volume_slots - the subcommands of `wherry volume` for the anonymous volumes of services.
+ *
+ * A slot is one replica's position in a service; it stays when its task is replaced. Anonymous
+ * volumes belong to a slot (store/storage/slot_data.h).
  */
 #ifndef WHERRY_CLI_RESOURCE_VOLUME_SLOTS_H
 #define WHERRY_CLI_RESOURCE_VOLUME_SLOTS_H
@@ -10,7 +13,8 @@
 /* Return true if @name is STACK.SERVICE[.SLOT] of a service that exists. SLOT is not checked. */
 bool volume_slots_is_service(struct cli *cli, const char *name);
 
-/* Call slot.act with @action for the service or task @name. */
+/* Call the API method slot.act for the service or task @name. @action is "recover", "dismiss" or
+ * "renew". */
 int volume_slots_act(struct cli *cli, const char *action, const char *name, struct err *err);
 
 /* Give the service or task @name its old volumes back, and say so. */

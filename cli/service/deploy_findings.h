@@ -5,6 +5,9 @@
  *
  * A person at a terminal is asked to confirm dangerous findings. A script gets warnings, or with
  * --strict a refusal. The daemon finds them (node/api/deploy/deploy_checks.h).
+ *
+ * Call deployer_of(), then deploy_findings_prepare() before sending the request, and
+ * deploy_findings_judge() with the plan that the daemon returns.
  */
 #ifndef WHERRY_CLI_SERVICE_DEPLOY_FINDINGS_H
 #define WHERRY_CLI_SERVICE_DEPLOY_FINDINGS_H
@@ -28,13 +31,15 @@ enum deployer {
 /* Return who runs this command with these options. */
 enum deployer deployer_of(bool strict, bool yes);
 
-/* Tell @request, which is to borrow it, what the reader of @project knows, and who deploys it. */
+/* Fill in request->files with what the reader of @project knows, and request->on_danger according
+ * to @who. The request borrows from @project. */
 void deploy_findings_prepare(struct compose_project *project, enum deployer who,
                              struct deploy_request *request);
 
-/* Show the dangerous findings of @plan but for the first @shown, which the client has supplied,
- * and ask a person whether to @what ("deploy") anyway. Returns 1 if some were accepted, 0 if the
- * command may go on otherwise, and else ERR_CANCELED or ERR_DANGEROUS. */
+/* Show the dangerous findings of @plan, and ask a person whether to @what ("deploy") anyway. Its
+ * first @shown findings came from the client, and are not shown again. Returns 1 if a person
+ * accepted them, and 0 if the command may go on without asking. Otherwise it fails with
+ * ERR_CANCELED or ERR_DANGEROUS. */
 int deploy_findings_judge(const struct plan_reply *plan, size_t shown, enum deployer who,
                           const char *what, struct err *err);
 

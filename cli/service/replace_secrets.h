@@ -10,9 +10,10 @@
 #include "cli/compose/compose.h"
 #include "cluster/api/api.h"
 
-/* Fill request->kept_secrets, whose texts are borrowed from its contents, with all that are marked
- * but not among the @replaced names, which may be NULL. A name is that of a secret, with or without
- * the stack's, or the part before a dot: the name of a Kubernetes Secret. */
+/* Fill request->kept_secrets with the secrets that are marked with x-wherry.keep, except those that
+ * @replaced names. @replaced may be NULL. Each of its names is that of a secret, with or without
+ * the stack's prefix, or the part before a dot, which is the name of a Kubernetes Secret. The texts
+ * are borrowed from request->contents. */
 void replace_secrets_fill(const struct arg_texts *replaced, struct deploy_request *request);
 
 /* True if a marked secret of @project has a dot in its name, as the keys of a chart have. */

@@ -2,6 +2,9 @@
 /*
  * slot_advice - the warnings of plan and deploy about data in anonymous volumes and an image's
  * VOLUMEs.
+ *
+ * Both kinds are called slot volumes, because they belong to a slot: the position of one replica in
+ * its service (store/storage/slot_data.h).
  */
 #ifndef WHERRY_CLI_SERVICE_SLOT_ADVICE_H
 #define WHERRY_CLI_SERVICE_SLOT_ADVICE_H

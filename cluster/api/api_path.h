@@ -2,6 +2,8 @@
 /*
  * api_path - requests and replies about the host paths that services mount
  * (store/storage/host_path.h).
+ *
+ * The homes of a path are the nodes on which services may have written to it.
  */
 #ifndef WHERRY_CLUSTER_API_API_PATH_H
 #define WHERRY_CLUSTER_API_API_PATH_H

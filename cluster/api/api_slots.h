@@ -2,6 +2,9 @@
 /*
  * api_slots - the reply of slot.list and the request of slot.act, which manage the volumes that
  * each replica has to itself (store/storage/slot_data.h).
+ *
+ * A slot is one replica's position in a service; it stays when its task is replaced. Its slot
+ * volumes are its anonymous and per-replica volumes.
  */
 #ifndef WHERRY_CLUSTER_API_API_SLOTS_H
 #define WHERRY_CLUSTER_API_API_SLOTS_H

@@ -11,6 +11,8 @@
  *  - A leader steps down only when its majority is silent for longer than its slack.
  *
  * Nothing that makes Raft safe depends on these times.
+ *
+ * A peer's slack is the extra time to allow for its link, and is 0 on a LAN (cluster/bus/link.h).
  */
 #ifndef WHERRY_CLUSTER_RAFT_PACE_H
 #define WHERRY_CLUSTER_RAFT_PACE_H

@@ -3,8 +3,9 @@
  * affinity - narrow down the nodes that a service may run on, by its host paths, its devices and
  * its ties to other services (colocation.h).
  *
- * A home is a node that holds a service's data. Starting with the nodes that meet the service's
- * constraints and have its volumes, each rule keeps only these:
+ * A tenant is a service as one plan sees it (colocation.h). A home is a node that holds a service's
+ * data. Starting with the nodes that meet the service's constraints and have its volumes, each rule
+ * keeps only these:
  *
  *     1. its own homes (store/storage/host_path.h, store/storage/written_file.h)
  *     2. the homes that other services have for the same paths
@@ -48,7 +49,7 @@ const struct verdict *affinity_own_verdicts(struct tenant *tenant);
 /* The plan has placed a task of @tenant on node @node_id. */
 void affinity_on_placed(struct tenant *tenant, int64_t node_id);
 
-/* True when @use, which is one of the paths of @tenant, gives it a home. */
+/* Return true if @tenant has to stay on the node that has its data at @use, one of its paths. */
 bool affinity_stays_with(const struct tenant *tenant, const struct path_use *use);
 
 /* True when @tenant writes to a path that gives it a home. */

@@ -2,9 +2,9 @@
 /*
  * colocation - find the services that should run on the same node, and group them.
  *
- * A "tie" is a reason to keep two services together, and a "tenant" is a service with its ties.
- * Groups are computed on first use and kept for one plan, so a service without mounts, devices or
- * the host's network costs nothing.
+ * A "tie" is a reason to keep two services together, and a "tenant" is a service with its ties. The
+ * home of a volume is the node that holds its data. Groups are computed on first use and kept for
+ * one plan, so a service without mounts, devices or the host's network costs nothing.
  */
 #ifndef WHERRY_SCHEDULER_PLACEMENT_COLOCATION_H
 #define WHERRY_SCHEDULER_PLACEMENT_COLOCATION_H

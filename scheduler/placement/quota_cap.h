@@ -11,16 +11,16 @@
 
 #include "scheduler/planner.h"
 
-/* True when the quota keeps @service, which has tasks on @placed nodes, from getting one for @slot
- * too. The slot is then recorded as unplaced. */
+/* Return true if the global @service, which has tasks on @placed nodes, has no quota left for a
+ * task on one more. @slot is the ID of that node. The plan then records the task as unplaced. */
 bool quota_cap_holds(struct planner *planner, const struct service *service, int64_t slot,
                      int64_t placed);
 
 /* True when the service is under a memory quota. */
 bool quota_limits_memory(const struct view *view, int64_t service_id);
 
-/* False when such a quota has no room for one of its tasks to run twice (store/quota/quota_room.h).
- */
+/* Return false if a memory quota has no room for a task of the service and its replacement to run
+ * at the same time (store/quota/quota_room.h). */
 bool quota_fits_twice(const struct view *view, int64_t service_id);
 
 #endif

@@ -3,6 +3,9 @@
  * sleep_reservation - compute how much CPU and memory to reserve for a task that may sleep when it
  * is idle.
  *
+ * A sleeping task is frozen or stopped until its next request (store/spec/sleep_spec.h). Below,
+ * @setting is the cluster's sleep_reservation: the percentage of a reservation that is counted.
+ *
  * Nodes decide by themselves which tasks sleep, so the scheduler assumes that most do. On a node
  * where sleeping frees a task's memory, only a percentage of its CPU and memory reservation is
  * counted. For a frozen task the rest of the memory is then in swap, so a node's memory and swap
@@ -35,13 +38,14 @@ bool sleep_wants_swap(const struct spec *spec);
 /* Return what happens when a task of @spec falls asleep on @node. */
 enum sleep_outcome sleep_outcome(const struct spec *spec, const struct node *node);
 
-/* The percentage that the cluster's @setting stands for. */
+/* Return @setting if it is from 1 to 100, and otherwise SLEEP_RESERVATION_DEFAULT. */
 int64_t sleep_percent(int64_t setting);
 
 /* Return what a task of @spec reserves on @node, under the cluster's @setting. */
 struct sleep_share sleep_share(const struct spec *spec, const struct node *node, int64_t setting);
 
-/* The swap of @node that reservations may count on. zram counts half, as it takes memory itself. */
+/* Return how many bytes of swap on @node reservations may count on. zram counts half, as it takes
+ * memory itself. */
 int64_t sleep_swap_capacity(const struct node *node);
 
 #endif

@@ -11,8 +11,8 @@
 
 #include "scheduler/placement/filter.h"
 
-/* Refuse all but the best nodes for @demand until its next task is placed. @ledger must have its
- * service in focus. */
+/* Refuse all but the best nodes for @demand, which says what a task needs, until its next task is
+ * placed. The focus of @ledger, the plan's account of each node, must be on that service. */
 void stack_home_prefer(const struct demand *demand, const struct ledger *ledger);
 
 #endif

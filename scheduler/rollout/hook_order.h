@@ -16,7 +16,7 @@ enum {
     HOOK_PATIENCE_MS = 120000,
 };
 
-/* Return true if the next run of @job must not begin now. What it waits for is noted. */
+/* Return true if the next run of @job must not begin now. The plan records what it waits for. */
 bool hook_order_holds(struct planner *planner, const struct service_tasks *job);
 
 #endif

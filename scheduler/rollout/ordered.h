@@ -7,6 +7,9 @@
  * And none is started again while a node that is down may still be running it.
  *
  * For other services nothing here holds anything up.
+ *
+ * A slot is one replica's position in a service; it stays when its task is replaced. A function
+ * that "holds" something returns true if that has to wait.
  */
 #ifndef WHERRY_SCHEDULER_ROLLOUT_ORDERED_H
 #define WHERRY_SCHEDULER_ROLLOUT_ORDERED_H

@@ -3,20 +3,21 @@
  * slot_home - find the node that holds a slot's anonymous and per-replica volumes
  * (store/storage/dataset.h).
  *
- * That node is preferred, not required: a task that is placed elsewhere copies the data before it
- * starts. A copy is costly and interrupts the task, so the scheduler never moves such a task of its
- * own accord, and never runs two tasks of the slot at once.
+ * A slot is one replica's position in a service; it stays when its task is replaced. The node with
+ * its volumes, its home, is preferred, not required: a task that is placed elsewhere copies the
+ * data before it starts. A copy is costly and interrupts the task, so the scheduler never moves
+ * such a task of its own accord, and never runs two tasks of the slot at once.
  */
 #ifndef WHERRY_SCHEDULER_STORAGE_SLOT_HOME_H
 #define WHERRY_SCHEDULER_STORAGE_SLOT_HOME_H
 
 #include "scheduler/lookup.h"
 
-/* True when @slot of @service has slot volumes, or its spec asks for some. */
+/* Return true if @slot of @service has such volumes, or if its spec asks for some. */
 bool slot_has_data(const struct lookup *lookup, const struct service *service, int64_t slot);
 
-/* Find the node that has them. Returns false when there is none; else its place in view->nodes is
- * in *@ret_place. */
+/* Set *@ret_place to the index in view->nodes of the node that has the volumes of @slot. Returns
+ * false if there is no such node. */
 bool slot_home(const struct lookup *lookup, const struct service *service, int64_t slot,
                size_t *ret_place);
 

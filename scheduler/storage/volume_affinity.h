@@ -10,12 +10,13 @@
 
 #include "scheduler/lookup.h"
 
-/* The named volume that @mount mounts, if it has a home at all; else NULL. */
+/* Return the named volume that @mount mounts. Returns NULL for any other mount, and for a volume
+ * that can be used on any node. */
 struct volume_home *volume_affinity_volume(const struct lookup *lookup,
                                            const struct mount_spec *mount);
 
-/* Return the node that the volumes of @service must go to because of other services of its stack,
- * or 0. The volumes have no home yet. */
+/* The volumes of @service have no home yet. Return the ID of the node that they must go to because
+ * of other services of its stack, or 0 if there is none. */
 int64_t volume_affinity_tied(const struct lookup *lookup, const struct service *service);
 
 #endif

@@ -9,8 +9,9 @@
 /* Keep the names of @service, which is being removed, for its stack. */
 void kept_names_on_remove(struct apply *apply, const struct service *service);
 
-/* Before the services of @change are written, forget what its stack has kept and what it now
- * takes over, and record the images that were built for it. */
+/* Call this before the services of @change are written. It releases the names, other than images,
+ * that were reserved for its stack, and those that its services now take over. It also reserves the
+ * names of the images that were built for the stack. */
 void kept_names_on_deploy(struct apply *apply, const struct change_stack_deploy *change);
 
 /* Give the repository of the pushed manifest @name to the stack that it is named after, if it has

@@ -16,6 +16,9 @@
  *   - A deploy runs with a token of its own, which is deleted when its row leaves "deploying" or
  *     begins again. The child of a deposed leader can therefore change nothing.
  *   - The stack's deploy marks the row as applied in the same change, so it is never repeated.
+ *
+ * A preview is a temporary stack for a branch that matches git_settings.previews. "Sealed" means
+ * encrypted (struct sealed in store/model.h).
  */
 #ifndef WHERRY_STORE_GIT_GIT_SOURCE_H
 #define WHERRY_STORE_GIT_GIT_SOURCE_H

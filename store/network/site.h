@@ -3,6 +3,8 @@
  * site - the TLS certificates of the sites that the cluster serves, and the settings for ordering
  * them.
  *
+ * In the diagram, a key "seals" what is stored encrypted with it.
+ *
  *     cluster key ─seals─► site key ─seals─► each certificate's key, and the issuer's secrets
  *
  * A new cluster key seals only the site key again. A backup has neither key in the clear, but an

@@ -3,6 +3,10 @@
  * offsite - the rows and changes for off-site backups: targets, the jobs that write to them, and
  * restores.
  *
+ * A target is a restic repository. An item is one thing that is backed up, such as a volume or the
+ * cluster's state. A prune deletes expired backups, and a drill is a test restore. "Sealed" means
+ * encrypted (struct sealed in store/model.h).
+ *
  * No node assigns jobs to others. Each node works out which jobs are its own and due
  * (offsite_items.h), claims one with BEGIN, and reports with END. Raft orders the claims, so a job
  * runs once at a time, and a prune runs alone. The repository has the list of snapshots, and the

@@ -4,6 +4,9 @@
  *
  * The nodes that run backups, `plan`, `status` and restores all use this list, so they agree. It is
  * the same for every target. Pure functions; the store's thread.
+ *
+ * A slot volume is one that belongs to a single replica, and its generation is a suffix of its name
+ * that changes when it moves or is renewed (store/storage/slot_data.h).
  */
 #ifndef WHERRY_STORE_OFFSITE_OFFSITE_ITEMS_H
 #define WHERRY_STORE_OFFSITE_OFFSITE_ITEMS_H

@@ -2,8 +2,9 @@
 /*
  * offsite_paths - the host paths that are backed up, to the targets that ask for them.
  *
- * Each home (host_path.h) of such a path is an item of the kind OFFSITE_VOLUME. Its name is
- * "PATH@NODE", and its storage is the path. Pure functions; the store's thread.
+ * For each node that holds data at such a path (a home, see host_path.h), there is a backup item of
+ * the kind OFFSITE_VOLUME. Its name is "PATH@NODE", and its storage is the path. Pure functions;
+ * the store's thread.
  */
 #ifndef WHERRY_STORE_OFFSITE_OFFSITE_PATHS_H
 #define WHERRY_STORE_OFFSITE_OFFSITE_PATHS_H

@@ -4,6 +4,9 @@
  * it.
  *
  * Pure functions; the store's thread.
+ *
+ * The destination of a restore is the item that it fills (offsite_items.h). A slot is the position
+ * of one replica in its service, and a slot volume belongs to it (store/storage/slot_data.h).
  */
 #ifndef WHERRY_STORE_OFFSITE_OFFSITE_RESTORES_H
 #define WHERRY_STORE_OFFSITE_OFFSITE_RESTORES_H

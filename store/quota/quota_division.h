@@ -32,11 +32,12 @@ struct quota_sharer {
  * not fit they are ignored, and then the used ones too. Pure. */
 void quota_divide(int64_t total, struct quota_sharer *sharers, size_t n);
 
-/* Return the lowest memory limit for tasks that use @used_bytes. It leaves headroom, because a
- * limit equal to their use would kill them at the next page that they allocate. Pure. */
+/* Return the lowest memory limit, in bytes, for tasks that use @used_bytes. It leaves headroom,
+ * because a limit equal to their use would kill them at the next page that they allocate. Pure. */
 int64_t quota_memory_kept(int64_t used_bytes);
 
-/* The same for tasks whose own limits add up to @most_bytes, beyond which they need nothing. */
+/* As quota_memory_kept(), for tasks whose own limits add up to @most_bytes. They need no headroom
+ * beyond that, so it caps the result unless they use more already. */
 int64_t quota_memory_kept_within(int64_t used_bytes, int64_t most_bytes);
 
 struct quota_node_part {

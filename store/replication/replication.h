@@ -30,6 +30,9 @@
  *
  * node/storage/copies/copy_steps.h is the nodes' side, and tests/sim/volumes_test.c checks each
  * step. Pure functions; any thread.
+ *
+ * Words such as ALONE and PROMOTE are the operations of enum copy_operation (replication_state.h).
+ * A volume's home is the node of its primary copy.
  */
 #ifndef WHERRY_STORE_REPLICATION_REPLICATION_H
 #define WHERRY_STORE_REPLICATION_REPLICATION_H
@@ -96,7 +99,8 @@ bool replication_doubts_primary(const struct replication *r);
 /* True while the second copy only waits for the end of a comparison to become current. */
 bool replication_is_comparing(const struct replication *r);
 
-/* Why no task may use @volume now, as words that follow "volume NAME to"; NULL: tasks may. */
+/* Return NULL if tasks may use @volume now. Otherwise return what they wait for, as words that
+ * follow "volume NAME to", such as "be converted". */
 const char *replication_holds_tasks(const struct volume *volume);
 
 /* True when @node can hold copies. */

@@ -2,7 +2,8 @@
 /*
  * pre_start - derive the settings of each init container from its service's spec (pod_spec.h).
  *
- * A step is 0 for the main container, or from 1 to spec->pre_start_n. Pure functions; any thread.
+ * A "step" is the number of one container of a task. The init containers are steps 1 to
+ * spec->pre_start_n, and step 0 is the main container. Pure functions; any thread.
  */
 #ifndef WHERRY_STORE_SPEC_PRE_START_H
 #define WHERRY_STORE_SPEC_PRE_START_H
@@ -12,8 +13,9 @@
 struct err;
 struct task;
 
-/* Make *@ret_spec a copy of @spec with the image, process and options of @step, which is not 0. Its
- * mounts, configs and secrets stay those of all steps, in their places: see pre_start_has(). */
+/* Make *@ret_spec a copy of @spec with the image, process and options of @step, which is not 0. The
+ * copy keeps the mounts, configs and secrets of all steps, at the same indexes. Use pre_start_has()
+ * to find those that @step gets. */
 void pre_start_spec(const struct spec *spec, int64_t step, struct spec *ret_spec);
 
 /* True when @step gets the mount or file at @target that belongs to step @owner. A step's own mount
@@ -23,10 +25,10 @@ bool pre_start_has(const struct spec *spec, int64_t step, int64_t owner, const c
 /* The same for a config or secret, which may be a variable. */
 bool pre_start_has_content(const struct spec *spec, int64_t step, const struct content_ref *ref);
 
-/* Take the steps out of @spec, with all that only they mount. */
+/* Remove the init containers from @spec, with all that only they mount. */
 void pre_start_drop(struct spec *spec);
 
-/* True when one task runs @step for all tasks of its revision. */
+/* Return true if @step runs in only one task of a revision, on behalf of all of them. */
 bool pre_start_is_shared(const struct spec *spec, int64_t step);
 
 /* A spec with nothing but the image of @step and how it is pulled, borrowed from @spec. The image

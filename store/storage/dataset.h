@@ -8,6 +8,9 @@
  * docs/reference/storage.md.
  *
  * Pure functions; any thread.
+ *
+ * A slot is one replica's position in a service; it stays when its task is replaced. A home is a
+ * node that holds the data, so that the tasks which use it run there.
  */
 #ifndef WHERRY_STORE_STORAGE_DATASET_H
 #define WHERRY_STORE_STORAGE_DATASET_H

@@ -20,7 +20,8 @@ struct path_writers {
     size_t n;
 };
 
-/* One entry for each unfinished task of node @node_id and each path that gives it a home. */
+/* Return an entry for each unfinished task of node @node_id and each host path that ties the task
+ * to that node because it may write there (host_path.h). */
 struct path_writers path_writers_of(struct store *store, int64_t node_id);
 
 /* True when one of them writes to the clean @path. */

@@ -4,6 +4,9 @@
  *
  * In slot_copy.targets, such a volume has its name where the others have their path in the
  * container. Pure functions; any thread.
+ *
+ * A slot is one replica's position in a service; it stays when its task is replaced. Each of its
+ * volumes is known by a "target".
  */
 #ifndef WHERRY_STORE_STORAGE_PER_REPLICA_H
 #define WHERRY_STORE_STORAGE_PER_REPLICA_H
@@ -13,11 +16,12 @@
 /* True if the slot's @target is the name of a per-replica volume, and not a path. */
 bool per_replica_is_target(const char *target);
 
-/* Where @spec mounts the slot's @target. Borrowed; @target itself if that is a path, or if the
- * volume is not mounted. */
+/* Return the path at which the main container of @spec mounts the slot's @target. That is @target
+ * itself if it is a path, or if the volume is not mounted. The result is borrowed. */
 const char *per_replica_mount_point(const struct spec *spec, const char *target);
 
-/* True if @spec is of a companion that mounts a volume of the replica whose network it shares. */
+/* Return true if @spec is not stateful itself, but mounts a per-replica volume of the replica whose
+ * network it shares. */
 bool per_replica_is_borrowed(const struct spec *spec);
 
 #endif

@@ -3,6 +3,10 @@
  * slot_data - record which node holds the "slot volumes" of each replica: its anonymous volumes and
  * the VOLUMEs of its image.
  *
+ * A slot is one replica's position in a service; it stays when its task is replaced. A generation
+ * is one set of its volumes. A task claims the row when its node reports which generation it uses
+ * (struct change_slot_claim).
+ *
  * Only a node knows an image's VOLUMEs, so the row is written when a task claims it
  * (node/task/storage/slot_gate.h). It outlives tasks and the service, as the directories do.
  *

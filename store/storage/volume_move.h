@@ -2,8 +2,8 @@
 /*
  * volume_move - find the services that have to move with a volume to another node.
  *
- * A move is a restore (offsite.h) from ORIGIN_MOVE, which the new home carries out. In each phase,
- * a row waits at 100 percent until all rows of its group are there:
+ * A move is a restore (offsite.h) from ORIGIN_MOVE, which the volume's new node (its new home)
+ * carries out. In each phase, a row waits at 100 percent until all rows of its group are there:
  *
  *     FETCHING   the volume is copied while its tasks run
  *     EXCHANGING the tasks are held, and the last changes are copied

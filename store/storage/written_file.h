@@ -4,9 +4,9 @@
  *
  * Every node gets its own copy of a file such as ./conf.json. Most are mounted writable but never
  * written, and their tasks can run anywhere. Once a node reports a change to its copy
- * (node/task/storage/watch_files.h), it is a home of that file, as of a host path. The homes are in
- * a host_path row named "STACK:./conf.json". Each holds for one deployed version of the file, since
- * a new version replaces the copy.
+ * (node/task/storage/watch_files.h), it is a home of that file: the tasks that mount it are tied to
+ * that node, as with a host path. The homes are in a host_path row named "STACK:./conf.json". Each
+ * holds for one deployed version of the file, since a new version replaces the copy.
  *
  * Pure functions; any thread.
  */

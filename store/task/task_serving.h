@@ -15,7 +15,9 @@ enum {
     TASK_STEADY_MS = 700,  /* that a task without a health check must run to show that it starts */
 };
 
-/* Return the time from which the healthy @task has shown that its program does not exit at once. */
+/* Return the time from which the healthy @task has shown that its program does not exit at once.
+ * This is a point in time, not a duration. It is 1, and so long past, if the task has a health
+ * check. */
 int64_t task_steady_ms(const struct task *task);
 
 /* Return true if new requests may be sent to @task: it runs, and is not about to stop. */

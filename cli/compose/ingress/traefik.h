@@ -34,7 +34,8 @@ struct traefik_label {
 /* Give the services the routes that their labels describe. */
 void traefik_read(struct reader *r);
 
-/* Warn that labels go unread, unless the file has a proxy or routes of its own. */
+/* Warn that the Traefik labels of the file are ignored, unless it has a proxy or routes of its
+ * own. */
 void traefik_mention(struct reader *r);
 
 /* Parse a router's rule into the zeroed @matches. Free its items, also after a failure. */

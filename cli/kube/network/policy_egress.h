@@ -8,10 +8,11 @@
 
 #include "cli/kube/network/site.h"
 
-/* Add the entries for @rule to @entries, which stops growing a little above the limit of a rule. */
+/* Add the entries for @rule to @entries. The list stops growing one entry above EGRESS_ENTRIES_MAX,
+ * the limit of an egress rule. */
 void kube_egress_entries(struct kube *k, const struct yaml *rule, struct kube_words *entries);
 
-/* Add @word to @words in the same way, unless it is there. */
+/* Add @word to @words, unless it is there already or the list is above that limit. */
 void kube_egress_add(struct kube *k, struct kube_words *words, const char *word);
 
 /* True if @rule only lets pods ask the cluster's name server, which they always may here. */

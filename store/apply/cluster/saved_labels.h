@@ -13,7 +13,8 @@
 /* Keep the assigned labels of @node in @cluster for the next node called @name. */
 void saved_labels_add(struct cluster *cluster, const char *name, const struct node *node);
 
-/* The same in the stored row, for the name of @node. Does nothing below feature level 10. */
+/* Call saved_labels_add() with the name of @node, and write the cluster's row. Does nothing below
+ * feature level 10. */
 void saved_labels_keep(struct apply *apply, const struct node *node);
 
 /* Give @node, which is joining, the labels that were kept for its name. */

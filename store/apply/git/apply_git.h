@@ -12,7 +12,7 @@
  * take over a stack or data that it did not create. */
 int git_on_deploy(struct apply *apply, const struct change_stack_deploy *change, struct err *err);
 
-/* A restore pauses all sources. */
+/* Pause all git sources. Call this when a saved state is restored as a new cluster. */
 void git_sources_refound(struct apply *apply);
 
 /* Put @row into @state, and delete the token of its deploy. The caller writes the row. */
@@ -25,7 +25,7 @@ bool git_stack_look_again(struct apply *apply, struct git_stack *row);
 /* Stop the services of the preview of @row, or with @start start them. */
 void git_preview_set_running(struct apply *apply, const struct git_stack *row, bool start);
 
-/* Have @row deploy the commit of @ref, and write it. */
+/* Make the commit of @ref the next one that @row deploys, and write the row. */
 void git_stack_want(struct apply *apply, struct git_stack *row, const struct git_ref *ref);
 
 /* Create, update and remove the previews of @source to match @branches. Sets source->waiting. */

@@ -27,11 +27,13 @@ bool offsite_restore_reads(struct apply *apply, const char *target);
 /* Write @row, with an event if it has ended. */
 void offsite_restore_save(struct apply *apply, struct offsite_restore *row);
 
-/* Apply a claim or a report. */
+/* Apply @change, in which a node takes on a restore (RESTORE_OP_CLAIM) or reports its progress.
+ * Fails with ERR_CONFLICT if the restore has ended. */
 int offsite_restore_progress(struct apply *apply, const struct change_offsite_restore *change,
                              struct err *err);
 
-/* Keep the last deploy's files from overwriting those of @row, unless that deploy came later. */
+/* Keep the files that the last deploy sent from overwriting those that @row restores, unless that
+ * deploy came after the restore was created. */
 void offsite_restore_keep_files(struct apply *apply, const struct offsite_restore *row);
 
 /* Delete the rows that ended a week ago. */

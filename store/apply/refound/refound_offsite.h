@@ -4,6 +4,10 @@
  * refound.h).
  *
  * Inside store/ only. It runs while the old nodes and tasks are still in the state.
+ *
+ * To "refound" is to make the saved state of one cluster the first state of a new one. The
+ * successor of an old node is the new node that takes its place. A held restore waits until the
+ * nodes of the new cluster have joined.
  */
 #ifndef WHERRY_STORE_APPLY_REFOUND_REFOUND_OFFSITE_H
 #define WHERRY_STORE_APPLY_REFOUND_REFOUND_OFFSITE_H
@@ -49,7 +53,8 @@ void name_list_release(struct name_list *list);
 void refounding_note_names(struct refounding *r, struct name_list *list, const char *before,
                            const char *after);
 
-/* Add a held restore of @backup. */
+/* Add a held restore of @backup from the item @source to @destination, unless that has one already.
+ * @fresh says that the destination has no data yet, so its tasks wait from the start. */
 void refounding_add_restore(struct refounding *r, const struct refound_backup *backup,
                             enum offsite_kind kind, const char *source, const char *destination,
                             bool fresh);

@@ -11,11 +11,13 @@
 
 #include "store/apply/apply.h"
 
-/* Stop each service that would start empty on one node while a backup of that volume waits for
- * another that has not joined. Adds a note for each to @state, the restored state's row. */
+/* Stop each global service that would start with an empty volume on one node, while a backup of
+ * that volume waits for a node that has not joined. A note about each is added to @state, the
+ * restore row of the cluster's state. */
 void restored_globals_stop(struct apply *apply, struct offsite_restore *state);
 
-/* The new restore @row takes the place of one that waits for an old node with the same data. */
+/* Call this for the new restore @row. It deletes the restore of the same data that was waiting for
+ * an old node, because @row takes its place. */
 void restored_globals_hand_over(struct apply *apply, const struct offsite_restore *row);
 
 #endif

@@ -4,6 +4,9 @@
  * placed, nodes are removed or data is restored.
  *
  * Inside store/ only.
+ *
+ * A home of a path is a node on which a service may have written to it. The service is then tied to
+ * that node.
  */
 #ifndef WHERRY_STORE_APPLY_STORAGE_APPLY_HOST_PATH_H
 #define WHERRY_STORE_APPLY_STORAGE_APPLY_HOST_PATH_H
@@ -14,9 +17,9 @@
 void host_paths_on_placed(struct apply *apply, const struct service *service,
                           const struct node *node);
 
-/* @task has started on @node, which has checked that its data is there or was given up. So @node is
- * the home of its paths, files and volumes from now on, and no longer just a node with the old
- * home's name. */
+/* Call this when @task has started on @node, which has checked that the task's data is there or was
+ * given up. Until then, @node may only have had the same name as the old home of the task's paths,
+ * files and volumes. From now on it is their home. */
 void homes_on_task_started(struct apply *apply, const struct task *task, const struct node *node);
 
 /* @node is being removed. Its homes that held data stay: their tasks wait for a user's decision. */

@@ -4,13 +4,17 @@
  * restored or removed.
  *
  * Inside store/ only.
+ *
+ * A replicated volume has a primary copy and a second copy, on two nodes. A conversion changes a
+ * volume from one copy to two, or back.
  */
 #ifndef WHERRY_STORE_APPLY_STORAGE_APPLY_REPLICATION_H
 #define WHERRY_STORE_APPLY_STORAGE_APPLY_REPLICATION_H
 
 #include "store/apply/apply.h"
 
-/* Make @copies the default of @cluster, and write it. 0 changes nothing. */
+/* Make @copies the default number of copies for new volumes, and write the row of @cluster. If
+ * @copies is 0, nothing changes. */
 int replication_set_default(struct apply *apply, struct cluster *cluster, int64_t copies,
                             struct err *err);
 
@@ -37,7 +41,8 @@ void replication_begin_awaited(struct apply *apply, const char *name);
  * keeps the copies that it has, until a deploy asks again. */
 int replication_cancel(struct apply *apply, const char *name, struct err *err);
 
-/* replication_distrust() for all volumes. With @forget, they are created again instead. */
+/* Call replication_distrust() for all replicated volumes, so that no copy is used until a user
+ * chooses one. With @forget, the volumes are created again instead. */
 void replication_distrust_all(struct apply *apply, bool forget);
 
 #endif

@@ -4,13 +4,18 @@
  * (store/storage/storage_mark.h).
  *
  * Inside store/ only.
+ *
+ * A mark is a row with a node's name and a key, which is a volume's name or a host path
+ * (storage_key()). It makes tasks wait if that data is missing, so that they do not start empty.
+ * The home of a volume is the node that holds its data.
  */
 #ifndef WHERRY_STORE_APPLY_STORAGE_STORAGE_MARKS_H
 #define WHERRY_STORE_APPLY_STORAGE_STORAGE_MARKS_H
 
 #include "store/apply/apply.h"
 
-/* Mark @key, which may be NULL, as having held data on the node called @node. */
+/* Record that the storage @key has held data on the node called @node. Does nothing if @key is NULL
+ * or empty. */
 void storage_marks_add(struct apply *apply, const char *node, const char *key);
 
 /* @node is leaving the state. If its release kept no marks, assume that its volumes and the host
