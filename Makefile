@@ -55,7 +55,7 @@ SHIM_SHARED = runtime/shim/message.c runtime/shim/ring.c
 FETCH := $(call sources,runtime/image_helper)
 FETCH_SHARED := runtime/image/format/image_name.c runtime/image/format/image_manifest.c runtime/image/format/platform.c \
   runtime/image/format/compat32.c base/container/architecture.c $(filter-out base/record/% base/offsite/% base/container/% base/dockerfile/%,$(BASE)) \
-  $(addprefix base/dockerfile/,dockerignore.c mode.c staging.c)
+  $(addprefix base/dockerfile/,dockerignore.c chmod_mode.c copy_staging.c)
 CRI_SRC := $(call sources,runtime/cri)
 VM_SRC = $(wildcard runtime/vm/*.c)
 VM_SHARED = $(addprefix runtime/,common/oci_json.c common/vm_frame.c net/netdial.c net/netlink.c) \

@@ -6,8 +6,8 @@
 #include "cli/machine/remove.h"
 #include "cli/resource/image_commands.h"
 #include "cli/resource/volume_abandon.h"
+#include "cli/resource/volume_anonymous.h"
 #include "cli/resource/volume_copy.h"
-#include "cli/resource/volume_slots.h"
 #include "cli/template/commands.h"
 
 /* These nouns gather commands from several directories. */

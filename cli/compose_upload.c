@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `wherry pasted`, which only the daemon starts (node/frontend/ui/compose_upload.h): plan or deploy
- * a Compose file that came from the web UI, or an edit of a stored project (stored_update.h).
+ * a Compose file that came from the web UI, or an edit of a stored project (web_ui_edit.h).
  *
  * Compose files name other files and variables in many ways. Instead of guarding each, this process
  * drops access to all of them before it reads any YAML: its root is an empty tmpfs, its environment
@@ -13,7 +13,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/kube/kube.h"
-#include "cli/service/stored_update.h"
+#include "cli/service/web_ui_edit.h"
 
 #include <errno.h>
 #include <unistd.h>

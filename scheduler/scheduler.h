@@ -97,7 +97,8 @@ struct view {
     const struct node_disk
         *disks; /* likewise; a node that is not listed has room (copy_disk_space.h) */
     size_t disks_n;
-    const int64_t *far_nodes; /* likewise: the ids of those behind a slow link (site_cut.h) */
+    const int64_t
+        *far_nodes; /* likewise: the ids of those behind a slow link (site_link_failure.h) */
     size_t far_nodes_n;
 };
 

@@ -10,7 +10,7 @@
 #include "scheduler/storage/slot_home.h"
 
 #include "base/base.h"
-#include "scheduler/rollout/ordered.h"
+#include "scheduler/rollout/stateful_order.h"
 #include "store/task/run_once.h"
 #include "store/task/task_standing.h"
 

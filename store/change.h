@@ -8,7 +8,7 @@
  *
  *     u32 magic "WHB1" | u32 version | i64 now_ms | msgpack array of changes,
  *     each an array [kind, request, body]; request: nil, the 16 bytes of its id, or these and the
- *     u64 index at which it began. With an author (author.h): [kind, request, author, body]
+ *     u64 index at which it began. With an author (change_author.h): [kind, request, author, body]
  *
  * A kind's number never changes its meaning; new ones are added at the end, and wait until all
  * members know them (level.h).
@@ -30,8 +30,8 @@
 #include "store/storage/storage_mark.h"
 
 #include "base/err.h"
+#include "store/storage/changed_project_file.h"
 #include "store/storage/slot_data.h"
-#include "store/storage/written_file.h"
 
 /* kind, number, body: CHANGE_NODE_ADD has the body struct change_node_add … */
 #define CHANGE_KINDS(X)                                                                            \

@@ -13,7 +13,7 @@
 #ifndef WHERRY_STORE_MODEL_H
 #define WHERRY_STORE_MODEL_H
 
-#include "store/author.h"
+#include "store/change_author.h"
 #include "store/node/node_os_image.h"
 #include "store/node/node_swap.h"
 #include "store/replication/replication_state.h"
@@ -470,7 +470,7 @@ struct network {
     size_t labels_n;
     int64_t created_index;
     int64_t modified_index;
-    char *former_stack FIELD(.since = 11); /* see owner.h */
+    char *former_stack FIELD(.since = 11); /* see resource_owner.h */
 } RECORD(network);
 
 struct volume {
@@ -505,7 +505,7 @@ struct volume {
     int64_t files_restored_ms FIELD(.since = 11);
     /* The node that became its home by taking the old one's name, until a task has run there. */
     int64_t namesake_id FIELD(.since = 11);
-    char *former_stack FIELD(.since = 11); /* see owner.h */
+    char *former_stack FIELD(.since = 11); /* see resource_owner.h */
 } RECORD(volume);
 
 enum {

@@ -3,7 +3,7 @@
  * pushed_image - the manifests and tags in the cluster's built-in image registry.
  *
  * The state has only their names. The content is in the nodes' image stores, and a row is written
- * after two of them have it (node/image/registry/commit.c).
+ * after two of them have it (node/image/registry/commit_manifest.c).
  */
 #ifndef WHERRY_STORE_PUSHED_IMAGE_H
 #define WHERRY_STORE_PUSHED_IMAGE_H

@@ -74,7 +74,7 @@ node/cluster/call          | a call that is being answered, here or by another n
 node/cluster/peers         | the addresses of other nodes, and calls to them            | node/common
 node/security/auth         | who may do what                                            |
 node/common                | the daemon's shared state, worker threads and timers       |
-scheduler                  | what should run next, and where                            | store/model store/node/node_labels store/task/held_task store/spec/stops_before store/spec/lifecycle store/task/run_once store/task/task_serving store/task/task_standing store/task/task_summary store/spec/pre_start store/replication/replication store/replication/replication_size store/storage/dataset store/storage/slot_data store/storage/storage store/storage/host_path store/quota/quota_room store/storage/written_file base
+scheduler                  | what should run next, and where                            | store/model store/node/node_labels store/task/held_task store/spec/stops_before store/spec/lifecycle store/task/run_once store/task/task_serving store/task/task_standing store/task/task_summary store/spec/pre_start store/replication/replication store/replication/replication_size store/storage/dataset store/storage/slot_data store/storage/storage store/storage/host_path store/quota/quota_room store/storage/changed_project_file base
 cluster/api                | the API methods, with their requests and replies           | cluster
 cluster/raft               | consensus: the wrapper around libraft                      | cluster/log
 cluster/log                | raft's log on disk, and its messages                       |

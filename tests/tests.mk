@@ -171,8 +171,8 @@ check-listed:
 
 # alone(SOURCES): targets that compile each by itself and fully optimized. A group can hide a missing include, and
 # some warnings need the optimizer.
-alone = $(patsubst %.c,build/alone/%.s,$(filter-out $(if $(CRI_POSSIBLE),,$(CRI_SRC) $(CRI_TEST_SRC)) cli/os/kit.c \
-  cli/machine/script.c runtime/shim/% deploy/%,$(1)))
+alone = $(patsubst %.c,build/alone/%.s,$(filter-out $(if $(CRI_POSSIBLE),,$(CRI_SRC) $(CRI_TEST_SRC)) cli/os/embedded_build_files.c \
+  cli/machine/embedded_scripts.c runtime/shim/% deploy/%,$(1)))
 build/alone/%.s: %.c | cri-header-if-possible
 	$(Q)mkdir -p $(@D) && $(CC) $(ALL_CFLAGS) $(CRI_CFLAGS) -O2 -S -o $@ $<
 -include $(shell find build/alone -name '*.d' 2>/dev/null)

@@ -13,7 +13,7 @@
 #ifndef WHERRY_BASE_DOCKERFILE_DOCKERFILE_H
 #define WHERRY_BASE_DOCKERFILE_DOCKERFILE_H
 
-#include "base/dockerfile/recipe.h"
+#include "base/dockerfile/build_recipe.h"
 
 enum {
     DOCKERFILE_BYTES_MAX = 512 << 10,

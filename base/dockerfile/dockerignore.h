@@ -9,7 +9,7 @@
 #ifndef WHERRY_BASE_DOCKERFILE_DOCKERIGNORE_H
 #define WHERRY_BASE_DOCKERFILE_DOCKERIGNORE_H
 
-#include "base/fs/files_choice.h"
+#include "base/fs/filter_verdict.h"
 
 #include <stdbool.h>
 #include <stddef.h>

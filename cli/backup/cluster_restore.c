@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/digest.h"
+#include "base/fs/basename.h"
 #include "base/fs/file.h"
-#include "base/fs/path_name.h"
 #include "base/os/process.h"
 #include "base/time/clock.h"
 #include "cli/common/backup_time.h"

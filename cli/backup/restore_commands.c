@@ -7,7 +7,7 @@
 #include "cli/common/backup_time.h"
 #include "cli/common/restore_follow.h"
 #include "cli/container/container.h"
-#include "cli/resource/volume_cluster.h"
+#include "cli/resource/volume_across_nodes.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 

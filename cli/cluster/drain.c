@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/time/clock.h"
 #include "cli/common/cli.h"
-#include "cli/common/task_data.h"
+#include "cli/common/task_waits_for_data.h"
 #include "cli/text/confirm.h"
 #include "cli/text/progress.h"
 #include "cli/text/units.h"

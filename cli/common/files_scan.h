@@ -10,8 +10,8 @@
 #define WHERRY_CLI_COMMON_FILES_SCAN_H
 
 #include "base/buf.h"
-#include "base/fs/files_choice.h"
 #include "base/fs/fileset.h"
+#include "base/fs/filter_verdict.h"
 #include "cluster/api/api.h"
 
 enum files_owners {

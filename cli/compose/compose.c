@@ -5,7 +5,7 @@
 #include "base/fs/file.h"
 #include "cli/compose/compose_files.h"
 #include "cli/compose/compose_inputs.h"
-#include "cli/compose/compose_sources.h"
+#include "cli/compose/compose_mount_paths.h"
 #include "cli/compose/compose_tree.h"
 #include "cli/compose/ingress/compose_ingress.h"
 #include "cli/compose/keys/compose_sleep.h"

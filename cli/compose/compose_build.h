@@ -7,7 +7,7 @@
 #ifndef WHERRY_CLI_COMPOSE_COMPOSE_BUILD_H
 #define WHERRY_CLI_COMPOSE_COMPOSE_BUILD_H
 
-#include "base/dockerfile/recipe.h"
+#include "base/dockerfile/build_recipe.h"
 
 struct reader;
 

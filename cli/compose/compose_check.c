@@ -3,11 +3,11 @@
 
 #include "base/base.h"
 #include "base/container/device_request.h"
-#include "base/fs/path_name.h"
+#include "base/fs/basename.h"
 #include "cli/compose/keys/compose_autoscale.h"
 #include "cli/compose/keys/compose_lifecycle.h"
 #include "cli/compose/keys/compose_mac.h"
-#include "cli/compose/keys/compose_partner.h"
+#include "cli/compose/keys/compose_pid_ipc.h"
 #include "cli/compose/keys/compose_stateful.h"
 
 enum {

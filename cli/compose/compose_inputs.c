@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/text/text_decode.h"
-#include "cli/compose/compose_sources.h"
+#include "cli/compose/compose_mount_paths.h"
 
 const struct stored_file *compose_inputs_find_file(const struct stored_project *stored,
                                                    const char *path)

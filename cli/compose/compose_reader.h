@@ -152,7 +152,7 @@ struct compose_draft {
     const struct yaml *key; /* its name */
     const struct yaml *image, *restart, *restart_policy, *scale, *replicas, *max_per_node;
     const struct yaml *networks, *network_mode, *container_name, *parallelism;
-    const struct yaml *pid_of, *ipc_of; /* values that name a service (compose_partner.h) */
+    const struct yaml *pid_of, *ipc_of; /* values that name a service (compose_pid_ipc.h) */
     const struct yaml *probe;
     const struct yaml *build;
     bool build_always; /* pull_policy: build */
@@ -200,7 +200,7 @@ struct compose_volume {
     bool external;
     bool per_replica; /* compose_stateful.h */
     struct compose_refusal refusal;
-    char *source;                /* the relative path that it binds (compose_sources.h), or NULL */
+    char *source; /* the relative path that it binds (compose_mount_paths.h), or NULL */
     struct deploy_volume volume; /* its name is that of the row */
 };
 
@@ -433,7 +433,7 @@ void compose_read_label_file(struct reader *r, const struct yaml *value, void *o
 /* Put environment and labels into the spec. */
 void compose_settle_environment(struct reader *r, struct compose_draft *draft);
 
-/* compose_names.c */
+/* compose_links_and_names.c */
 void compose_read_links(struct reader *r, const struct yaml *value, void *object);
 void compose_read_external_links(struct reader *r, const struct yaml *value, void *object);
 

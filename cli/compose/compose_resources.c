@@ -4,7 +4,7 @@
 #include "cli/compose/compose_reader.h"
 
 #include "base/base.h"
-#include "cli/compose/compose_sources.h"
+#include "cli/compose/compose_mount_paths.h"
 
 static int compare_strings(const void *a, const void *b)
 {

@@ -17,7 +17,7 @@
 #include "cli/git/git_tree.h"
 #include "cli/git/preview.h"
 #include "cli/kube/kube_input.h"
-#include "cli/resource/volume_cluster.h"
+#include "cli/resource/volume_across_nodes.h"
 #include "cli/service/project.h"
 #include "cli/service/rollout.h"
 #include "cli/text/table.h"

@@ -7,7 +7,7 @@
 #include "cli/builds/build_source.h"
 #include "cli/common/cli.h"
 #include "cli/compose/compose_files.h"
-#include "cli/compose/schedule_never.h"
+#include "cli/compose/suspended_schedule.h"
 #include "store/git/git_source.h"
 #include "store/network/route.h"
 

@@ -3,7 +3,7 @@
 #include "base/base.h"
 #include "base/time/clock.h"
 #include "cli/common/cli.h"
-#include "cli/import/commands.h"
+#include "cli/import/external_commands.h"
 #include "cli/import/import.h"
 #include "cli/text/units.h"
 

@@ -6,7 +6,7 @@
 #include "base/fs/file.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
-#include "cli/import/commands.h"
+#include "cli/import/external_commands.h"
 #include "cli/import/swarm_file.h"
 #include "cli/service/project.h"
 #include "cli/text/confirm.h"

@@ -10,7 +10,7 @@
 #define WHERRY_CLI_IMPORT_IMPORT_H
 
 #include "cli/compose/compose.h"
-#include "cli/import/docker.h"
+#include "cli/import/docker_inventory.h"
 
 struct cli;
 

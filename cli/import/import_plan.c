@@ -3,7 +3,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "cli/common/cli.h"
-#include "cli/import/commands.h"
+#include "cli/import/external_commands.h"
 #include "cli/import/import.h"
 #include "cli/resource/volume_copy.h"
 

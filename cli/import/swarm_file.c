@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/text/json_path.h"
-#include "cli/import/docker.h"
+#include "cli/import/docker_inventory.h"
 #include "cluster/api/swarm_fields.h"
 
 enum form {

@@ -34,7 +34,7 @@ static inline struct kube_node *kube_node_of(const struct yaml *yaml)
     return (struct kube_node *)(uintptr_t)yaml;
 }
 
-/* kube_node.c: a node at the place of @like, with that @text or none. */
+/* kube_yaml_node.c: a node at the place of @like, with that @text or none. */
 struct kube_node *kube_node_new(struct kube *k, enum yaml_kind kind, const struct yaml *like,
                                 const char *text);
 
@@ -58,7 +58,7 @@ bool kube_is_skipped(const struct kube *k, const char *kind, const char *name);
  */
 void kube_judge_roles(struct kube *k);
 
-/* kube_data.c: decode all ConfigMaps and Secrets. */
+/* kube_configmaps_secrets.c: decode all ConfigMaps and Secrets. */
 void kube_read_data(struct kube *k);
 
 /* Name those that nothing uses. */
@@ -69,7 +69,7 @@ void kube_report_unused_data(struct kube *k);
 const struct yaml **kube_managed_keys(const struct kube *k, const char *namespace, const char *name,
                                       size_t *ret_n);
 
-/* kube_unread.c: true if @word looks like a typo for @name. */
+/* kube_unread_fields.c: true if @word looks like a typo for @name. */
 bool kube_is_typo(const char *word, const char *name);
 
 /* A pass has asked for @key, which @map lacks. Remember which of its keys may have meant that. */

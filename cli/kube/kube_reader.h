@@ -170,7 +170,8 @@ void kube_no_effect(struct kube *k, const struct yaml *node, const char *path);
 /* Add @what to that warning. All at and below @at, which may be NULL, counts as read. */
 void kube_no_effect_named(struct kube *k, const struct yaml *at, const char *what);
 
-/* --- the Compose document (kube_tree.c) ------------------------------------------------------ */
+/* --- the Compose document (kube_compose_tree.c)
+ * ------------------------------------------------------ */
 
 /* Each new node has the place of @at, or with a NULL @at that of its parent. Values are literal:
  * '$' is escaped, so that the Compose reader substitutes nothing. A @path has dots between its
@@ -218,7 +219,8 @@ const char *kube_free_name(struct kube *k, const char *section, const char *name
 /* Add a pod of @object to k->pods, for the caller to fill. Its lists are freed with @k. */
 struct kube_pod *kube_add_pod(struct kube *k, const struct kube_object *object);
 
-/* --- memory (kube_node.c) -------------------------------------------------------------------- */
+/* --- memory (kube_yaml_node.c)
+ * -------------------------------------------------------------------- */
 
 /* A text that lasts as long as @k. */
 const char *kube_printf(struct kube *k, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
@@ -226,7 +228,8 @@ const char *kube_printf(struct kube *k, const char *fmt, ...) __attribute__((for
 /* Have @k free @memory at its end. Returns @memory. */
 void *kube_own(struct kube *k, void *memory);
 
-/* --- ConfigMaps and Secrets (kube_data.c) ---------------------------------------------------- */
+/* --- ConfigMaps and Secrets (kube_configmaps_secrets.c)
+ * ---------------------------------------------------- */
 
 struct kube_entry {
     const char *key;

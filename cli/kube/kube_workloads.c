@@ -3,7 +3,7 @@
 #include "cli/kube/kube_reader.h"
 
 #include "base/base.h"
-#include "cli/kube/workload/claims.h"
+#include "cli/kube/workload/volume_claims.h"
 #include "cli/kube/workload/workload.h"
 
 /* A replica's data belongs to its service's name, so StatefulSets get the first choice of names. */

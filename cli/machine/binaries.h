@@ -8,7 +8,7 @@
 #ifndef WHERRY_CLI_MACHINE_BINARIES_H
 #define WHERRY_CLI_MACHINE_BINARIES_H
 
-#include "cli/machine/fleet.h"
+#include "cli/machine/parallel_fleet.h"
 
 enum {
     OFFERS_MAX = 16,

@@ -9,7 +9,7 @@
 #ifndef WHERRY_CLI_MACHINE_CLUSTER_ACCESS_H
 #define WHERRY_CLI_MACHINE_CLUSTER_ACCESS_H
 
-#include "cli/machine/fleet.h"
+#include "cli/machine/parallel_fleet.h"
 
 /* What this user remembers of a cluster, in ~/.config/wherry/machines/UUID. */
 struct notebook {

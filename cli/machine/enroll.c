@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/net/netip.h"
-#include "cli/machine/impostor.h"
 #include "cli/machine/node_flags.h"
+#include "cli/machine/node_identity_check.h"
 #include "cli/machine/restart_safety.h"
 #include "cli/machine/ssh.h"
 

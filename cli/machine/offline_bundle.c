@@ -7,8 +7,8 @@
 #include "cli/common/cli.h"
 #include "cli/common/image_transfer.h"
 #include "cli/container/untar.h"
+#include "cli/machine/embedded_scripts.h"
 #include "cli/machine/offline_bundle_delta.h"
-#include "cli/machine/script.h"
 #include "cli/service/project.h"
 
 #include <errno.h>

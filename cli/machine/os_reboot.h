@@ -9,7 +9,7 @@
 #define WHERRY_CLI_MACHINE_OS_REBOOT_H
 
 #include "cli/machine/os_slots.h"
-#include "cli/machine/task_hold.h"
+#include "cli/machine/upgrade_task_hold.h"
 
 /* The row of the trial's time limit, for options of @type with a member `trial_ms`. */
 #define TRIAL_OPTION(type)                                                                         \

@@ -2,7 +2,7 @@
 #include "cli/machine/os_slots.h"
 
 #include "base/base.h"
-#include "cli/machine/script.h"
+#include "cli/machine/embedded_scripts.h"
 #include "cli/machine/ssh.h"
 
 bool os_slots_present(const struct machine *m)

@@ -10,7 +10,7 @@
 #ifndef WHERRY_CLI_MACHINE_OS_SLOTS_H
 #define WHERRY_CLI_MACHINE_OS_SLOTS_H
 
-#include "cli/machine/fleet.h"
+#include "cli/machine/parallel_fleet.h"
 
 struct os_slot {
     char *name;  /* "a", "b" */

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/legacy_errors.h"
 #include "base/reason.h"
-#include "cli/machine/script.h"
+#include "cli/machine/embedded_scripts.h"
 #include "cli/machine/ssh.h"
 
 /* --- packages --------------------------------------------------------------------------------- */

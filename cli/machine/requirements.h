@@ -8,7 +8,7 @@
 #ifndef WHERRY_CLI_MACHINE_REQUIREMENTS_H
 #define WHERRY_CLI_MACHINE_REQUIREMENTS_H
 
-#include "cli/machine/fleet.h"
+#include "cli/machine/parallel_fleet.h"
 
 #define MINIMAL_HELP "skip packages for sites, builds, backups, replicated volumes and wireguard-go"
 

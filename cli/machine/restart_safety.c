@@ -3,10 +3,10 @@
 
 #include "base/base.h"
 #include "base/time/clock.h"
-#include "cli/machine/copy_safety.h"
-#include "cli/machine/script.h"
+#include "cli/machine/embedded_scripts.h"
+#include "cli/machine/replicated_volume_safety.h"
 #include "cli/machine/ssh.h"
-#include "cli/machine/task_hold.h"
+#include "cli/machine/upgrade_task_hold.h"
 #include "cli/resource/volume_replicated.h"
 #include "store/storage/slot_data.h"
 #include "store/storage/storage.h"

@@ -8,7 +8,7 @@
 #ifndef WHERRY_CLI_MACHINE_SSH_H
 #define WHERRY_CLI_MACHINE_SSH_H
 
-#include "cli/machine/fleet.h"
+#include "cli/machine/parallel_fleet.h"
 
 /* ERR_INVALID unless @host is [USER@]HOST[:PORT], which ssh cannot take for an option. */
 int ssh_check_host(const char *host, struct err *err);

@@ -12,7 +12,7 @@
 #include "cli/machine/requirements.h"
 #include "cli/machine/restart_safety.h"
 #include "cli/machine/ssh.h"
-#include "cli/machine/task_hold.h"
+#include "cli/machine/upgrade_task_hold.h"
 
 enum {
     STEADY_MS = 3000,

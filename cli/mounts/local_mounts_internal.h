@@ -10,7 +10,7 @@
 #define WHERRY_CLI_MOUNTS_LOCAL_MOUNTS_INTERNAL_H
 
 #include "cli/common/files_scan.h"
-#include "cli/compose/compose_sources.h"
+#include "cli/compose/compose_mount_paths.h"
 #include "cli/mounts/local_mounts.h"
 
 enum source_kind {
@@ -113,8 +113,8 @@ void local_mounts_follow_services(struct local_mounts *b);
 /* After local_mounts_scan(): say what became of the directories of such services. */
 void local_mounts_warn_of_placement(struct local_mounts *b);
 
-/* local_mounts_live.c: have read-only sources that another service writes to mounted live instead
- * of copied, or warn where that cannot be done. */
+/* local_mounts_shared_writes.c: have read-only sources that another service writes to mounted live
+ * instead of copied, or warn where that cannot be done. */
 void local_mounts_keep_live(struct local_mounts *b);
 
 /* True when a directory has nothing but empty files, and files such as .gitkeep or README. */

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/fs/file.h"
-#include "cli/import/commands.h"
+#include "cli/import/external_commands.h"
 
 #include <errno.h>
 #include <fcntl.h>

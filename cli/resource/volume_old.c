@@ -3,9 +3,9 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
-#include "cli/resource/volume_cluster.h"
+#include "cli/resource/volume_across_nodes.h"
+#include "cli/resource/volume_anonymous.h"
 #include "cli/resource/volume_operation.h"
-#include "cli/resource/volume_slots.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 

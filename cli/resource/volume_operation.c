@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "cli/common/restore_follow.h"
-#include "cli/resource/volume_cluster.h"
+#include "cli/resource/volume_across_nodes.h"
 #include "cli/resource/volume_move_legacy.h"
 #include "cli/resource/volume_replicated.h"
 #include "cli/service/rollout.h"

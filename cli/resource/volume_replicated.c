@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/time/clock.h"
-#include "cli/resource/volume_cluster.h"
+#include "cli/resource/volume_across_nodes.h"
 #include "cli/text/units.h"
 #include "store/replication/replication_text.h"
 

@@ -5,7 +5,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/container/container.h"
-#include "cli/resource/volume_cluster.h"
+#include "cli/resource/volume_across_nodes.h"
 #include "cli/resource/volume_copy.h"
 #include "cli/resource/volume_operation.h"
 #include "cli/text/table.h"

@@ -7,6 +7,7 @@
 #include "cli/common/commands.h"
 #include "cli/compose/compose_inputs.h"
 #include "cli/mounts/local_mounts.h"
+#include "cli/service/anonymous_volume_advice.h"
 #include "cli/service/compose_compat_check.h"
 #include "cli/service/deploy_findings.h"
 #include "cli/service/plan.h"
@@ -15,9 +16,8 @@
 #include "cli/service/rollout.h"
 #include "cli/service/service_selection.h"
 #include "cli/service/shown_warnings.h"
-#include "cli/service/slot_advice.h"
-#include "cli/service/stack_claim.h"
-#include "cli/service/stored_update.h"
+#include "cli/service/stack_ownership_check.h"
+#include "cli/service/web_ui_edit.h"
 #include "cli/text/table.h"
 
 #include <time.h>

@@ -7,9 +7,9 @@
 #include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/kube/kube_input.h"
-#include "cli/service/data_keys.h"
 #include "cli/service/replace_secrets.h"
 #include "cli/service/shown_warnings.h"
+#include "cli/service/sops_data_keys.h"
 #include "cli/text/table.h"
 #include "store/spec/lifecycle.h"
 

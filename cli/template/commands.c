@@ -2,7 +2,7 @@
 #include "cli/template/commands.h"
 
 #include "base/base.h"
-#include "base/fs/path_name.h"
+#include "base/fs/basename.h"
 #include "cli/compose/compose_tree.h"
 #include "cli/template/catalog.h"
 #include "cli/template/project_files.h"

@@ -8,7 +8,7 @@
 #include "base/base.h"
 #include "base/text/text_file.h"
 #include "cli/template/catalog.h"
-#include "cli/template/generate.h"
+#include "cli/template/generate_secrets.h"
 #include "cli/template/template.h"
 #include "cli/template/yaml_edit.h"
 

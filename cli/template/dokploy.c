@@ -9,7 +9,7 @@
 #include "cli/common/moment.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/template/catalog.h"
-#include "cli/template/generate.h"
+#include "cli/template/generate_secrets.h"
 #include "cli/template/template.h"
 #include "cli/template/toml.h"
 #include "cli/template/yaml_edit.h"

@@ -22,22 +22,22 @@
 #include "cluster/api/api_egress.h"
 #include "cluster/api/api_event.h"
 #include "cluster/api/api_exec.h"
-#include "cluster/api/api_files.h"
 #include "cluster/api/api_git.h"
 #include "cluster/api/api_health.h"
 #include "cluster/api/api_host.h"
+#include "cluster/api/api_host_path.h"
 #include "cluster/api/api_image.h"
 #include "cluster/api/api_ingress.h"
 #include "cluster/api/api_network.h"
 #include "cluster/api/api_network_check.h"
 #include "cluster/api/api_notify.h"
-#include "cluster/api/api_path.h"
 #include "cluster/api/api_port.h"
+#include "cluster/api/api_project_files.h"
 #include "cluster/api/api_push.h"
 #include "cluster/api/api_registry.h"
+#include "cluster/api/api_replica_volumes.h"
 #include "cluster/api/api_service.h"
 #include "cluster/api/api_site_certs.h"
-#include "cluster/api/api_slots.h"
 #include "cluster/api/api_standalone.h"
 #include "cluster/api/api_storage.h"
 #include "cluster/api/api_ui.h"
@@ -708,7 +708,8 @@ struct restore_request {
     bool forget_homes;                    /* volumes start empty wherever they are needed first */
     bool dry_run;                         /* check everything, do nothing */
     char *site_key FIELD(.secret = true); /* keeps the certificates of sites */
-    char *old_key FIELD(.secret = true);  /* keeps the secrets (node/backup/state/old_key.h) */
+    char *old_key
+        FIELD(.secret = true); /* keeps the secrets (node/backup/state/lost_cluster_key.h) */
 } RECORD(restore_request);
 
 struct restore_reply {

@@ -9,7 +9,7 @@
 #ifndef WHERRY_CLUSTER_API_API_BUILD_H
 #define WHERRY_CLUSTER_API_API_BUILD_H
 
-#include "base/dockerfile/recipe.h"
+#include "base/dockerfile/build_recipe.h"
 
 enum {
     BUILD_SILENT_MS = 60000,

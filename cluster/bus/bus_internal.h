@@ -9,7 +9,7 @@
  *     bus_stranger.c the listener's side of a join, and what else comes in
  *     bus_join.c     the joiner's side
  *     bus_link.c     round trips, and the timeouts that follow them
- *     bus_detour.c   dialling through a tunnel
+ *     bus_nat_detour.c   dialling through a tunnel
  *     bus_connect.c  dialling an address that an operator gave
  *
  * A connection's life, with the function of each edge:
@@ -305,7 +305,7 @@ void peer_dial_due(struct bus *bus, int64_t *next_ms);
 /* Say what was put off about removed ones and free them. */
 void peer_free_removed(struct bus *bus, bool tell);
 
-/* --- bus_detour.c --- */
+/* --- bus_nat_detour.c --- */
 
 /* Where to dial @p now. It must have a target or a detour. */
 const struct target *detour_next_target(struct peer *p, struct channel *ch);

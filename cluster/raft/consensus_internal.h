@@ -14,7 +14,7 @@
  *     proposal.c     proposals: collected, batched, answered
  *     membership.c  add, assign, remove, transfer
  *     quiesce.c        no timer and no heartbeats while nothing changes
- *     pace.c        longer timeouts on slow links
+ *     slow_link_timeouts.c        longer timeouts on slow links
  *     read.c        reads: confirmed by a majority, answered once applied
  *
  * libraft is entered from four places: its own disk callbacks and timer, consensus_receive(), and
@@ -28,7 +28,7 @@
 #include "cluster/log/libraft.h"
 #include "cluster/log/log_mirror.h"
 #include "cluster/raft/consensus.h"
-#include "cluster/raft/pace.h"
+#include "cluster/raft/slow_link_timeouts.h"
 
 #include "base/buf.h"
 #include "base/err.h"
@@ -169,7 +169,7 @@ struct apply_queue {
     struct backlog_work *work; /* on the first; NULL only when there is none */
 };
 
-/* See pace.h. */
+/* See slow_link_timeouts.h. */
 struct pace {
     pace_link_cb link; /* NULL: every link is a LAN */
     void *link_arg;
@@ -399,7 +399,7 @@ bool quiesce_skips_tick(struct consensus *consensus);
 /* Before libraft gets @message. */
 void quiesce_on_message(struct consensus *consensus, const struct raft_message *message);
 
-/* pace.c */
+/* slow_link_timeouts.c */
 
 /* The slack of the link to raft id @id; 0 if it is not connected. */
 raft_time pace_slack(const struct consensus *consensus, raft_id id);

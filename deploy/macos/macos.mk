@@ -15,11 +15,11 @@ export ZIG_LOCAL_CACHE_DIR = $(ZIG_GLOBAL_CACHE_DIR)
 
 # Of the daemon's own files the client has none. The files in this directory stand in for their namesakes in base/.
 CLIENT_LEFT_OUT = %/main.c cli/compose_upload.c $(addprefix cli/git/git_,fetch.c job.c sandbox.c tree.c) \
-  base/sandbox/% base/tree/tree_% base/tree/file_blocks.c base/dockerfile/staging.c base/offsite/offsite_ssh.c \
+  base/sandbox/% base/tree/tree_% base/tree/changed_blocks.c base/dockerfile/copy_staging.c base/offsite/offsite_ssh.c \
   $(patsubst %,base/%.c,log log_writer mem_tune net/connection_limit net/proxy os/fd_release os/mem_lock os/sd_notify os/user_namespace) \
   $(wildcard $(addprefix base/*/,$(notdir $(wildcard deploy/macos/*.c))))
 CLIENT_STORE = git/git_source known_level model network/encryption network/forward_auth network/route network/service_names \
-  offsite/offsite_advice offsite/offsite_database owner secret/secret_variable spec/autoscale_check \
+  offsite/offsite_advice offsite/offsite_database resource_owner secret/secret_variable spec/autoscale_check \
   spec/docker_access spec/health_check spec/lifecycle spec/options spec/pod_check spec/pre_start spec/privilege \
   spec/sleep_spec spec/stateful storage/dataset storage/host_path storage/per_replica storage/slot_data \
   storage/storage task/run_once
@@ -51,10 +51,10 @@ $(MAC)/$(1)/%.o: %.c | $(if $(filter linux,$(1)),,$(MAC)/libraries-$(1) $(MAC)/e
 $(MAC)/$(1)/deploy/macos/compat.o: CLIENT_CFLAGS += -DCOMPAT_KEEP_NAMES=
 $(MAC)/$(1)/deploy/macos/system.o: $(MAC)/downloads
 $(MAC)/$(1)/deploy/macos/system.o: CLIENT_CFLAGS += -DDOWNLOADS='$$(CLIENT_DOWNLOADS)'
-$(MAC)/$(1)/cli/machine/script.o: $$(EMBEDDED)
-$(MAC)/$(1)/cli/machine/script.o: CLIENT_CFLAGS += -DEMBEDDED_SUM=$$(firstword $$(shell cat $$(EMBEDDED) | cksum))
-$(MAC)/$(1)/cli/os/kit.o: $(O)/os-kit.tar
-$(MAC)/$(1)/cli/os/kit.o: CLIENT_CFLAGS += -DOS_KIT='"$(O)/os-kit.tar"' -DEMBEDDED_SUM=0
+$(MAC)/$(1)/cli/machine/embedded_scripts.o: $$(EMBEDDED)
+$(MAC)/$(1)/cli/machine/embedded_scripts.o: CLIENT_CFLAGS += -DEMBEDDED_SUM=$$(firstword $$(shell cat $$(EMBEDDED) | cksum))
+$(MAC)/$(1)/cli/os/embedded_build_files.o: $(O)/os-kit.tar
+$(MAC)/$(1)/cli/os/embedded_build_files.o: CLIENT_CFLAGS += -DOS_KIT='"$(O)/os-kit.tar"' -DEMBEDDED_SUM=0
 
 $(MAC)/$(1)/wherry: $(MAC)/$(1)/deploy/macos/main.o $(CLIENT_SRC:%.c=$(MAC)/$(1)/%.o)
 	$$(call say,LD $$@)

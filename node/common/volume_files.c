@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "runtime/container/mounts/mount_probe.h"
+#include "runtime/volume/data_loss_guard.h"
 #include "runtime/volume/files_sync.h"
-#include "runtime/volume/identity.h"
 #include "runtime/volume/volume.h"
 #include "store/storage/storage.h"
 

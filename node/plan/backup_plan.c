@@ -7,8 +7,8 @@
 #include "store/level.h"
 #include "store/offsite/offsite_advice.h"
 #include "store/offsite/offsite_dump.h"
-#include "store/offsite/offsite_gaps.h"
 #include "store/offsite/offsite_paths.h"
+#include "store/offsite/offsite_uncovered.h"
 #include "store/replication/replication.h"
 #include "store/storage/storage.h"
 

@@ -9,10 +9,10 @@
 #include "scheduler/failover/patience.h"
 #include "scheduler/placement/companion.h"
 #include "scheduler/rollout/replace.h"
-#include "store/network/families.h"
+#include "store/network/ip_families.h"
 #include "store/replication/replication.h"
+#include "store/storage/changed_project_file.h"
 #include "store/storage/dataset.h"
-#include "store/storage/written_file.h"
 
 static const char *plural(size_t n)
 {

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "runtime/bundle/container_record.h"
-#include "runtime/container/mounts/root.h"
+#include "runtime/container/mounts/container_root.h"
 #include "store/spec/docker_access.h"
 
 #include <errno.h>

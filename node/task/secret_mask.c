@@ -6,7 +6,7 @@
 #include "cluster/pki/seal.h"
 #include "node/security/trust/contents.h"
 #include "runtime/container/container.h"
-#include "runtime/container/expand.h"
+#include "runtime/container/expand_variables.h"
 #include "runtime/container/inspect/processes.h"
 #include "store/secret/secret_variable.h"
 

@@ -127,7 +127,7 @@ int build_unpack(struct build *b, struct buf *dockerfile, struct err *err);
 /* Make b->unpacked the sandbox's context. */
 int build_place_unpacked(const struct build *b, struct err *err);
 
-/* --- build_script.c --- */
+/* --- generate_dockerfile.c --- */
 
 /* Write /work/Dockerfile, and fill in b->steps. */
 int build_script(struct build *b, struct err *err);

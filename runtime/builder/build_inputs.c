@@ -221,7 +221,7 @@ static int gather_image(struct build *b, const char *name, const char *input,
         return err_set(err, ERR_UNSUPPORTED,
                        "%.100s has no build cache: it was not built by Wherry with cache_from",
                        name);
-    if (!as_cache) { /* see script_settings.c */
+    if (!as_cache) { /* see generate_settings.c */
         json_t *settings = json_object_get(config, "config");
         if (take_triggers(b, input, settings, err) < 0)
             return err->code;

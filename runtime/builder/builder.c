@@ -10,9 +10,9 @@
 #include "runtime/builder/sandbox_proxy.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/registry.h"
-#include "runtime/image/format/build_step.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/format/platform.h"
+#include "runtime/image/format/run_step_mounts.h"
 
 #include <errno.h>
 #include <sys/resource.h>

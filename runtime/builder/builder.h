@@ -13,7 +13,7 @@
 #ifndef WHERRY_RUNTIME_BUILDER_BUILDER_H
 #define WHERRY_RUNTIME_BUILDER_BUILDER_H
 
-#include "base/dockerfile/recipe.h"
+#include "base/dockerfile/build_recipe.h"
 #include "base/net/netip.h"
 
 struct egress_rule;

@@ -40,7 +40,7 @@ struct container_spec {
      * are not stored with this spec. */
     char **env_files;
     size_t env_files_n;
-    /* Expand $(NAME) in @env, @entrypoint and @command at each start (expansion.h). */
+    /* Expand $(NAME) in @env, @entrypoint and @command at each start (variable_expansion.h). */
     bool expand;
     struct pair *facts; /* more names for that, which are not variables of the container */
     size_t facts_n;

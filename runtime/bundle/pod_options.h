@@ -7,7 +7,7 @@
 #ifndef WHERRY_RUNTIME_BUNDLE_POD_OPTIONS_H
 #define WHERRY_RUNTIME_BUNDLE_POD_OPTIONS_H
 
-#include "base/record/pair.h"
+#include "base/record/key_value_pair.h"
 #include "base/record/record.h"
 
 struct hugepage_limit {

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/fs/fileset.h"
 #include "base/fs/open_inside.h"
-#include "base/fs/path_dots.h"
+#include "base/fs/path_normalize.h"
 #include "base/reason.h"
 #include "runtime/bundle/bundle_parts.h"
 #include "runtime/bundle/container_spec.h"

@@ -9,7 +9,7 @@
 #include "runtime/common/tree_copy.h"
 #include "runtime/container/container.h"
 #include "runtime/drbd/drbd_copy_fs.h"
-#include "runtime/volume/identity.h"
+#include "runtime/volume/data_loss_guard.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volume_adopt.h"
 #include "runtime/volume/volume_replace.h"

@@ -2,9 +2,10 @@
 /*
  * drbd - drive the kernel's DRBD 8.4 with drbdsetup and drbdmeta. No other file runs them.
  *
- * A primary that loses its peer freezes, and the kernel runs our helper (runtime/shim/fence.c). The
- * helper lets it continue only while the device has a permit (drbd_grant()). Never disconnect
- * cleanly, because the primary would then continue without running the helper.
+ * A primary that loses its peer freezes, and the kernel runs our helper
+ * (runtime/shim/drbd_fence.c). The helper lets it continue only while the device has a permit
+ * (drbd_grant()). Never disconnect cleanly, because the primary would then continue without running
+ * the helper.
  *
  * What a restarted daemon must know of a device is in RUN_DIR/drbd. Functions that change a device
  * block, and run one at a time, even if a killed daemon has left one of these tools running. Any
@@ -28,7 +29,7 @@ struct drbd_peer {
  * tells our devices from others'. It changes nothing. Only the first call may run a program. */
 int drbd_check(const char *run_dir, struct err *err);
 
-/* Load the modules, make wherry-shim its helper, and start the guard (drbd_guard.h). */
+/* Load the modules, make wherry-shim its helper, and start the guard (drbd_shutdown_guard.h). */
 int drbd_prepare(const struct runtime *rt, struct err *err);
 
 /* True when device @minor was set up for a copy, which is then in *@ret. Does not block. */

@@ -9,7 +9,7 @@
 #include "runtime/container/container.h"
 
 #include "runtime/drbd/drbd_status.h"
-#include "runtime/drbd/tool.h"
+#include "runtime/drbd/run_tool.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volume_adopt.h"
 

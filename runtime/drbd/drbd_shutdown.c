@@ -6,7 +6,7 @@
 #include "base/time/clock.h"
 #include "runtime/drbd/drbd.h"
 #include "runtime/drbd/drbd_copy_fs.h"
-#include "runtime/drbd/drbd_stamp.h"
+#include "runtime/drbd/drbd_rollback_stamp.h"
 #include "runtime/drbd/drbd_status.h"
 
 #include <pthread.h>

@@ -5,7 +5,7 @@
  * A primary that is still mounted when the network stops would freeze, and then the last sync of
  * the shutdown would hang. Any attached copy keeps the disk from being unmounted.
  *
- * To "seal" a copy is to record on its disk that it was shut down cleanly (drbd_stamp.h).
+ * To "seal" a copy is to record on its disk that it was shut down cleanly (drbd_rollback_stamp.h).
  */
 #ifndef WHERRY_RUNTIME_DRBD_DRBD_SHUTDOWN_H
 #define WHERRY_RUNTIME_DRBD_DRBD_SHUTDOWN_H

@@ -9,7 +9,7 @@
 #include "runtime/bundle/rootfs.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
-#include "runtime/container/mounts/root.h"
+#include "runtime/container/mounts/container_root.h"
 #include "runtime/container/mounts/snapshot.h"
 #include "runtime/container/mounts/subpath.h"
 #include "runtime/image/image_helper.h"

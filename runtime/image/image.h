@@ -133,7 +133,8 @@ int image_architectures(struct runtime *rt, const char *ref, const char *digest,
 /* Load every image of the OCI layout or docker archive (a tar, plain or packed with gzip, zstd, xz
  * or bzip2) at @path. @ret_names gets a NULL-terminated array of the normalized names, which the
  * caller frees. One image without a name is ERR_INVALID unless @name gives one; among several it is
- * called untagged@DIGEST. One of which only the tag is known is called as the file (load_names.h).
+ * called untagged@DIGEST. One of which only the tag is known is called as the file
+ * (archive_image_names.h).
  */
 int image_load(struct runtime *rt, const char *path, const char *name, char ***ret_names,
                image_progress_cb progress, void *arg, struct err *err);

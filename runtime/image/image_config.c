@@ -2,7 +2,7 @@
 #include "runtime/image/format/image_json.h"
 
 #include "base/base.h"
-#include "base/fs/path_dots.h"
+#include "base/fs/path_normalize.h"
 #include "runtime/image/format/platform.h"
 #include "runtime/image/image.h"
 

@@ -161,7 +161,7 @@ static int read_details(struct runtime *rt, struct image_details *d, struct err 
     cleanup_free struct index_layer *layers = NULL;
     char config[INDEX_DIGEST_SIZE];
     size_t n;
-    /* First, because it tells when the document is not an image's (image_adopt.h). */
+    /* First, because it tells when the document is not an image's (image_adopt_pushed.h). */
     int rv = index_manifest_layers(rt->index, d->image.digest, config, &layers, &n, err);
     if (rv < 0 || (rv = index_names_of(rt->index, d->image.digest, &d->names, err)) < 0 ||
         (rv = index_holders(rt->index, d->image.digest, &d->holders, err)) < 0 ||

@@ -2,7 +2,7 @@
 #include "runtime/image/registry_settings.h"
 
 #include "base/base.h"
-#include "base/container/login.h"
+#include "base/container/registry_login.h"
 #include "base/digest.h"
 #include "base/fs/file.h"
 #include "base/net/proxy.h"

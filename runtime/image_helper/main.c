@@ -30,10 +30,10 @@
  *
  * Only a daemon of 0.10.0 or older that has not been restarted yet asks for tar-fill and tar-check.
  *
- * Inside a build's sandbox, which confines them (step_bundle.h):
+ * Inside a build's sandbox, which confines them (build_step_bundle.h):
  *
  *     wherry-image prepare-step|clean-step
- *     wherry-image select-files JSON                 as a step's command: step_select.h
+ *     wherry-image select-files JSON                 as a step's command: build_step_select.h
  *
  * Those that speak with registries have their settings (settings.h) at descriptor 3.
  *
@@ -43,6 +43,8 @@
 #include "base/delta/gzip_tokens.h"
 #include "base/fs/file.h"
 #include "runtime/image/format/compat32.h"
+#include "runtime/image_helper/build_step_bundle.h"
+#include "runtime/image_helper/build_step_select.h"
 #include "runtime/image_helper/common/confine.h"
 #include "runtime/image_helper/common/report.h"
 #include "runtime/image_helper/common/stream.h"
@@ -52,8 +54,6 @@
 #include "runtime/image_helper/registry/push.h"
 #include "runtime/image_helper/registry/settings.h"
 #include "runtime/image_helper/request.h"
-#include "runtime/image_helper/step_bundle.h"
-#include "runtime/image_helper/step_select.h"
 #include "runtime/image_helper/unpack/layer.h"
 #include "runtime/image_helper/unpack/load.h"
 #include "runtime/image_helper/unpack/tarball.h"

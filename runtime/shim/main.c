@@ -14,7 +14,7 @@
  */
 #include "runtime/shim/shim.h"
 
-#include "runtime/shim/fence.h"
+#include "runtime/shim/drbd_fence.h"
 #include "runtime/shim/protocol.h"
 
 #include <errno.h>

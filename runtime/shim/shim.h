@@ -10,8 +10,9 @@
  *     launch.c   the OCI runtime's start          console.c  the terminal
  *     stream.c   output to log and ring           input.c    standard input
  *     clients.c  those who attach                 log.c, record.c  files
- *     guard.c    waking a sleeper                 log_reopen.c  a log that the caller rotates
- *     pid_holder.c  process 1 of a pod            leftovers.c   the end in a shared PID namespace
+ *     route_access.c    waking a sleeper                 log_reopen.c  a log that the caller
+ * rotates pid_holder.c  process 1 of a pod            leftovers.c   the end in a shared PID
+ * namespace
  */
 #ifndef WHERRY_RUNTIME_SHIM_SHIM_H
 #define WHERRY_RUNTIME_SHIM_SHIM_H
@@ -219,7 +220,7 @@ void shim_clients_room(struct shim *shim);
 /* True when somebody is connected. */
 bool shim_clients_any(const struct shim *shim);
 
-/* --- guard.c: thaw the container if it sleeps. */
+/* --- route_access.c: thaw the container if it sleeps. */
 void shim_wake(const struct shim *shim);
 
 /* Keep the @n descriptors that @client has sent, in place of earlier ones. */

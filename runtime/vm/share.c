@@ -4,8 +4,8 @@
  *
  * - Side by side below VM_SHARE, for the guest. The host's kernel enforces "read-only".
  * - Put together at the root's path in the bundle, where 'cp' looks for them
- * (runtime/container/mounts/root.h). What exists only in the guest, such as a tmpfs, is empty and
- * read-only there.
+ * (runtime/container/mounts/container_root.h). What exists only in the guest, such as a tmpfs, is
+ * empty and read-only there.
  */
 #include "runtime/vm/vm.h"
 

@@ -10,7 +10,7 @@
 #ifndef WHERRY_RUNTIME_VOLUME_FILES_CHECKOUT_H
 #define WHERRY_RUNTIME_VOLUME_FILES_CHECKOUT_H
 
-#include "base/fs/checkout.h"
+#include "base/fs/checkout_name.h"
 #include "base/fs/fileset.h"
 
 /* Move to *@ret_kept the entries of @old that neither @new nor @sent has. @sent is the set that the

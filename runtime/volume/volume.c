@@ -9,8 +9,8 @@
 #include "runtime/container/mounts/mount_probe.h"
 #include "runtime/container/mounts/subpath.h"
 #include "runtime/container/mounts/volume_fill.h"
+#include "runtime/volume/data_loss_guard.h"
 #include "runtime/volume/files_sync.h"
-#include "runtime/volume/identity.h"
 #include "runtime/volume/old_data.h"
 #include "runtime/volume/volumes_disk.h"
 

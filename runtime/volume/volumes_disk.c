@@ -8,7 +8,7 @@
 #include "base/time/clock.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/mounts/mount_probe.h"
-#include "runtime/volume/identity_record.h"
+#include "runtime/volume/data_loss_record.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -3,9 +3,9 @@
  * volumes_disk - check that the disk that holds DATA_DIR/volumes is still mounted.
  *
  * A volume that is created while the disk is unmounted would lie below the mount point, and be
- * hidden once the disk is back. identity.h cannot tell, because a new volume has no record. So a
- * node remembers that the directory was on a file system of its own. Another disk in its place is
- * fine, and so are volumes that a person has copied off it. Blocking; any thread.
+ * hidden once the disk is back. data_loss_guard.h cannot tell, because a new volume has no record.
+ * So a node remembers that the directory was on a file system of its own. Another disk in its place
+ * is fine, and so are volumes that a person has copied off it. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_VOLUMES_DISK_H
 #define WHERRY_RUNTIME_VOLUME_VOLUMES_DISK_H

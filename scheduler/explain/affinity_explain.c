@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "scheduler/placement/device_fit.h"
-#include "store/storage/written_file.h"
+#include "store/storage/changed_project_file.h"
 
 void affinity_name_peer(const struct service *service, const struct service *peer, struct buf *out)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/failover/patience.h"
 
-#include "scheduler/failover/site_cut.h"
+#include "scheduler/failover/site_link_failure.h"
 #include "scheduler/storage/slot_home.h"
 
 #include "base/base.h"

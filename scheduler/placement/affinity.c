@@ -452,7 +452,7 @@ static void apply_ties(struct sieve *s)
             if (group[i] != tenant && group[i]->follows)
                 follow_tasks(s, group[i], finished);
     /* The mere constraints of a companion, or of another user of a new volume, are not worth
-     * waiting for: stack_home.h prefers their nodes. */
+     * waiting for: stack_affinity.h prefers their nodes. */
     for (size_t i = 0; i < tenant->group_n && count_open(s, false) > 1; i++)
         if (group[i] != tenant && (group[i]->follows || group[i]->uses.n > 0 ||
                                    options_request_devices(&group[i]->service->spec.options)))

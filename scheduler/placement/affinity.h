@@ -7,7 +7,7 @@
  * data. Starting with the nodes that meet the service's constraints and have its volumes, each rule
  * keeps only these:
  *
- *     1. its own homes (store/storage/host_path.h, store/storage/written_file.h)
+ *     1. its own homes (store/storage/host_path.h, store/storage/changed_project_file.h)
  *     2. the homes that other services have for the same paths
  *     3. those that have its paths and devices
  *     4. those where its paths have data

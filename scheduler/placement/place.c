@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/placement/place.h"
 
-#include "scheduler/placement/stack_home.h"
+#include "scheduler/placement/stack_affinity.h"
 
 #include "base/base.h"
 

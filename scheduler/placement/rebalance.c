@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/placement/rebalance.h"
 
-#include "scheduler/failover/site_cut.h"
+#include "scheduler/failover/site_link_failure.h"
 #include "scheduler/placement/affinity.h"
 #include "scheduler/placement/companion.h"
 #include "scheduler/placement/filter.h"

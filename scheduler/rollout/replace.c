@@ -7,7 +7,7 @@
 #include "scheduler/placement/filter.h"
 #include "scheduler/placement/quota_cap.h"
 #include "scheduler/rollout/depends.h"
-#include "scheduler/rollout/ordered.h"
+#include "scheduler/rollout/stateful_order.h"
 #include "scheduler/rollout/stop_order.h"
 #include "scheduler/rollout/supervise.h"
 #include "scheduler/storage/replication.h"

@@ -7,7 +7,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "scheduler/rollout/ordered.h"
+#include "scheduler/rollout/stateful_order.h"
 #include "store/task/task_serving.h"
 #include "store/task/task_standing.h"
 

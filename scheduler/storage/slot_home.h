@@ -23,7 +23,7 @@ bool slot_home(const struct lookup *lookup, const struct service *service, int64
 
 /* True if @task has slot volumes and 'failover: never', and its slot has not been given others.
  * Then no task takes its place while its node is down, whether or not that is drained. Stateful
- * services have their own rule (ordered.h). */
+ * services have their own rule (stateful_order.h). */
 bool slot_is_pinned_to(const struct lookup *lookup, const struct service *service,
                        const struct task *task);
 

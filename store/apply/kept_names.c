@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "store/git/git_state.h"
 #include "store/level.h"
-#include "store/owner.h"
+#include "store/resource_owner.h"
 
 enum {
     KEPT_NAMES_MAX = 50000,

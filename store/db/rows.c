@@ -4,8 +4,8 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "store/owner.h"
-#include "store/quota/quota_cover.h"
+#include "store/quota/quota_scope.h"
+#include "store/resource_owner.h"
 
 enum {
     USUAL_RECORD_BYTES = 1000,

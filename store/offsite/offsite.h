@@ -17,7 +17,7 @@
 
 #include "store/model.h"
 #include "store/offsite/offsite_ledger.h"
-#include "store/storage/disk_survey.h"
+#include "store/storage/surviving_data_report.h"
 
 struct store;
 
@@ -130,7 +130,7 @@ struct offsite_resealed {
 enum offsite_kind {
     OFFSITE_STATE,
     OFFSITE_VOLUME, /* a named volume, a project directory or a slot volume */
-    OFFSITE_FILE,   /* a project file that a program has changed (written_file.h) */
+    OFFSITE_FILE,   /* a project file that a program has changed (changed_project_file.h) */
     OFFSITE_IMAGE,  /* an image that no registry has, or a file set; its item is the digest */
     OFFSITE_PRUNE,
     OFFSITE_DRILL,

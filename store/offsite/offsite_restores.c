@@ -6,11 +6,11 @@
 #include "store/level.h"
 #include "store/offsite/offsite_images.h"
 #include "store/offsite/offsite_paths.h"
+#include "store/storage/changed_project_file.h"
 #include "store/storage/dataset.h"
 #include "store/storage/per_replica.h"
 #include "store/storage/volume_move.h"
 #include "store/storage/volume_users.h"
-#include "store/storage/written_file.h"
 #include "store/store.h"
 
 char *offsite_restore_name(enum offsite_kind kind, const char *destination)

@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "store/level.h"
-#include "store/quota/quota_cover.h"
 #include "store/quota/quota_demand.h"
+#include "store/quota/quota_scope.h"
 #include "store/store.h"
 
 enum {

@@ -3,7 +3,7 @@
  * preview_yield - decide when a git preview has to stop ("yield"), so that production can use all
  * of its quota.
  *
- * What previews declare never keeps production from growing (quota_cover.h). The leader then finds
+ * What previews declare never keeps production from growing (quota_scope.h). The leader then finds
  * the quota exceeded or nearly used up, and stops them one by one. Only reads the store.
  */
 #ifndef WHERRY_STORE_QUOTA_PREVIEW_YIELD_H

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "store/git/git_state.h"
 #include "store/node/node_labels.h"
-#include "store/quota/quota_cover.h"
+#include "store/quota/quota_scope.h"
 #include "store/quota/quota_shares.h"
 #include "store/spec/sidecars.h"
 #include "store/store.h"

@@ -2,8 +2,8 @@
 #include "store/quota/quota_division.h"
 
 #include "base/base.h"
-#include "store/quota/quota_cover.h"
 #include "store/quota/quota_demand.h"
+#include "store/quota/quota_scope.h"
 #include "store/store.h"
 
 enum {

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "store/db/internal.h"
-#include "store/owner.h"
+#include "store/resource_owner.h"
 
 #include <sys/param.h>
 

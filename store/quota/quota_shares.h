@@ -11,7 +11,7 @@
 #ifndef WHERRY_STORE_QUOTA_QUOTA_SHARES_H
 #define WHERRY_STORE_QUOTA_QUOTA_SHARES_H
 
-#include "store/quota/quota_cover.h"
+#include "store/quota/quota_scope.h"
 
 /* Add what @stack holds to @sum. */
 void quota_shares_add(struct store *store, const char *stack, struct quota_amounts *sum);

@@ -4,7 +4,7 @@
  * token together, may use.
  *
  * A quota names its stacks, so it can be set before they exist, and it outlives them and its token.
- * quota_cover.h finds the quotas of a stack, quota_demand.h says what fits into them, and
+ * quota_scope.h finds the quotas of a stack, quota_demand.h says what fits into them, and
  * quota_division.h how the nodes share them.
  */
 #ifndef WHERRY_STORE_QUOTA_STACK_QUOTA_H

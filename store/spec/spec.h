@@ -9,7 +9,7 @@
 #define WHERRY_STORE_SPEC_SPEC_H
 
 #include "base/container/container_options.h"
-#include "base/record/pair.h"
+#include "base/record/key_value_pair.h"
 #include "base/record/record.h"
 #include "store/network/route_spec.h"
 #include "store/spec/auto_update.h"
@@ -314,7 +314,7 @@ struct hook_spec {
 
 /* Set when the cluster built a service's image, which no registry has then. */
 struct built_image {
-    char *source; /* the digest of its recipe (base/dockerfile/recipe.h) */
+    char *source; /* the digest of its recipe (base/dockerfile/build_recipe.h) */
     int64_t at_ms;
     bool whole_context; /* as in its recipe */
 } RECORD(built_image);
@@ -460,7 +460,7 @@ struct spec {
      */
     struct health_spec liveness FIELD(.since = 10);
     struct health_spec startup FIELD(.since = 10);
-    /* Its node expands $(NAME) in @environment, @entrypoint and @command (task_facts.h). */
+    /* Its node expands $(NAME) in @environment, @entrypoint and @command (task_variables.h). */
     bool expand FIELD(.since = 10);
     struct sleep_spec sleep FIELD(.since = 10);
     bool prefer_site FIELD(.since = 10); /* connections go to tasks at the client's site if any */

@@ -6,7 +6,7 @@
  * A slot is one replica's position in a service, counted from 1. Replica N is in slot N + 1 and has
  * the hostname NAME-N. Its per-replica volumes are slot volumes (slot_data.h) that are known by a
  * name in place of a path, so that its init containers and companions can mount them anywhere.
- * scheduler/rollout/ordered.h has the rules for starts and updates.
+ * scheduler/rollout/stateful_order.h has the rules for starts and updates.
  *
  * Pure functions; any thread.
  */

@@ -9,7 +9,7 @@
 #ifndef WHERRY_STORE_SPEC_STOPS_BEFORE_H
 #define WHERRY_STORE_SPEC_STOPS_BEFORE_H
 
-#include "store/spec/needs.h"
+#include "store/spec/dependencies.h"
 
 /* Return true if a service of @stack with @spec stops before the service @other_stack.@other_name:
  * that is among its @needs, or it joins that one's namespaces without being its sidecar. */

@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "store/replication/replication.h"
+#include "store/storage/changed_project_file.h"
 #include "store/storage/storage.h"
-#include "store/storage/written_file.h"
 #include "store/store.h"
 
 #include <sys/param.h>

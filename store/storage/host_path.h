@@ -50,7 +50,7 @@ struct path_home {
     char *service; /* "app.web"; it may have been removed since. "": set by a user before any ran */
     char *node;
     bool held_data; /* or a user chose it */
-    char *digest;   /* of a project file (written_file.h): the version that was changed */
+    char *digest;   /* of a project file (changed_project_file.h): the version that was changed */
     int64_t node_joined_ms FIELD(.since = 11); /* with the name, the identity; 0: not known */
 } RECORD(path_home);
 

@@ -2,9 +2,9 @@
 /*
  * storage_mark - which volumes and host paths have held data on which node.
  *
- * Each node knows this from its own disk (runtime/volume/identity.h) and copies it to the state. A
- * mark belongs to the node's name, so it still holds for a machine that takes that name after a
- * restore, a reinstallation or a replacement, and has no records of its own.
+ * Each node knows this from its own disk (runtime/volume/data_loss_guard.h) and copies it to the
+ * state. A mark belongs to the node's name, so it still holds for a machine that takes that name
+ * after a restore, a reinstallation or a replacement, and has no records of its own.
  *
  * A mark is a row that records this for one node and one volume or path. It makes tasks wait if
  * that data is missing, so that they do not start empty.

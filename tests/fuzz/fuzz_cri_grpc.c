@@ -2,7 +2,7 @@
 /* What a client sends to wherry-cri. An even first byte: HTTP/2 frames after the greeting, with
  * calls that finish late. An odd one: a request's message, whose type that byte chooses. */
 #include "base/base.h"
-#include "base/container/login.h"
+#include "base/container/registry_login.h"
 #include "runtime/cri/common/message.h"
 #include "runtime/cri/grpc/connection.h"
 #include "runtime/cri/grpc/status.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any text as a Dockerfile, which the daemon reads. */
 #include "base/base.h"
+#include "base/dockerfile/chmod_mode.h"
 #include "base/dockerfile/dockerfile.h"
-#include "base/dockerfile/mode.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,7 +4,7 @@
 
 #include "base/base.h"
 #include "base/time/cron.h"
-#include "cli/compose/schedule_never.h"
+#include "cli/compose/suspended_schedule.h"
 
 static struct job_spec *job_of(void *object)
 {

@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/container/signals.h"
 #include "base/container/vm_options.h"
-#include "base/fs/path_dots.h"
-#include "cli/compose/keys/compose_pod.h"
+#include "base/fs/path_normalize.h"
+#include "cli/compose/keys/compose_init_and_scratch.h"
 #include "cli/compose/keys/compose_service_names.h"
 #include "store/spec/options.h"
 

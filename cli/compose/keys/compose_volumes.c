@@ -2,10 +2,10 @@
 #include "cli/compose/keys/compose_container.h"
 
 #include "base/base.h"
-#include "base/fs/path_dots.h"
-#include "cli/compose/compose_sources.h"
+#include "base/fs/path_normalize.h"
+#include "cli/compose/compose_mount_paths.h"
 #include "cli/compose/keys/compose_backup.h"
-#include "cli/compose/keys/compose_pod.h"
+#include "cli/compose/keys/compose_init_and_scratch.h"
 #include "store/spec/options.h"
 
 #include <strings.h>

@@ -6,7 +6,7 @@
 #ifndef WHERRY_CLI_KUBE_NETWORK_POLICY_EGRESS_H
 #define WHERRY_CLI_KUBE_NETWORK_POLICY_EGRESS_H
 
-#include "cli/kube/network/site.h"
+#include "cli/kube/network/site_routes.h"
 
 /* Add the entries for @rule to @entries. The list stops growing one entry above EGRESS_ENTRIES_MAX,
  * the limit of an egress rule. */

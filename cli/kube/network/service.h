@@ -80,13 +80,13 @@ bool kube_pod_is_job(const struct kube_pod *pod);
 /* publish.c: the ports of NodePort and LoadBalancer Services, and of those with externalIPs. */
 void kube_publish_services(struct kube *k, const struct kube_services *services);
 
-/* names.c: DNS names and service ports. It goes by kube_service.exposed. */
+/* service_dns_names.c: DNS names and service ports. It goes by kube_service.exposed. */
 void kube_name_services(struct kube *k, const struct kube_services *services);
 
 /* endpoints.c: Services without a selector, with their Endpoints and EndpointSlices. */
 void kube_read_endpoints(struct kube *k, const struct kube_services *services);
 
-/* policy.c: the networks of all pods, and their egress rules. It comes last. */
+/* network_policy.c: the networks of all pods, and their egress rules. It comes last. */
 void kube_read_policies(struct kube *k, const struct kube_services *services);
 
 #endif

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "cli/kube/workload/quantity.h"
-#include "cli/kube/workload/template.h"
+#include "cli/kube/workload/variable_template.h"
 
 /* What only the task's node knows. */
 static const char *const facts[][2] = {

@@ -7,8 +7,8 @@
 
 #include "cli/kube/workload/workload.h"
 
-/* The value that the fieldRef or resourceFieldRef in @source asks for, as a template (template.h).
- * NULL if it has none, which is reported. */
+/* The value that the fieldRef or resourceFieldRef in @source asks for, as a template
+ * (variable_template.h). NULL if it has none, which is reported. */
 const char *downward_template(struct kube_container *c, const struct yaml *source);
 
 #endif

@@ -3,7 +3,7 @@
 #include "cli/kube/workload/workload.h"
 
 #include "base/base.h"
-#include "cli/compose/schedule_never.h"
+#include "cli/compose/suspended_schedule.h"
 
 #include <sys/param.h>
 

@@ -7,7 +7,7 @@
 
 #include "base/base.h"
 #include "cli/kube/workload/downward.h"
-#include "cli/kube/workload/template.h"
+#include "cli/kube/workload/variable_template.h"
 
 enum {
     MODE_USUAL = 0644,

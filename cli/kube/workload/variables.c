@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "cli/kube/workload/downward.h"
-#include "cli/kube/workload/template.h"
+#include "cli/kube/workload/variable_template.h"
 
 #include <ctype.h>
 

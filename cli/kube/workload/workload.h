@@ -82,7 +82,7 @@ struct kube_container {
     size_t files_n;
 };
 
-/* --- workload_fields.c ----------------------------------------------------------------------- */
+/* --- field_helpers.c ----------------------------------------------------------------------- */
 
 /* As kube_list(). A list of more than @max items is reported, and counts as missing. */
 const struct yaml *workload_list(struct kube *k, const struct yaml *node, const char *path,

@@ -13,10 +13,10 @@
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "node/monitor/status/offsite_report.h"
-#include "store/offsite/offsite_drills.h"
-#include "store/offsite/offsite_gaps.h"
 #include "store/offsite/offsite_items.h"
 #include "store/offsite/offsite_paths.h"
+#include "store/offsite/offsite_restore_tests.h"
+#include "store/offsite/offsite_uncovered.h"
 
 enum {
     READERS_MAX = 4, /* each is a restic process */

@@ -12,7 +12,7 @@
 #include "base/reason.h"
 #include "base/time/cron.h"
 #include "node/api/api.h"
-#include "node/api/backup/offsite_probe.h"
+#include "node/api/backup/offsite_target_probe.h"
 #include "node/cluster/member/daemon_parts.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
@@ -21,8 +21,8 @@
 #include "node/security/trust/offsite_keys.h"
 #include "node/security/trust/offsite_targets.h"
 #include "store/level.h"
-#include "store/offsite/offsite_gaps.h"
 #include "store/offsite/offsite_items.h"
+#include "store/offsite/offsite_uncovered.h"
 
 struct setting {
     struct api_call *call;

@@ -6,8 +6,8 @@
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "store/quota/disk_balance.h"
-#include "store/quota/quota_cover.h"
 #include "store/quota/quota_demand.h"
+#include "store/quota/quota_scope.h"
 
 static bool sees_any(const struct caller *caller, const struct stack_quota *quota)
 {

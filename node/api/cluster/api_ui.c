@@ -4,7 +4,7 @@
 #include "base/net/hostport.h"
 #include "base/reason.h"
 #include "node/api/api.h"
-#include "node/api/deploy/stored_files.h"
+#include "node/api/deploy/stored_project_access.h"
 #include "node/cluster/call/elsewhere.h"
 #include "node/common/daemon.h"
 #include "node/frontend/session/daemon_parts.h"

@@ -13,8 +13,8 @@
 #include "node/task/reconcile.h"
 #include "store/level.h"
 #include "store/quota/disk_balance.h"
-#include "store/quota/quota_cover.h"
 #include "store/quota/quota_demand.h"
+#include "store/quota/quota_scope.h"
 
 enum {
     ANSWER_MS = NODE_USAGE_DISK_MS + 4000,

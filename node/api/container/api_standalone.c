@@ -5,7 +5,7 @@
 #include "node/api/container/api_docker_run.h"
 #include "node/common/daemon.h"
 #include "node/frontend/session/container_target.h"
-#include "node/security/auth/isolation.h"
+#include "node/security/auth/vm_isolation_rules.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/docker_socket.h"
 #include "node/task/reconcile.h"

@@ -2,8 +2,8 @@
 /* Verbs that change stacks and services. */
 #include "base/base.h"
 #include "node/api/deploy/deploy_checks.h"
-#include "node/api/deploy/socket_access.h"
-#include "node/api/deploy/stored_files.h"
+#include "node/api/deploy/docker_socket_access.h"
+#include "node/api/deploy/stored_project_access.h"
 #include "node/cluster/member/daemon_parts.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"

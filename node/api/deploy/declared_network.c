@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "cluster/api/api.h"
 #include "store/git/git_state.h"
-#include "store/owner.h"
+#include "store/resource_owner.h"
 #include "store/store.h"
 
 static bool is_kept_apart(struct store *store, const char *stack)

@@ -10,7 +10,7 @@
 #define WHERRY_NODE_API_DEPLOY_DEPLOY_CHECKS_H
 
 #include "node/api/api.h"
-#include "node/api/deploy/path_survey.h"
+#include "node/api/deploy/host_path_survey.h"
 #include "node/plan/plan_facts.h"
 #include "node/security/trust/contents.h"
 

@@ -10,7 +10,7 @@
 #include "node/network/ingress/ingress.h"
 #include "node/network/ingress/route_report.h"
 #include "node/network/ingress/routes.h"
-#include "node/network/ingress/traffic.h"
+#include "node/network/ingress/traffic_log.h"
 #include "store/network/route.h"
 
 /* --- list ------------------------------------------------------------------------------------ */

@@ -6,7 +6,7 @@
 #include "node/api/api.h"
 #include "node/api/network/link_advice.h"
 #include "node/cluster/call/elsewhere.h"
-#include "node/cluster/peers/node_label.h"
+#include "node/cluster/peers/node_display_name.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/network/mesh/mesh.h"

@@ -6,7 +6,7 @@
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/plan/dangers.h"
+#include "node/plan/dangerous_changes.h"
 #include "node/plan/foresee.h"
 #include "node/plan/storage_plan.h"
 

@@ -8,7 +8,7 @@
 #include "node/common/daemon.h"
 #include "node/monitor/status/diagnose.h"
 #include "node/monitor/status/diagnose_jobs.h"
-#include "node/monitor/status/diagnose_lost.h"
+#include "node/monitor/status/diagnose_lost_node.h"
 #include "node/monitor/status/git_describe.h"
 #include "node/monitor/status/task_condition.h"
 #include "node/task/sleep/sleep_status.h"

@@ -9,7 +9,7 @@
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/plan/copies_check.h"
+#include "node/plan/volume_copies_check.h"
 #include "node/task/gates/volume_gate.h"
 #include "runtime/drbd/drbd_copy_fs.h"
 #include "store/level.h"

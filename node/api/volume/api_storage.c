@@ -13,7 +13,7 @@
 #include "node/cluster/peers/forward.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/common/storage_use.h"
+#include "node/common/storage_check_facts.h"
 #include "node/task/agent/agent.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"

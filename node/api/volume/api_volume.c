@@ -20,7 +20,7 @@
 #include "node/task/daemon_parts.h"
 #include "node/task/standalone/standalone.h"
 #include "runtime/drbd/drbd_copy_fs.h"
-#include "runtime/volume/identity.h"
+#include "runtime/volume/data_loss_guard.h"
 #include "runtime/volume/old_data.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volume_snapshot.h"

@@ -6,8 +6,8 @@
  * each has one claim on a node at a time. Within a stack, what has been due the longest comes
  * first. It reads no clock and does no I/O. The store's thread.
  *
- * To "claim" a job is to record in the cluster's state that this node runs it (claim.h). A "target"
- * is a backup repository, and a "drill" is a test restore from it.
+ * To "claim" a job is to record in the cluster's state that this node runs it (job_claim.h). A
+ * "target" is a backup repository, and a "drill" is a test restore from it.
  */
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_DUE_JOBS_H
 #define WHERRY_NODE_BACKUP_OFFSITE_DUE_JOBS_H

@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
-#include "node/backup/offsite/claim.h"
+#include "node/backup/offsite/job_claim.h"
 #include "node/backup/state/daemon_parts.h"
 #include "node/backup/state/offsite_state.h"
 #include "node/cluster/member/heartbeat.h"

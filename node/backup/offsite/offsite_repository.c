@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "cluster/pki/identity.h"
-#include "node/backup/offsite/lock_holder.h"
+#include "node/backup/offsite/restic_lock_holder.h"
 #include "node/backup/state/daemon_parts.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"

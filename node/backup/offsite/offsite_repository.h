@@ -33,8 +33,8 @@ struct offsite_repository {
 };
 
 /* Prepare the repository of @target, with its bandwidth limit. This does no I/O. @run_index is the
- * index of the claimed run that will use it, or 0 (lock_holder.h). Fails on a witness, while the
- * daemon stops, and as offsite_target_open() does. */
+ * index of the claimed run that will use it, or 0 (restic_lock_holder.h). Fails on a witness, while
+ * the daemon stops, and as offsite_target_open() does. */
 int offsite_repository_open(struct daemon *d, const struct offsite_target *target,
                             int64_t run_index, struct offsite_repository **ret, struct err *err);
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The claim (claim.h) that prunes old backups. It forgets and deletes nothing unless the repository
- * has just passed a check: the backups that the retention drops may be the only intact ones.
+ * The claim (job_claim.h) that prunes old backups. It forgets and deletes nothing unless the
+ * repository has just passed a check: the backups that the retention drops may be the only intact
+ * ones.
  *
  *     choose() ──► announce() ──► delete_chosen()
  *
@@ -13,8 +14,8 @@
 #include "base/reason.h"
 #include "base/text/plural.h"
 #include "base/time/clock.h"
-#include "node/backup/offsite/damage.h"
 #include "node/backup/offsite/prune_choice.h"
+#include "node/backup/offsite/repository_damage.h"
 #include "node/cluster/member/daemon_parts.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"

@@ -2,7 +2,7 @@
 #include "node/backup/offsite/prune_choice.h"
 
 #include "base/base.h"
-#include "store/offsite/offsite_drills.h"
+#include "store/offsite/offsite_restore_tests.h"
 
 #define IMAGES "/images/"
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The claim (claim.h) that backs up one changed file, or volumes that the same services write to.
+ * The claim (job_claim.h) that backs up one changed file, or volumes that the same services write
+ * to.
  *
  *     inspect() ──► DUMPS ──► HOLD ──► UPLOADS
  *                   dump()    hold()   upload()
@@ -11,15 +12,15 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
-#include "node/backup/offsite/capture.h"
-#include "node/backup/offsite/item_tasks.h"
+#include "node/backup/offsite/volume_capture_steps.h"
+#include "node/backup/offsite/writing_tasks.h"
 #include "node/common/daemon.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 #include "node/task/secret_mask.h"
 #include "node/task/sleep/sleep.h"
 #include "node/task/storage/volume_hold.h"
-#include "store/quota/quota_cover.h"
+#include "store/quota/quota_scope.h"
 #include "store/storage/slot_data.h"
 
 enum {

@@ -11,7 +11,7 @@
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_SAVED_DATABASES_H
 #define WHERRY_NODE_BACKUP_OFFSITE_SAVED_DATABASES_H
 
-#include "node/backup/offsite/item_source.h"
+#include "node/backup/offsite/backup_source_directory.h"
 #include "runtime/database/sqlite_copy.h"
 #include "runtime/restic/restic.h"
 #include "store/offsite/offsite.h"

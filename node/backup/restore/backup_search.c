@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"
+#include "store/storage/changed_project_file.h"
 #include "store/storage/slot_data.h"
-#include "store/storage/written_file.h"
 
 enum {
     SAME_TIME_MS = 5 * 60000,

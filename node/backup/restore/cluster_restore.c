@@ -6,7 +6,7 @@
 #include "base/reason.h"
 #include "node/backup/offsite/offsite_repository.h"
 #include "node/backup/restore/cluster_snapshots.h"
-#include "node/backup/restore/cluster_survey.h"
+#include "node/backup/restore/find_surviving_data.h"
 #include "node/backup/state/offsite_state.h"
 #include "node/backup/state/restore.h"
 #include "node/common/daemon.h"

@@ -7,7 +7,7 @@
  *
  *     new/, old/   volume_exchange.h
  *     dump
- *     settings/    dump_settings.h
+ *     settings/    keep_database_config.h
  *     pristine/    a copy of new/, if the dump is loaded on top of the restored files
  *     started      a service may have changed those files
  *     entry        the name of the only file to replace, if the volume is a user's single file
@@ -24,7 +24,7 @@
 #include "store/offsite/offsite.h"
 #include "store/offsite/offsite_dump.h"
 #include "store/offsite/offsite_images.h"
-#include "store/storage/written_file.h"
+#include "store/storage/changed_project_file.h"
 
 /* What the state says, copied for a worker. What a step does not need is empty. */
 struct restore_input {

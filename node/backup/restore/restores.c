@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "node/backup/offsite/offsite_repository.h"
-#include "node/backup/restore/cluster_survey.h"
+#include "node/backup/restore/find_surviving_data.h"
 #include "node/backup/restore/restore_run.h"
 #include "node/backup/restore/restore_work.h"
 #include "node/cluster/member/controller_propose.h"

@@ -6,8 +6,8 @@
 #include "store/offsite/offsite_items.h"
 #include "store/offsite/offsite_paths.h"
 #include "store/offsite/offsite_restores.h"
+#include "store/storage/changed_project_file.h"
 #include "store/storage/dataset.h"
-#include "store/storage/written_file.h"
 #include "store/store.h"
 
 struct planning {

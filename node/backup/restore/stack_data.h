@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stack_data - the restores that go with the deploy of a stack from a backup (stack_copy.h): its
- * images, volumes and changed files. Loop thread.
+ * stack_data - the restores that go with the deploy of a stack from a backup (stack_from_backup.h):
+ * its images, volumes and changed files. Loop thread.
  */
 #ifndef WHERRY_NODE_BACKUP_RESTORE_STACK_DATA_H
 #define WHERRY_NODE_BACKUP_RESTORE_STACK_DATA_H
 
 #include "node/backup/restore/backup_search.h"
-#include "node/backup/restore/stack_copy.h"
+#include "node/backup/restore/stack_from_backup.h"
 
 /* Everything is borrowed. */
 struct stack_data {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offsite_file - saves and restores a changed project file (store/storage/written_file.h) in an
- * off-site snapshot.
+ * offsite_file - saves and restores a changed project file (store/storage/changed_project_file.h)
+ * in an off-site snapshot.
  *
  * The snapshot's "data" is the directory that contains the file. Its tag "version" is the digest of
  * the deployed version that was changed.
@@ -9,7 +9,7 @@
 #ifndef WHERRY_NODE_BACKUP_STATE_OFFSITE_FILE_H
 #define WHERRY_NODE_BACKUP_STATE_OFFSITE_FILE_H
 
-#include "store/storage/written_file.h"
+#include "store/storage/changed_project_file.h"
 
 struct err;
 struct runtime;

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "base/time/clock.h"
-#include "cluster/bus/link.h"
+#include "cluster/bus/link_latency.h"
 #include "node/cluster/leader/dues.h"
 #include "node/cluster/leader/outages.h"
 #include "node/cluster/leader/steps.h"

@@ -11,7 +11,7 @@
 void controller_propose(struct controller *c, enum change_kind kind, const void *body,
                         propose_cb cb, void *arg);
 
-/* As controller_propose(), and recorded as made by @author (store/author.h). */
+/* As controller_propose(), and recorded as made by @author (store/change_author.h). */
 void controller_propose_by(struct controller *c, const char *author, enum change_kind kind,
                            const void *body, propose_cb cb, void *arg);
 

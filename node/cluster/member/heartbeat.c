@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/time/clock.h"
 #include "cluster/bus/bus.h"
-#include "cluster/bus/link.h"
+#include "cluster/bus/link_latency.h"
 #include "cluster/raft/consensus.h"
 #include "node/cluster/member/daemon_parts.h"
 #include "node/cluster/member/leader_placement.h"

@@ -2,15 +2,15 @@
 #include "node/cluster/member/leader_placement.h"
 
 #include "base/log.h"
-#include "cluster/bus/link.h"
+#include "cluster/bus/link_latency.h"
 #include "cluster/raft/consensus.h"
-#include "cluster/raft/pace.h"
+#include "cluster/raft/slow_link_timeouts.h"
 #include "node/cluster/member/clocks.h"
 #include "node/cluster/member/daemon_parts.h"
 #include "node/cluster/member/heartbeat.h"
-#include "node/cluster/member/nearness.h"
+#include "node/cluster/member/leader_latency.h"
 #include "node/cluster/member/space.h"
-#include "node/cluster/peers/node_label.h"
+#include "node/cluster/peers/node_display_name.h"
 #include "node/common/daemon.h"
 
 #include <inttypes.h>

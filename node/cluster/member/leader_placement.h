@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * leader_placement - moves the leadership to a node with low latency to the majority, as nearness.h
- * decides.
+ * leader_placement - moves the leadership to a node with low latency to the majority, as
+ * leader_latency.h decides.
  *
  * Followers report their distance in their heartbeats. Releases before 0.10.0 do not, so nobody
  * hands over to them for this reason. Loop thread.

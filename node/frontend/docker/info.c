@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* This node and its cluster: `docker info`, `docker swarm`. */
 #include "base/net/netip.h"
-#include "node/frontend/docker/common/find.h"
+#include "node/frontend/docker/common/find_container.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/swarm_id.h"
 #include "node/frontend/docker/common/swarm_json.h"

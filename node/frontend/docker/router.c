@@ -5,10 +5,10 @@
 #include "node/api/api.h"
 #include "node/frontend/docker/common/events.h"
 #include "node/frontend/docker/common/filters.h"
-#include "node/frontend/docker/common/find.h"
+#include "node/frontend/docker/common/find_container.h"
 #include "node/frontend/docker/common/internal.h"
+#include "node/frontend/docker/common/read_only_socket.h"
 #include "node/frontend/docker/common/routes.h"
-#include "node/frontend/docker/common/viewer.h"
 #include "node/security/auth/unix_user.h"
 
 #include <ctype.h>

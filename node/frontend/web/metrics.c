@@ -18,7 +18,7 @@
 #include "node/frontend/web/web.h"
 #include "node/monitor/status/diagnose.h"
 #include "node/monitor/status/offsite_report.h"
-#include "node/network/ingress/traffic.h"
+#include "node/network/ingress/traffic_log.h"
 #include "node/security/auth/rights.h"
 #include "node/storage/usage/disk_watch.h"
 #include "node/task/agent/agent.h"

@@ -11,15 +11,15 @@
 #include "node/image/builds/build_job.h"
 #include "node/image/builds/build_network.h"
 #include "node/security/auth/cluster_network_rights.h"
-#include "node/security/auth/isolation.h"
 #include "node/security/auth/rights.h"
 #include "node/security/auth/stack_access.h"
+#include "node/security/auth/vm_isolation_rules.h"
 #include "runtime/builder/builder.h"
 #include "store/level.h"
 #include "store/network/egress.h"
-#include "store/owner.h"
-#include "store/quota/quota_cover.h"
 #include "store/quota/quota_demand.h"
+#include "store/quota/quota_scope.h"
+#include "store/resource_owner.h"
 
 enum {
     LOOK_MS = 25,

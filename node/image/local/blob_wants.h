@@ -15,7 +15,7 @@
  *        └──────────────────┴──────────────────┘
  *
  * Only near nodes count (node/cluster/peers/distance.h), so each site has its own winner. The same
- * contest decides who fetches a blob that only far nodes have (blob_turn.c).
+ * contest decides who fetches a blob that only far nodes have (blob_site_turns.c).
  *
  * Nothing of it is kept: it ends with the pull, and who does not answer or makes no progress counts
  * no more. Any thread.

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/log.h"
-#include "cluster/api/api_files.h"
+#include "cluster/api/api_project_files.h"
 #include "node/common/daemon.h"
 #include "node/common/volume_files.h"
 #include "runtime/image/image_fileset.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The API methods for pushing images. Those for blobs are in receive.c, and the one for the
- * manifest is in commit.c. */
+/* The API methods for pushing images. Those for blobs are in receive_blob.c, and the one for the
+ * manifest is in commit_manifest.c. */
 #include "node/image/registry/push.h"
 
 #include "base/base.h"
@@ -13,8 +13,8 @@
 #include "node/common/job_pools.h"
 #include "node/image/local/blobs.h"
 #include "node/image/local/daemon_parts.h"
-#include "node/image/registry/holders.h"
-#include "runtime/image/image_adopt.h"
+#include "node/image/registry/blob_holders.h"
+#include "runtime/image/image_adopt_pushed.h"
 #include "runtime/image/image_catalog.h"
 #include "store/level.h"
 

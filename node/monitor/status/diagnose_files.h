@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * diagnose_files - report tasks that run on a different node from the one that has their changes to
- * a project file (store/storage/written_file.h). That happens when the first write comes after the
- * task was moved: as it shuts down, or just before its node fails. Pure.
+ * a project file (store/storage/changed_project_file.h). That happens when the first write comes
+ * after the task was moved: as it shuts down, or just before its node fails. Pure.
  *
  * A project file is a file beside the Compose file that a service mounts. Its "home" is the node
  * that has the changed copy.

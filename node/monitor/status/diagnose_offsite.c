@@ -8,9 +8,9 @@
 #include "node/monitor/status/diagnose_restores.h"
 #include "node/monitor/status/offsite_report.h"
 #include "node/security/auth/rights.h"
-#include "store/offsite/offsite_drills.h"
-#include "store/offsite/offsite_gaps.h"
 #include "store/offsite/offsite_paths.h"
+#include "store/offsite/offsite_restore_tests.h"
+#include "store/offsite/offsite_uncovered.h"
 
 enum {
     NAMES_MAX = 3,

@@ -5,7 +5,7 @@
 #include "base/reason.h"
 #include "node/monitor/status/diagnose.h"
 #include "store/level.h"
-#include "store/owner.h"
+#include "store/resource_owner.h"
 #include "store/store.h"
 
 static const char *find_claimant(const struct token *tokens, size_t n, const char *volume)

@@ -5,8 +5,8 @@
 #include "base/reason.h"
 #include "node/monitor/status/diagnose.h"
 #include "node/security/auth/rights.h"
-#include "store/quota/quota_cover.h"
 #include "store/quota/quota_demand.h"
+#include "store/quota/quota_scope.h"
 
 #define KIND "quota"
 

@@ -86,7 +86,7 @@ static void judge_failed(const struct subject *s)
                   "failed:", str_or_empty(row->error));
 }
 
-/* diagnose_copies.h reports a conversion that has failed, for as long as that holds. */
+/* diagnose_volume_copies.h reports a conversion that has failed, for as long as that holds. */
 static void judge(const struct subject *s)
 {
     const struct offsite_restore *row = s->row;

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "store/git/git_state.h"
 #include "store/git/undone_release.h"
-#include "store/owner.h"
+#include "store/resource_owner.h"
 
 static bool is_stopped(struct store *store, const struct git_source *source, int64_t now_ms,
                        struct err *why)

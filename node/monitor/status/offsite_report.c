@@ -5,8 +5,8 @@
 #include "base/list.h"
 #include "node/security/auth/rights.h"
 #include "store/offsite/offsite_advice.h"
-#include "store/offsite/offsite_drills.h"
 #include "store/offsite/offsite_paths.h"
+#include "store/offsite/offsite_restore_tests.h"
 
 enum {
     HOUR_MS = 3600 * 1000,

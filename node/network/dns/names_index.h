@@ -7,7 +7,7 @@
 
 #include "node/network/dns/extra_names.h"
 #include "node/network/dns/names.h"
-#include "node/task/network/own_site.h"
+#include "node/task/network/same_site_nodes.h"
 
 struct named_address {
     int64_t network_id;

@@ -3,9 +3,9 @@
 #include "node/network/ingress/haproxy_config.h"
 
 #include "base/base.h"
-#include "node/network/ingress/haproxy_answer.h"
+#include "node/network/ingress/haproxy_error_response.h"
 #include "node/network/ingress/haproxy_forward_auth.h"
-#include "node/network/ingress/haproxy_relay.h"
+#include "node/network/ingress/haproxy_retry_relay.h"
 
 /* --- who may ask ----------------------------------------------------------------------------- */
 

@@ -6,9 +6,9 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/text/base64.h"
-#include "node/network/ingress/haproxy_answer.h"
+#include "node/network/ingress/haproxy_error_response.h"
 #include "node/network/ingress/haproxy_forward_auth.h"
-#include "node/network/ingress/haproxy_relay.h"
+#include "node/network/ingress/haproxy_retry_relay.h"
 
 #include <sys/param.h>
 

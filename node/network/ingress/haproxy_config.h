@@ -5,10 +5,10 @@
  *     Host header ─ hosts.map ─► declared host ─ routes.map ─► BACKEND|SCHEME|TEXT
  *          └─ http.map, https.map ─► BACKEND     a shortcut for hosts with only one route
  *
- * Each route has two backends, "rN" and "tN", whose servers are its tasks (haproxy_relay.h), and
- * most have "uN" for uploads (haproxy_answer.h). Redirects and paused sites share the backends
- * "redirect" and "paused", which take target and message from TEXT. Users' texts were checked by
- * store/network/route.h. Files are named relative to HAProxy's directory. Pure.
+ * Each route has two backends, "rN" and "tN", whose servers are its tasks (haproxy_retry_relay.h),
+ * and most have "uN" for uploads (haproxy_error_response.h). Redirects and paused sites share the
+ * backends "redirect" and "paused", which take target and message from TEXT. Users' texts were
+ * checked by store/network/route.h. Files are named relative to HAProxy's directory. Pure.
  */
 #ifndef WHERRY_NODE_NETWORK_INGRESS_HAPROXY_CONFIG_H
 #define WHERRY_NODE_NETWORK_INGRESS_HAPROXY_CONFIG_H

@@ -6,7 +6,7 @@
 #include "base/base.h"
 #include "base/net/netip.h"
 #include "cluster/address.h"
-#include "node/network/ingress/haproxy_relay.h"
+#include "node/network/ingress/haproxy_retry_relay.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -4,9 +4,9 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "node/network/ingress/auth_routes.h"
-#include "node/network/ingress/haproxy_answer.h"
+#include "node/network/ingress/haproxy_error_response.h"
 #include "node/network/ingress/haproxy_forward_auth.h"
-#include "node/network/ingress/haproxy_relay.h"
+#include "node/network/ingress/haproxy_retry_relay.h"
 
 enum {
     SPARE_BACKENDS = 32,

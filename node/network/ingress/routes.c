@@ -12,7 +12,7 @@
 #include "node/task/daemon_parts.h"
 #include "node/task/gates/restore_gate.h"
 #include "node/task/network/netsync.h"
-#include "node/task/network/own_site.h"
+#include "node/task/network/same_site_nodes.h"
 #include "runtime/net/netname.h"
 #include "store/network/forward_auth.h"
 #include "store/network/route.h"

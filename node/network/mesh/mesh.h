@@ -7,9 +7,9 @@
  *     handshakes ───┤                      ├─► netsync, which moves the VXLAN traffic
  *     peers' reports┘                      └─► reports to the peers
  *
- * routing.h decides how a peer is reached, and pair.h whether its traffic is encrypted. Neither
- * needs a leader or the state, because the bus may need the tunnels first. While no pair uses a
- * tunnel there is no device and no timer.
+ * routing.h decides how a peer is reached, and key_value_pair.h whether its traffic is encrypted.
+ * Neither needs a leader or the state, because the bus may need the tunnels first. While no pair
+ * uses a tunnel there is no device and no timer.
  *
  * Loop thread. Every function accepts a NULL mesh.
  */

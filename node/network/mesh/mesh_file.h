@@ -12,7 +12,7 @@
 #ifndef WHERRY_NODE_NETWORK_MESH_MESH_FILE_H
 #define WHERRY_NODE_NETWORK_MESH_MESH_FILE_H
 
-#include "node/network/mesh/pair.h"
+#include "node/network/mesh/peer_encryption_state.h"
 
 struct err;
 

@@ -4,8 +4,8 @@
  *
  * A "card" has what others need for a tunnel to a node, such as its public key. A "knock" is a TCP
  * connection through a tunnel, which proves that packets cross it both ways. A "pair" is this node
- * and one peer (pair.h). The "bus" is the control connection between nodes, and the "book" is the
- * list of their signed addresses.
+ * and one peer (key_value_pair.h). The "bus" is the control connection between nodes, and the
+ * "book" is the list of their signed addresses.
  */
 #ifndef WHERRY_NODE_NETWORK_MESH_MESH_INTERNAL_H
 #define WHERRY_NODE_NETWORK_MESH_MESH_INTERNAL_H
@@ -15,7 +15,7 @@
 #include "node/common/controller.h"
 #include "node/network/mesh/mesh.h"
 #include "node/network/mesh/mesh_file.h"
-#include "node/network/mesh/pair.h"
+#include "node/network/mesh/peer_encryption_state.h"
 #include "runtime/net/wireguard/wireguard.h"
 
 #include <uv.h>
@@ -126,11 +126,12 @@ bool mesh_device_sync(struct mesh *m, bool poll);
 
 enum tunnel_support mesh_support_of(enum wireguard_kind kind);
 
-/* mesh_knock.c: knock through the tunnel to @peer, unless a knock is under way or answered. An
- * answer sets peer->facts.answered and wakes the mesh. After a failure, call it again. */
+/* mesh_reachability_probe.c: knock through the tunnel to @peer, unless a knock is under way or
+ * answered. An answer sets peer->facts.answered and wakes the mesh. After a failure, call it again.
+ */
 void mesh_knock(struct mesh *m, struct mesh_peer *peer);
 
-/* mesh_knock.c: cancel the knock at @peer, and forget its answer. */
+/* mesh_reachability_probe.c: cancel the knock at @peer, and forget its answer. */
 void mesh_knock_forget(struct mesh_peer *peer);
 
 /* mesh_reports.c: send each peer our report, if it does not have it. */

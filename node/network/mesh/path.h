@@ -15,7 +15,7 @@
  *       ▼   │ no relay is left (paths_step)          │ or the peer's packets arrive directly
  *      relayed ──────────────────────────────────────┘
  *
- * Probes (punch.h) leave from WireGuard's port but not through the device. They open the NAT
+ * Probes (hole_punch.h) leave from WireGuard's port but not through the device. They open the NAT
  * mappings on both sides and test all candidates at once, while a relayed session carries on.
  *
  * A relay forwards the pair's WireGuard packets between their relay addresses, inside its own
@@ -25,13 +25,13 @@
  * Pure functions on plain data. Times are of one clock.
  *
  * The "bus" is the control connection between nodes. A "hint" is what another node reports about
- * where it sees a peer (hints.h). A "twin" is a peer behind another router that has this node's
- * address.
+ * where it sees a peer (endpoint_hints.h). A "twin" is a peer behind another router that has this
+ * node's address.
  */
 #ifndef WHERRY_NODE_NETWORK_MESH_PATH_H
 #define WHERRY_NODE_NETWORK_MESH_PATH_H
 
-#include "node/network/mesh/hints.h"
+#include "node/network/mesh/endpoint_hints.h"
 
 enum {
     PATH_ANNOUNCED_MAX = 4,

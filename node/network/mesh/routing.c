@@ -13,9 +13,9 @@
 #include "node/cluster/peers/daemon_parts.h"
 #include "node/cluster/peers/portcheck.h"
 #include "node/common/daemon.h"
+#include "node/network/mesh/hole_punch.h"
 #include "node/network/mesh/mesh_internal.h"
 #include "node/network/mesh/path.h"
-#include "node/network/mesh/punch.h"
 #include "runtime/net/host_routes.h"
 #include "runtime/net/netname.h"
 

@@ -8,7 +8,7 @@
 #include "store/git/git_state.h"
 #include "store/network/forward_auth.h"
 #include "store/network/route.h"
-#include "store/owner.h"
+#include "store/resource_owner.h"
 #include "store/store.h"
 
 #include <sys/param.h>

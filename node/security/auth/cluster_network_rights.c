@@ -5,7 +5,7 @@
 #include "cluster/api/api.h"
 #include "node/security/auth/rights.h"
 #include "store/network/cluster_network.h"
-#include "store/owner.h"
+#include "store/resource_owner.h"
 
 static bool is_cluster_network(const struct attachment *attachment)
 {

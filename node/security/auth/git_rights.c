@@ -5,7 +5,7 @@
 #include "base/reason.h"
 #include "node/security/auth/address_rights.h"
 #include "store/level.h"
-#include "store/owner.h"
+#include "store/resource_owner.h"
 
 static int check_name(const struct caller *caller, const char *name, struct err *err)
 {

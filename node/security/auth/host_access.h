@@ -3,7 +3,7 @@
  * host_access - whether a spec reaches the host by itself: by its options (privilege.h), by a bind
  * mount, or by a volume that stands for something on the host.
  *
- * Only an admin may deploy or enter such a service. shared_access.h covers what leads there
+ * Only an admin may deploy or enter such a service. takeover_risks.h covers what leads there
  * indirectly. Reads the store; loop thread.
  */
 #ifndef WHERRY_NODE_SECURITY_AUTH_HOST_ACCESS_H

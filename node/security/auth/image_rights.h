@@ -2,8 +2,8 @@
 /*
  * image_rights - which images a token that is limited to stacks may run or build on.
  *
- * An image that was built or pushed for a stack holds that stack's code (store/owner.h). What a
- * limited token builds is listed below CONFINED_IMAGES, and is only ever used by its digest.
+ * An image that was built or pushed for a stack holds that stack's code (store/resource_owner.h).
+ * What a limited token builds is listed below CONFINED_IMAGES, and is only ever used by its digest.
  */
 #ifndef WHERRY_NODE_SECURITY_AUTH_IMAGE_RIGHTS_H
 #define WHERRY_NODE_SECURITY_AUTH_IMAGE_RIGHTS_H

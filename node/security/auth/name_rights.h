@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * name_rights - which names a deploy may create or take, by their owners (store/owner.h).
+ * name_rights - which names a deploy may create or take, by their owners (store/resource_owner.h).
  *
  * A token that is limited to stacks must not get at another stack's things, nor take a name under
  * which somebody else will later put one. What it has deployed already stays allowed, so an admin
@@ -9,7 +9,7 @@
 #ifndef WHERRY_NODE_SECURITY_AUTH_NAME_RIGHTS_H
 #define WHERRY_NODE_SECURITY_AUTH_NAME_RIGHTS_H
 
-#include "store/owner.h"
+#include "store/resource_owner.h"
 
 struct caller;
 struct change_stack_deploy;

@@ -14,7 +14,7 @@
  *
  * A token that is for some stacks only sees no others: what it asks for of them is not there. Bind
  * mounts reach everything on a machine, its keys too, and so do some options of containers
- * (host_access.h): only an admin deploys them, or what leads into them (shared_access.h).
+ * (host_access.h): only an admin deploys them, or what leads into them (takeover_risks.h).
  *
  * Pure functions of their arguments and the store. Loop thread.
  */
@@ -42,7 +42,7 @@ struct caller {
     struct token token; /* its row */
     char **previews;    /* of the stacks that the token is limited to, when the call came */
     size_t previews_n;
-    /* The author of its changes (store/author.h). No name: the node's own routine work. */
+    /* The author of its changes (store/change_author.h). No name: the node's own routine work. */
     char name[AUTHOR_NAME_SIZE];
     char commit[AUTHOR_COMMIT_SIZE];
 };

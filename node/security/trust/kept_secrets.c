@@ -2,8 +2,8 @@
 #include "node/security/trust/kept_secrets.h"
 
 #include "base/base.h"
-#include "base/text/drawn_secret.h"
 #include "base/text/random_word.h"
+#include "base/text/secret_randomness.h"
 #include "node/common/daemon.h"
 #include "node/security/trust/contents.h"
 #include "node/security/trust/daemon_parts.h"

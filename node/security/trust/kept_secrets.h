@@ -10,8 +10,8 @@
  *   stored text has such a word of the same length after the same context.
  *
  * The reader of Kubernetes manifests marks secrets, named NAME.KEY, as a guess. Such a value stays
- * only if it looks randomly generated (base/text/drawn_secret.h). That goes for every name with a
- * dot unless the request has `kept_by_user`, which a client of release 0.10.0 never sets.
+ * only if it looks randomly generated (base/text/secret_randomness.h). That goes for every name
+ * with a dot unless the request has `kept_by_user`, which a client of release 0.10.0 never sets.
  *
  * Wherever another secret of the deploy has a generated value that was dropped, it gets the stored
  * one too, so that all agree. Any thread that owns the store.

@@ -20,7 +20,7 @@ struct err;
 /* Start managing the copies on @d's node. */
 void copies_start(struct daemon *d);
 
-/* Run as the process that releases them at a shutdown: see runtime/drbd/drbd_guard.h. */
+/* Run as the process that releases them at a shutdown: see runtime/drbd/drbd_shutdown_guard.h. */
 int copies_guard(const char *data_dir, const char *run_dir, const char *cgroup_parent,
                  struct err *err);
 

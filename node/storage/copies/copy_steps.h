@@ -22,7 +22,7 @@
 #ifndef WHERRY_NODE_STORAGE_COPIES_COPY_STEPS_H
 #define WHERRY_NODE_STORAGE_COPIES_COPY_STEPS_H
 
-#include "runtime/drbd/drbd_stamp.h"
+#include "runtime/drbd/drbd_rollback_stamp.h"
 #include "runtime/drbd/drbd_status.h"
 #include "store/replication/replication.h"
 

@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "runtime/drbd/drbd_busy_process.h"
 #include "runtime/drbd/drbd_copy_fs.h"
-#include "runtime/drbd/drbd_holder.h"
-#include "runtime/volume/identity.h"
+#include "runtime/volume/data_loss_guard.h"
 #include "runtime/volume/volumes_disk.h"
 
 #include <sys/param.h>

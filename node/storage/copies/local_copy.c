@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "base/tree/tree_passes.h"
 #include "cluster/pki/identity.h"
-#include "cluster/pki/pair_secret.h"
+#include "cluster/pki/node_pair_secret.h"
 #include "node/cluster/member/daemon_parts.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"

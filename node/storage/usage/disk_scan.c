@@ -9,7 +9,7 @@
 #include "runtime/container/container.h"
 #include "runtime/container/inspect/deleted_files.h"
 #include "runtime/container/inspect/stats.h"
-#include "runtime/container/mounts/scratch.h"
+#include "runtime/container/mounts/scratch_directory.h"
 #include "runtime/drbd/drbd_copy.h"
 
 #include <dirent.h>

@@ -14,7 +14,7 @@
 #include "node/task/reconcile.h"
 #include "node/task/sleep/sleep.h"
 #include "runtime/common/quota.h"
-#include "store/owner.h"
+#include "store/resource_owner.h"
 
 #include <sys/statvfs.h>
 #include <uv.h>

@@ -8,7 +8,7 @@
 #include "base/text/shorten.h"
 #include "base/time/clock.h"
 #include "node/common/daemon.h"
-#include "node/task/agent/agent_steps.h"
+#include "node/task/agent/agent_init_containers.h"
 #include "node/task/agent/hooks.h"
 #include "node/task/agent/run_end.h"
 #include "node/task/agent/task_drain.h"

@@ -73,7 +73,7 @@ struct agent {
     bool has_netns;             /* its network namespace exists: part of the network state */
 
     int64_t run;
-    int64_t step;      /* the init container that runs, or ran last (agent_steps.h) */
+    int64_t step;      /* the init container that runs, or ran last (agent_init_containers.h) */
     int64_t next_step; /* START: the one that comes next (sidecar_gate.h) */
     bool knows_next_step;
     int sidecar_place;            /* the last sidecar_gate_place(), for when its host is gone */
@@ -156,7 +156,7 @@ bool agent_joins_processes(const struct agent *a);
 /* Start from what the runtime has: the container in @state, or none if that is NULL. */
 void agent_adopt(struct agent *a, const struct container_state *state);
 
-/* True while it waits for storage that has held data (runtime/volume/identity.h). */
+/* True while it waits for storage that has held data (runtime/volume/data_loss_guard.h). */
 bool agent_waits_for_storage(const struct agent *a);
 
 /* True in RUN, DRAIN and STOP. */

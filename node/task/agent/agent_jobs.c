@@ -10,10 +10,10 @@
 #include "node/common/job_pools.h"
 #include "node/security/trust/contents.h"
 #include "node/task/agent/agent.h"
-#include "node/task/agent/agent_steps.h"
+#include "node/task/agent/agent_init_containers.h"
 #include "node/task/agent/task_container.h"
-#include "node/task/agent/task_facts.h"
-#include "node/task/agent/task_pod.h"
+#include "node/task/agent/task_init_and_scratch.h"
+#include "node/task/agent/task_variables.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/docker_socket.h"
 #include "node/task/health/image_healthcheck.h"
@@ -30,7 +30,7 @@
 #include "runtime/container/lifecycle/update.h"
 #include "runtime/container/mounts/memfile.h"
 #include "runtime/container/mounts/mount_probe.h"
-#include "runtime/container/mounts/scratch.h"
+#include "runtime/container/mounts/scratch_directory.h"
 #include "runtime/container/quota_group.h"
 #include "runtime/image/image.h"
 #include "runtime/net/netname.h"
@@ -41,8 +41,8 @@
 #include "store/spec/docker_access.h"
 #include "store/spec/options.h"
 #include "store/spec/pre_start.h"
+#include "store/storage/changed_project_file.h"
 #include "store/storage/storage.h"
-#include "store/storage/written_file.h"
 
 #include <arpa/inet.h>
 #include <stdatomic.h>
@@ -63,7 +63,7 @@ struct agent_job {
     char *node_address;
     char *image; /* the spec's, as this node has it */
     int64_t run;
-    int64_t step; /* that is started (agent_steps.h) */
+    int64_t step; /* that is started (agent_init_containers.h) */
     bool skips_shared;
     bool starts; /* a start, not what comes before one */
     int64_t deadline_ms;

@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "base/reason.h"
 #include "node/task/agent/agent.h"
-#include "node/task/agent/agent_steps.h"
+#include "node/task/agent/agent_init_containers.h"
 #include "node/task/quota/quota_keeper.h"
 
 #include <signal.h>

@@ -2,7 +2,7 @@
 #include "node/task/agent/task_container.h"
 
 #include "base/base.h"
-#include "node/task/agent/task_facts.h"
+#include "node/task/agent/task_variables.h"
 #include "runtime/net/network.h"
 #include "store/secret/secret_variable.h"
 #include "store/spec/health_check.h"

@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/reason.h"
 #include "cluster/bus/bus.h"
-#include "cluster/bus/link.h"
+#include "cluster/bus/link_latency.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/task/daemon_parts.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Makes a starting task wait for its dependencies (store/spec/needs.h) that are still starting, as
- * after a reboot. It does not wait for one that is failing or stopped: the task may be of use
- * without it. The first start of a service, and every wait for a migration, is the scheduler's
- * (scheduler/rollout/depends.h).
+ * Makes a starting task wait for its dependencies (store/spec/dependencies.h) that are still
+ * starting, as after a reboot. It does not wait for one that is failing or stopped: the task may be
+ * of use without it. The first start of a service, and every wait for a migration, is the
+ * scheduler's (scheduler/rollout/depends.h).
  *
  * A dependency that sleeps counts as starting too, because the wait wakes it.
  */
@@ -19,7 +19,7 @@
 #include "node/task/reconcile.h"
 #include "node/task/sleep/sleep.h"
 #include "node/task/sleep/sleep_status.h"
-#include "store/spec/needs.h"
+#include "store/spec/dependencies.h"
 #include "store/task/task_standing.h"
 
 #include <sys/param.h>

@@ -6,7 +6,7 @@
 #include "node/task/agent/agent.h"
 #include "node/task/health/port_check.h"
 #include "node/task/sleep/sleep.h"
-#include "store/apply/network/auth_users.h"
+#include "store/apply/network/forward_auth_sites.h"
 
 #include <sys/param.h>
 

@@ -6,7 +6,7 @@
 #include "base/time/clock.h"
 #include "cluster/api/api.h"
 #include "cluster/bus/bus.h"
-#include "cluster/bus/link.h"
+#include "cluster/bus/link_latency.h"
 #include "node/cluster/member/daemon_parts.h"
 #include "node/cluster/member/unreachable.h"
 #include "node/common/controller.h"

@@ -12,7 +12,7 @@
 #include "node/task/network/netpath.h"
 #include "node/task/network/netpaths.h"
 #include "node/task/network/netstate_egress.h"
-#include "node/task/network/own_site.h"
+#include "node/task/network/same_site_nodes.h"
 #include "node/task/reconcile.h"
 #include "runtime/net/listeners.h"
 #include "store/network/network_gateway.h"

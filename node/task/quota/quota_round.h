@@ -18,8 +18,8 @@
 #include "base/err.h"
 #include "runtime/container/quota_group.h"
 #include "store/model.h"
-#include "store/quota/quota_cover.h"
 #include "store/quota/quota_division.h"
+#include "store/quota/quota_scope.h"
 
 enum {
     QUOTA_START_BYTES = 8 << 20, /* no container starts in less */

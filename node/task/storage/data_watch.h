@@ -7,9 +7,9 @@
  *
  *     watch_paths.h     what is at the host paths that services mount
  *     watch_files.h     whether a program has changed a project file
- *     watch_records.h   which volumes and paths have held data
+ *     watch_storage_records.h   which volumes and paths have held data
  *     watch_mounts.h    whether storage was replaced under a running task
- *     watch_servers.h   whether the file servers below containers respond
+ *     watch_file_servers.h   whether the file servers below containers respond
  *
  * The watcher decides when: after a change of the state, an event of inotify, or a period.
  *

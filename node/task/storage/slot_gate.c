@@ -9,7 +9,7 @@
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/common/storage_use.h"
+#include "node/common/storage_check_facts.h"
 #include "node/storage/transfer/transfer.h"
 #include "node/task/agent/agent.h"
 #include "node/task/daemon_parts.h"

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "node/common/daemon.h"
-#include "runtime/volume/identity.h"
+#include "runtime/volume/data_loss_guard.h"
 #include "store/level.h"
 
 enum {

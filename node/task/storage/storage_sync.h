@@ -2,7 +2,7 @@
 /*
  * storage_sync - compare this node's records of storage with its marks in the cluster's state.
  *
- * A record (runtime/volume/identity_record.h) takes precedence over a mark
+ * A record (runtime/volume/data_loss_record.h) takes precedence over a mark
  * (store/storage/storage_mark.h). A mark without a record comes from an earlier machine of this
  * name, and becomes a record. Loop thread.
  *
@@ -13,7 +13,7 @@
 #ifndef WHERRY_NODE_TASK_STORAGE_STORAGE_SYNC_H
 #define WHERRY_NODE_TASK_STORAGE_STORAGE_SYNC_H
 
-#include "runtime/volume/identity_record.h"
+#include "runtime/volume/data_loss_record.h"
 #include "store/storage/storage_mark.h"
 
 struct daemon;

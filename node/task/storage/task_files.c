@@ -9,7 +9,7 @@
 #include "runtime/container/mounts/subpath.h"
 #include "runtime/volume/files_copy.h"
 #include "runtime/volume/volume.h"
-#include "store/storage/written_file.h"
+#include "store/storage/changed_project_file.h"
 
 bool task_files_has(const struct task_files *task, size_t i)
 {

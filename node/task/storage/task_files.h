@@ -19,8 +19,8 @@ struct task_files {
     const struct spec *spec;
     const struct service *service; /* for its files_times; may be NULL */
     const struct volume *volumes;  /* the row of each mount; zeroed if it has none */
-    const bool
-        *written; /* of each mount: this node is its home (store/storage/written_file.h); or NULL */
+    const bool *written;           /* of each mount: this node is its home
+                                      (store/storage/changed_project_file.h); or NULL */
     image_progress_cb progress;
     void *arg;
 };

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "node/common/daemon.h"
-#include "node/common/storage_use.h"
+#include "node/common/storage_check_facts.h"
 #include "store/storage/storage.h"
 
 struct stored_mount *task_storage_add(struct task_storage *storage, char *key)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * task_storage - the mounts of a container that have an identity (runtime/volume/identity.h).
+ * task_storage - the mounts of a container that have an identity
+ * (runtime/volume/data_loss_guard.h).
  *
  * The list is read from the state on the loop, and then used by a job.
  *
@@ -11,7 +12,7 @@
 #ifndef WHERRY_NODE_TASK_STORAGE_TASK_STORAGE_H
 #define WHERRY_NODE_TASK_STORAGE_TASK_STORAGE_H
 
-#include "runtime/volume/identity.h"
+#include "runtime/volume/data_loss_guard.h"
 #include "store/model.h"
 
 struct daemon;

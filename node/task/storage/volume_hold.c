@@ -7,8 +7,8 @@
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 #include "store/offsite/offsite_paths.h"
+#include "store/storage/changed_project_file.h"
 #include "store/storage/per_replica.h"
-#include "store/storage/written_file.h"
 #include "store/task/held_task.h"
 
 #include <utlist.h>

@@ -7,7 +7,7 @@
 #include "node/task/storage/data_watch.h"
 #include "runtime/volume/files_copy.h"
 #include "store/level.h"
-#include "store/storage/written_file.h"
+#include "store/storage/changed_project_file.h"
 
 enum {
     GAP_MS = 1000,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * watch_files - tell the cluster when a program changes this node's copy of a single project file
- * (store/storage/written_file.h).
+ * (store/storage/changed_project_file.h).
  *
  * A copy is checked when a task that mounts it starts or is removed, and whenever inotify reports a
  * write in between. A change is reported once.

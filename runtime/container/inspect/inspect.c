@@ -7,7 +7,7 @@
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
 #include "runtime/container/inspect/processes.h"
-#include "runtime/container/mounts/root.h"
+#include "runtime/container/mounts/container_root.h"
 #include "runtime/container/oci/oci.h"
 #include "runtime/image/image.h"
 #include "runtime/shim/protocol.h"

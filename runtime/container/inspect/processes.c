@@ -6,7 +6,7 @@
 #include "runtime/bundle/rootfs.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
-#include "runtime/container/mounts/root.h"
+#include "runtime/container/mounts/container_root.h"
 #include "runtime/container/oci/vm_guest.h"
 
 #include <dirent.h>

@@ -34,18 +34,18 @@
 #include "runtime/container/container.h"
 #include "runtime/container/container_devices.h"
 #include "runtime/container/exec/exec.h"
-#include "runtime/container/expand.h"
+#include "runtime/container/expand_variables.h"
 #include "runtime/container/inspect/pod_log.h"
-#include "runtime/container/joined.h"
+#include "runtime/container/joined_namespaces.h"
+#include "runtime/container/lifecycle/init_container_step.h"
 #include "runtime/container/lifecycle/shim_answer.h"
 #include "runtime/container/lifecycle/sleep.h"
 #include "runtime/container/lifecycle/start_memory.h"
 #include "runtime/container/lifecycle/state.h"
-#include "runtime/container/lifecycle/step.h"
+#include "runtime/container/mounts/container_root.h"
 #include "runtime/container/mounts/mount_owner.h"
 #include "runtime/container/mounts/mount_points.h"
 #include "runtime/container/mounts/mount_probe.h"
-#include "runtime/container/mounts/root.h"
 #include "runtime/container/mounts/shared_mounts.h"
 #include "runtime/container/mounts/snapshot.h"
 #include "runtime/container/mounts/subpath.h"
@@ -77,7 +77,7 @@ struct start {
     struct runtime *rt;
     const char *id;
     int64_t run;
-    int64_t step; /* step.h; then @record, @image and @layer_dir are the step's */
+    int64_t step; /* init_container_step.h; then @record, @image and @layer_dir are the step's */
     struct container_state before;
     const struct oci_runtime *oci;
     struct container_record record;

@@ -2,7 +2,7 @@
 #include "runtime/cri/container/config.h"
 
 #include "base/base.h"
-#include "base/fs/path_dots.h"
+#include "base/fs/path_normalize.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/cri/pod/sandbox_config.h"
 #include "runtime/cri/pod/sandbox_files.h"

@@ -2,7 +2,7 @@
 #include "base/base.h"
 #include "base/container/device_request.h"
 #include "base/fs/file.h"
-#include "base/fs/path_dots.h"
+#include "base/fs/path_normalize.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/container/mounts/mount_probe.h"
 #include "runtime/container/oci/oci.h"

@@ -6,7 +6,7 @@
 #include "runtime/bundle/container_record.h"
 #include "runtime/container/container.h"
 #include "runtime/cri/container/config.h"
-#include "runtime/cri/pod/stored.h"
+#include "runtime/cri/pod/record_file.h"
 #include "runtime/cri/pod/table.h"
 
 #define LABEL       "wherry.cri"

@@ -2,7 +2,7 @@
 #include "runtime/cri/image/credentials.h"
 
 #include "base/base.h"
-#include "base/container/login.h"
+#include "base/container/registry_login.h"
 #include "base/text/base64.h"
 
 #include <strings.h>

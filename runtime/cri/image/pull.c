@@ -5,7 +5,7 @@
 #include "runtime/cri/image/images.h"
 
 #include "base/base.h"
-#include "base/container/login.h"
+#include "base/container/registry_login.h"
 #include "base/fs/file.h"
 #include "base/log.h"
 #include "base/time/clock.h"

@@ -9,12 +9,12 @@
 #include "runtime/cri/cni/cni.h"
 #include "runtime/cri/cni/cni_config.h"
 #include "runtime/cri/container/lifecycle.h"
+#include "runtime/cri/pod/record_file.h"
 #include "runtime/cri/pod/sandbox_addresses.h"
 #include "runtime/cri/pod/sandbox_config.h"
 #include "runtime/cri/pod/sandbox_files.h"
 #include "runtime/cri/pod/sandbox_network.h"
 #include "runtime/cri/pod/sandbox_record.h"
-#include "runtime/cri/pod/stored.h"
 #include "runtime/cri/pod/table.h"
 #include "runtime/net/netns.h"
 

@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/fs/file.h"
+#include "runtime/cri/pod/record_file.h"
 #include "runtime/cri/pod/sandbox_config.h"
-#include "runtime/cri/pod/stored.h"
 #include "runtime/cri/pod/table.h"
 
 #include <errno.h>

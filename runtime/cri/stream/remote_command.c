@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/time/clock.h"
 #include "runtime/cri/stream/client.h"
-#include "runtime/cri/stream/command.h"
+#include "runtime/cri/stream/shim_connection.h"
 #include "runtime/cri/stream/terminal_size.h"
 #include "runtime/cri/stream/tickets.h"
 #include "runtime/cri/stream/upgrade.h"

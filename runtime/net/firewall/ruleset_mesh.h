@@ -12,7 +12,7 @@
  *     mesh_source   plain VXLAN has this node's address, and never comes from a container
  *
  * The "mesh" is the set of WireGuard tunnels between nodes. A peer is "sealed" once its container
- * traffic is accepted only through its tunnel (node/network/mesh/pair.h).
+ * traffic is accepted only through its tunnel (node/network/mesh/peer_encryption_state.h).
  */
 #ifndef WHERRY_RUNTIME_NET_FIREWALL_RULESET_MESH_H
 #define WHERRY_RUNTIME_NET_FIREWALL_RULESET_MESH_H

@@ -3,7 +3,7 @@
 #include "store/apply/apply.h"
 #include "store/apply/kept_names.h"
 #include "store/level.h"
-#include "store/owner.h"
+#include "store/resource_owner.h"
 
 #include <inttypes.h>
 

@@ -6,7 +6,7 @@
 #include "base/digest.h"
 #include "store/git/git_state.h"
 #include "store/level.h"
-#include "store/owner.h"
+#include "store/resource_owner.h"
 
 enum {
     LABEL_MAX = 36, /* leaves room for another host's label in front, and for the source's name */

@@ -9,7 +9,7 @@
 #define WHERRY_STORE_APPLY_QUOTA_APPLY_QUOTA_H
 
 #include "store/apply/apply.h"
-#include "store/quota/quota_cover.h"
+#include "store/quota/quota_scope.h"
 
 struct quota_gate {
     const char *stack;

@@ -5,9 +5,9 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/level.h"
-#include "store/owner.h"
 #include "store/quota/quota_demand.h"
 #include "store/quota/quota_shares.h"
+#include "store/resource_owner.h"
 
 /* An automatic rollback is not here: it must be able to restore what ran before. */
 static const char *stack_that_may_grow(const struct change *change)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * surviving_data - decide whether a restored cluster uses the data that is still on its nodes
- * (store/storage/disk_survey.h) or the backup.
+ * (store/storage/surviving_data_report.h) or the backup.
  *
  * Several nodes may have data of one name, for example after a move. The most recently changed copy
  * is chosen; the copy that the old state names counts as changed when that state was saved. The

@@ -10,7 +10,7 @@
 #include "base/reason.h"
 #include "store/apply/kept_names.h"
 #include "store/level.h"
-#include "store/owner.h"
+#include "store/resource_owner.h"
 
 char *service_title(const struct service *service)
 {

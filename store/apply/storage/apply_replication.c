@@ -82,8 +82,8 @@ static int64_t default_copies(struct apply *apply)
 }
 
 /* The default applies to a new volume that can have copies. It is never a reason to refuse a
- * deploy: node/plan/copies_check.h warns instead. An existing volume changes only if the file
- * says so, so that a forgotten override file does not cost it a copy. */
+ * deploy: node/plan/volume_copies_check.h warns instead. An existing volume changes only if the
+ * file says so, so that a forgotten override file does not cost it a copy. */
 static int64_t copies_for(struct apply *apply, const struct volume *volume, int64_t given,
                           bool is_new)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "weak.h"
 
-#include "cluster/raft/pace.h"
+#include "cluster/raft/slow_link_timeouts.h"
 
 enum {
     DELAY_MS = 150,

@@ -3,7 +3,7 @@
 #include "world.h"
 
 #include "cluster/bus/bus.h"
-#include "cluster/bus/link.h"
+#include "cluster/bus/link_latency.h"
 #include "cluster/pki/identity.h"
 
 #include <sys/param.h>

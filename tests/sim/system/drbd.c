@@ -7,8 +7,8 @@
 
 #include "base/fs/file.h"
 #include "runtime/drbd/drbd.h"
+#include "runtime/drbd/drbd_busy_process.h"
 #include "runtime/drbd/drbd_copy_fs.h"
-#include "runtime/drbd/drbd_holder.h"
 #include "runtime/drbd/old_copy.h"
 #include "runtime/volume/directory_probe.h"
 #include "runtime/volume/volume.h"

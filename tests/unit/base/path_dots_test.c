@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/base.h"
-#include "base/fs/path_dots.h"
+#include "base/fs/path_normalize.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

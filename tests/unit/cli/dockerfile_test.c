@@ -3,8 +3,8 @@
 #include "base/dockerfile/dockerfile.h"
 
 #include "base/base.h"
+#include "base/dockerfile/chmod_mode.h"
 #include "base/dockerfile/dockerignore.h"
-#include "base/dockerfile/mode.h"
 #include "cli/builds/context_filter.h"
 
 #include <setjmp.h>

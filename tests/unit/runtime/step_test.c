@@ -3,10 +3,10 @@
 #include "container_fixture.h"
 
 #include "base/base.h"
+#include "runtime/container/lifecycle/init_container_step.h"
 #include "runtime/container/lifecycle/state.h"
-#include "runtime/container/lifecycle/step.h"
 #include "runtime/container/mounts/mount_owner.h"
-#include "runtime/container/mounts/scratch.h"
+#include "runtime/container/mounts/scratch_directory.h"
 
 static void start_step(const char *id, int64_t run, int64_t step, const char *script,
                        struct container_mount *mount)

@@ -4,8 +4,8 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "runtime/container/lifecycle/step.h"
-#include "runtime/container/mounts/scratch.h"
+#include "runtime/container/lifecycle/init_container_step.h"
+#include "runtime/container/mounts/scratch_directory.h"
 #include "runtime/files/copy.h"
 #include "runtime/net/network.h"
 #include "runtime/volume/volume.h"

@@ -5,8 +5,8 @@
 #include "store/offsite/offsite_database.h"
 #include "store/offsite/offsite_items.h"
 #include "store/offsite/offsite_paths.h"
+#include "store/storage/changed_project_file.h"
 #include "store/storage/slot_data.h"
-#include "store/storage/written_file.h"
 
 #define DIGEST_A "sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 #define DIGEST_B "sha256:bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"

@@ -2,10 +2,10 @@
 /* Quotas: what they cover and refuse, and how nodes share them. */
 #include "world.h"
 
-#include "store/quota/quota_cover.h"
 #include "store/quota/quota_demand.h"
 #include "store/quota/quota_division.h"
 #include "store/quota/quota_room.h"
+#include "store/quota/quota_scope.h"
 
 #define MIB(n) ((int64_t)(n) << 20)
 

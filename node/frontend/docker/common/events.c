@@ -2,7 +2,7 @@
 #include "node/frontend/docker/common/events.h"
 
 #include "node/frontend/docker/common/filters.h"
-#include "node/frontend/docker/common/find.h"
+#include "node/frontend/docker/common/find_container.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/stream.h"
 

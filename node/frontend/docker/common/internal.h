@@ -8,7 +8,7 @@
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_COMMON_INTERNAL_H
 #define WHERRY_NODE_FRONTEND_DOCKER_COMMON_INTERNAL_H
 
-#include "node/frontend/docker/common/find.h"
+#include "node/frontend/docker/common/find_container.h"
 
 struct docker {
     struct daemon *daemon;

@@ -9,7 +9,7 @@
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_COMMON_JSON_H
 #define WHERRY_NODE_FRONTEND_DOCKER_COMMON_JSON_H
 
-#include "base/record/pair.h"
+#include "base/record/key_value_pair.h"
 
 #include <jansson.h>
 

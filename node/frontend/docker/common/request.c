@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/frontend/docker/common/events.h"
 #include "node/frontend/docker/common/internal.h"
-#include "node/frontend/docker/common/viewer.h"
+#include "node/frontend/docker/common/read_only_socket.h"
 
 #include <utlist.h>
 

@@ -50,12 +50,12 @@ struct docker_request {
     struct http_request *http; /* NULL after docker_fork() */
     const struct docker_route *route;
     struct caller caller;
-    bool viewer;                        /* it came through the read-only socket (viewer.h) */
-    int version;                        /* 41 for /v1.41/ */
-    char *name;                         /* what stood for {} */
-    json_t *body;                       /* an object, empty if none was sent */
-    json_t *filters;                    /* {"label": ["a=b"]}: see filters.h */
-    struct docker_container *container; /* find.h */
+    bool viewer;     /* it came through the read-only socket (read_only_socket.h) */
+    int version;     /* 41 for /v1.41/ */
+    char *name;      /* what stood for {} */
+    json_t *body;    /* an object, empty if none was sent */
+    json_t *filters; /* {"label": ["a=b"]}: see filters.h */
+    struct docker_container *container; /* find_container.h */
 
     void *state; /* the handler's */
     docker_step_cb release;

@@ -2,7 +2,7 @@
 #include "node/frontend/docker/common/swarm_id.h"
 
 #include "node/frontend/docker/common/filters.h"
-#include "node/frontend/docker/common/find.h"
+#include "node/frontend/docker/common/find_container.h"
 
 struct swarm_id swarm_id(struct daemon *d, enum table table, int64_t number)
 {

@@ -3,7 +3,7 @@
 #include "node/api/api.h"
 #include "node/api/callers.h"
 #include "node/frontend/docker/common/internal.h"
-#include "node/frontend/docker/common/viewer.h"
+#include "node/frontend/docker/common/read_only_socket.h"
 #include "node/frontend/docker/docker.h"
 
 #include <utlist.h>

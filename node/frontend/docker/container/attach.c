@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Attaching to a container, which may start later, and the size of its terminal. */
 #include "node/frontend/docker/common/events.h"
-#include "node/frontend/docker/common/find.h"
+#include "node/frontend/docker/common/find_container.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/container/logs.h"
-#include "node/frontend/docker/container/relay.h"
+#include "node/frontend/docker/container/stream_relay.h"
 
 enum {
     RESIZE_MS = 1000, /* a shim drops the unread messages of a client that has left */

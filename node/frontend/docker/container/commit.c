@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `docker commit`. */
 #include "node/frontend/docker/common/events.h"
-#include "node/frontend/docker/common/find.h"
+#include "node/frontend/docker/common/find_container.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/container/container.h"
 #include "node/frontend/docker/image/catalog.h"
-#include "node/frontend/docker/image/changes.h"
+#include "node/frontend/docker/image/commit_changes.h"
 #include "store/level.h"
 
 enum {

@@ -10,7 +10,7 @@
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_CONTAINER_H
 #define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_CONTAINER_H
 
-#include "node/frontend/docker/common/find.h"
+#include "node/frontend/docker/common/find_container.h"
 #include "node/frontend/docker/common/swarm_json.h"
 
 /* Go through a JSON list, which may be NULL. */
@@ -52,7 +52,8 @@ int docker_place_with(struct daemon *d, const struct docker_container *other, st
  * per-replica volumes that stay with a replica when its task is replaced. */
 json_t *docker_mounts_of(struct daemon *d, const struct docker_container *c);
 
-/* --- container_shared.c ----------------------------------------------------------------------- */
+/* --- container_shared_namespaces.c
+ * ----------------------------------------------------------------------- */
 
 /* Read "container:NAME" as the network, PID or IPC mode. Call it after the mounts are read. */
 int docker_shared_read(struct docker_request *q, struct spec *spec, struct err *err);

@@ -7,7 +7,7 @@
  * that Docker spells differently are translated back for it.
  */
 #include "base/container/signals.h"
-#include "base/fs/path_dots.h"
+#include "base/fs/path_normalize.h"
 #include "base/list.h"
 #include "node/api/container/api_docker_run.h"
 #include "node/frontend/docker/container/container.h"

@@ -4,7 +4,7 @@
 #define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_CONTAINER_MAC_H
 
 #include "base/net/mac_address.h"
-#include "node/frontend/docker/common/find.h"
+#include "node/frontend/docker/common/find_container.h"
 
 struct docker_mac {
     char text[MAC_ADDRESS_TEXT];

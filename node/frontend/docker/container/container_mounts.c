@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Binds, Mounts, Tmpfs, VolumesFrom and Volumes. Of two with one target, the earlier kind wins. */
 #include "base/digest.h"
-#include "base/fs/path_dots.h"
+#include "base/fs/path_normalize.h"
 #include "base/list.h"
 #include "node/api/container/docker_run_node.h"
 #include "node/common/daemon.h"

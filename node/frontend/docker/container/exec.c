@@ -4,10 +4,10 @@
 #include "base/digest.h"
 #include "base/reason.h"
 #include "node/frontend/docker/common/events.h"
-#include "node/frontend/docker/common/find.h"
+#include "node/frontend/docker/common/find_container.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/swarm_json.h"
-#include "node/frontend/docker/container/relay.h"
+#include "node/frontend/docker/container/stream_relay.h"
 
 enum {
     KEPT_MS = 5 * 60 * 1000, /* before its start, and after its end */

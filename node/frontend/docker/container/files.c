@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The files of a container: `docker cp`, `export` and `diff`. */
 #include "base/text/base64.h"
+#include "node/frontend/docker/common/archive_transfer.h"
 #include "node/frontend/docker/common/events.h"
-#include "node/frontend/docker/common/find.h"
+#include "node/frontend/docker/common/find_container.h"
 #include "node/frontend/docker/common/routes.h"
-#include "node/frontend/docker/common/transfer.h"
 #include "store/level.h"
 
 #include <sys/stat.h>

@@ -4,7 +4,7 @@
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_INSPECT_DEFAULTS_H
 #define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_INSPECT_DEFAULTS_H
 
-#include "node/frontend/docker/common/find.h"
+#include "node/frontend/docker/common/find_container.h"
 
 /* Complete @json, the inspect of a container, so that templates and tools find every key. @image
  * may be NULL. */

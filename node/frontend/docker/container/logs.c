@@ -2,7 +2,7 @@
 #include "node/frontend/docker/container/logs.h"
 
 #include "base/container/logline.h"
-#include "node/frontend/docker/common/find.h"
+#include "node/frontend/docker/common/find_container.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/stream.h"
 

@@ -6,7 +6,7 @@
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_TASK_CONFIG_H
 #define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_TASK_CONFIG_H
 
-#include "node/frontend/docker/common/find.h"
+#include "node/frontend/docker/common/find_container.h"
 
 /* If @c is a task, add to the result of docker_container_show() what its spec does not say: the
  * labels, volumes and stop signal of @image, which may be NULL, and whose network it shares. */

@@ -12,7 +12,7 @@
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_IMAGE_CATALOG_H
 #define WHERRY_NODE_FRONTEND_DOCKER_IMAGE_CATALOG_H
 
-#include "node/frontend/docker/common/transfer.h"
+#include "node/frontend/docker/common/archive_transfer.h"
 
 /* The image store needs a name for every image. Names with this prefix are shown as <none>. */
 #define DOCKER_UNTAGGED "wherry.invalid/untagged:"
@@ -89,7 +89,7 @@ bool docker_catalog_name_tags(struct docker_catalog *c, const char *repository);
 /* Name number @i, borrowed; NULL behind the last. */
 char *docker_catalog_name_at(const struct docker_catalog *c, size_t i);
 
-/* --- catalog_work.c --- */
+/* --- catalog_operations.c --- */
 
 /* Send @json, which is taken, as a line of progress. @q must be watched. False: wait for
  * on_room. */

@@ -6,8 +6,8 @@
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/swarm_id.h"
 #include "node/frontend/docker/common/swarm_json.h"
+#include "node/frontend/docker/swarm/in_use_check.h"
 #include "node/frontend/docker/swarm/networks.h"
-#include "node/frontend/docker/swarm/swarm_use.h"
 #include "node/security/trust/contents.h"
 
 static enum content_kind kind_of(const struct docker_request *q)

@@ -3,12 +3,12 @@
 #include "node/frontend/docker/swarm/networks.h"
 
 #include "node/frontend/docker/common/filters.h"
-#include "node/frontend/docker/common/find.h"
+#include "node/frontend/docker/common/find_container.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/swarm_id.h"
 #include "node/frontend/docker/common/swarm_json.h"
 #include "node/frontend/docker/container/container_mac.h"
-#include "node/frontend/docker/swarm/swarm_use.h"
+#include "node/frontend/docker/swarm/in_use_check.h"
 #include "store/network/network_gateway.h"
 #include "store/network/reserved_address.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The parts of a ServiceSpec that put files into a container: mounts, configs and secrets. */
 #include "base/base.h"
-#include "base/fs/path_dots.h"
+#include "base/fs/path_normalize.h"
 #include "cluster/api/api.h"
 #include "node/frontend/docker/common/swarm_id.h"
 #include "node/frontend/docker/swarm/swarm_spec_part.h"

@@ -3,7 +3,7 @@
  * reason. */
 #include "node/cluster/leader/leader.h"
 #include "node/frontend/docker/common/filters.h"
-#include "node/frontend/docker/common/find.h"
+#include "node/frontend/docker/common/find_container.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/swarm_id.h"
 #include "node/frontend/docker/swarm/networks.h"

@@ -5,9 +5,9 @@
 #include "node/frontend/docker/common/filters.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/swarm_id.h"
+#include "node/frontend/docker/swarm/in_use_check.h"
 #include "node/frontend/docker/swarm/networks.h"
 #include "node/frontend/docker/swarm/swarm_spec.h"
-#include "node/frontend/docker/swarm/swarm_use.h"
 #include "store/spec/docker_run.h"
 
 #define ANONYMOUS "com.docker.volume.anonymous"

@@ -2,7 +2,7 @@
 /* Calls to other members: each ends exactly once, whatever the other side does. The bus is replaced
  * at link time. */
 #include "cluster/bus/bus.h"
-#include "cluster/bus/link.h"
+#include "cluster/bus/link_latency.h"
 #include "node/cluster/peers/daemon_parts.h"
 #include "node/cluster/peers/forward.h"
 #include "node/cluster/peers/unresponsive.h"

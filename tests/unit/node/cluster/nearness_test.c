@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "node/cluster/member/nearness.h"
+#include "node/cluster/member/leader_latency.h"
 
 static int64_t now_ms = 1;
 

@@ -4,7 +4,7 @@
 
 #include "node/frontend/web/metrics_offsite.h"
 #include "node/monitor/status/diagnose.h"
-#include "node/monitor/status/diagnose_lost.h"
+#include "node/monitor/status/diagnose_lost_node.h"
 #include "node/monitor/status/diagnose_offsite.h"
 #include "node/monitor/status/offsite_report.h"
 #include "node/plan/backup_plan.h"

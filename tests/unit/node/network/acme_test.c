@@ -7,7 +7,7 @@
 #include "base/text/base64.h"
 #include "node/network/acme/dns_credentials.h"
 #include "node/network/acme/dns_zone.h"
-#include "node/network/acme/lego_dialect.h"
+#include "node/network/acme/lego_versions.h"
 #include "node/network/acme/renewal.h"
 #include "node/network/acme/settings.h"
 #include "node/network/acme/site_cert.h"

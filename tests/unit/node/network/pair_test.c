@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "node/network/mesh/pair.h"
+#include "node/network/mesh/peer_encryption_state.h"
 
 enum {
     QUEUE_MAX = 4096,

@@ -5,7 +5,7 @@
 
 #include "base/reason.h"
 #include "node/monitor/notify/alerts.h"
-#include "node/monitor/status/diagnose_copies.h"
+#include "node/monitor/status/diagnose_volume_copies.h"
 #include "node/plan/impact.h"
 #include "node/plan/stackplan.h"
 #include "scheduler/storage/replication.h"

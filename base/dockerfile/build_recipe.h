@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * build_recipe - what an image is built from, and how a build is to be run.
+ */
+#ifndef WHERRY_BASE_DOCKERFILE_BUILD_RECIPE_H
+#define WHERRY_BASE_DOCKERFILE_BUILD_RECIPE_H
+
+#include "base/container/registry_login.h"
+#include "base/digest.h"
+#include "base/record/key_value_pair.h"
+
+/* Everything that decides what is in the image. Lists of pairs are sorted by key. */
+struct recipe {
+    char *dockerfile; /* its text */
+    char *context;    /* the digest of a file set */
+    /* If false, the context has only the files that the Dockerfile names. Then a base image with
+     * ONBUILD steps ends the build with ERR_CONFLICT. */
+    bool whole_context;
+    char *target;
+    struct pair *args;
+    size_t args_n;
+    struct pair *labels;
+    size_t labels_n;
+    struct pair *folders; /* additional contexts: a name, and the digest of a file set */
+    size_t folders_n;
+    struct pair *images; /* a name in the Dockerfile, and the image that stands in for it */
+    size_t images_n;
+    char **platforms; /* any one of these will do; none: the builder's own */
+    size_t platforms_n;
+    char **extra_hosts; /* "NAME:ADDRESS" */
+    size_t extra_hosts_n;
+    bool no_network;
+    char *network FIELD(.since = 10); /* whose containers the build can reach; "": none */
+} RECORD(recipe);
+
+struct build_secret {
+    char *id;
+    struct bytes data FIELD(.secret = true);
+} RECORD(build_secret);
+
+/* 0 is the builder's default. */
+struct build_limits {
+    int64_t memory_bytes;
+    int64_t disk_bytes;
+    int64_t time_ms;
+} RECORD(build_limits);
+
+struct build_order {
+    char *stack; /* each has a cache of its own */
+    char *image; /* the name of the result */
+    char **tags; /* further names */
+    size_t tags_n;
+    struct recipe recipe;
+    char *dockerfile_name; /* for messages */
+    struct build_secret *secrets;
+    size_t secrets_n;
+    struct build_secret *ssh; /* private keys; one without data stands for the caller's agent */
+    size_t ssh_n;
+    char **cache_from; /* images */
+    size_t cache_from_n;
+    bool no_cache;
+    bool pull; /* ask registries for the base images, even if a node has them */
+    int64_t shm_bytes;
+    struct build_limits limits;
+    /* An upload to the builder: a tar archive with the context, and the Dockerfile at
+     * dockerfile_name. It stands in for both in the recipe. */
+    char *archive;
+    struct registry_login *logins; /* for the base images */
+    size_t logins_n;
+} RECORD(build_order);
+
+struct build_result {
+    char *source;   /* recipe_digest() */
+    char *image;    /* "docker.io/library/shop-web@sha256:…" */
+    char *platform; /* "linux/amd64" */
+    int64_t at_ms;
+    bool whole_context; /* as in its recipe */
+} RECORD(build_result);
+
+/* Write the identity of @recipe, in hexadecimal, to @out. */
+void recipe_digest(const struct recipe *recipe, char out[DIGEST_HEX + 1]);
+
+/* Set @key to a copy of @value in the sorted list *@pairs. */
+void recipe_set(struct pair **pairs, size_t *n, const char *key, const char *value);
+
+#endif

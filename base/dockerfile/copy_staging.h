@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * copy_staging - select the files of one COPY, in a directory of their own.
+ *
+ * Afterwards, copying the wildcard STAGING_SOURCES below that directory has the effect of the COPY.
+ * The source tree is untrusted, so its links are resolved inside it. Nothing else may write to
+ * either tree meanwhile. Blocking.
+ */
+#ifndef WHERRY_BASE_DOCKERFILE_COPY_STAGING_H
+#define WHERRY_BASE_DOCKERFILE_COPY_STAGING_H
+
+#include "base/dockerfile/dockerignore.h"
+
+#include <stdint.h>
+
+struct err;
+
+#define STAGING_SOURCES "/*/*"
+
+struct staging {
+    int top;          /* the directory of the source tree */
+    const char *path; /* where the files go */
+    const struct dockerignore *excluded;
+    const char *mode; /* a valid mode for dockerfile_chmod(), or NULL */
+    bool parents;     /* keep each source's path, from a "/./" in it on */
+    /* Files of a stage or an image are copied with their owners and extended attributes. Those of
+     * a build context are hard links, unless their mode changes. */
+    bool of_stage;
+    /* Called before each file or directory, with the bytes it will take. An error stops the work.
+     * May be NULL. */
+    int (*on_file)(void *arg, int64_t bytes, struct err *err);
+    void *arg;
+    size_t count; /* of the files and directories that the sources have matched so far */
+};
+
+/* Stage what @source names. ERR_NOTFOUND if it has no wildcard and does not exist. */
+int staging_add(struct staging *staging, const char *source, struct err *err);
+
+/* True when @pattern matches a file below the directory @top. */
+bool staging_matches(int top, const char *pattern);
+
+#endif

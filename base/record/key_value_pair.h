@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * key_value_pair - a key with its value: labels, options and the like.
+ */
+#ifndef WHERRY_BASE_RECORD_KEY_VALUE_PAIR_H
+#define WHERRY_BASE_RECORD_KEY_VALUE_PAIR_H
+
+#include "base/record/record.h"
+
+struct pair {
+    char *key;
+    char *value;
+} RECORD(pair);
+
+/* The value of @key in @n sorted or unsorted pairs, or NULL. Borrowed. */
+const char *pair_get(const struct pair *pairs, size_t n, const char *key);
+
+#endif

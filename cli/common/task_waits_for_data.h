@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * task_waits_for_data - tell whether a listed task is waiting for its data. Pure.
+ */
+#ifndef WHERRY_CLI_COMMON_TASK_WAITS_FOR_DATA_H
+#define WHERRY_CLI_COMMON_TASK_WAITS_FOR_DATA_H
+
+#include "base/base.h"
+#include "base/reason.h"
+#include "cluster/api/api.h"
+
+/* Return true if @task waits for its data to arrive. Each new message of it is progress. */
+static inline bool task_is_getting_data(const struct task_info *task)
+{
+    const int reason = reason_parse(task->reason);
+    return task->id != 0 && str_equal(task->state, "waiting") &&
+           (reason == REASON_VOLUME_MOVING || reason == REASON_WAITING_FOR_DATA);
+}
+
+#endif

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * volume_binding - match the PersistentVolumes of the input to their claims.
+ *
+ * The result never depends on the order of the input: where it would, the input is refused.
+ */
+#ifndef WHERRY_CLI_KUBE_WORKLOAD_VOLUME_BINDING_H
+#define WHERRY_CLI_KUBE_WORKLOAD_VOLUME_BINDING_H
+
+#include "cli/kube/workload/workload.h"
+
+struct claim {
+    const char *name;
+    const char *namespace;
+    const struct kube_object *object; /* NULL: it is not in the input */
+    const struct kube_object *bound; /* the PersistentVolume that says where its data is, or NULL */
+    bool one_writer;
+    bool used;
+};
+
+/* Set `bound` of all claims, which must be in the input. */
+void binding_settle(struct workloads *all);
+
+/* The claim that has bound @volume, or NULL. */
+struct claim *binding_claim_of(const struct workloads *all, const struct kube_object *volume);
+
+/* True if a provisioner had made @volume. Such an export says nothing that its claim does not. */
+bool binding_is_provisioned(struct kube *k, const struct kube_object *volume);
+
+/* True if the @spec of a claim or volume has the access @mode. */
+bool binding_has_mode(struct kube *k, const struct yaml *spec, const char *mode);
+
+#endif

@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/service/anonymous_volume_advice.h"
+
+#include "base/base.h"
+#include "cli/common/cli.h"
+#include "cluster/api/api.h"
+#include "store/storage/dataset.h"
+#include "store/storage/host_path.h"
+#include "store/storage/per_replica.h"
+#include "store/storage/slot_data.h"
+#include "store/storage/storage.h"
+
+static bool is_below(const char *path, const char *directory)
+{
+    size_t len = strlen(directory);
+    while (len > 0 && directory[len - 1] == '/')
+        len--;
+    return strncmp(path, directory, len) == 0 && (path[len] == '\0' || path[len] == '/');
+}
+
+/* The mount that @path is in, the innermost; NULL if there is none. */
+static const struct mount_spec *mount_of(const struct spec *spec, const char *path)
+{
+    const struct mount_spec *found = NULL;
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        const struct mount_spec *mount = &spec->mounts[i];
+        if (is_below(path, mount->target) && (!found || is_below(mount->target, found->target)))
+            found = mount;
+    }
+    return found;
+}
+
+static bool is_in_tmpfs(const struct spec *spec, const char *path)
+{
+    for (size_t i = 0; i < spec->options.tmpfs_n; i++)
+        if (is_below(path, spec->options.tmpfs[i].target))
+            return true;
+    return false;
+}
+
+/* Returns false if it is listed already. */
+static bool add_path(struct slot_copy *paths, const char *path)
+{
+    if (slot_copy_has(paths, path))
+        return false;
+    LIST_ADD(paths->targets) = str_copy(path);
+    return true;
+}
+
+/* Append the image's VOLUMEs that get a volume. False if the node does not have the image. */
+static bool add_of_image(struct cli *cli, const struct spec *spec, struct slot_copy *paths)
+{
+    cleanup_of(image_record) struct image_record image = {0};
+    struct err ignored;
+    if (spec->lifecycle.fresh_volumes)
+        return true;
+    if (cli_call(cli, "image.inspect", &(struct image_request){.name = spec->image}, &image,
+                 &ignored) < 0)
+        return false;
+    for (size_t i = 0; i < image.volumes_n; i++) {
+        cleanup_free char *path = host_path_clean(image.volumes[i]);
+        if (!mount_of(spec, path) && !is_in_tmpfs(spec, path))
+            add_path(paths, path);
+    }
+    return true;
+}
+
+static bool has_volume(const struct slot_list_reply *list, const char *title, const char *target)
+{
+    for (size_t i = 0; i < list->volumes_n; i++)
+        if (str_equal(list->volumes[i].service, title) &&
+            str_equal(list->volumes[i].target, target))
+            return true;
+    return false;
+}
+
+static bool is_anonymous(const struct mount_spec *mount)
+{
+    return mount && storage_of_mount(mount, NULL) == STORAGE_SLOT &&
+           !*str_or_empty(mount->per_replica);
+}
+
+/* True when the file itself has an anonymous volume at exactly @path. */
+static bool mounts_anonymous(const struct spec *spec, const char *path)
+{
+    const struct mount_spec *mount = mount_of(spec, path);
+    return is_anonymous(mount) && is_below(mount->target, path);
+}
+
+/* True when the file has an anonymous volume that does not exist yet. */
+static bool has_new_volume(const struct slot_list_reply *list, const char *title,
+                           const struct spec *spec)
+{
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        cleanup_free char *path = host_path_clean(spec->mounts[i].target);
+        if (is_anonymous(&spec->mounts[i]) && !has_volume(list, title, path))
+            return true;
+    }
+    return false;
+}
+
+#define KEEP_OR_REMOVE "copy it with 'wherry volume export' and 'import', or remove it"
+
+/* Warn of each existing volume of the service that its tasks will not mount, and append the targets
+ * of the others to @paths. A slot remembers all targets that it ever had. */
+static void check_volumes(struct cli *cli, const char *title, const struct spec *spec,
+                          const struct slot_list_reply *list, struct slot_copy *paths)
+{
+    cleanup_of(slot_copy) struct slot_copy of_image = {0}, told = {0};
+    bool asked = false, image_known = false;
+    for (size_t i = 0; i < list->volumes_n; i++) {
+        const struct slot_volume_info *volume = &list->volumes[i];
+        if (!str_equal(volume->service, title) || per_replica_is_target(volume->target) ||
+            is_in_tmpfs(spec, volume->target) || mounts_anonymous(spec, volume->target))
+            continue;
+        const struct mount_spec *mount = mount_of(spec, volume->target);
+        if (!mount && spec->lifecycle.fresh_volumes && volume->used)
+            continue; /* the node says that it keeps this one */
+        if (!mount && !asked) {
+            image_known = add_of_image(cli, spec, &of_image);
+            asked = true;
+        }
+        bool kept = !mount && (image_known ? slot_copy_has(&of_image, volume->target)
+                                           : volume->used && !has_new_volume(list, title, spec));
+        if (kept)
+            add_path(paths, volume->target);
+        if (kept || !add_path(&told, volume->target))
+            continue;
+        if (mount)
+            cli_warn("%s: the mount at %s does not get the earlier data, which stays in volume %s "
+                     "on %s; " KEEP_OR_REMOVE,
+                     title, mount->target, volume->name, volume->node);
+        else
+            cli_warn("%s no longer has a volume at %s%s; the earlier data stays in volume %s on "
+                     "%s; " KEEP_OR_REMOVE,
+                     title, volume->target, image_known ? "" : ", unless its image declares one",
+                     volume->name, volume->node);
+    }
+}
+
+/* Warn of each per-replica volume that the service had and no longer has. */
+static void check_per_replica(const char *title, const struct spec *spec,
+                              const struct slot_list_reply *list)
+{
+    cleanup_of(slot_copy) struct slot_copy told = {0};
+    for (size_t i = 0; i < list->volumes_n; i++) {
+        const struct slot_volume_info *volume = &list->volumes[i];
+        if (str_equal(volume->service, title) && per_replica_is_target(volume->target) &&
+            !stateful_has_volume(spec, volume->target) && add_path(&told, volume->target))
+            cli_warn("%s no longer has the per-replica volume %s; the earlier data stays in "
+                     "volumes such as %s on %s; " KEEP_OR_REMOVE,
+                     title, volume->target, volume->name, volume->node);
+    }
+}
+
+/* True when the service @title of the stack no longer exists after @request. */
+static bool is_gone(struct cli *cli, const struct deploy_request *request, char *title)
+{
+    cleanup_of(service_info) struct service_info info = {0};
+    struct err ignored;
+    for (size_t i = 0; i < request->services_n; i++)
+        if (str_equal(request->services[i].name, title + strlen(request->name) + 1))
+            return false;
+    for (size_t i = 0; i < request->keep_n; i++)
+        if (str_equal(request->keep[i], title + strlen(request->name) + 1))
+            return false;
+    return request->prune ||
+           cli_call(cli, "service.inspect", &(struct name_request){.name = title}, &info,
+                    &ignored) == ERR_NOTFOUND ||
+           info.removed;
+}
+
+/* A removed service that has data at one of the @paths of @title was probably renamed. */
+static void check_renamed(struct cli *cli, const struct deploy_request *request, const char *title,
+                          const struct slot_list_reply *list, const struct slot_copy *paths)
+{
+    cleanup_of(slot_copy) struct slot_copy told = {0};
+    cleanup_free char *prefix = str_printf("%s.", request->name);
+    for (size_t i = 0; i < list->volumes_n; i++) {
+        const struct slot_volume_info *volume = &list->volumes[i];
+        if (str_starts(volume->service, prefix) && slot_copy_has(paths, volume->target) &&
+            is_gone(cli, request, volume->service) && add_path(&told, volume->target))
+            cli_warn("%s does not get the data of %s at %s, which stays in volume %s on "
+                     "%s; " KEEP_OR_REMOVE,
+                     title, volume->service, volume->target, volume->name, volume->node);
+    }
+}
+
+/* A plan that could not be had has changes, but no items. */
+static bool is_changed(const struct plan_reply *plan, const char *title)
+{
+    for (size_t i = 0; i < plan->items_n; i++) {
+        const struct plan_item *item = &plan->items[i];
+        if (str_equal(item->object, title) &&
+            (str_equal(item->action, "create") || str_equal(item->action, "update")))
+            return true;
+    }
+    return plan->changes && plan->items_n == 0;
+}
+
+static void advise(struct cli *cli, const struct deploy_request *request, const char *title,
+                   const struct spec *spec, const struct slot_list_reply *list, bool is_news,
+                   bool ask_images)
+{
+    cleanup_of(slot_copy) struct slot_copy paths = {0};
+    cleanup_buf struct buf text = BUF_INIT;
+    for (size_t i = 0; i < spec->mounts_n; i++)
+        if (is_anonymous(&spec->mounts[i]) && !spec->mounts[i].read_only)
+            add_path(&paths, spec->mounts[i].target);
+    check_volumes(cli, title, spec, list, &paths);
+    if (ask_images && paths.targets_n == 0)
+        add_of_image(cli, spec, &paths);
+    for (size_t i = 0; i < spec->stateful.volumes_n; i++)
+        add_path(&paths, spec->stateful.volumes[i]);
+    check_per_replica(title, spec, list);
+    check_renamed(cli, request, title, list, &paths);
+    if (spec->stateful.on)
+        return;
+    for (size_t i = 0; i < paths.targets_n; i++)
+        buf_printf(&text, "%s%s", i > 0 ? ", " : "", paths.targets[i]);
+    if (is_news && text.len > 0 && slot_volumes_on_loss(spec) == ON_LOSS_START_EMPTY)
+        cli_warn(
+            "%s keeps %s in an anonymous volume, and starts empty elsewhere if its node is "
+            "lost; use a named volume for data that matters, or a tmpfs for data that does not",
+            title, text.data);
+    if (spec->update.order != ORDER_START_FIRST)
+        return;
+    if (is_news && text.len > 0)
+        cli_warn("%s is updated stop-first, because two tasks must not write to %s at once", title,
+                 text.data);
+    else if (text.len == 0 && spec_writes_storage(spec))
+        cli_warn("%s has 'order: start-first' and writable storage, so its old and new task both "
+                 "write to it during an update; remove 'order' unless the program allows that",
+                 title);
+}
+
+void slot_advice_print(struct cli *cli, const struct deploy_request *request,
+                       const struct plan_reply *plan, bool ask_images)
+{
+    cleanup_of(slot_list_reply) struct slot_list_reply list = {0};
+    struct err ignored;
+    if (cli_call(cli, "slot.list", &(struct filter_request){request->name}, &list, &ignored) < 0)
+        return;
+    for (size_t i = 0; i < request->services_n; i++) {
+        const struct deploy_spec *service = &request->services[i];
+        cleanup_free char *title = str_printf("%s.%s", request->name, service->name);
+        if (!mode_is_job(service->spec.mode))
+            advise(cli, request, title, &service->spec, &list, !plan || is_changed(plan, title),
+                   ask_images);
+    }
+}
+
+int slot_advice_check_renew(struct cli *cli, struct err *err)
+{
+    cleanup_of(status_reply) struct status_reply status = {0};
+    if (cli_call(cli, "cluster.status", &(struct empty){0}, &status, err) < 0)
+        return err->code;
+    if (status.level >= SLOT_DATA_LEVEL)
+        return 0;
+    return err_set(err, ERR_UNSUPPORTED,
+                   "--renew-anon-volumes requires feature level %d: upgrade all nodes first",
+                   SLOT_DATA_LEVEL);
+}

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * api_host_path - requests and replies about the host paths that services mount
+ * (store/storage/host_path.h).
+ *
+ * The homes of a path are the nodes on which services may have written to it.
+ */
+#ifndef WHERRY_CLUSTER_API_API_HOST_PATH_H
+#define WHERRY_CLUSTER_API_API_HOST_PATH_H
+
+#include "store/storage/host_path.h"
+
+struct path_node_info {
+    char *node;
+    enum path_state state;
+} RECORD(path_node_info);
+
+struct path_info {
+    char *path;
+    char **homes; /* names of nodes; none if it is shared */
+    size_t homes_n;
+    bool held_data; /* on one of its homes */
+    bool shared;    /* the nodes see the same files, as on a network file system */
+    struct path_node_info *nodes;
+    size_t nodes_n;
+    char **services; /* that mount it */
+    size_t services_n;
+} RECORD(path_info);
+
+/* path.list. ERR_UNSUPPORTED until all nodes report their paths. */
+struct path_list_reply {
+    struct path_info *paths;
+    size_t paths_n;
+} RECORD(path_list_reply);
+
+/* path.home: see struct change_path_home. */
+struct path_home_request {
+    char *path;
+    char *node;
+} RECORD(path_home_request);
+
+/* path.check: what the node that is called has at these paths now. */
+struct path_check_request {
+    char **paths;
+    size_t paths_n;
+} RECORD(path_check_request);
+
+struct path_check_reply {
+    struct path_observation *observations;
+    size_t observations_n;
+} RECORD(path_check_reply);
+
+#endif

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * api_replica_volumes - the reply of slot.list and the request of slot.act, which manage the
+ * volumes that each replica has to itself (store/storage/slot_data.h).
+ *
+ * A slot is one replica's position in a service; it stays when its task is replaced. Its slot
+ * volumes are its anonymous and per-replica volumes.
+ */
+#ifndef WHERRY_CLUSTER_API_API_REPLICA_VOLUMES_H
+#define WHERRY_CLUSTER_API_API_REPLICA_VOLUMES_H
+
+#include "base/record/record.h"
+
+/* One current slot volume. */
+struct slot_volume_info {
+    char *name;
+    char *task;    /* "app.db.1", or "app.agent@n2" of a global service */
+    char *service; /* "app.db" */
+    char *target;
+    char *node;
+    bool used;   /* the slot's tasks mount it */
+    bool moving; /* a task on another node has yet to copy it */
+} RECORD(slot_volume_info);
+
+struct slot_list_reply {
+    struct slot_volume_info *volumes;
+    size_t volumes_n;
+} RECORD(slot_list_reply);
+
+struct slot_act_request {
+    char *name;   /* "app.db" or "app.db.1" */
+    char *action; /* "recover", "dismiss" or "renew" */
+} RECORD(slot_act_request);
+
+#endif

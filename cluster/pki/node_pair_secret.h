@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * node_pair_secret - a secret that two nodes can each compute and nobody else can, so that it is
+ * never stored or sent: HMAC-SHA-256 of a purpose, keyed by the ECDH secret of their identity keys.
+ *
+ * Any thread.
+ */
+#ifndef WHERRY_CLUSTER_PKI_NODE_PAIR_SECRET_H
+#define WHERRY_CLUSTER_PKI_NODE_PAIR_SECRET_H
+
+struct bytes;
+struct err;
+
+enum {
+    PAIR_SECRET_TEXT = 49, /* 48 hexadecimal digits and a 0 byte */
+};
+
+/* The secret for @purpose, from our private @key_pem and the other node's public key. */
+int pair_secret(const char *key_pem, const struct bytes *peer_key, const char *purpose,
+                char ret[PAIR_SECRET_TEXT], struct err *err);
+
+#endif

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * slow_link_timeouts - Raft's timeouts on slow links.
+ *
+ * libraft has one election timeout, which stays that of a LAN. Each node waits longer only for the
+ * peers that are far from it, so one far node does not slow down a failover among the others:
+ *
+ *  - A follower campaigns only after its leader's slack has also passed. After half of it, it votes
+ *    for another candidate that has given up on the leader.
+ *  - Elections are spread over the round trip to the nearest majority.
+ *  - A leader steps down only when its majority is silent for longer than its slack.
+ *
+ * Nothing that makes Raft safe depends on these times.
+ *
+ * A peer's slack is the extra time to allow for its link, and is 0 on a LAN
+ * (cluster/bus/link_latency.h).
+ */
+#ifndef WHERRY_CLUSTER_RAFT_SLOW_LINK_TIMEOUTS_H
+#define WHERRY_CLUSTER_RAFT_SLOW_LINK_TIMEOUTS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct consensus;
+
+struct pace_link {
+    bool connected;
+    int64_t rtt_ms;
+    int64_t slack_ms; /* how long a message may be held up; 0 on a LAN */
+};
+
+/* Tells about the link to node @id. Must not call into consensus. */
+typedef struct pace_link (*pace_link_cb)(void *arg, int64_t id);
+
+/* Ask @cb from now on. Until then every link is a LAN. */
+void consensus_set_links(struct consensus *consensus, pace_link_cb cb, void *arg);
+
+/* The round trip to the farthest voter of the nearest majority that includes us; -1 if no majority
+ * is connected. */
+int64_t consensus_majority_rtt_ms(const struct consensus *consensus);
+
+#endif

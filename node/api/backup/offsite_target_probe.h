@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * offsite_target_probe - open a repository from a node, and measure what that node would back up.
+ *
+ * The callback comes exactly once, perhaps before the function returns. Loop thread.
+ */
+#ifndef WHERRY_NODE_API_BACKUP_OFFSITE_TARGET_PROBE_H
+#define WHERRY_NODE_API_BACKUP_OFFSITE_TARGET_PROBE_H
+
+#include "cluster/api/api_offsite.h"
+
+struct daemon;
+
+/* Borrowed for the callback. */
+struct offsite_probed {
+    struct offsite_probe_reply reply;
+    bool created;
+    bool append_only;  /* only of this node */
+    char *known_hosts; /* that an SFTP server has shown, if the access had none */
+};
+
+typedef void (*offsite_probe_cb)(void *arg, const struct err *err,
+                                 const struct offsite_probed *probed);
+
+/* Probe from this node. With @create, a missing repository is created. @access is copied. */
+void offsite_probe_here(struct daemon *d, const struct offsite_access *access, bool create,
+                        offsite_probe_cb cb, void *arg);
+
+/* Probe from the node @node_id, which creates nothing. */
+void offsite_probe_there(struct daemon *d, int64_t node_id, const struct offsite_access *access,
+                         offsite_probe_cb cb, void *arg);
+
+#endif

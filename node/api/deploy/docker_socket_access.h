@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * docker_socket_access - decide which Docker socket each service of a deploy gets, and tell the
+ * user.
+ */
+#ifndef WHERRY_NODE_API_DEPLOY_DOCKER_SOCKET_ACCESS_H
+#define WHERRY_NODE_API_DEPLOY_DOCKER_SOCKET_ACCESS_H
+
+struct deploy_reply;
+struct deploy_request;
+struct err;
+struct plan_reply;
+struct store;
+
+/* docker_access_resolve() for each service of @request. Call it before the other functions. */
+int socket_access_resolve(struct store *store, struct deploy_request *request, struct err *err);
+
+/* Add a warning to @reply for each service that gets the admin socket without asking for it. */
+void socket_access_warn(const struct deploy_request *request, struct deploy_reply *reply);
+
+/* Add an item to @plan for each service that gets a socket. Pure. */
+void socket_access_describe(const struct deploy_request *request, struct plan_reply *plan);
+
+#endif

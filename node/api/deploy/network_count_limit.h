@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * network_count_limit - refuses a container with more networks than a node can connect it to.
+ *
+ * The node that takes the call checks this, and apply does not: stored logs may hold such services,
+ * and must replay as they did. Loop thread.
+ */
+#ifndef WHERRY_NODE_API_DEPLOY_NETWORK_COUNT_LIMIT_H
+#define WHERRY_NODE_API_DEPLOY_NETWORK_COUNT_LIMIT_H
+
+struct deploy_request;
+struct err;
+struct spec;
+struct store;
+
+/* Fails with ERR_INVALID if a service of @request needs too many addresses or macvlan networks, or
+ * if @request turns IPv6 on for a network and a deployed service would then need too many. */
+int address_limit_check_deploy(struct store *store, const struct deploy_request *request,
+                               struct err *err);
+
+/* The same for a container of Docker's API with the networks of both @current and @added. */
+int address_limit_check_container(struct store *store, const struct spec *current,
+                                  const struct spec *added, struct err *err);
+
+#endif

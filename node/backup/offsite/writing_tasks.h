@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * writing_tasks - the tasks on this node that write to something that is backed up. Loop thread.
+ */
+#ifndef WHERRY_NODE_BACKUP_OFFSITE_WRITING_TASKS_H
+#define WHERRY_NODE_BACKUP_OFFSITE_WRITING_TASKS_H
+
+#include "store/offsite/offsite_items.h"
+
+struct agent;
+struct daemon;
+
+/* True when @item has a dump, and no task of that service runs or is about to. */
+bool item_tasks_are_idle(const struct daemon *d, const struct offsite_item *item);
+
+/* Return a task that can make the dump of @item, or NULL. With @any, it need not have passed its
+ * health check. */
+const struct agent *item_tasks_find_dumper(const struct daemon *d, const struct offsite_item *item,
+                                           bool any);
+
+#endif

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * find_surviving_data - find the data that a lost cluster has left on this node
+ * (store/storage/surviving_data_report.h).
+ *
+ * Data that is only partly restored, or that was set aside as old, is not reported.
+ */
+#ifndef WHERRY_NODE_BACKUP_RESTORE_FIND_SURVIVING_DATA_H
+#define WHERRY_NODE_BACKUP_RESTORE_FIND_SURVIVING_DATA_H
+
+#include "store/storage/surviving_data_report.h"
+
+struct controller;
+struct err;
+struct runtime;
+struct store;
+
+/* Fill @found with what this machine has of the cluster whose state is @store. Blocking; the
+ * store's thread. */
+int cluster_survey_run(struct runtime *rt, struct store *store, struct change_data_found *found,
+                       struct err *err);
+
+/* If the restored cluster waits for this node's report, make it, and hold @c meanwhile. Returns
+ * true as long as it is to be called again. Loop thread. */
+bool cluster_survey_step(struct controller *c);
+
+#endif

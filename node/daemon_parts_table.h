@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * daemon_parts_table - the ordered table of a daemon's parts.
+ *
+ * A new part is one row in daemon_parts_table.c. Most parts are controllers (common/controller.h),
+ * so their row only starts them. Loop thread.
+ *
+ *     parts_start(STAGE_MACHINE) → parts_start(STAGE_NODE) → parts_on_change()* → parts_stop()
+ */
+#ifndef WHERRY_NODE_DAEMON_PARTS_TABLE_H
+#define WHERRY_NODE_DAEMON_PARTS_TABLE_H
+
+#include <stdint.h>
+
+struct daemon;
+
+enum part_stage {
+    STAGE_MACHINE, /* with the daemon, also on a machine that is not in a cluster */
+    STAGE_NODE,    /* once the store and the consensus exist */
+};
+
+/* Start the parts of @stage that this kind of node has, in the order of the table. */
+void parts_start(struct daemon *d, enum part_stage stage);
+
+/* Tell all parts and controllers that @tables have changed. STAGE_NODE must have started. */
+void parts_on_change(struct daemon *d, uint64_t tables);
+
+/* Stop the parts and controllers that start new work. Jobs and the consensus still run. */
+void parts_stop(struct daemon *d);
+
+#endif

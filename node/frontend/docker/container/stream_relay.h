@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * stream_relay - carries a session (cluster/api/api_exec.h) to and from a client's raw connection.
+ *
+ *     client's request ◄──► fork, whose state begins with a struct docker_relay ◄──► session
+ *
+ * The session belongs to the fork, because a command may outlive its client. Each side waits for
+ * the other when that is slow. Loop thread.
+ *
+ * A session is an exec or an attach on any node. The "fork" is a request without a client, from
+ * docker_fork(). Fill in the public fields of its state, and call docker_relay_connect() if there
+ * is a client. Call docker_relay_start() once the session exists.
+ */
+#ifndef WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_STREAM_RELAY_H
+#define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_STREAM_RELAY_H
+
+#include "node/frontend/docker/common/stream.h"
+#include "node/frontend/docker/container/detach_keys.h"
+#include "runtime/shim/message.h"
+
+struct docker_relay {
+    bool tty;
+    bool input, output, errors; /* the streams that the client wants */
+    bool closes_input;          /* the end of the client's input is the end of the process's */
+    bool ends_with_input;       /* … or of the session */
+    bool outlives_client;
+    struct docker_detach detach; /* zeroed: there are no such keys */
+    docker_step_cb on_end;       /* gets the fork, and may end it */
+    bool ended;
+    int code; /* then; -1: not known */
+
+    /* Private. */
+    struct docker_request *client;
+    struct session_request session;
+    struct shim_frames frames;
+    int64_t read_place, write_place;
+    struct buf pending; /* input */
+    int64_t rows, columns;
+    bool input_ended;
+    bool owes_write, reading, writing, full;
+    int failures;
+};
+
+/* Take over the connection of @client, which has no state yet. If the client has left, its request
+ * is freed before this returns. */
+void docker_relay_connect(struct docker_request *fork, struct docker_request *client);
+
+/* Begin to relay the input and output of the session that @started describes. */
+void docker_relay_start(struct docker_request *fork, const struct session_started *started);
+
+/* End the relay with exit status @code, and call on_end. The client is shown @message unless that
+ * is NULL. */
+void docker_relay_end(struct docker_request *fork, int code, const char *message);
+
+/* Set the terminal's size, now or once the session has started. An invalid size is ignored. */
+void docker_relay_resize(struct docker_request *fork, int64_t rows, int64_t columns);
+
+/* End the client's request and the session, and free the buffers. Call it from the release function
+ * of @fork. */
+void docker_relay_release(struct docker_request *fork);
+
+/* Read the terminal's size from the query parameters h and w. Returns false if @q was refused. */
+bool docker_read_size(struct docker_request *q, int64_t *ret_rows, int64_t *ret_columns);
+
+#endif

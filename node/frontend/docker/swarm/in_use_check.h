@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * in_use_check - whether services use a network, a volume, a config or a secret.
+ *
+ * Docker's clients remove a service and, right after it, what it used. Here a removed service stays
+ * until its tasks have ended, so those requests wait for that. Loop thread.
+ */
+#ifndef WHERRY_NODE_FRONTEND_DOCKER_SWARM_IN_USE_CHECK_H
+#define WHERRY_NODE_FRONTEND_DOCKER_SWARM_IN_USE_CHECK_H
+
+#include "node/frontend/docker/common/request.h"
+
+enum swarm_use {
+    USE_NONE,
+    USE_ENDING, /* only by services that are being removed */
+    USE_LIVE,
+};
+
+/* A new index of all that services use. */
+json_t *swarm_uses(struct daemon *d);
+
+/* Look a name up in it. @kind is "network", "volume", "config", "secret" or "stack". */
+enum swarm_use swarm_use(const json_t *uses, const char *kind, const char *name);
+
+/* True while only ending services use it, for a minute at most: the handler of @q is then called
+ * again later. Takes q->state until it returns false. */
+bool swarm_await_unused(struct docker_request *q, const char *kind, const char *name);
+
+/* An object that a Compose file created is removed with its stack, perhaps before `docker stack rm`
+ * asks to remove it. The first function remembers the @id of such an object when a client is shown
+ * it. The second recognizes that id after the object is gone. */
+void swarm_note_owned(const char *id);
+bool swarm_was_owned(const char *id);
+
+/* Answer a request to remove such a thing: done if all of @stack is being removed, else refused. */
+void swarm_remove_owned(struct docker_request *q, const char *kind, const char *name,
+                        const char *stack);
+
+#endif

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * diagnose_replica_volumes - report services whose tasks started without their slot volumes. Pure.
+ *
+ * Slot volumes are the anonymous and per-replica volumes that a replica keeps from task to task
+ * (store/storage/slot_data.h).
+ */
+#ifndef WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_REPLICA_VOLUMES_H
+#define WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_REPLICA_VOLUMES_H
+
+#include "node/monitor/status/diagnose.h"
+
+/* Add at most one finding for @service. It lasts until the old data is recovered or deleted, or the
+ * loss is dismissed. */
+void diagnose_slots(const struct view *view, const struct data_index *index,
+                    const struct service *service, struct health_reply *to);
+
+#endif

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * certificate_steps - the steps of the leader's work on one certificate that need no CA. Loop
+ * thread.
+ *
+ * A "chore" is the next thing that a certificate needs (enum chore in wanted_certs.h). Call
+ * cert_work_prepare(), then cert_work_run(), and at last cert_work_release().
+ */
+#ifndef WHERRY_NODE_NETWORK_ACME_CERTIFICATE_STEPS_H
+#define WHERRY_NODE_NETWORK_ACME_CERTIFICATE_STEPS_H
+
+#include "node/network/acme/order.h"
+#include "node/network/acme/wanted_certs.h"
+
+struct daemon;
+
+/* Copy all that a chore for @host needs into @order. The site key must open now (sites_open). */
+void cert_work_prepare(struct daemon *d, const char *host, struct order *order);
+
+/* Do a chore other than CHORE_ORDER and CHORE_ASK to order->row. */
+int cert_work_run(struct daemon *d, enum chore chore, const struct want *want, struct order *order,
+                  struct err *err);
+
+/* Note in the row that @chore failed, unless that is likely to be over in a moment. */
+void cert_work_note_problem(struct order *order, enum chore chore, const struct err *err);
+
+/* Wipe and free what @order owns. */
+void cert_work_release(struct order *order);
+
+#endif

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * deploy_has_changes - decides whether a deploy from git has anything new for its stack.
+ *
+ * A commit to another part of the repository must not bring back a release that was rolled back,
+ * and a webhook must not undo a scale just because it has looked for new images.
+ */
+#ifndef WHERRY_NODE_PLAN_DEPLOY_HAS_CHANGES_H
+#define WHERRY_NODE_PLAN_DEPLOY_HAS_CHANGES_H
+
+struct deploy_request;
+struct err;
+struct store;
+
+/* Return ERR_EXISTS with REASON_NOTHING_NEW if @request is not to go ahead, as its field "when"
+ * says. Its images, configs and secrets must have been resolved. */
+int deploy_news_check(struct store *store, const struct deploy_request *request, struct err *err);
+
+#endif

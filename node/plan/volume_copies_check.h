@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * volume_copies_check - whether the volumes of a deploy can get their two copies, before anything
+ * changes.
+ *
+ * The deploy is tried on a copy of the state (foresee.h), to see where the copies would go. If the
+ * Compose file asks for two copies and a volume cannot have them, the deploy is refused. If only
+ * the cluster's default asks for them, the volume gets one copy and a warning, so that an unchanged
+ * file still deploys.
+ *
+ * Any thread that owns the store.
+ */
+#ifndef WHERRY_NODE_PLAN_VOLUME_COPIES_CHECK_H
+#define WHERRY_NODE_PLAN_VOLUME_COPIES_CHECK_H
+
+#include "cluster/api/api.h"
+#include "node/plan/plan_facts.h"
+#include "store/store.h"
+
+struct copies_outcome {
+    char **single; /* volumes that the deploy must give one copy: see copies_check_amend() */
+    size_t single_n;
+    char **warnings;
+    size_t warnings_n;
+} RECORD(copies_outcome);
+
+/* False when @request makes no new copies, so that there is nothing to check. */
+bool copies_check_is_needed(struct store *store, const struct deploy_request *request);
+
+/* Fill @outcome, which must be zeroed, or refuse @deploy. Passes if @deploy fails for a reason of
+ * its own. Blocks. */
+int copies_check(struct store *store, const struct change_stack_deploy *deploy,
+                 const struct plan_facts *facts, struct copies_outcome *outcome, struct err *err);
+
+/* Fails unless @node_id has space for copies of volume @name and of those that move with it. */
+int copies_check_move(struct store *store, const char *name, int64_t node_id,
+                      const struct plan_facts *facts, struct err *err);
+
+/* Append a warning to @reply for each volume that keeps its two copies although @request no longer
+ * asks for them. */
+void copies_check_warn_of_kept(struct store *store, const struct deploy_request *request,
+                               struct deploy_reply *reply);
+
+/* Set "copies: 1" in @request for the volumes that @outcome names. */
+void copies_check_amend(const struct copies_outcome *outcome, struct deploy_request *request);
+
+#endif

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * agent_init_containers - runs the init containers of a task, which are called steps here
+ * (store/spec/pod_spec.h).
+ *
+ *     START ──► RUN (a->step is 1) ──exit 0──► START ──► … ──► RUN (a->step is 0)
+ *                 └──failed──► the restart policy, and then that step again
+ *
+ * A step runs as the task's container (runtime/container/lifecycle/init_container_step.h), so it
+ * passes the same gates and is stopped in the same ways. But the task is reported as starting, and
+ * has no health checks and hooks. Which step is next is read from the runtime at each start. Loop
+ * thread.
+ */
+#ifndef WHERRY_NODE_TASK_AGENT_AGENT_INIT_CONTAINERS_H
+#define WHERRY_NODE_TASK_AGENT_AGENT_INIT_CONTAINERS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct agent;
+
+/* Return true if another task has run the steps that are not per replica. */
+bool agent_steps_skips_shared(const struct agent *a);
+
+/* Step a->step was started, or found running. */
+void agent_steps_on_started(struct agent *a);
+
+/* Put the title of step a->step before @message, which has room for @size bytes. */
+void agent_steps_describe(const struct agent *a, char *message, size_t size);
+
+#endif

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * fast_path_offload - moves the connections that the kernel reports as busy to the fast path
+ * (fastpath.h).
+ *
+ * The work runs on the thread that applies the network, so never during an application. Without
+ * reports there is no timer and no work. Loop thread.
+ */
+#ifndef WHERRY_NODE_TASK_NETWORK_FAST_PATH_OFFLOAD_H
+#define WHERRY_NODE_TASK_NETWORK_FAST_PATH_OFFLOAD_H
+
+struct daemon;
+struct fastpath;
+struct offload;
+
+/* Begin to serve @fast, which outlives the result. NULL if it has no descriptor yet. */
+struct offload *offload_new(struct daemon *d, struct fastpath *fast);
+
+#endif

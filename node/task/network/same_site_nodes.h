@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * same_site_nodes - the nodes at the same site as this one, for services with "prefer: site".
+ *
+ * A node without the label "site" has no such nodes, and so prefers none. Loop thread.
+ */
+#ifndef WHERRY_NODE_TASK_NETWORK_SAME_SITE_NODES_H
+#define WHERRY_NODE_TASK_NETWORK_SAME_SITE_NODES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct store;
+struct task;
+
+struct own_site {
+    int64_t *nodes; /* IDs, with our own */
+    size_t nodes_n;
+};
+
+/* Read the site of node @self from @store. */
+void own_site_init(struct own_site *site, struct store *store, int64_t self);
+
+/* Free what @site owns. */
+void own_site_release(struct own_site *site);
+
+/* True when node @id is at @site. */
+bool own_site_has(const struct own_site *site, int64_t id);
+
+/* Of the @n @tasks, move those at @site to the front and return their number. If there are none,
+ * leave the array as it is and return @n. */
+size_t own_site_prefer(const struct own_site *site, const struct task **tasks, size_t n);
+
+#endif

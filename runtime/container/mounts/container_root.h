@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * container_root - find the root directory of a running container.
+ *
+ * The root of the first process, whose pid the OCI runtime reports, is not always the container's
+ * root. The program may have called chroot(2), and for a virtual machine that process is a monitor
+ * whose root is the host's. So each start records the device and inode of the container's root, and
+ * only that directory is accepted. It is looked for at the process's root, above it, and at the
+ * bundle's root path among the process's mounts.
+ */
+#ifndef WHERRY_RUNTIME_CONTAINER_MOUNTS_CONTAINER_ROOT_H
+#define WHERRY_RUNTIME_CONTAINER_MOUNTS_CONTAINER_ROOT_H
+
+#include <stdbool.h>
+
+struct err;
+struct runtime;
+
+struct container_root {
+    int process_fd; /* /proc/PID, which keeps referring to that process if the pid is reused */
+    char *path;     /* of the root, relative to @process_fd: "root" */
+    int fd;         /* the root, O_PATH */
+    bool apart;     /* the process is outside the root: its mounts are not the container's */
+};
+
+/* Note that the root of container @id, about to start, is the folder @root_fd. */
+int container_root_note(const struct runtime *rt, const char *id, int root_fd, struct err *err);
+
+/* Find the root of @id. ERR_NOTFOUND when it does not run, ERR_UNSUPPORTED when its files cannot be
+ * reached while it does. */
+int container_root_find(struct runtime *rt, const char *id, struct container_root *ret,
+                        struct err *err);
+
+/* Close what @root holds. Safe to call on CONTAINER_ROOT_NONE. */
+void container_root_release(struct container_root *root);
+#define CONTAINER_ROOT_NONE ((struct container_root){.process_fd = -1, .fd = -1})
+
+#endif

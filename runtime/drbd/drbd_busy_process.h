@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* drbd_holder - find the process that keeps a replicated volume from being released. */
+#ifndef WHERRY_RUNTIME_DRBD_DRBD_BUSY_PROCESS_H
+#define WHERRY_RUNTIME_DRBD_DRBD_BUSY_PROCESS_H
+
+#include "runtime/drbd/drbd_copy.h"
+
+/* @err says that @copy cannot be unmounted or demoted. Reword it if a process of the host has
+ * the device or a file open, or its working directory there. Returns its code. Blocking; any
+ * thread. */
+int drbd_holder_explain(const struct runtime *rt, const struct drbd_copy *copy, struct err *err);
+
+#endif
