@@ -16,8 +16,8 @@ struct recipe {
     /* If false, the context has only the files that the Dockerfile names. Then a base image with
      * ONBUILD steps ends the build with ERR_CONFLICT. */
     bool whole_context;
-    char *target;
-    struct pair *args;
+    char *target;      /* the stage to build, as with --target */
+    struct pair *args; /* build arguments, as with --build-arg */
     size_t args_n;
     struct pair *labels;
     size_t labels_n;
@@ -45,6 +45,7 @@ struct build_limits {
     int64_t time_ms;
 } RECORD(build_limits);
 
+/* A request to build one image: its recipe, and the settings for running the build. */
 struct build_order {
     char *stack; /* each has a cache of its own */
     char *image; /* the name of the result */
@@ -80,7 +81,8 @@ struct build_result {
 /* Write the identity of @recipe, in hexadecimal, to @out. */
 void recipe_digest(const struct recipe *recipe, char out[DIGEST_HEX + 1]);
 
-/* Set @key to a copy of @value in the sorted list *@pairs. */
+/* Set @key to @value in the list *@pairs, which has *@n pairs and stays sorted. Both are copied,
+ * and an earlier value is freed. */
 void recipe_set(struct pair **pairs, size_t *n, const char *key, const char *value);
 
 #endif

@@ -33,7 +33,9 @@ struct staging {
     size_t count; /* of the files and directories that the sources have matched so far */
 };
 
-/* Stage what @source names. ERR_NOTFOUND if it has no wildcard and does not exist. */
+/* Put the files that @source, one source argument of the COPY, matches below staging->path. Fails
+ * with ERR_NOTFOUND if it has no wildcard and does not exist, and with ERR_TOOBIG if it matches too
+ * many files. */
 int staging_add(struct staging *staging, const char *source, struct err *err);
 
 /* True when @pattern matches a file below the directory @top. */

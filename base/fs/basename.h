@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* path_name - the last name of a path. basename(3) differs between systems. Any thread. */
+/* basename - the last name of a path. basename(3) differs between systems. Any thread. */
 #ifndef WHERRY_BASE_FS_BASENAME_H
 #define WHERRY_BASE_FS_BASENAME_H
 

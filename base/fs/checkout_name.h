@@ -5,7 +5,8 @@
 #ifndef WHERRY_BASE_FS_CHECKOUT_NAME_H
 #define WHERRY_BASE_FS_CHECKOUT_NAME_H
 
-/* Stands for all checkouts, so its deploy may delete any deployed file. */
+/* A deploy sends this in place of the name of its working copy when it mirrors a directory. It may
+ * then also delete the files that other working copies have deployed. */
 #define FILES_ANY_CHECKOUT "any"
 
 #endif

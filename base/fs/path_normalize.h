@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* path_dots - "." and ".." in the paths that users write, such as "$PWD/../data". Pure. */
+/* path_normalize - resolve "." and ".." in paths that users write, such as "$PWD/../data". Pure. */
 #ifndef WHERRY_BASE_FS_PATH_NORMALIZE_H
 #define WHERRY_BASE_FS_PATH_NORMALIZE_H
 

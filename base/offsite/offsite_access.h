@@ -48,7 +48,8 @@ struct offsite_url {
     bool plain_http;
 } RECORD(offsite_url);
 
-/* Split @text. ERR_INVALID says how it should look, and never repeats a password that is in it. */
+/* Split the URL @text into *@ret, which the caller frees with record_release(). Fails with
+ * ERR_INVALID, whose message gives the expected form and never repeats a password. */
 int offsite_url_parse(const char *text, struct offsite_url *ret, struct err *err);
 
 /* ERR_INVALID or ERR_TOOBIG unless @access has a valid URL, a recovery key and the credentials that

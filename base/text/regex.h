@@ -21,7 +21,8 @@ enum {
         4096, /* instructions; about one for each character, with repeats spelled out */
 };
 
-/* Compile @pattern. ERR_INVALID says what is wrong with it, or not supported. */
+/* Compile @pattern into *@ret, which the caller frees with regex_free(). Fails with ERR_INVALID,
+ * saying what is wrong or not supported. */
 int regex_compile(const char *pattern, struct regex **ret, struct err *err);
 
 /* The number of its instructions, at most REGEX_SIZE_MAX. */

@@ -15,7 +15,7 @@ struct target_set_result {
 } RECORD(target_set_result);
 
 /* Write @key durably to a new file that only its owner can read. A file that has this key already
- * is fine; any other is never overwritten. */
+ * is fine; any other is never overwritten. That case fails with ERR_EXISTS. */
 int target_key_write(const char *path, const char *key, struct err *err);
 
 #endif

@@ -9,7 +9,8 @@
 
 struct cli;
 
-/* Name the nodes whose kernels cannot enforce the disk limits in @reply, if there are any. */
+/* Print a warning that names the nodes whose kernels cannot enforce the disk limits in @reply, if
+ * there are any. */
 void quota_disk_warn_listed(const struct quota_list_reply *reply);
 
 /* The same for @quota, which has just been given a disk limit. The nodes have not reported yet, so

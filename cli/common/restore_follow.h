@@ -46,7 +46,8 @@ int restore_await(struct cli *cli, struct restore_list_reply *started, int64_t t
 int restore_cancel(struct cli *cli, const struct restore_options *o, char *name, bool backups,
                    struct err *err);
 
-/* What users call the thing that is restored, as a new string. */
+/* Return the name to show for what is restored: "VOLUME[/PATH]", an image's short digest, or "the
+ * cluster". The caller frees it. */
 char *restore_title(const struct restore_info *restore);
 
 #endif

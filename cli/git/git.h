@@ -10,7 +10,8 @@
 extern const struct command git_add, git_set, git_webhook;
 extern const struct command git_ls, git_inspect, git_log;
 
-/* Read the source @name into @ret, which the caller releases. */
+/* Fetch the settings and state of the git source (a repository that the cluster deploys) called
+ * @name into @ret, which the caller releases. */
 int git_get(struct cli *cli, const char *name, struct git_source_info *ret, struct err *err);
 
 /* Wait until the source @name was polled and its commit is deployed, and print how that went. */

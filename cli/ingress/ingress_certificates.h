@@ -44,10 +44,11 @@ struct issuer_options {
                "order only for names that point to this cluster (default on)")
 /* clang-format on */
 
-/* Store those that are given. */
+/* Send the @options that are not NULL to the cluster, which stores them. Without any, it makes no
+ * call. */
 int issuer_options_send(struct cli *cli, const struct issuer_options *options, struct err *err);
 
-/* Print what they are now, a line each. */
+/* Fetch the cluster's current values of these options, and print one line for each. */
 int issuer_options_print(struct cli *cli, struct err *err);
 
 #endif

@@ -11,19 +11,21 @@ struct err;
 
 struct site_visit {
     const char *address; /* IP */
-    const char *host;
+    const char *host;    /* for the Host header and TLS */
     const char *path;
     bool https;
     const char *ca;    /* PEM to trust besides this machine's, or NULL */
     const char *chain; /* PEM that the server should show, or NULL */
-    /* What came of it. */
-    int status;
+    /* The caller sets the fields above, and site_probe() those below. */
+    int status;           /* the HTTP status code */
     char body[64];        /* its start */
     bool same;            /* the server showed @chain */
     const char *distrust; /* why the certificate is not trusted; NULL: it is */
 };
 
-/* Connect to port 80 or 443 and ask. A certificate that is not trusted is no error. */
+/* Send one GET request for visit->path to port 80, or 443 with visit->https, and fill in the result
+ * fields. Fails if the connection or the TLS handshake fails, or no HTTP response comes within 5 s.
+ * An untrusted certificate is no error. */
 int site_probe(struct site_visit *visit, struct err *err);
 
 #endif

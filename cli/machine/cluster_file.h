@@ -83,11 +83,12 @@ struct definition {
     size_t notifiers_n;
 } RECORD(definition);
 
-/* Read @len bytes of @file. ERR_INVALID names file, line, column and cause. Pure. */
+/* Parse the @len bytes at @text into *@ret, which the caller frees with record_release(). @file is
+ * the name for messages. ERR_INVALID names file, line, column and cause. Pure. */
 int cluster_file_parse(const char *file, const char *text, size_t len, struct definition *ret,
                        struct err *err);
 
-/* Read the file at @path. */
+/* As cluster_file_parse(), for the file at @path. */
 int cluster_file_load(const char *path, struct definition *ret, struct err *err);
 
 /* Append @d as YAML that reads the same. */

@@ -20,12 +20,13 @@ struct applying {
     struct cluster_access *access;
     const struct definition *definition;
     const struct apply_options *options;
-    bool acting;
-    struct plan_reply plan;
+    bool acting;            /* false in the first pass, true in the second */
+    struct plan_reply plan; /* the differences that the first pass has listed */
 };
 
 /* Call this for each difference. The first pass lists it and returns false. The second returns
- * true, and the caller then makes the change. */
+ * true, and the caller then makes the change. @action ("remove"), the @kind and @name of the
+ * object, and @detail make up its line in p->plan. */
 bool apply_step(struct applying *p, const char *action, const char *kind, const char *name,
                 const char *detail);
 

@@ -35,11 +35,13 @@ struct os_slots {
 /* True when the probe found the OS image on @m. */
 bool os_slots_present(const struct machine *m);
 
-/* Fill in *@ret from the output of 'wherry-slot status' on @node. */
+/* Parse @status, the output of 'wherry-slot status' on @node, into *@ret, which the caller frees
+ * with record_release(). Fails with ERR_CORRUPT if it names no running slot. */
 int os_slots_parse(const struct buf *status, const char *node, struct os_slots *ret,
                    struct err *err);
 
-/* Ask @m. What was in *@slots is released and replaced, unless this fails. */
+/* Read the slots of @m over ssh. What was in *@slots is released and replaced, unless this
+ * fails. */
 int os_slots_read(struct machine *m, struct os_slots *slots, struct err *err);
 
 #endif

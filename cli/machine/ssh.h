@@ -20,10 +20,12 @@ void ssh_connect(struct fleet *fleet);
 /* Close the connection. The next step logs in again, and asks no questions. */
 void ssh_disconnect(struct machine *m);
 
-/* Read m->facts again. */
+/* Inspect the machine again, and replace m->facts. Fails with ERR_UNSUPPORTED if it does not run
+ * Linux. */
 int ssh_probe(struct machine *m, struct err *err);
 
-/* Run @step of remote.sh. */
+/* Run a step of the built-in script remote.sh on @m. @step is a NULL-terminated list of the step's
+ * name and its arguments. */
 int ssh_step(struct machine *m, const char *const *step, struct err *err);
 
 /* The same with @file as its input, and its result added to @out. Both may be NULL. */

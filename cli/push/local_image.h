@@ -28,7 +28,7 @@ int local_image_open(struct local_image *saved, const char *name, const char *ar
 /* Close and free what it holds. */
 void local_image_release(struct local_image *saved);
 
-/* Open a new file without a name below $TMPDIR. */
+/* Create a temporary file without a name below $TMPDIR. The caller closes *@ret_fd. */
 int local_image_scratch(int *ret_fd, struct err *err);
 
 /* Replace the layer *@fd by a compressed one, unless it is compressed already. *@ret_compression is

@@ -12,8 +12,8 @@ struct cli;
 struct err;
 struct push_layer;
 
-/* Send the file @fd for the image @name, and fill in the digest and size of @blob. What was
- * uploaded is added to *@sent_bytes. */
+/* Upload the file @fd as a blob of the image @name. Sets blob->size, and replaces blob->digest by a
+ * new string that @blob owns. The number of bytes sent is added to *@sent_bytes. */
 int push_send(struct cli *cli, const char *name, int fd, struct push_layer *blob,
               int64_t *sent_bytes, struct err *err);
 

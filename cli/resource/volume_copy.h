@@ -16,7 +16,9 @@ struct volume_info;
  * caller releases *@ret. Fails with ERR_NOTFOUND if none of them is. */
 int volume_find_home(struct cli *cli, char *volume, struct volume_info *ret, struct err *err);
 
-/* Extract the tar archive words[1] into the volume words[0]. @on_node may be NULL. */
+/* Extract the tar archive words[1] ("-": standard input) into the volume words[0], which is created
+ * if needed, and print the volume's name. With a NULL @on_node, the node that has the volume is
+ * used. @force is the command's --force. */
 int volume_restore_archive(struct cli *cli, const char *on_node, bool force, char **words,
                            struct err *err);
 

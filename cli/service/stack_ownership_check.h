@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* stack_claim - check early that a project may deploy to the stack of its name. */
+/* stack_ownership_check - check early that a project may deploy to the stack of its name. */
 #ifndef WHERRY_CLI_SERVICE_STACK_OWNERSHIP_CHECK_H
 #define WHERRY_CLI_SERVICE_STACK_OWNERSHIP_CHECK_H
 

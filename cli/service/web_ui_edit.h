@@ -21,11 +21,12 @@
 struct cli;
 struct stored_update;
 
-/* Writes files at absolute paths, and changes the working directory. Borrows @order. */
+/* Write the stored files of @order to their absolute paths, and change the working directory. *@ret
+ * borrows @order, and the caller frees it with stored_update_free(). */
 int stored_update_new(const struct pasted_order *order, struct stored_update **ret,
                       struct err *err);
 
-/* NULL is fine. */
+/* Free @update, which may be NULL. */
 void stored_update_free(struct stored_update *update);
 
 /* Read the edited project into @ret, with nothing left to build or upload. Appends what the stack

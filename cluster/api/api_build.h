@@ -5,6 +5,12 @@
  * A caller asks build.find which images exist already. For each of the others it sends the context
  * as a file set, calls build.start, and then build.read until the build is done. A build that
  * nobody reads for BUILD_SILENT_MS is canceled.
+ *
+ * The methods, as request -> reply:
+ *
+ *     build.find   build_find_request -> build_find_reply
+ *     build.start  build_start_request -> build_start_reply
+ *     build.read   build_read_request -> build_read_reply
  */
 #ifndef WHERRY_CLUSTER_API_API_BUILD_H
 #define WHERRY_CLUSTER_API_API_BUILD_H
@@ -17,6 +23,7 @@ enum {
     BUILD_WAIT_MS = 500,    /* build.read waits this long for output */
 };
 
+/* An image that the caller needs. */
 struct build_wish {
     char *image;
     char *service;    /* one that runs it */
@@ -62,17 +69,17 @@ struct build_start_reply {
 
 struct build_read_request {
     char *node;
-    char *id;
-    int64_t offset; /* of the last reply */
-    bool cancel;
+    char *id;             /* as build.start returned it */
+    int64_t offset;       /* as the last reply returned it */
+    bool cancel;          /* stop the build */
     int64_t agent_number; /* of the request that this answers */
     struct bytes agent_answer FIELD(.secret = true);
 } RECORD(build_read_request);
 
 struct build_read_reply {
-    char *lines;
-    int64_t offset;
-    int64_t agent_number;
+    char *lines;                /* the build's output since the request's offset */
+    int64_t offset;             /* to send in the next request */
+    int64_t agent_number;       /* identifies @agent_request; 0: there is none */
     struct bytes agent_request; /* for the caller's SSH agent */
     bool done;
     int64_t code; /* wire number, 0: it was built */

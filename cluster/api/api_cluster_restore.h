@@ -4,8 +4,11 @@
  * backup (store/offsite/restored_cluster.h).
  *
  *     offsite.cluster_restore   on a machine that is in no cluster: it becomes the first node
+ *                               cluster_restore_request -> cluster_restore_info
  *     offsite.cluster_start     once the other nodes have joined: restore the data, start the tasks
+ *                               empty -> empty
  *     offsite.cluster_status    how far that is
+ *                               empty -> cluster_restore_info
  */
 #ifndef WHERRY_CLUSTER_API_API_CLUSTER_RESTORE_H
 #define WHERRY_CLUSTER_API_API_CLUSTER_RESTORE_H

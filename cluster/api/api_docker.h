@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * api_docker - the records that set up access to a node for Docker's tools. Included by api.h.
+ *
+ * The methods, as request -> reply:
+ *
+ *     docker.link     docker_link_request -> empty
+ *     docker.inspect  empty -> docker_access
  */
 #ifndef WHERRY_CLUSTER_API_API_DOCKER_H
 #define WHERRY_CLUSTER_API_API_DOCKER_H

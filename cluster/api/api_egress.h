@@ -1,6 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * api_egress - the API methods for egress rules (store/network/egress.h).
+ *
+ * The methods, as request -> reply:
+ *
+ *     egress.set      egress_request -> empty
+ *     egress.remove   egress_request -> empty
+ *     egress.list     name_request -> egress_list_reply
+ *     egress.blocked  egress_blocked_request -> why_reply
+ *
+ * An egress rule lists the destinations that containers may connect to. The entries of @allow have
+ * the syntax of base/net/egress_rule.h.
  */
 #ifndef WHERRY_CLUSTER_API_API_EGRESS_H
 #define WHERRY_CLUSTER_API_API_EGRESS_H

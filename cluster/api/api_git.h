@@ -1,6 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * api_git - stacks that are deployed from git repositories, and their previews.
+ *
+ * The methods, as request -> reply:
+ *
+ *     git.add      git_set_request -> git_set_reply
+ *     git.set      git_set_request -> git_set_reply
+ *     git.webhook  git_webhook_request -> git_set_reply
+ *     git.list     name_request -> git_list_reply
+ *     git.sync     git_sync_request -> empty
+ *     git.pause    name_request -> empty
+ *     git.resume   name_request -> empty
+ *     git.remove   name_request -> empty
+ *
+ * A "source" is a repository that the cluster polls and deploys. A "preview" is a further stack
+ * that is deployed from another branch of it.
  */
 #ifndef WHERRY_CLUSTER_API_API_GIT_H
 #define WHERRY_CLUSTER_API_API_GIT_H

@@ -4,6 +4,12 @@
  * (store/storage/host_path.h).
  *
  * The homes of a path are the nodes on which services may have written to it.
+ *
+ * The methods, as request -> reply:
+ *
+ *     path.list   empty -> path_list_reply
+ *     path.home   path_home_request -> empty
+ *     path.check  path_check_request -> path_check_reply
  */
 #ifndef WHERRY_CLUSTER_API_API_HOST_PATH_H
 #define WHERRY_CLUSTER_API_API_HOST_PATH_H
@@ -33,7 +39,8 @@ struct path_list_reply {
     size_t paths_n;
 } RECORD(path_list_reply);
 
-/* path.home: see struct change_path_home. */
+/* path.home: make @node the only home of @path and of the paths inside it. With "", they have none.
+ * It fails with ERR_CONFLICT while a task mounts one of them on another node that is up. */
 struct path_home_request {
     char *path;
     char *node;

@@ -1,6 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * api_ingress - the API methods for the web addresses of services. Included by api.h.
+ *
+ * The methods, as request -> reply:
+ *
+ *     ingress.list     name_request -> ingress_list_reply
+ *     ingress.inspect  empty -> ingress_settings
+ *     ingress.set      ingress_set_request -> empty
+ *     ingress.pause    ingress_pause_request -> empty
+ *     ingress.weight   ingress_weight_request -> empty
+ *     ingress.log      ingress_log_request -> ingress_log_reply
  */
 #ifndef WHERRY_CLUSTER_API_API_INGRESS_H
 #define WHERRY_CLUSTER_API_API_INGRESS_H
@@ -25,13 +34,14 @@ struct route_info {
     bool dns_unchecked;      /* a certificate is to be ordered, and the host was not resolved yet */
 } RECORD(route_info);
 
-/* Of the stack that the request names, or of all. */
+/* The routes of the stack that the request names, or of all stacks. */
 struct ingress_list_reply {
     struct route_info *routes;
     size_t routes_n;
 } RECORD(ingress_list_reply);
 
-/* Only the given parts change. */
+/* Each set_ flag says that the matching part of @settings applies. The other parts stay
+ * unchanged. */
 struct ingress_set_request {
     bool set_trust;
     bool set_proxy_protocol;

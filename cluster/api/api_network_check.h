@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * api_network_check - the measurement of the path between two nodes. Included by api.h.
+ *
+ * The methods, as request -> reply:
+ *
+ *     network.check  network_check_request -> network_check
  */
 #ifndef WHERRY_CLUSTER_API_API_NETWORK_CHECK_H
 #define WHERRY_CLUSTER_API_API_NETWORK_CHECK_H
@@ -20,13 +24,13 @@ struct network_check_request {
 struct network_check {
     char *from;
     char *to;
-    char *path;   /* "plain", "tunnel", "encrypted" or "relayed" */
-    char *relay;  /* the node in between, if relayed */
-    char *result; /* "ok", "weak" or "broken"; the command line adds "skipped" */
-    int64_t rtt_us;
+    char *path;     /* "plain", "tunnel", "encrypted" or "relayed" */
+    char *relay;    /* the node in between, if relayed */
+    char *result;   /* "ok", "weak" or "broken"; the command line adds "skipped" */
+    int64_t rtt_us; /* the round-trip time, in microseconds */
     int64_t rtt_max_us;
-    int64_t sent; /* pings */
-    int64_t lost;
+    int64_t sent;            /* pings */
+    int64_t lost;            /* pings without an answer */
     int64_t bits_per_second; /* 0: not measured */
     int64_t mtu;             /* the largest packet of a container that came back */
     int64_t mtu_expected;    /* what the path should carry */

@@ -1,6 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * api_notify - the API methods for notifiers, which send alerts about problems. Included by api.h.
+ *
+ * The methods, as request -> reply:
+ *
+ *     notify.add     notify_add_request -> empty
+ *     notify.list    empty -> notify_list_reply
+ *     notify.test    name_request -> empty
+ *     notify.remove  name_request -> empty
  */
 #ifndef WHERRY_CLUSTER_API_API_NOTIFY_H
 #define WHERRY_CLUSTER_API_API_NOTIFY_H
@@ -19,7 +26,7 @@ struct notify_address {
 } RECORD(notify_address);
 
 struct notify_add_request {
-    char *name;
+    char *name; /* "": the name of its kind */
     enum notifier_kind kind;
     struct notify_address address;
     struct notifier_rules rules; /* after_ms 0: a minute */

@@ -3,13 +3,24 @@
  * api_offsite - the API methods about off-site backup targets and their jobs.
  *
  *     offsite.set        add or change a target; it may take minutes
+ *                        offsite_set_request -> offsite_set_reply
  *     offsite.probe      open a repository from one node, for offsite.set
+ *                        offsite_probe_request -> offsite_probe_reply
  *     offsite.key        the recovery key
+ *                        offsite_key_request -> offsite_key_reply
  *     offsite.remove     forget a target
+ *                        name_request -> empty
  *     offsite.list       targets, and the last run of each job
+ *                        empty -> offsite_list_reply
  *     offsite.request    have jobs run now
+ *                        offsite_run_request -> offsite_run_reply
  *     offsite.progress   what one node is doing
+ *                        offsite_progress_request -> offsite_progress_reply
  *     offsite.snapshots  the backups that a repository has of a stack or volume
+ *                        offsite_snapshots_request -> offsite_snapshots_reply
+ *
+ * A "target" is a restic repository. A job backs up one "item" (such as a volume, an image or the
+ * cluster's state), deletes expired backups (a "prune") or tests a restore (a "drill").
  */
 #ifndef WHERRY_CLUSTER_API_API_OFFSITE_H
 #define WHERRY_CLUSTER_API_API_OFFSITE_H

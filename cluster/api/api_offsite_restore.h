@@ -1,6 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * api_offsite_restore - requests and replies of the API methods that restore and move data.
+ *
+ * The methods, as request -> reply:
+ *
+ *     offsite.restore        volume_restore_request -> restore_list_reply
+ *     offsite.restore_stack  stack_restore_request -> restore_list_reply
+ *     offsite.restores       empty -> restore_list_reply
+ *     offsite.cancel         restore_cancel_request -> restore_cancel_reply
+ *     offsite.files          backup_files_request -> backup_files_reply
+ *     offsite.download       backup_files_request -> backup_download_reply
+ *     offsite.read           backup_piece_request -> backup_piece_reply
+ *     volume.move            volume_move_request -> restore_list_reply
+ *     volume.replace         volume_replace_request -> restore_list_reply
+ *     volume.operations      empty -> restore_list_reply
  */
 #ifndef WHERRY_CLUSTER_API_API_OFFSITE_RESTORE_H
 #define WHERRY_CLUSTER_API_API_OFFSITE_RESTORE_H
@@ -93,7 +106,7 @@ struct stack_restore_request {
     bool dry_run;
 } RECORD(stack_restore_request);
 
-/* The reply of all those, and of offsite.restores and volume.operations. */
+/* The restores or moves that a method has started or lists. */
 struct restore_list_reply {
     struct restore_info *restores;
     size_t restores_n;

@@ -4,12 +4,19 @@
  * part of api.h.
  *
  *     files.look       what did earlier deploys make of the stack's mounts?
+ *                      files_look_request -> files_look_reply
  *     files.path       does a node lack this absolute path?
+ *                      files_path_request -> files_path_reply
  *     files.offer      which blobs of this file set (base/fs/fileset.h) does the node lack?
+ *                      files_request -> files_offer_reply
  *     files.upload     those blobs, end to end, in pieces as with image.upload
+ *                      upload_request -> upload_reply
  *     files.put        verify them and list the set
+ *                      files_request -> empty
  *     files.fetch      have another node get it too
+ *                      files_request -> empty
  *     files.compare    what would the set change in a volume, and did a program write there?
+ *                      files_compare_request -> files_compare_reply
  */
 #ifndef WHERRY_CLUSTER_API_API_PROJECT_FILES_H
 #define WHERRY_CLUSTER_API_API_PROJECT_FILES_H
@@ -28,10 +35,11 @@ enum {
 
 struct files_look_request {
     char *stack;
-    char *folder; /* of the Compose file, and how the caller's kernel knows it */
+    char *folder; /* the directory of the Compose file on the caller's machine */
+    /* with @inode and @born_ms, tells if the node sees the same @folder */
     int64_t device;
     int64_t inode;
-    int64_t born_ms;
+    int64_t born_ms;    /* when @folder was created */
     bool sends;         /* files will follow, which a witness does not take */
     struct spec *specs; /* to find suitable nodes for */
     size_t specs_n;
@@ -39,13 +47,13 @@ struct files_look_request {
 
 struct files_volume {
     char *name;
-    char *home;   /* a node's name; "": it has none yet */
-    char *folder; /* as in struct volume */
-    char *files;
+    char *home;   /* the node that has its data; "": none yet */
+    char *folder; /* the user's directory on @home that is its content, if any */
+    char *files;  /* the digest of the file set that the last deploy sent for it */
 } RECORD(files_volume);
 
 struct files_service {
-    char *name; /* short */
+    char *name; /* without the name of its stack */
     struct mount_spec *mounts;
     size_t mounts_n;
 } RECORD(files_service);
@@ -98,12 +106,12 @@ struct files_blob {
 } RECORD(files_blob);
 
 struct files_request {
-    char *node; /* of files.fetch */
-    char *digest;
+    char *node;               /* the node that files.fetch asks to get the set */
+    char *digest;             /* of the file set */
     int64_t bytes;            /* of the set: says how long to wait for another node */
     struct files_blob *blobs; /* offer: all of the set; put: those in the upload */
     size_t blobs_n;
-    char *upload;
+    char *upload; /* for files.put: the upload made with files.upload */
 } RECORD(files_request);
 
 struct files_offer_reply {
@@ -112,18 +120,19 @@ struct files_offer_reply {
     size_t missing_n;
 } RECORD(files_offer_reply);
 
-/* With @volume: compare it with the new set. With @source: look for written copies of the old. */
+/* With @volume, compare that volume with the new file set. With @source, look for copies of the old
+ * set that a container has written to. */
 struct files_compare_request {
     char *node;
     char *stack;
     char *volume;
     char *source;
-    char *digest;
-    int64_t bytes;
+    char *digest;      /* of the new file set */
+    int64_t bytes;     /* its size, which sets how long to wait for another node */
     struct bytes list; /* of the set; without it the node fetches the set */
     char **parts;      /* paths in the volume that services mount */
     size_t parts_n;
-    char *checkout; /* as in struct volume */
+    char *checkout; /* identifies the working copy that sends the set */
 } RECORD(files_compare_request);
 
 struct files_paths {

@@ -3,14 +3,23 @@
  * api_push - the API methods of the cluster's own registry; part of api.h.
  *
  *     push.login      may the caller pull, or push?
+ *                     push_login_request -> empty
  *     push.offer      which of these layers does a node have, however it is compressed?
+ *                     push_offer -> push_offer
  *     push.similar    the chunks (base/delta/chunks.h) of a layer here that a new one may resemble
+ *                     push_similar_request -> push_similar_reply
  *     push.blob       verify an upload (image.upload) and keep it for a manifest
+ *                     push_blob_request -> empty
  *     push.manifest   store an image on two nodes, then list it
+ *                     push_manifest_request -> push_manifest_reply
  *     push.list       the tags
+ *                     empty -> push_list_reply
  *     push.remove     a tag, or a manifest with its tags
+ *                     name_request -> empty
  *     push.keep       between nodes: store the second copy of an image
+ *                     name_request -> empty
  *     push.rename     between nodes: a name has moved or is gone
+ *                     name_request -> empty
  */
 #ifndef WHERRY_CLUSTER_API_API_PUSH_H
 #define WHERRY_CLUSTER_API_API_PUSH_H
@@ -51,6 +60,7 @@ struct push_similar_reply {
     struct bytes chunks; /* of one window; empty at the end, and when there is no such layer */
 } RECORD(push_similar_reply);
 
+/* A stretch of a new blob, which is copied from a similar blob or taken from the upload. */
 struct push_run {
     int64_t from; /* in the similar blob; -1: the next bytes of the upload */
     int64_t size;
@@ -67,13 +77,13 @@ struct push_blob_request {
 struct push_manifest_request {
     char *name; /* "shop:2", "shop@sha256:…" */
     struct bytes manifest;
-    char *host; /* as in struct pushed */
+    char *host; /* the client's name for the registry; "": `wherry image upload` */
 } RECORD(push_manifest_request);
 
 struct push_manifest_reply {
     char *digest;
-    char *subject;
-    char **members; /* that have it */
+    char *subject;  /* the manifest that this one refers to */
+    char **members; /* the nodes that have the image */
     size_t members_n;
     char *warning;
 } RECORD(push_manifest_reply);

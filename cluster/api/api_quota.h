@@ -1,7 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_quota - the replies of the API methods about quotas. Their requests are the changes of
+ * api_quota - the reply of quota.list. The requests that set and remove quotas are defined in
  * store/quota/stack_quota.h.
+ *
+ * The methods, as request -> reply:
+ *
+ *     quota.set     change_quota_set -> empty
+ *     quota.list    empty -> quota_list_reply
+ *     quota.remove  change_quota_remove -> empty
  */
 #ifndef WHERRY_CLUSTER_API_API_QUOTA_H
 #define WHERRY_CLUSTER_API_API_QUOTA_H

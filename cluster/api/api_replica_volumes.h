@@ -5,6 +5,11 @@
  *
  * A slot is one replica's position in a service; it stays when its task is replaced. Its slot
  * volumes are its anonymous and per-replica volumes.
+ *
+ * The methods, as request -> reply:
+ *
+ *     slot.list  filter_request -> slot_list_reply
+ *     slot.act   slot_act_request -> empty
  */
 #ifndef WHERRY_CLUSTER_API_API_REPLICA_VOLUMES_H
 #define WHERRY_CLUSTER_API_API_REPLICA_VOLUMES_H

@@ -2,6 +2,16 @@
 /*
  * api_site_certs - the API methods for sites' certificates, their issuer, and floating IP
  * addresses. Included by api.h.
+ *
+ * The methods, as request -> reply:
+ *
+ *     issuer.inspect   empty -> issuer_reply
+ *     issuer.set       issuer_request -> empty
+ *     issuer.key       empty -> site_key_reply
+ *     issuer.rotate    empty -> empty
+ *     ingress.address  addresses_request -> empty
+ *     site.inspect     name_request -> site_reply
+ *     site.renew       name_request -> empty
  */
 #ifndef WHERRY_CLUSTER_API_API_SITE_CERTS_H
 #define WHERRY_CLUSTER_API_API_SITE_CERTS_H
@@ -40,9 +50,9 @@ struct site_reply {
     char *cluster; /* what nodes answer at /.well-known/wherry */
     bool https;
     enum certificate_origin origin;
-    char *chain;
+    char *chain; /* the certificate chain, in PEM */
     char *state; /* of the certificate, in words */
-    bool well;   /* it is the one that is wanted, and valid */
+    bool well;   /* the certificate is the wanted one, and is valid */
     char *site_ca;
 } RECORD(site_reply);
 

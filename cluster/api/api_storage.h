@@ -3,9 +3,15 @@
  * api_storage - the API methods about volumes and directories of the whole cluster.
  *
  *     volume.locate        the volumes in the state, with their homes; no node is asked
+ *                          volume_request -> volume_locate_reply
  *     volume.start_empty   let tasks start without the data that a volume or host path has held
+ *                          start_empty_request -> start_empty_reply
  *     storage.check        have nodes look now for directories replaced under a stack's tasks
+ *                          name_request -> empty
  *     storage.survey       what a plan needs to know of one node's disk
+ *                          survey_request -> survey_reply
+ *
+ * The "home" of a volume is the node that holds its data.
  */
 #ifndef WHERRY_CLUSTER_API_API_STORAGE_H
 #define WHERRY_CLUSTER_API_API_STORAGE_H

@@ -1,8 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_task_stop - the request of task.stop, which is the change itself: struct change_task_stop.
+ * api_task_stop - the request of task.stop, which stops one task or starts it again.
  *
- * api.h leaves it out, so that commands do not depend on all kinds of change.
+ * api.h does not include this file, so that commands do not depend on all of store/change.h.
+ *
+ * The methods, as request -> reply:
+ *
+ *     task.stop  change_task_stop -> empty
+ *
+ * The node submits the request unchanged to the cluster's state. @task_id names the task, which
+ * stays stopped until a request with @start. @grace_ms is the time that it gets to exit (0: as its
+ * service says; -1: none). The call fails with ERR_CONFLICT if the task has ended or is about to,
+ * and with ERR_INVALID if it belongs to a job or is a single container.
  */
 #ifndef WHERRY_CLUSTER_API_API_TASK_STOP_H
 #define WHERRY_CLUSTER_API_API_TASK_STOP_H

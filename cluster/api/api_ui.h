@@ -1,6 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * api_ui - the API methods that exist for the web UI. Included by api.h.
+ *
+ * The methods, as request -> reply:
+ *
+ *     page.link         link_request -> link_reply
+ *     page.rights       empty -> rights_reply
+ *     usage.list        usage_request -> usage_reply
+ *     compose.inspect   name_request -> pasted_source
+ *     compose.start     pasted_request -> job_reply
+ *     compose.progress  pasted_progress_request -> pasted_progress
  */
 #ifndef WHERRY_CLUSTER_API_API_UI_H
 #define WHERRY_CLUSTER_API_API_UI_H

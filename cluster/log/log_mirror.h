@@ -38,7 +38,8 @@ struct log_mirror {
 /* Free what it holds. */
 void log_mirror_release(struct log_mirror *mirror);
 
-/* Record that the log begins at @start, after @snapshot if there is one. @snapshot is not kept. */
+/* Forget all entries, and record that the log begins at index @start, after @snapshot unless that
+ * is NULL. @snapshot is not kept. */
 void log_mirror_load(struct log_mirror *mirror, const struct raft_snapshot *snapshot,
                      raft_index start);
 

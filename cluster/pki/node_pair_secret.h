@@ -15,7 +15,8 @@ enum {
     PAIR_SECRET_TEXT = 49, /* 48 hexadecimal digits and a 0 byte */
 };
 
-/* The secret for @purpose, from our private @key_pem and the other node's public key. */
+/* Write the secret for @purpose to @ret, from our private @key_pem and the other node's public
+ * @peer_key. Fails if a key cannot be read, or with ERR_INVALID if the two give no secret. */
 int pair_secret(const char *key_pem, const struct bytes *peer_key, const char *purpose,
                 char ret[PAIR_SECRET_TEXT], struct err *err);
 

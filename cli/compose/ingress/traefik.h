@@ -65,7 +65,8 @@ void traefik_refuse(struct reader *r, struct traefik_label label, const char *fm
 /* True when @label is there and says anything but false. */
 bool traefik_is_on(struct traefik_label label);
 
-/* Cut the next item off a list with commas, without "@docker" or "@swarm"; NULL at its end. */
+/* Return the next item of the list *@rest, without "@docker" or "@swarm", and advance *@rest.
+ * Commas and blanks separate items, and the list is cut up in place. Returns NULL at its end. */
 char *traefik_next(char **rest);
 
 #endif

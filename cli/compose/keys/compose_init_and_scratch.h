@@ -8,7 +8,8 @@
 
 #include "cli/compose/compose_reader.h"
 
-/* What x-wherry of a mount says. The strings are the caller's to free. */
+/* The owner and mode that a mount's x-wherry key gives its volume. The caller frees @uid and @gid,
+ * which are decimal numbers, or NULL if not given. */
 struct compose_owner {
     const struct yaml *at; /* NULL: it has none */
     char *uid;
@@ -16,10 +17,12 @@ struct compose_owner {
     int64_t mode;
 };
 
-/* Read x-wherry of a mount. */
+/* Read @value, the x-wherry mapping of a mount, into the zeroed @ret. Mistakes are reported to
+ * @r. */
 void compose_read_owner(struct reader *r, const struct yaml *value, struct compose_owner *ret);
 
-/* Read x-wherry.scratch; @object is the struct compose_draft. */
+/* Add the directories that @value, a service's x-wherry.scratch, lists to the service's spec.
+ * @object is its struct compose_draft. Mistakes are reported to @r. */
 void compose_read_scratch(struct reader *r, const struct yaml *value, void *object);
 
 /* Read pre_start (compose_pre_start.c). It appends to the service's mounts, configs and secrets, so

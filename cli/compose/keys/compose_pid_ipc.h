@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* compose_partner - read 'pid' and 'ipc' values that name another service or container. */
+/* compose_pid_ipc - read 'pid' and 'ipc' values that name another service or container. */
 #ifndef WHERRY_CLI_COMPOSE_KEYS_COMPOSE_PID_IPC_H
 #define WHERRY_CLI_COMPOSE_KEYS_COMPOSE_PID_IPC_H
 
 struct reader;
 
-/* Put them into the specs, once all services and their network_mode are settled. One that cannot
- * be honored gets a warning, never an error: released versions accept any name. */
+/* Record in each service's spec whose PID and IPC namespaces it joins. Call it once all services
+ * and their network_mode are read. A value that cannot be honored is ignored with a warning, never
+ * an error, because released versions accept any name. */
 void compose_settle_partners(struct reader *r);
 
 #endif

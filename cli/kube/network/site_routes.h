@@ -99,8 +99,8 @@ void kube_route_note_class(struct kube_route *route, const struct yaml *at, cons
 /* Write the routes into the Compose document, and free their list. */
 void kube_sites_put(struct kube_sites *sites);
 
-/* route_access.c: have @route ask for the passwords in the Secret @name, under @key or its only
- * key. */
+/* route_access.c: make @guard require the passwords in the Secret @name, under @key or its only
+ * key. Mistakes are reported at @at. */
 void kube_guard_passwords(struct kube *k, const struct yaml *at, const char *namespace,
                           const char *name, const char *key, struct kube_guard *guard);
 
@@ -108,7 +108,8 @@ void kube_guard_passwords(struct kube *k, const struct yaml *at, const char *nam
 void kube_guard_password_map(struct kube *k, const struct yaml *at, const char *namespace,
                              const char *name, struct kube_guard *guard);
 
-/* Have @route ask the auth service at the URL @at. @owner may have an annotation for it. */
+/* Make @guard ask the auth service whose URL is the text of @at. An annotation of @owner may name
+ * that service instead. */
 void kube_guard_forward(struct kube_sites *sites, const struct kube_object *owner,
                         const struct yaml *at, struct kube_guard *guard);
 

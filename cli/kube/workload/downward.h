@@ -7,8 +7,9 @@
 
 #include "cli/kube/workload/workload.h"
 
-/* The value that the fieldRef or resourceFieldRef in @source asks for, as a template
- * (variable_template.h). NULL if it has none, which is reported. */
+/* Return the value that the fieldRef or resourceFieldRef in @source asks for. It may contain
+ * "$(NAME)" for the task's node to replace (variable_template.h), and the caller does not free it.
+ * Returns NULL, and reports why, if there is no value. */
 const char *downward_template(struct kube_container *c, const struct yaml *source);
 
 #endif

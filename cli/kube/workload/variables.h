@@ -11,10 +11,11 @@
 
 #include "cli/kube/workload/workload.h"
 
-/* Read them. Call it for all containers of a pod before any function below. */
+/* Read env, envFrom, command and args of @c into c->variables. Call it for all containers of a pod
+ * before any function below. */
 void variables_read(struct kube_container *c);
 
-/* Put them into c->service. */
+/* Write the environment, secrets, entrypoint and command of @c into its Compose service. */
 void variables_write(struct kube_container *c);
 
 /* @text, which stands at @at, with its references replaced. NULL if only the node knows a value. */

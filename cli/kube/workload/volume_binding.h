@@ -18,13 +18,15 @@ struct claim {
     bool used;
 };
 
-/* Set `bound` of all claims, which must be in the input. */
+/* Set the field `bound` of each claim of @all to its PersistentVolume, or to NULL if none fits. An
+ * ambiguous match is reported as an error. All claims must be defined in the input. */
 void binding_settle(struct workloads *all);
 
 /* The claim that has bound @volume, or NULL. */
 struct claim *binding_claim_of(const struct workloads *all, const struct kube_object *volume);
 
-/* True if a provisioner had made @volume. Such an export says nothing that its claim does not. */
+/* True if the annotations of @volume say that a Kubernetes provisioner created it. Such a volume is
+ * never bound, because it says nothing that its claim does not. */
 bool binding_is_provisioned(struct kube *k, const struct kube_object *volume);
 
 /* True if the @spec of a claim or volume has the access @mode. */

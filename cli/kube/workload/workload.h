@@ -101,11 +101,11 @@ const char *workload_peek(const struct yaml *map, const char *key);
 void workload_no_effect_unless(struct kube *k, const struct yaml *node, const char *path,
                                const char *usual);
 
-/* Put a duration. */
+/* Set @path below @map, as kube_put_text() does, to a duration of @seconds, but at most a year. */
 void workload_put_seconds(struct kube *k, struct yaml *map, const char *path, const struct yaml *at,
                           int64_t seconds);
 
-/* @size as Compose writes it: "512m". */
+/* Return @bytes as Compose writes a size, such as "512m". The text belongs to @k. */
 const char *workload_size(struct kube *k, int64_t bytes);
 
 /* The quantity @node, such as "1.5Gi" or "250m", in thousandths. 0 if it is missing or invalid,
@@ -114,8 +114,8 @@ int64_t workload_quantity(struct kube *k, const struct yaml *node);
 
 /* --- the workload ---------------------------------------------------------------------------- */
 
-/* controllers.c: read the number of pods, before the pod; and how they run and are replaced, after
- * it. */
+/* controllers.c: controller_read_count() sets w->pod->replicas before pod_translate(). After that,
+ * controller_translate() writes how the pods run and are replaced into the Compose service. */
 void controller_read_count(struct workload *w);
 void controller_translate(struct workload *w);
 
@@ -135,7 +135,8 @@ void autoscaler_translate(struct workloads *all, const struct kube_object *objec
 /* pod.c: translate the pod's spec, with all its containers. */
 void pod_translate(struct workload *w);
 
-/* pod_network.c: the ports of @c; and the pod's names and name servers, after all containers. */
+/* pod_network.c: pod_read_ports() adds the ports of @c to its pod. After all containers,
+ * pod_translate_network() writes the pod's names and name servers into its Compose services. */
 void pod_read_ports(struct kube_container *c);
 void pod_translate_network(struct workload *w);
 

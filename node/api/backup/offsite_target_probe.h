@@ -11,11 +11,12 @@
 
 struct daemon;
 
-/* Borrowed for the callback. */
+/* The result of a probe. It is valid only during the callback, and only if err->code is 0. */
 struct offsite_probed {
     struct offsite_probe_reply reply;
-    bool created;
-    bool append_only;  /* only of this node */
+    bool created; /* the probe has created the repository */
+    /* the credentials cannot delete backups; set only by a local probe */
+    bool append_only;
     char *known_hosts; /* that an SFTP server has shown, if the access had none */
 };
 

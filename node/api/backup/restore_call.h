@@ -9,13 +9,15 @@
 
 struct api_call;
 
-/* True when @c was forwarded, because this node is a witness and cannot read backups. */
+/* If this node is a witness, which cannot read backups, pass @c with its @request on to another
+ * node and return true. On false the caller still has to answer @c. */
 bool restore_call_is_forwarded(struct api_call *c, const void *request);
 
 /* @path as a path in a volume, without leading slashes and "." components. Free it. */
 char *restore_call_clean_path(const char *path);
 
-/* Describe @row for users. */
+/* Fill *@ret with the API's description of the restore @row. The caller frees it with
+ * record_release(). */
 void restore_call_describe(struct store *store, const struct offsite_restore *row,
                            struct restore_info *ret);
 

@@ -13,13 +13,16 @@
 void docker_run_act(struct api_call *c, const struct change_solo_act *change);
 
 /* Complete the @spec of a new container: its id, name and host name, and its node if the scheduler
- * may not choose one. */
+ * may not choose one. Fails with ERR_EXISTS if this node has a container of that name, and with
+ * ERR_INVALID if its label names an unknown node. */
 int docker_run_prepare(struct daemon *d, struct spec *spec, struct err *err);
 
 /* Serve container.create by creating such a container. */
 void docker_run_create(struct api_call *c, const struct container_create_request *r);
 
-/* Read a restart policy by Docker's @name for it. */
+/* Fill *@ret from Docker's policy @name: "no" (also NULL or ""), "on-failure", "always" or
+ * "unless-stopped". @retries counts only for "on-failure". Any other name fails with
+ * ERR_INVALID. */
 int docker_run_restart_policy(const char *name, int64_t retries, struct restart_policy *ret,
                               struct err *err);
 

@@ -14,8 +14,10 @@ struct service;
 
 #define REMOVED_NETWORKS "WherryRemovedNetworks" /* the key in solo.given */
 
-/* If @change starts @service and that has a removed network, do one step and return true. Then
- * docker_run_act() is called again, or @c fails: with ERR_NOTFOUND if the network is still gone. */
+/* Return false, and do nothing, unless @change starts or restarts @service and that was in a
+ * removed network. Otherwise take over @c, submit one change toward reconnecting it, and return
+ * true. Once that is applied, docker_run_act() is called again with @change, or @c fails: with
+ * ERR_NOTFOUND if the network is still gone. */
 bool docker_run_reconnect(struct api_call *c, const struct change_solo_act *change,
                           const struct service *service);
 

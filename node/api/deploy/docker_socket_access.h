@@ -12,7 +12,8 @@ struct err;
 struct plan_reply;
 struct store;
 
-/* docker_access_resolve() for each service of @request. Call it before the other functions. */
+/* Decide which Docker socket each service of @request gets, with docker_access_resolve() on its
+ * spec. An error names the service. Call it before the other functions. */
 int socket_access_resolve(struct store *store, struct deploy_request *request, struct err *err);
 
 /* Add a warning to @reply for each service that gets the admin socket without asking for it. */

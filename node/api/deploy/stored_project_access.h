@@ -16,12 +16,15 @@
 void stored_files_seal(struct daemon *d, const struct deploy_request *request,
                        struct sealed_project *ret);
 
-/* Add the Compose files of @stack's project, and the names of the rest, to @source; or a problem.
- */
+/* Add the stored Compose files of @stack, and the names of its other files and variables, to
+ * @source. If they cannot be read, or the caller of @c may not see them, set source->problem
+ * instead. */
 void stored_files_describe(struct api_call *c, const struct stack *stack,
                            struct pasted_source *source);
 
-/* Fill in @order's stored project and identity, for the update that its request asks for. */
+/* Decrypt the stored project of the stack that order->request names into order->stored, and set
+ * order->project. @order owns both. Fails with ERR_NOTFOUND for an unknown stack, ERR_CONFLICT if
+ * it was deployed since the request's revision, and ERR_DENIED if only admins may read it. */
 int stored_files_open(struct api_call *c, struct pasted_order *order, struct err *err);
 
 #endif

@@ -10,7 +10,8 @@
 /* Describe the copies of @volume in @ret, which stays zeroed for an ordinary volume. */
 void api_describe_copies(struct store *store, const struct volume *volume, struct copies_info *ret);
 
-/* True after @c was refused, because volume @name is replicated and so cannot @action. */
+/* If the volume @name is replicated, fail @c with ERR_UNSUPPORTED and return true. @action
+ * completes the message "it cannot ...". Otherwise return false, and leave @c unanswered. */
 bool api_refuse_replicated(struct api_call *c, const char *name, const char *action);
 
 /* True after @c was refused, because volume @name is replicated and not mounted on this node. */

@@ -8,9 +8,10 @@
 
 #include "store/git/git_source.h"
 
-/* Set ref, branches and listing of @report from @text, or else its problem. A listing without the
- * source's own branch or tag is a problem, so that it cannot remove previews. @row is the source's
- * own stack. */
+/* Parse @text, and set report->ref to the branch or tag to deploy, report->branches to those that
+ * get previews, and report->listing to a digest of both. On failure set only report->problem.
+ * @report owns the results. It is a failure if the branch or tag of @settings is missing, so that
+ * such a listing cannot remove previews. @row is the stack that the source deploys. */
 void git_listing_read(const char *text, const struct git_settings *settings,
                       const struct git_stack *row, struct change_git_report *report);
 

@@ -15,10 +15,10 @@
 struct daemon;
 struct gitops;
 
-/* Start the controller. */
+/* Create d->gitops, which from then on polls and deploys whenever this node is the leader. */
 void gitops_start(struct daemon *d);
 
-/* Take another step soon if there is anything to do. */
+/* Have @g look for due polls and deploys soon, unless it has no stacks and no running work. */
 void gitops_wake(struct gitops *g);
 
 #endif

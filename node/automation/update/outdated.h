@@ -22,8 +22,9 @@ void outdated_serve(struct api_call *c, const struct outdated_request *request);
 /* Free d->outdated, after the loop has ended. NULL is fine. */
 void outdated_free(struct outdated *outdated);
 
-/* The tag of @spec with the digest that runs, if that is known. Fails, with the reason, when there
- * is no registry to ask. Pure. */
+/* Fill *@ret with the image name and tag of @spec, and with the digest that runs if that is known.
+ * Fails with ERR_UNSUPPORTED if there is no registry to ask: the cluster built the image, it is
+ * never pulled, or it has no tag. Pure. */
 int outdated_ref(const struct spec *spec, struct image_ref *ret, struct err *err);
 
 #endif

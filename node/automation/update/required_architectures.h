@@ -9,9 +9,10 @@ struct image_usage;
 struct service;
 struct store;
 
-/* The required architectures are those of the nodes that have tasks of @service or, if it has no
- * tasks, of all nodes that can run its image. The possible ones are those of all nodes. Equal lists
- * are equal byte for byte. */
+/* Fill *@ret with two lists such as "amd64,arm64". ret->required has the architectures of the nodes
+ * that have tasks of @service or, without tasks, of all nodes that can run its image. ret->possible
+ * has those of all nodes. A service that sets a platform gets only that in both. Equal lists are
+ * equal byte for byte. */
 void usage_of_service(struct store *store, const struct service *service, struct image_usage *ret);
 
 #endif

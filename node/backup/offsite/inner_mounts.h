@@ -10,10 +10,12 @@
 
 #include "store/offsite/offsite.h"
 
-/* Replace the mounts of @run with those inside @dir. Fails if one of them does not answer. */
+/* Replace run->mounts with the mount points inside @dir, relative to it. Fails if one of them does
+ * not answer. */
 int inner_mounts_read(const char *dir, struct offsite_run *run, struct err *err);
 
-/* Fail with REASON_STORAGE_MISSING unless @now has all mounts of @before. Both are about @item. */
+/* Fail with REASON_STORAGE_MISSING if a mount that the earlier backup @before listed is missing
+ * from @now. @item names what is backed up, for the error. */
 int inner_mounts_check(const char *item, const struct offsite_run *before,
                        const struct offsite_run *now, struct err *err);
 

@@ -22,7 +22,8 @@ struct prune_view {
  * newest of all. The same goes for a service. */
 bool prune_is_unused_image(const struct prune_view *view, const struct restic_snapshot *snapshot);
 
-/* True when the row of @job is to go: its item is gone, or its good snapshot is missing. */
+/* True when the cluster should forget the backup job @job: what it backs up no longer exists, or
+ * the snapshot of its last good run is missing from @view. */
 bool prune_is_obsolete(const struct prune_view *view, const struct offsite_job *job);
 
 #endif

@@ -40,9 +40,9 @@ struct damage_view {
 /* The snapshot of @view whose ID starts with @id, or NULL. Pure. */
 const struct restic_snapshot *damage_find_snapshot(const struct damage_view *view, const char *id);
 
-/* List in @ret the backups that are missing, and those that restic has found @affected. A backup is
- * missing if the repository does not list it, although it is in the target's ledger or is the last
- * good one of a job. Pure. */
+/* Overwrite *@ret with the backups that are missing, and those that restic has found @affected. A
+ * backup is missing if the repository does not list it, although it is in the target's ledger or is
+ * the last good one of a job. Pure. */
 void damage_list(const struct damage_view *view, const struct restic_affected *affected,
                  struct offsite_damage *ret);
 

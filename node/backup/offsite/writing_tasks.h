@@ -10,11 +10,12 @@
 struct agent;
 struct daemon;
 
-/* True when @item has a dump, and no task of that service runs or is about to. */
+/* True when @item is backed up with a service's dump command, and no task of that service runs on
+ * this node or is about to. */
 bool item_tasks_are_idle(const struct daemon *d, const struct offsite_item *item);
 
-/* Return a task that can make the dump of @item, or NULL. With @any, it need not have passed its
- * health check. */
+/* Return a task on this node that can run the dump command of @item, or NULL. It is borrowed. With
+ * @any, it need not have passed its first health check. */
 const struct agent *item_tasks_find_dumper(const struct daemon *d, const struct offsite_item *item,
                                            bool any);
 

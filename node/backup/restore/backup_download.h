@@ -17,7 +17,9 @@ struct api_call;
 int backup_download_start(struct daemon *d, struct backup_search *search, const char *entry,
                           char **ret_id, struct err *err);
 
-/* Answer @c with the next piece. */
+/* Answer @c, now or later, with the piece at request->offset, or end the download if request->close
+ * is set. @c fails with ERR_NOTFOUND for an unknown download, ERR_BUSY while another read waits,
+ * and ERR_INVALID unless the offset is that of the last or the next piece. */
 void backup_download_read(struct api_call *c, const struct backup_piece_request *request);
 
 #endif

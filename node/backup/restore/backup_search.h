@@ -32,12 +32,14 @@ struct backup_search {
  * Pure. */
 char *backup_search_item(const char *name, enum offsite_kind *ret_kind);
 
-/* Prepare @search, which is zeroed. Release it also after a failure. */
+/* Prepare the zeroed @search to look for the backup of @item, of @kind, that @selector chooses. The
+ * arguments are copied. Fails with ERR_NOTFOUND if there is no such target. Release @search also
+ * after a failure. */
 int backup_search_init(struct backup_search *search, struct daemon *d,
                        const struct backup_selector *selector, enum offsite_kind kind,
                        const char *item, struct err *err);
 
-/* Set the result. Blocks. */
+/* Ask the targets, and fill in the result fields of @search. Blocks. */
 int backup_search_run(struct backup_search *search, struct err *err);
 
 /* As offsite_choose() among the snapshots of the result. */

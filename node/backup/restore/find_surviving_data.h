@@ -20,8 +20,9 @@ struct store;
 int cluster_survey_run(struct runtime *rt, struct store *store, struct change_data_found *found,
                        struct err *err);
 
-/* If the restored cluster waits for this node's report, make it, and hold @c meanwhile. Returns
- * true as long as it is to be called again. Loop thread. */
+/* If the restored cluster waits for this node's report, start a job of @c that searches the disk
+ * and sends it, unless @c is busy. Returns true while the report is still awaited, and the caller
+ * should call again. Loop thread. */
 bool cluster_survey_step(struct controller *c);
 
 #endif

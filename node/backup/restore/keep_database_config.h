@@ -11,8 +11,8 @@
 
 #include "node/backup/offsite/dump_load.h"
 
-/* Copy them from the restored directory @database below @top to the new directory @kept, durably.
- */
+/* Copy the configuration files of the restored data directory @database, a path below @top, to the
+ * new directory @kept, durably. */
 int dump_settings_keep(const char *top, const char *database, const char *kept, struct err *err);
 
 /* Put those in @kept that differ into the directory @database below @top, and make PostgreSQL in

@@ -11,7 +11,9 @@
 #include "cluster/pki/seal.h"
 #include "store/store.h"
 
-/* Find the key of the cluster in @store from @text. ERR_DENIED: @text does not give it. */
+/* Derive the key of the cluster whose state is @store from @text, which is either of the above, and
+ * put it into *@ret. The caller wipes it with seal_key_wipe(). Fails with ERR_DENIED if @text does
+ * not match that cluster. */
 int old_key_find(struct store *store, const char *text, struct seal_key *ret, struct err *err);
 
 #endif

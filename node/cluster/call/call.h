@@ -64,14 +64,16 @@ void api_fail_with(struct api_call *c, int code, const char *fmt, ...)
 void api_fail_reason(struct api_call *c, int code, int reason, const char *object, const char *fmt,
                      ...) __attribute__((format(printf, 5, 6)));
 
-/* Split "stack", "stack.service", "stack.service.3" into owned parts; parts not given are NULL,
- * slot 0. ERR_INVALID says how it should look. */
+/* The parts of "stack", "stack.service" or "stack.service.3". A part that is not given is NULL, or
+ * 0 for @slot, the replica's number. */
 struct object_name {
     char *stack;
     char *service;
     int64_t slot;
 };
+/* Split @text into *@ret, which the caller releases. ERR_INVALID gives the expected form. */
 int object_name_parse(const char *text, struct object_name *ret, struct err *err);
+/* Free the parts of @name, and zero it. */
 void object_name_release(struct object_name *name);
 
 #endif

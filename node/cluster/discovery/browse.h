@@ -25,7 +25,9 @@ struct browse_config {
     void *arg;
 };
 
-/* Begin. ERR_UNSUPPORTED: discovery is turned off. Also fails if there is no link to ask on. */
+/* Start a search with a copy of @config. *@ret is valid until on_end is called or browse_cancel()
+ * frees it. Fails with ERR_UNSUPPORTED if discovery is turned off, and with ERR_UNAVAILABLE if the
+ * node is on no local network with multicast. */
 int browse_start(struct daemon *d, const struct browse_config *config, struct browse **ret,
                  struct err *err);
 
