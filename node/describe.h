@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * describe - describes this node, from the daemon's options and the kernel. Loop thread.
+ * describe - builds this node's record for the cluster's table of nodes, from the daemon's
+ * command-line options and the kernel. Loop thread.
  */
 #ifndef WHERRY_NODE_DESCRIBE_H
 #define WHERRY_NODE_DESCRIBE_H
@@ -9,10 +10,13 @@ struct daemon;
 struct err;
 struct node;
 
-/* Take name, address and labels from the options; what is not given comes from the machine. */
+/* Set the name, labels, resources and port of @d from its options. What is not given comes from the
+ * machine. Returns 0, or a negative code with @err set if an option is invalid. */
 int daemon_parse_options(struct daemon *d, struct err *err);
 
-/* The real daemon's daemon_describe(). */
+/* Fill @ret_node with this node's name, addresses, capacity, version, labels and public key. The
+ * caller releases it with record_release(). This implements daemon_describe() in the real
+ * daemon. */
 void describe_node(const struct daemon *d, struct node *ret_node);
 
 #endif

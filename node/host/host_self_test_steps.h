@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* host_trial_steps - the things that a trial does with its runtime (host_self_test.h). */
+/* host_self_test_steps - the steps of the test of whether this machine can run containers
+ * (host_self_test.h). Each returns 0, or a negative code with @err set. */
 #ifndef WHERRY_NODE_HOST_HOST_SELF_TEST_STEPS_H
 #define WHERRY_NODE_HOST_HOST_SELF_TEST_STEPS_H
 

@@ -10,7 +10,8 @@
 
 #include "runtime/image/image.h"
 
-/* As image_architectures(). A failure is logged and gives "": any node may then try the image. */
+/* Write to @ret the CPU architectures that @image with the manifest @digest supports, in the format
+ * of image_architectures(). A failure is logged and gives "", which lets any node try the image. */
 void pin_architectures(struct runtime *rt, const char *image, const char *digest,
                        char ret[IMAGE_ARCHITECTURES_SIZE]);
 

@@ -12,8 +12,10 @@ struct deploy_request;
 struct err;
 struct store;
 
-/* Return ERR_EXISTS with REASON_NOTHING_NEW if @request is not to go ahead, as its field "when"
- * says. Its images, configs and secrets must have been resolved. */
+/* Return 0 if the deploy @request is to go ahead, or ERR_EXISTS with REASON_NOTHING_NEW if it is to
+ * be skipped. request->when sets the condition: DEPLOY_ALWAYS always passes, and
+ * DEPLOY_IF_NEW_IMAGE needs a new image. The request's images, configs and secrets must have been
+ * resolved. */
 int deploy_news_check(struct store *store, const struct deploy_request *request, struct err *err);
 
 #endif

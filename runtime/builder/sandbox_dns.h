@@ -18,13 +18,15 @@ struct sandbox_egress;
 int sandbox_dns_new(const char *netns, struct sandbox_egress *egress, struct sandbox_dns **ret,
                     struct err *err);
 
-/* A descriptor that is readable when there is work; -1 for NULL. */
+/* Return a descriptor to poll, which is readable when sandbox_dns_serve() has work. Returns -1 if
+ * @dns is NULL. */
 int sandbox_dns_fd(const struct sandbox_dns *dns);
 
-/* Do that work, without blocking. Also call it several times a second. NULL is fine. */
+/* Relay the waiting queries and answers, without blocking. Call it when the descriptor is readable,
+ * and also several times a second. @dns may be NULL. */
 void sandbox_dns_serve(struct sandbox_dns *dns);
 
-/* NULL is fine. */
+/* Stop the server and free @dns, which may be NULL. */
 void sandbox_dns_free(struct sandbox_dns *dns);
 
 #endif

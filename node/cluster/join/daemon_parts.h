@@ -8,10 +8,10 @@
 #include <stdbool.h>
 
 struct join_parts {
-    struct repair *repair; /* while this node waits for a new log */
-    const char *awaited;   /* the status text while it waits for its address */
-    bool joining;          /* a node was asked to let us in */
-    bool log_damaged;      /* the start found the log damaged, and left it as it is */
+    struct repair *repair; /* set while this node waits for a new Raft log */
+    const char *awaited;   /* the status text while the machine has no address yet */
+    bool joining;          /* a join request was sent to a node of the cluster */
+    bool log_damaged;      /* the Raft log was found damaged at the start, and left as it is */
     bool again;            /* this process restarts itself after it has stopped */
     bool left;             /* after the stop: this machine left its cluster */
 };

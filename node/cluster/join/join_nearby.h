@@ -13,7 +13,9 @@
 
 struct daemon;
 
-/* Like bus_join(), without an address. @cb may come from inside the call. */
+/* Send the join request in the @len bytes at @data (copied) to a node whose CA has the hash
+ * @ca_hash. As with bus_join(), @cb gets @arg and the answer or an error. It may be called before
+ * this function returns. */
 void join_nearby(struct daemon *d, const unsigned char ca_hash[32], const void *data, size_t len,
                  bus_join_cb cb, void *arg);
 

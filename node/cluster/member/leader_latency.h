@@ -27,19 +27,19 @@ enum {
 /* A voter that is up and willing to lead. */
 struct contender {
     int64_t id;
-    int64_t distance_ms;
+    int64_t distance_ms; /* its round trip to a majority, as described above */
 };
 
-/* Starts zeroed, and is kept across terms. */
+/* What nearness_judge() remembers between calls. Zero it once, and keep it across Raft terms. */
 struct nearness {
-    int64_t favorite; /* 0: nobody is clearly nearer */
-    int64_t since_ms;
-    int64_t pause_ms;
-    int64_t paused_until_ms;
+    int64_t favorite;        /* the id of the voter that is clearly nearer; 0: none */
+    int64_t since_ms;        /* when @favorite last changed */
+    int64_t pause_ms;        /* the length of the pause after the last handover */
+    int64_t paused_until_ms; /* there is no handover before this time */
 };
 
-/* Returns the one of @others to whom a leader at @own_ms hands over now, or 0. Call it about every
- * second, and without @others while not leading. */
+/* Return the id of the voter among the @n @others that should take over the leadership now, or 0.
+ * @own_ms is this node's distance. Call it about every second, with @n of 0 while not leading. */
 int64_t nearness_judge(struct nearness *nearness, int64_t own_ms, const struct contender *others,
                        size_t n, int64_t now_ms);
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * compose_upload - plans and deploys of Compose files that callers send as text.
+ * compose_upload - plans or deploys Compose files that callers send as text.
  *
- * The daemon does not read them. It starts its own binary as `wherry pasted`, which enters a
- * sandbox with the caller's files (cli/compose_upload.c) and then calls this node like any remote
+ * The daemon does not parse them itself. It starts its own binary as `wherry pasted`, which enters
+ * a sandbox with the caller's files (cli/compose_upload.c) and then calls this node like any remote
  * command line, with the caller's token. So messages and rights are those of `wherry deploy`. Loop
  * thread.
  */
@@ -12,10 +12,13 @@
 
 #include "node/cluster/call/call.h"
 
-/* Answer compose.start. The host and the token of @order are filled in here. */
+/* Handle the call @c of the API method compose.start: begin a background job for the files in
+ * @order, whose host and token are filled in here. The call fails with ERR_INVALID if it has no
+ * token, or ERR_BUSY if too many jobs are running. */
 void compose_upload_start(struct api_call *c, const struct pasted_order *order);
 
-/* Answer compose.progress. */
+/* Handle the call @c of compose.progress: answer with the progress of request->job, after waiting
+ * up to request->wait_ms for it. */
 void compose_upload_report(struct api_call *c, const struct pasted_progress_request *request);
 
 #endif

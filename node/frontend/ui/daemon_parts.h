@@ -8,12 +8,12 @@
 #include <stdbool.h>
 
 struct page_parts {
-    struct login_links *links;
-    struct sampler *sampler;
-    struct compose_upload *pasted; /* a list */
-    const char *listen;            /* set by node/frontend/http while it listens there */
-    bool tls;
-    bool loopback;
+    struct login_links *links;     /* single-use login tickets (login_links.h) */
+    struct sampler *sampler;       /* resource use for the graphs (usage_sampler.h) */
+    struct compose_upload *pasted; /* linked list of jobs for uploaded Compose files */
+    const char *listen;            /* the HTTP server's address, while it listens */
+    bool tls;                      /* that server uses TLS */
+    bool loopback;                 /* only this machine can reach it */
 };
 
 #endif

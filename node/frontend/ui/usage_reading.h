@@ -10,28 +10,29 @@
 struct daemon;
 
 struct counters {
-    int64_t time_ns; /* 0: they could not be read */
-    int64_t run;
-    int64_t cpu_ns, memory_bytes, rx_bytes, tx_bytes;
+    int64_t time_ns; /* when they were read; 0: they could not be read */
+    int64_t run;     /* the container's run number, which changes at a restart */
+    int64_t cpu_ns, memory_bytes, rx_bytes, tx_bytes; /* all but memory are running totals */
 };
 
 struct reading {
-    int64_t at_ms;
-    int64_t index; /* of the state that @tasks is from */
+    int64_t at_ms; /* the cluster's time of this reading */
+    int64_t index; /* the version of the cluster's state that @tasks is from */
     struct counters machine;
-    int64_t disk_bytes, disk_total_bytes;
+    int64_t disk_bytes, disk_total_bytes; /* used and total, on the data directory's disk */
     struct reading_task {
         int64_t id;
         char *stack;
-        char *service; /* "shop.web" */
-        bool own_network;
+        char *service;    /* "shop.web" */
+        bool own_network; /* false: it shares another task's network, and counts no traffic */
         struct counters counters;
     } * tasks;
     size_t tasks_n;
 };
 
-/* List the tasks that run here. They are copied from @before if the state has not changed since, so
- * that an idle node keeps SQLite out of memory. Loop thread. */
+/* Initialize @reading with the tasks that run here. @before is the previous reading, or a zeroed
+ * one. Its tasks are copied if the state has not changed since, so that an idle node keeps SQLite
+ * out of memory. Loop thread. */
 void usage_reading_init(struct reading *reading, const struct reading *before, struct daemon *d);
 
 /* Fill in the counters. Blocking. */
@@ -40,8 +41,8 @@ void usage_reading_take(struct reading *reading, const struct daemon *d);
 /* Free what it owns and zero it. */
 void usage_reading_release(struct reading *reading);
 
-/* Add the use between two readings to @sum. Rates are left out unless @before, which may be NULL,
- * is of the same run. */
+/* Add the memory of @now to @sum, and the CPU and network use per second since @before. Those rates
+ * are left out if @before is NULL or from another run. */
 void counters_sum(const struct counters *before, const struct counters *now,
                   struct usage_point *sum);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * usage_sampler - keeps samples of this machine and of each service that runs on it, in memory.
+ * usage_sampler - records the CPU, memory, network and disk use of this machine and of each service
+ * that runs on it, in memory.
  *
  * It starts when it is first asked and ends after 30 days without a question, so a node whose
  * graphs nobody looks at pays nothing. Loop thread.
@@ -14,7 +15,9 @@ struct caller;
 struct daemon;
 struct sampler;
 
-/* Answer @request with what @caller may see. Release *@ret as a record. */
+/* Fill @ret with the current use and the history of the stack or service request->name, or of the
+ * machine if that is empty. Stacks that @caller may not see are left out. The caller releases @ret
+ * with record_release(). */
 void usage_sampler_ask(struct daemon *d, const struct caller *caller,
                        const struct usage_request *request, struct usage_reply *ret);
 

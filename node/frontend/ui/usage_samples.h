@@ -18,17 +18,18 @@ enum {
 };
 
 struct samples {
-    struct usage_point last;
+    struct usage_point last; /* the newest sample */
     struct samples_step {
-        uint32_t number;
-        float count, cpu, memory, rx, tx, disk; /* sums */
+        uint32_t number;                        /* the step's time divided by its length */
+        float count, cpu, memory, rx, tx, disk; /* the number of samples, and their sums */
     } fine[SAMPLES_STEPS], coarse[SAMPLES_STEPS];
 };
 
-/* Note @point at its time. */
+/* Add the sample @point to the fine and the coarse step that contain its time. */
 void usage_samples_add(struct samples *samples, const struct usage_point *point);
 
-/* Add the average of the step around sum->at_ms to @sum. False: that step has no sample. */
+/* Add to @sum the averages of the step that contains sum->at_ms: the coarse step if @coarse, or
+ * else the fine one. Returns false, and adds nothing, if that step has no sample. */
 bool usage_samples_sum(const struct samples *samples, bool coarse, struct usage_point *sum);
 
 #endif

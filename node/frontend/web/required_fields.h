@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * required_fields - numbers that an HTTP request must state, because 0 would stop a service or its
- * traffic.
+ * required_fields - rejects HTTP requests that omit a number for which the default of 0 would stop
+ * a service or its traffic.
  *
- * A record cannot tell a missing number from 0, so the request is checked while it is still text.
+ * After decoding into a struct, a missing number looks like 0. So the check comes before that.
  */
 #ifndef WHERRY_NODE_FRONTEND_WEB_REQUIRED_FIELDS_H
 #define WHERRY_NODE_FRONTEND_WEB_REQUIRED_FIELDS_H
@@ -11,7 +11,8 @@
 struct err;
 struct http_request;
 
-/* ERR_INVALID, naming the field, if @r calls the API method @method without such a number. */
+/* Return ERR_INVALID, naming the field, if @r lacks a number that the API method @method requires.
+ * Otherwise return 0. */
 int required_check(const char *method, const struct http_request *r, struct err *err);
 
 #endif

@@ -17,7 +17,9 @@ struct err;
 struct site;
 struct ssl_st;
 
-/* For a server at @listen. Fails when a name or the user's certificate cannot be used. */
+/* Set *@ret_site to the names and the certificate for a server at the address @listen. Free it with
+ * server_name_free(). Returns 0, or a negative code if an --http-name or the user's certificate
+ * cannot be used. */
 int server_name_new(struct daemon *d, const char *listen, struct site **ret_site, struct err *err);
 
 /* Free it; its TLS sessions live on. */
@@ -26,16 +28,18 @@ void server_name_free(struct site *site);
 /* True when @name is one of ours, in any case. */
 bool server_name_has_name(const struct site *site, const char *name);
 
-/* Show the node's certificate even when the user gave one. */
+/* Present the node's own certificate to clients, even if the user gave one with --http-cert. */
 void server_name_use_members(struct site *site);
 
-/* True when it speaks TLS: with the user's certificate, or where other machines reach it. */
+/* Return true if the server must use TLS: the user gave a certificate, or other machines can reach
+ * its address. */
 bool server_name_has_tls(const struct site *site);
 
 /* False while it needs a certificate and has none, as before the machine joins a cluster. */
 bool server_name_is_ready(struct site *site);
 
-/* A TLS session with the newest certificate. It must have been ready once. */
+/* Return a new OpenSSL session with the newest certificate, which the caller owns. Call it only if
+ * the server uses TLS and server_name_is_ready() has returned true. */
 struct ssl_st *server_name_new_tls(struct site *site);
 
 #endif

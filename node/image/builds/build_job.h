@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * build_job - a build that waits, runs or has just ended, with its newest output.
+ * build_job - queues image builds on this node, and keeps their newest output and their result for
+ * clients to read.
  *
  * Loop thread.
  */
@@ -14,20 +15,22 @@ struct caller;
 struct daemon;
 struct egress_rule;
 
-/* Queue a build of a copy of @order, whose result is called @name, and return its id (borrowed).
- * It may start from the images that @caller may use, and its steps are under a copy of @rule. NULL
- * when too many wait already. */
+/* Queue a build of @order (copied) for an image called @name, and return the job's id (borrowed).
+ * The build may start from the images that @caller may use. @rule (copied) limits its outgoing
+ * connections. Returns NULL if too many builds are waiting. */
 const char *build_job_start(struct daemon *d, const struct caller *caller,
                             const struct build_order *order, const char *name,
                             const struct egress_rule *rule);
 
-/* The job @id, or NULL. Valid until the loop goes on. */
+/* Return the job @id, or NULL. It is borrowed until the caller returns to the event loop. */
 struct build_job *build_job_find(const char *id);
 
 /* The stack that @job builds for. */
 const char *build_job_stack(const struct build_job *job);
 
-/* Take in @request, and fill in @ret, which the caller releases. False: there is no news. */
+/* Fill @ret with the output after request->offset, any request for the client's SSH agent, and the
+ * result once the build has ended. @request may also cancel the build or carry the agent's answer.
+ * Returns false if there is nothing new. The caller releases @ret in either case. */
 bool build_job_read(struct build_job *job, const struct build_read_request *request,
                     struct build_read_reply *ret);
 

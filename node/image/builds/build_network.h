@@ -14,10 +14,12 @@ struct network;
 struct recipe;
 struct store;
 
-/* Check that a build can join the network @name. */
+/* Return 0 if a build can join the network @name, ERR_NOTFOUND if there is no such network, or
+ * ERR_UNSUPPORTED if it is a macvlan network. */
 int build_network_check(struct store *store, const char *name, struct err *err);
 
-/* Add the running containers of @network to the extra hosts of @recipe. */
+/* Add the names and addresses of the services and running containers in @network to the build
+ * settings @recipe, as extra lines for /etc/hosts. */
 void build_network_add_hosts(struct store *store, const struct network *network,
                              struct recipe *recipe);
 

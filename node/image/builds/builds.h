@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * builds - the handlers of cluster/api/api_build.h.
+ * builds - handles the API calls that build images. Each @request is the method's request struct
+ * from cluster/api/api_build.h, and each handler answers its call @c, now or later.
  *
  * Builds run one after the other, on a thread that starts with the first. Loop thread.
  */
@@ -15,16 +16,17 @@ struct daemon;
 /* Answer build.find: ask all nodes what they have built and whether they can build. */
 void builds_find(struct api_call *c, const void *request);
 
-/* Answer build.start. */
+/* Answer build.start: check the request and the caller's rights, and queue the build. */
 void builds_start(struct api_call *c, const void *request);
 
-/* Answer build.read, once there is news. */
+/* Answer build.read, once the build has new output or has ended. */
 void builds_read(struct api_call *c, const void *request);
 
 /* At the daemon's start: remove what a build of the previous daemon left, in the background. */
 void builds_sweep(struct daemon *d);
 
-/* Answer @c and return false if its caller may not see @stack, or if no node can build yet. */
+/* Return true if the caller of @c may build for @stack on this node now. Otherwise answer @c with
+ * an error and return false. */
 bool builds_admit(struct api_call *c, const char *stack);
 
 #endif

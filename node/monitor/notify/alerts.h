@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * alerts - decides which findings a notifier must be told about.
+ * alerts - decides which findings (problems that `wherry status` shows) must be sent to a notifier,
+ * such as a webhook or a mail address.
  *
  * A finding is reported once it has lasted for rules.after_ms, and is resolved once it has been
  * gone for as long. Shorter gaps do not count, so a task that keeps crashing causes one message.
@@ -29,6 +30,7 @@ struct notice {
     size_t resolved_n;
 } RECORD(notice);
 
+/* One finding that this node has seen, with the first and the last time that it saw it. */
 struct sighting {
     char *key;
     char *legacy_key;
@@ -38,13 +40,15 @@ struct sighting {
 
 /* What this node has seen lately. Zeroed when it begins to watch. */
 struct sightings {
-    int64_t since_ms;
+    int64_t since_ms; /* when it began to watch */
     struct sighting *seen;
     size_t seen_n;
 } RECORD(sightings);
 
-/* Take @health into @sightings. @notice gets the problems and the resolved ones that are to be sent
- * now, and @open the alerts that are open after that. @quiet: these are quiet hours. */
+/* Record the findings of @health in @sightings. Append to the zeroed @notice the new and the
+ * resolved problems that @notifier must be sent now, and to the zeroed @open those that stay
+ * unresolved. The caller releases both. With @quiet (quiet hours), only broken things are sent, and
+ * only if rules.wake is set. */
 void alerts_judge(const struct notifier *notifier, const struct health_reply *health,
                   int64_t now_ms, bool quiet, struct sightings *sightings, struct notice *notice,
                   struct delivery *open);
@@ -52,7 +56,8 @@ void alerts_judge(const struct notifier *notifier, const struct health_reply *he
 /* Append a copy of @alert to a list. */
 void alerts_add(struct alert **list, size_t *n, const struct alert *alert);
 
-/* 1 when @now_ms is within @hours ("22:00-07:00") in @zone, else 0; ERR_INVALID for other text. */
+/* Return 1 if @now_ms is within @hours ("22:00-07:00") in the time zone @zone, and 0 if it is not
+ * or @hours is empty. Returns ERR_INVALID if @hours is malformed. */
 int alerts_is_quiet(const char *hours, const struct zone *zone, int64_t now_ms);
 
 #endif

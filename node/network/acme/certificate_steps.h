@@ -14,10 +14,13 @@
 
 struct daemon;
 
-/* Copy all that a chore for @host needs into @order. The site key must open now (sites_open). */
+/* Fill the zeroed @order with the keys, the stored certificate of @host (order->row) and the nodes'
+ * addresses. Check first that sites_open() succeeds; otherwise this aborts. */
 void cert_work_prepare(struct daemon *d, const char *host, struct order *order);
 
-/* Do a chore other than CHORE_ORDER and CHORE_ASK to order->row. */
+/* Carry out @chore on order->row, in memory only. @want describes the certificate that the routes
+ * need. CHORE_ORDER, CHORE_ASK and CHORE_REMOVE do nothing here. Returns 0, or a negative code with
+ * @err set. */
 int cert_work_run(struct daemon *d, enum chore chore, const struct want *want, struct order *order,
                   struct err *err);
 

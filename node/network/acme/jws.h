@@ -17,11 +17,13 @@ char *jws_hash(const char *text);
 /* The public half of @key as a JWK, in the form that RFC 7638 hashes. */
 char *jws_public_key(const EVP_PKEY *key);
 
-/* The body of a request to @url. Without an @account it carries the public key. */
+/* Return the body of an ACME request to @url: @payload and the CA's @nonce, signed with @key.
+ * @account is the account's URL. If it is NULL, the body carries the public key instead. */
 char *jws_sign(EVP_PKEY *key, const char *account, const char *nonce, const char *url,
                const char *payload);
 
-/* The proof that @key belongs to the external account @id (RFC 8555, section 7.3.4). */
+/* Return the proof that @key belongs to the external account @id (RFC 8555, section 7.3.4), for a
+ * request to @url. It is signed with the @mac_key that the CA gave out for that account. */
 char *jws_bind(const EVP_PKEY *key, const char *id, const void *mac_key, size_t mac_key_len,
                const char *url);
 

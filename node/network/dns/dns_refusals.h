@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * dns_refusals - the lookups that egress rules have refused on this node lately, for `why`.
+ * dns_refusals - records the DNS lookups that this node has refused because of egress rules (limits
+ * on outgoing connections), so that `wherry why` can show them.
  *
- * Kept in memory, for an hour and a few of each service. Loop thread.
+ * Entries are kept in memory for an hour, and only a few for each service. Loop thread.
  */
 #ifndef WHERRY_NODE_NETWORK_DNS_DNS_REFUSALS_H
 #define WHERRY_NODE_NETWORK_DNS_DNS_REFUSALS_H
@@ -19,15 +20,17 @@ enum {
 
 struct dns_refusal {
     int64_t service_id;
-    int64_t count;
-    int64_t first_ms; /* boot time */
+    int64_t count;    /* how often the service was refused @name */
+    int64_t first_ms; /* boot time of the first refusal */
     char name[EGRESS_NAME_SIZE];
 };
 
-/* Count a lookup of @name. Where there are too many, it takes the place of the oldest. */
+/* Count a refused lookup of @name by @service_id at the boot time @now_ms. If the list is full, a
+ * new entry replaces the oldest. */
 void dns_refusals_add(struct dns *dns, int64_t service_id, const char *name, int64_t now_ms);
 
-/* Those of the last hour, *@ret_n of them. Borrowed until the loop turns. @dns may be NULL. */
+/* Return the array of the *@ret_n entries of the last hour. It is borrowed until the caller returns
+ * to the event loop. A NULL @dns has none. */
 const struct dns_refusal *dns_refusals(struct dns *dns, int64_t now_ms, size_t *ret_n);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * auth_routes - the routes that forward-auth adds, and which routes remove identity headers.
+ * auth_routes - adds the internal routes for forward-auth, in which HAProxy asks an auth service
+ * whether to admit each request to a site.
  *
  * Each auth service gets a route for its checks, which no client can reach. Its host is
  * "STACK.SERVICE:PORT". Each site with a callback gets a route from that path to the auth service,
@@ -12,13 +13,14 @@
 
 #include "node/network/ingress/routes.h"
 
-/* Fill routes->auth from the state of @d, and complete routes->items. */
+/* Fill routes->auth from the state of @d. In routes->items, note which route answers each site's
+ * checks, and which identity headers must be removed from clients' requests. */
 void auth_routes_add(struct routes *routes, struct daemon *d);
 
-/* Free what that has added. */
+/* Free what auth_routes_add() has added to @routes. */
 void auth_routes_release(struct routes *routes);
 
-/* True if @route is one for checks. */
+/* Return true if @route is the internal one through which an auth service is asked. */
 bool auth_routes_is_check(const struct route *route);
 
 #endif

@@ -13,7 +13,10 @@ struct err;
 struct ingress_log_reply;
 struct runtime;
 
-/* Fill the empty @reply with the requests after the cursor @after. None when it does not run. */
+/* Fill the zeroed @reply, which the caller releases, with the requests that came after the cursor
+ * @after. Pass "" at first, and then the last reply->cursor. reply->gap is set if some may have
+ * been missed. Returns 0, also if HAProxy is not running, or a negative code if it does not
+ * answer. */
 int traffic_log(const struct runtime *rt, const char *after, struct ingress_log_reply *reply,
                 struct err *err);
 

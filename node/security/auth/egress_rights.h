@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * egress_rights - how an admin's egress rules (store/network/egress.h) bear on what a caller does.
+ * egress_rights - applies an admin's limits on outgoing connections (store/network/egress.h) when a
+ * caller deploys a stack or enters a container.
  *
  * Reads the store; loop thread.
  */
@@ -15,10 +16,12 @@ struct deploy_request;
 struct err;
 struct store;
 
-/* True if a deploy by @caller is to put its stack under the deployer role's rule. */
+/* Return true if a stack that @caller deploys must be marked as subject to the egress rule of the
+ * deployer role: @caller has that role, and all nodes support egress rules. */
 bool egress_rights_marks(struct store *store, const struct caller *caller);
 
-/* Add warnings about what an admin's rule takes away from the services of @request. */
+/* If an admin's rule restricts the stack of @request, append warnings to @reply that say which
+ * connections remain allowed and what its services lose. */
 void egress_rights_warn(struct store *store, const struct caller *caller,
                         const struct deploy_request *request, struct deploy_reply *reply);
 

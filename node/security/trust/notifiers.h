@@ -11,14 +11,16 @@
 struct daemon;
 struct seal_key;
 
-/* Seal @address for the notifier @name into @ret. */
+/* Encrypt @address, that of the notifier @name, with @key into @ret, which the caller releases. */
 void notifier_seal(const struct seal_key *key, const char *name,
                    const struct notify_address *address, struct sealed *ret);
 
-/* ERR_UNAVAILABLE, with what to do, when a restore has left @notifier without its address. */
+/* Return 0 if @notifier has an address. After a restore from a backup it may have none: then return
+ * ERR_UNAVAILABLE with a message that says how to add it again. */
 int notifier_check_address(const struct notifier *notifier, struct err *err);
 
-/* Open the address of @notifier. Fails while this node lacks the key. */
+/* Decrypt the address of @notifier into @ret, which the caller releases. Fails as
+ * notifier_check_address() does, and while this node lacks the cluster key. */
 int notifier_open(struct daemon *d, const struct notifier *notifier, struct notify_address *ret,
                   struct err *err);
 

@@ -12,12 +12,14 @@
 struct daemon;
 struct seal_key;
 
-/* Seal @access for the target @name into @ret. Any thread. */
+/* Encrypt @access, the credentials and recovery key of the target @name, with @key into @ret, which
+ * the caller releases. Any thread. */
 void offsite_target_seal(const struct seal_key *key, const char *name,
                          const struct offsite_access *access, struct sealed *ret);
 
-/* Open the access of @target. Fails while this node lacks the cluster key, and after a restore from
- * a file. The caller wipes @ret. */
+/* Decrypt the credentials and recovery key of @target into @ret, which the caller wipes. Fails
+ * while this node lacks the cluster key, and with ERR_UNAVAILABLE if a restore from a file has left
+ * the target without them. */
 int offsite_target_open(struct daemon *d, const struct offsite_target *target,
                         struct offsite_access *ret, struct err *err);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * standby_images - fetch the images of the services whose second copy is on this node.
+ * standby_images - fetch the images of the services whose replicated volume has its standby copy on
+ * this node.
  *
  * A failover then needs no download, and no image is lost with the only node that had it.
  *
@@ -12,16 +13,16 @@
 struct daemon;
 struct standby_images;
 
-/* @d must outlive the result. */
+/* Create the fetcher, and schedule its first pass. @d must outlive it. */
 struct standby_images *standby_images_new(struct daemon *d);
 
-/* Free what standby_images_new() returned. */
+/* Free @images, which must not be NULL, now or when its running download has ended. */
 void standby_images_free(struct standby_images *images);
 
-/* Services or volumes have changed. */
+/* Call this when services or volumes have changed. It schedules a pass soon. */
 void standby_images_on_change(struct standby_images *images);
 
-/* Begin to fetch, if that is due. */
+/* Call this periodically. If a pass is due, it starts pulling the images on a worker thread. */
 void standby_images_step(struct standby_images *images);
 
 #endif

@@ -19,10 +19,12 @@
 
 struct agent;
 
-/* Return true if another task has run the steps that are not per replica. */
+/* Return true if the task of the agent @a may skip the init containers that run once for all
+ * replicas, because another task has run them. */
 bool agent_steps_skips_shared(const struct agent *a);
 
-/* Step a->step was started, or found running. */
+/* Call this when init container a->step was started or found running. It turns off health checks,
+ * and reports the task as starting unless it is being suspended. */
 void agent_steps_on_started(struct agent *a);
 
 /* Put the title of step a->step before @message, which has room for @size bytes. */

@@ -8,10 +8,12 @@
 #include "runtime/image/image.h"
 #include "store/spec/spec.h"
 
-/* Append a copy of a spec to *@list for each image that @spec and its init containers run. */
+/* For each image that @spec and its init containers run, append a spec for image_prefetch() to the
+ * array *@list of *@n items. The caller frees it with record_free_list(). */
 void image_prefetch_list(const struct spec *spec, struct spec **list, size_t *n);
 
-/* Pull the image of @spec unless this node has it. This blocks. */
+/* Pull the image of @spec unless this node has it, and report to @progress with @arg meanwhile.
+ * This blocks. Returns 0, or a negative code with @err set. */
 int image_prefetch(struct runtime *rt, const struct spec *spec, image_progress_cb progress,
                    void *arg, struct err *err);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * task_variables - what a task with spec.expand can learn about itself, such as $(task.address).
+ * task_variables - computes variables such as $(task.address), which a task with spec.expand can
+ * use in its command and environment.
  *
  * The runtime puts the values in, with those of its secrets (runtime/container/expand_variables.h).
  * Pure; any thread.
@@ -10,12 +11,13 @@
 
 #include "store/model.h"
 
+/* The variables, as pairs of a name ("task.address") and a value. */
 struct task_facts {
     struct pair *list;
     size_t list_n;
 } RECORD(task_facts);
 
-/* All borrowed. */
+/* A task and where it runs. All fields are borrowed. */
 struct task_place {
     const struct task *task;
     const struct task *owner; /* whose network it is in: @task, unless that is a companion */
@@ -24,7 +26,8 @@ struct task_place {
     const char *node_address;
 };
 
-/* Fill @ret_facts, which owns what it holds. */
+/* Fill @ret_facts with task.name, task.slot, task.index, task.id, task.address, node.name,
+ * node.address, service.name and stack.name. The caller releases it with record_release(). */
 void task_facts_of(const struct task_place *place, struct task_facts *ret_facts);
 
 #endif

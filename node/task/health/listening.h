@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * listening - follow which of its ports a task has opened (struct task_ports).
+ * listening - tracks which of its ports a task listens on, in a->ports. @a is the agent, the state
+ * machine that runs the task.
  *
- * A new run is checked often until all are open, because its predecessor stays until then. Later
- * checks only look for problems (agent_problem.h). Loop thread.
+ * A new container is checked often until all are open, because the task that it replaces keeps
+ * running until then. Later checks only look for problems (agent_problem.h). Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_HEALTH_LISTENING_H
 #define WHERRY_NODE_TASK_HEALTH_LISTENING_H
@@ -13,13 +14,15 @@
 struct agent;
 struct port_check;
 
-/* A run of @a has started, and has no port open yet. */
+/* Call this when the container of @a has started. It marks all its ports as closed. */
 void listening_begin(struct agent *a);
 
-/* Return a new check of the ports of @a if one is due, or else NULL. */
+/* Return a new check of the ports of @a if one is due, or else NULL. The caller runs it with
+ * port_check_run(), passes it to listening_on_checked(), and frees it with port_check_free(). */
 struct port_check *listening_check_new(struct agent *a);
 
-/* Take in the result of that check. It may bring the next poll of @a forward. */
+/* Update the ports and problems of @a from the finished check @ports. This may bring the next poll
+ * of @a forward. */
 void listening_on_checked(struct agent *a, const struct port_check *ports);
 
 #endif

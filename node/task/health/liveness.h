@@ -1,22 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * liveness - the check that only restarts a run (spec.liveness). It has no say in whether the task
- * serves, and waits until the startup check has passed.
+ * liveness - a periodic check (spec.liveness) whose failure restarts a task's container. It has no
+ * say in whether the task gets traffic, and waits until the startup check has passed.
  *
- * Part of health.c, which calls all of this. Loop thread.
+ * Only health.c calls these functions. @a is the agent, the state machine that runs the task. Loop
+ * thread.
  */
 #ifndef WHERRY_NODE_TASK_HEALTH_LIVENESS_H
 #define WHERRY_NODE_TASK_HEALTH_LIVENESS_H
 
 struct agent;
 
-/* Plan the first check of this run, if the spec has one. */
+/* Call this when the container has started. It resets the count of failures, and sets
+ * a->liveness_due_ms to the time of the first check, or to 0 if the spec has none. */
 void liveness_begin(struct agent *a);
 
-/* Run the check, which is due. */
+/* Start a check in the background. Call this once a->liveness_due_ms has come. */
 void liveness_check(struct agent *a);
 
-/* Have the run restarted, because a check has failed with @message. */
+/* Report the task as unhealthy with @message, and have its container restarted. */
 void liveness_restart(struct agent *a, const char *message);
 
 #endif

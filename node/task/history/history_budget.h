@@ -18,13 +18,14 @@ enum {
     HISTORY_MIN_BYTES = 1 << 20, /* deleting so little would not help a full disk */
 };
 
+/* One ended task whose log is kept on this node. */
 struct history_share {
     int64_t stack_id;
     int64_t service_id;
     int64_t task_id; /* a lower one is older */
-    int64_t slot;
-    int64_t bytes; /* 0: it is to be deleted */
-    void *owner;   /* the caller's */
+    int64_t slot;    /* its replica's number */
+    int64_t bytes;   /* its size on disk; history_fit() lowers it, to 0 for deletion */
+    void *owner;     /* for the caller's own use */
 };
 
 /* Return how much a history of @held_bytes may keep on a disk with @free_bytes. That is a tenth of

@@ -13,7 +13,9 @@ struct daemon;
 struct fastpath;
 struct offload;
 
-/* Begin to serve @fast, which outlives the result. NULL if it has no descriptor yet. */
+/* Start handling the kernel's reports for @fast, which must outlive the result. The daemon stops
+ * and frees the result. Returns NULL, and does nothing, while fastpath_fd() of @fast is
+ * negative. */
 struct offload *offload_new(struct daemon *d, struct fastpath *fast);
 
 #endif

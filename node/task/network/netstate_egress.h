@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * netstate_egress - the egress rules in this node's network state (netstate.h). Loop thread.
+ * netstate_egress - adds the limits on containers' outgoing connections (egress rules) to the
+ * network configuration that this node is to apply (netstate.h). Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_NETWORK_NETSTATE_EGRESS_H
 #define WHERRY_NODE_TASK_NETWORK_NETSTATE_EGRESS_H
@@ -9,7 +10,9 @@ struct agent;
 struct daemon;
 struct netstate;
 
-/* Add the rules of the endpoints of @net, which were made from the list @agents. */
+/* Fill net->egress with the rules for the containers in net->endpoints, and take restricted
+ * containers out of their macvlan networks. @agents is the linked list of tasks from which the
+ * endpoints were made, in the same order. @net owns what is added. */
 void netstate_add_egress(struct netstate *net, struct daemon *d, const struct agent *agents);
 
 #endif

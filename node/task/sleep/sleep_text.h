@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sleep_text - what `why` says of a task with sleep. Pure.
+ * sleep_text - words the explanation that `wherry why` gives for a task that is frozen or stopped
+ * while idle (spec.sleep). Pure.
  */
 #ifndef WHERRY_NODE_TASK_SLEEP_SLEEP_TEXT_H
 #define WHERRY_NODE_TASK_SLEEP_SLEEP_TEXT_H
@@ -9,13 +10,14 @@ struct sleep_entry;
 struct sleep_spec;
 
 struct sleep_text {
-    const char *state; /* "sleeping", "waking" or "awake" */
-    int reason;        /* base/reason.h */
-    char *cause;       /* the caller frees it */
-    const char *advice;
+    const char *state;  /* "sleeping", "waking" or "awake" */
+    int reason;         /* a REASON_ code of base/reason.h */
+    char *cause;        /* why it is in that state; the caller frees it */
+    const char *advice; /* what the user can do, or ""; not to be freed */
 };
 
-/* Describe a task of a service with @spec. @entry is what its node says of it, or NULL. */
+/* Describe a task whose service has the sleep settings @spec. @entry is the status that its node
+ * has reported (sleep_status.h). NULL means that it is awake because it has traffic. */
 struct sleep_text sleep_describe(const struct sleep_spec *spec, const struct sleep_entry *entry);
 
 #endif

@@ -20,14 +20,15 @@ enum {
     WAKE_SHORT_PART = 10,   /* with less than this left, idle tasks sleep early */
 };
 
+/* A sleeping task that wants to wake. */
 struct wake_request {
-    void *owner;
-    int64_t since_ms;
-    int64_t bytes;  /* that it is expected to take */
-    bool is_needed; /* a task of its stack is awake, and may be waiting for it */
+    void *owner;      /* for the caller's own use */
+    int64_t since_ms; /* when it began to wait */
+    int64_t bytes;    /* the memory that it is expected to take */
+    bool is_needed;   /* a task of its stack is awake, and may be waiting for it */
     /* The result. */
-    bool admitted;
-    bool forced; /* it was admitted though it does not fit */
+    bool admitted; /* it may wake now */
+    bool forced;   /* it was admitted though it does not fit */
 };
 
 /* Sort @requests by priority, and admit some. @room must exclude the memory that tasks admitted

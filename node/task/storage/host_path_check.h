@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * host_path_check - what this node has at a host path.
+ * host_path_check - inspects a path on this machine that a service wants to bind-mount.
  *
  * It blocks, for long if a file server is gone: call it from a job.
  */
@@ -9,7 +9,9 @@
 
 #include "store/storage/host_path.h"
 
-/* Set the state and identity of @seen for its path. Symlinks are followed, as a mount does. */
+/* Examine seen->path, following symlinks as a mount does. Set seen->state to say whether it is
+ * missing, empty, has data, is a special file or does not respond. Set seen->identity to a number
+ * that identifies the file or directory, or to 0 if there is none or it is a system path. */
 void path_check(struct path_observation *seen);
 
 /* True when @mountinfo, the text of /proc/self/mountinfo, has a network file system as the mount

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * archive_transfer - streams archives in pieces between a client and an upload on any node, and
- * runs the jobs that create or read them. The request's state begins with a struct docker_transfer.
- * A failure answers the request. Loop thread.
+ * runs the jobs that create or read them. An upload is a temporary archive on a node. q->state must
+ * begin with a struct docker_transfer. On failure the client gets an error, and @then is not
+ * called. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_COMMON_ARCHIVE_TRANSFER_H
 #define WHERRY_NODE_FRONTEND_DOCKER_COMMON_ARCHIVE_TRANSFER_H
@@ -10,10 +11,10 @@
 #include "node/frontend/docker/common/stream.h"
 
 struct docker_transfer {
-    char node[64];
-    char upload[40];
-    char job[40];
-    char digest[DIGEST_TEXT]; /* of a job's image */
+    char node[64];            /* the node that has the upload and runs the job */
+    char upload[40];          /* the upload's id; "" while there is none */
+    char job[40];             /* the job's id */
+    char digest[DIGEST_TEXT]; /* of the image that the job has made, if any */
 
     /* Private. */
     int64_t offset;
@@ -26,14 +27,15 @@ struct docker_transfer {
  */
 void docker_receive(struct docker_request *q, docker_step_cb then);
 
-/* Call @verb, which begins a container.job on that node, and @then when the job has succeeded. */
+/* Call the API method @verb with @request to start a container job on the transfer's node. Call
+ * @then when the job has succeeded. */
 void docker_container_job(struct docker_request *q, const char *verb, const void *request,
                           docker_step_cb then);
 
 /* Answer with the archive that the job wrote. */
 void docker_send_upload(struct docker_request *q);
 
-/* For the release function: deletes the upload. */
+/* Delete the upload and free the buffer. Call this from the release function of @q. */
 void docker_transfer_release(struct docker_request *q);
 
 #endif

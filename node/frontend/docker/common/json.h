@@ -2,9 +2,9 @@
 /*
  * json - Docker's JSON, read as Go reads it: keys in any case, and null like a missing value.
  *
- * A path is keys joined by dots, "HostConfig.Memory". What is missing or of another type reads as
- * empty; to refuse wrong types in a request, use swarm_json.h.
- * What is read is borrowed; what is made is a new reference. Pure.
+ * A path is keys joined by dots, "HostConfig.Memory". A value that is missing or of another type
+ * reads as "", 0 or false; to refuse wrong types in a request, use swarm_json.h. Functions that
+ * take a path return borrowed values. The caller owns all other results. Pure.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_COMMON_JSON_H
 #define WHERRY_NODE_FRONTEND_DOCKER_COMMON_JSON_H
@@ -17,22 +17,25 @@ enum {
     DOCKER_ID_TEXT = 65,
 };
 
-/* The value at @path. */
+/* Return the value at @path in @object: as JSON (NULL if missing), or as a string, integer or
+ * bool. */
 json_t *docker_get(const json_t *object, const char *path);
 const char *docker_string(const json_t *object, const char *path);
 int64_t docker_int(const json_t *object, const char *path);
 bool docker_bool(const json_t *object, const char *path);
 
-/* Copies of a list of strings, or of a single one, as a record holds them. */
+/* Copy @list, a JSON array of strings or a single string, to a new array of *@ret_n strings, which
+ * is NULL if there are none. The caller frees each string and the array. */
 void docker_read_strings(const json_t *list, char ***ret_strings, size_t *ret_n);
 
-/* Copies of an object of strings, sorted by key. */
+/* Copy a JSON @object of strings to a new array of *@ret_n pairs, sorted by key. The caller frees
+ * the keys, the values and the array. */
 void docker_read_pairs(const json_t *object, struct pair **ret_pairs, size_t *ret_n);
 
 /* A string of any @text: NULL is "", and bytes that are not UTF-8 are replaced. */
 json_t *docker_text(const char *text);
 
-/* A list of strings, and an object of them. */
+/* Return the @n @strings as a JSON array, or the @n @pairs as a JSON object. */
 json_t *docker_strings(char *const *strings, size_t n);
 json_t *docker_pairs(const struct pair *pairs, size_t n);
 

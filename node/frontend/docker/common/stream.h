@@ -21,22 +21,27 @@ enum {
     DOCKER_RETRIES = 50, /* so a stream outlives the restart of another node's daemon */
 };
 
-/* Append output of @stream: in a frame, or as it is if it comes from a @tty. */
+/* Append the @len bytes at @data to @out as output of @stream (enum docker_stream). They get
+ * Docker's frame header unless @tty is set. */
 void docker_frame(struct buf *out, bool tty, int stream, const void *data, size_t len);
 
-/* Begin such output on a watched request. With @raw the connection is taken over, both ways. */
+/* Send the HTTP headers for such output. Call docker_watch() on @q first. With @raw, the connection
+ * carries raw bytes in both directions from then on. */
 void docker_begin_output(struct docker_request *q, bool tty, bool raw);
 
 /* True if @err is temporary, as when a node could not be reached. */
 bool docker_may_pass(const struct err *err);
 
-/* Read "1700000000.5" or an RFC 3339 time, as nanoseconds. "" is 0. */
+/* Parse "1700000000.5" or an RFC 3339 time into nanoseconds since 1970; "" gives 0. Returns false
+ * if @text is invalid. */
 bool docker_parse_time(const char *text, int64_t *ret_ns);
 
-/* Read the parameters since and until. False: @q was refused. */
+/* Parse the query parameters "since" and "until" likewise. If one is invalid, answer @q with an
+ * error and return false. */
 bool docker_read_period(struct docker_request *q, int64_t *ret_since_ns, int64_t *ret_until_ns);
 
-/* The first request after @after (NULL: of all) whose release function is @kind, or NULL. */
+/* Iterate over the open requests of the server of @q whose release function is @kind. Pass NULL as
+ * @after for the first, and then the previous result. Returns NULL after the last. */
 struct docker_request *docker_next_of(const struct docker_request *q,
                                       const struct docker_request *after, docker_step_cb kind);
 

@@ -10,8 +10,9 @@ struct docker_mac {
     char text[MAC_ADDRESS_TEXT];
 };
 
-/* Give @attachment the "MacAddress" of @json, an endpoint or a container's configuration, unless it
- * has one. An invalid address sets @err. */
+/* Copy the "MacAddress" of @json, Docker's settings of an endpoint or a container, to @attachment,
+ * the container's entry for one network. An address that is set already stays. An invalid one sets
+ * @err to ERR_INVALID. */
 void docker_mac_read(struct daemon *d, const json_t *json, struct attachment *attachment,
                      struct err *err);
 
@@ -20,8 +21,8 @@ void docker_mac_read(struct daemon *d, const json_t *json, struct attachment *at
 void docker_mac_warn(struct daemon *d, const json_t *json, const struct spec *spec,
                      json_t *warnings);
 
-/* The MAC address that @c has in its network number @i. Empty if it is stopped and asks for none.
- */
+/* Return the MAC address of @c in the network at index @i of its spec. The text is empty if @c is
+ * stopped and has not asked for an address. */
 struct docker_mac docker_mac_show(struct daemon *d, const struct docker_container *c, size_t i);
 
 #endif

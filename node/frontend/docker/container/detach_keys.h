@@ -9,9 +9,9 @@
 #include "base/base.h"
 
 struct docker_detach {
-    char keys[16];
-    size_t n;
-    size_t typed; /* of them, and held back */
+    char keys[16]; /* the sequence, one byte for each key */
+    size_t n;      /* its length */
+    size_t typed;  /* how many of its keys have been typed and are held back */
 };
 
 /* Parse a key sequence such as "ctrl-a,d" into @ret. "" means ctrl-p, ctrl-q. Fails with

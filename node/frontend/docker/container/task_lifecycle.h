@@ -3,8 +3,8 @@
  * task_lifecycle - stop, kill and start of a service's task through Docker's API.
  *
  * Backup tools take a successful stop for a stopped database. So the task stays stopped, in the
- * cluster's state, until it is started. Each function answers @q, whose container is such a task.
- * Loop thread.
+ * cluster's state, until it is started. q->container must be a service's task. Each function
+ * answers @q, also on failure. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_TASK_LIFECYCLE_H
 #define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_TASK_LIFECYCLE_H
@@ -13,10 +13,12 @@
 
 struct docker_request;
 
-/* Stop it, and answer when its node reports that nothing runs. @grace_ms as task.stop_grace_ms. */
+/* Stop the task, and answer when its node reports that nothing runs. @grace_ms is the time from the
+ * stop signal to the kill, and is stored as task.stop_grace_ms. Answers 409 if some node's release
+ * is too old for this. */
 void docker_task_stop(struct docker_request *q, int64_t grace_ms);
 
-/* Start a stopped one, and answer when it has run. */
+/* Start a task that was stopped, and answer once it has been started. */
 void docker_task_start(struct docker_request *q);
 
 #endif

@@ -11,8 +11,9 @@
 struct docker_request;
 struct err;
 
-/* Apply the "changes" parameters of @q to @config, an object with the keys of an image's config.
- * On failure some of them may have been applied. */
+/* Apply the "changes" query parameters of @q to @config, a JSON object with the keys of an image's
+ * config. Returns 0, or a negative code with @err set if an instruction is invalid. Earlier ones
+ * may have been applied by then. */
 int docker_apply_changes(const struct docker_request *q, json_t *config, struct err *err);
 
 #endif

@@ -7,8 +7,9 @@
 
 #include "node/frontend/docker/image/catalog.h"
 
-/* The entries of /images/json that pass q->filters, newest first, from a described catalog. NULL:
- * @q was refused. */
+/* Return the entries of GET /images/json that pass q->filters, newest first, as a new JSON array.
+ * Call docker_catalog_describe() (catalog.h) on @q first. If a filter is invalid, answer @q with an
+ * error and return NULL. */
 json_t *docker_images_of(struct docker_request *q);
 
 /* Config.Healthcheck of @image, or NULL if it has none. The caller owns it. */

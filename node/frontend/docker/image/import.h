@@ -7,7 +7,9 @@
 
 struct docker_request;
 
-/* The handler of POST /images/create with fromSrc. */
+/* Handle POST /images/create with the parameter fromSrc, which is "-" if the archive is the
+ * request's body. The parameters repo and tag name the image. This answers @q, now or later, also
+ * on failure. */
 void docker_import(struct docker_request *q);
 
 #endif

@@ -10,20 +10,23 @@
 
 #include "node/frontend/docker/common/request.h"
 
+/* Return how @name is used according to the index @uses. @kind is "network", "volume", "config",
+ * "secret" or "stack". */
 enum swarm_use {
     USE_NONE,
     USE_ENDING, /* only by services that are being removed */
     USE_LIVE,
 };
 
-/* A new index of all that services use. */
+/* Return an index of everything that services use, for swarm_use(). The caller owns it. */
 json_t *swarm_uses(struct daemon *d);
 
 /* Look a name up in it. @kind is "network", "volume", "config", "secret" or "stack". */
 enum swarm_use swarm_use(const json_t *uses, const char *kind, const char *name);
 
-/* True while only ending services use it, for a minute at most: the handler of @q is then called
- * again later. Takes q->state until it returns false. */
+/* Return true if only services that are being removed use @name. The handler of @q must then
+ * return, and is called again later. After a minute of waiting this returns false. It uses q->state
+ * until it returns false. */
 bool swarm_await_unused(struct docker_request *q, const char *kind, const char *name);
 
 /* An object that a Compose file created is removed with its stack, perhaps before `docker stack rm`
@@ -32,7 +35,8 @@ bool swarm_await_unused(struct docker_request *q, const char *kind, const char *
 void swarm_note_owned(const char *id);
 bool swarm_was_owned(const char *id);
 
-/* Answer a request to remove such a thing: done if all of @stack is being removed, else refused. */
+/* Answer @q, which asks to remove the object @name that belongs to @stack: 204 if all of the stack
+ * is being removed, and 409 otherwise. This removes nothing itself. */
 void swarm_remove_owned(struct docker_request *q, const char *kind, const char *name,
                         const char *stack);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * networks - the cluster's networks in Docker's forms. Loop thread.
+ * networks - converts the cluster's networks, and the labels of networks and volumes, to and from
+ * Docker's JSON. The caller owns all JSON that is returned. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_SWARM_NETWORKS_H
 #define WHERRY_NODE_FRONTEND_DOCKER_SWARM_NETWORKS_H
@@ -16,12 +17,13 @@
 /* The labels of a network or volume of @stack (NULL: none) as a new object. */
 json_t *docker_row_labels(const struct pair *labels, size_t n, const char *stack);
 
-/* When it was created; as far as known for one that no Docker client made. */
+/* Return the wall time at which the network or volume with these @labels was created. Without a
+ * valid NOTE_CREATED, return that of the stack @stack_id, or else of the cluster. */
 int64_t docker_row_created_ms(struct daemon *d, const struct pair *labels, size_t n,
                               int64_t stack_id);
 
-/* Replace an owned list by the Labels of q->body, the strings of @notes (or NULL), and
- * NOTE_CREATED. */
+/* Replace the allocated list *@labels of *@n pairs by the Labels of q->body, the members of the
+ * object @notes (which may be NULL), and NOTE_CREATED. A value of the wrong type sets @err. */
 void docker_row_read_labels(struct docker_request *q, json_t *notes, struct pair **labels,
                             size_t *n, struct err *err);
 
@@ -34,7 +36,8 @@ const char *docker_network_builtin(struct daemon *d, const char *text);
 /* @network as a new object, without its containers. */
 json_t *docker_network_json(struct daemon *d, const struct network *network);
 
-/* @address with the length of @prefix, as a new string; "" for none. */
+/* Return @address with the prefix length of the subnet @prefix, such as "10.0.0.5/24", as a JSON
+ * string. It is "" if either is missing. */
 json_t *docker_address_json(const char *address, const char *prefix);
 
 /* True for "bridge", "host" and "none". */

@@ -7,7 +7,8 @@
 
 #include "node/frontend/docker/common/request.h"
 
-/* Those that the caller sees and that pass q->filters, as a new array. Status.Node is the home. */
+/* Return the volumes that the client of @q may see and that pass q->filters, as a JSON array that
+ * the caller owns. Status.Node of each is the node that stores its data. */
 json_t *docker_volumes(struct docker_request *q);
 
 #endif
