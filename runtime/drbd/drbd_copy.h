@@ -25,15 +25,15 @@ struct drbd_copy {
 
 struct drbd_copy_info {
     bool exists;
-    int64_t bytes; /* as DRBD sees it, so an extension that was cut short is repeated */
-    int64_t reserved_bytes;
-    int64_t written_ms;
+    int64_t bytes;          /* as DRBD sees it, so an extension that was cut short is repeated */
+    int64_t reserved_bytes; /* the disk space that is set aside for the image file */
+    int64_t written_ms;     /* the modification time of the image file */
 };
 
 /* The path of @file in the directory of @copy; "" is the directory. The caller frees it. */
 char *drbd_copy_path(const struct runtime *rt, const struct drbd_copy *copy, const char *file);
 
-/* What there is of @copy on disk. */
+/* Return the size and age of the image file of @copy; all zeros if it does not exist. */
 struct drbd_copy_info drbd_copy_inspect(const struct runtime *rt, const struct drbd_copy *copy);
 
 /* True when it has a file system, and is not in the middle of a resync. */

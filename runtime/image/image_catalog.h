@@ -41,7 +41,7 @@ bool image_catalog_find(struct runtime *rt, const struct image_ref *ref, struct 
 /* The same for a name that is not parsed yet. */
 bool image_catalog_lookup(struct runtime *rt, const char *name, struct image_listing *ret);
 
-/* Note the pushed tags that are newer than that of @listed. */
+/* Add to @candidates the pushed tags of the repository of @listed that are newer than its tag. */
 void image_catalog_versions(struct runtime *rt, const struct image_listing *listed,
                             struct image_candidates *candidates);
 

@@ -14,7 +14,11 @@ struct buf;
 struct err;
 struct runtime;
 
-/* Make @out the window at @place of the file @fd, which is open for reading only. */
+/*
+ * Convert one part of the file @fd to tokens, and store that "window" in @out. @place says where
+ * the part starts: 0 for the first, and then the value at the end of the previous window. @fd is
+ * open for reading only.
+ */
 int image_gzip_tokens_unfold(const struct runtime *rt, int fd, int64_t place, struct buf *out,
                              struct err *err);
 
@@ -22,7 +26,10 @@ int image_gzip_tokens_unfold(const struct runtime *rt, int fd, int64_t place, st
 int image_gzip_tokens_of_blob(const struct runtime *rt, const char *digest, int64_t place,
                               struct buf *out, struct err *err);
 
-/* Make @out the bytes that @window stands for. ERR_INVALID: it is malformed. */
+/*
+ * Convert the @len bytes of @window back to the original bytes, and store those in @out.
+ * ERR_INVALID if the window is malformed.
+ */
 int image_gzip_tokens_fold(const struct runtime *rt, const void *window, size_t len,
                            struct buf *out, struct err *err);
 

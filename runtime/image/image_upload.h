@@ -32,7 +32,7 @@ struct image_upload {
 int image_upload_open(struct runtime *rt, const char *id, struct image_upload *ret,
                       struct err *err);
 
-/* Let others open it. Fine when it is closed. */
+/* Close and unlock @u, so that others can open it. Does nothing if it is closed already. */
 void image_upload_close(struct image_upload *u);
 
 /* Append to it. On a full disk, unused images are pruned. If that does not help, the upload is
@@ -47,7 +47,7 @@ int image_upload_finish(struct runtime *rt, const struct image_upload *u, const 
 /* Delete it. */
 void image_upload_cancel(struct runtime *rt, const struct image_upload *u);
 
-/* All steps at once, for @len bytes. */
+/* Store the @len bytes at @data as the blob @digest: open, write, finish and close in one call. */
 int image_upload_bytes(struct runtime *rt, const void *data, size_t len, const char *digest,
                        struct err *err);
 

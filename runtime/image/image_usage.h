@@ -12,10 +12,13 @@ struct runtime;
 
 struct image_usage {
     int64_t bytes;
-    int64_t files;
+    int64_t files; /* the number of files in the blob directory and in unpacked layers */
 };
 
-/* Count blobs and unpacked layers, each once. Layers are not walked: the index has their sizes. */
+/*
+ * Fill *@ret_usage with the size of all blobs and unpacked layers, each counted once. The sizes of
+ * layers come from the image index; this fails if that cannot be read.
+ */
 int image_usage(struct runtime *rt, struct image_usage *ret_usage, struct err *err);
 
 #endif

@@ -12,8 +12,8 @@ struct err;
 
 /* What is remembered of the conversation with the server. Starts zeroed. */
 struct mail_dialog {
-    bool opportunistic; /* TLS is used if it works */
-    bool greeted;
+    bool opportunistic;  /* TLS is used if it works */
+    bool greeted;        /* the server has answered at all */
     char recipient[128]; /* of the command that awaits its reply; "": that is no RCPT */
     char refusal[160];   /* the last reply that was an error */
     char refused[200];   /* "a@example.com: 550 no such user; ..." */

@@ -9,8 +9,10 @@
 
 struct in6_addr;
 
-/* Try 127.0.0.1, ::1, then the other local addresses. *@ret_fd does not block, and may still be
- * connecting. Returns 0 or -errno. */
+/*
+ * Connect to @port at 127.0.0.1, ::1, or else the other local addresses. *@ret_fd is a non-blocking
+ * socket that may still be connecting; the caller closes it. Returns 0 or -errno.
+ */
 int netdial(uint16_t port, int *ret_fd);
 
 /* The same for one given @address. */

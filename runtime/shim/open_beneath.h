@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* beneath - open a path that a container controls. For the shim and the daemon; any thread. */
+/* open_beneath - open a path that a container controls. For the shim and daemon; any thread. */
 #ifndef WHERRY_RUNTIME_SHIM_OPEN_BENEATH_H
 #define WHERRY_RUNTIME_SHIM_OPEN_BENEATH_H
 

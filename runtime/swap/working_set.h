@@ -35,7 +35,10 @@ void working_set_page_out(const struct runtime *rt, const char *id, const atomic
 /* Begin to read all private memory from swap. */
 void working_set_prefetch_all(const struct runtime *rt, const char *id);
 
-/* Which pages of the programs and libraries of container @id are in the page cache now. */
+/*
+ * Record which pages of the programs and libraries of container @id are in the page cache now. Free
+ * the result, which is never NULL, with cached_programs_free().
+ */
 struct cached_programs *cached_programs_read(const struct runtime *rt, const char *id);
 
 /* Begin to read them again. They are charged to this process then, so that they stay when a

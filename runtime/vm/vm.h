@@ -73,7 +73,7 @@ struct vm_host {
 /* The guest's kernel modules in the order they are loaded. NULL-terminated. */
 extern const char *const vm_modules[];
 
-/* The path of crun, or NULL. */
+/* Return the path of crun as a static string, or NULL if it is not installed. */
 const char *vm_find_crun(void);
 
 /* Find the binaries, and check that the kernel in @dir can be booted here. @err says what to do. */
@@ -90,7 +90,10 @@ bool vm_mount_has(json_t *mount, const char *option);
 /* True when it is a bind mount. */
 bool vm_mount_is_bind(json_t *mount);
 
-/* What the monitor needs: "mib", "cpus", the fields of @host, and the "guest"'s config.json. */
+/*
+ * Return a new JSON object with what the monitor needs to run the container's OCI @config: "mib",
+ * "cpus", the fields of @host, and the "guest"'s config.json.
+ */
 json_t *vm_machine_config(json_t *config, const struct vm_host *host);
 
 struct vm_jail {
@@ -98,7 +101,7 @@ struct vm_jail {
     bool kvm;
 };
 
-/* The jail's config.json for the container's @config. */
+/* Return the jail's config.json for the container's @config, as a new JSON object. */
 json_t *vm_jail_config(json_t *config, const struct vm_jail *jail);
 
 /* --- share.c ---------------------------------------------------------------------------------- */
@@ -179,7 +182,10 @@ int vm_agent_run(int stream, const struct vm_frame *request, struct err *err);
 /* Serve VM_DIAL until the connection ends. */
 int vm_agent_dial(int stream, uint16_t port, struct err *err);
 
-/* Serve VM_LIST. */
+/*
+ * Serve VM_LIST: send a VM_PROCESS frame to @stream for each of up to @max processes of the
+ * container, and then VM_EXITED.
+ */
 void vm_agent_list(int stream, uint32_t max);
 
 /* What the container uses now. */

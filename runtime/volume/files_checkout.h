@@ -13,13 +13,19 @@
 #include "base/fs/checkout_name.h"
 #include "base/fs/fileset.h"
 
-/* Move to *@ret_kept the entries of @old that neither @new nor @sent has. @sent is the set that the
- * checkout of @new sent last. */
+/*
+ * Find the files that a deploy must not delete: move the entries of @old that are in neither @new
+ * nor @sent to *@ret_kept, which the caller releases. @old lists the volume's files, @new is being
+ * deployed, and @sent is what the same checkout deployed last time.
+ */
 void files_checkout_split(struct fileset *old, const struct fileset *sent,
                           const struct fileset *new, struct fileset *ret_kept);
 
-/* Fill *@ret with copies of all entries of @new, and of those of @kept that still have a directory.
- * If that is more than a set may hold, with those of @new alone. */
+/*
+ * Fill *@ret, which the caller releases, with copies of all entries of @new, and of those of @kept
+ * whose parent directory is still in the result. If that is more than a set may hold, @kept is left
+ * out.
+ */
 void files_checkout_join(const struct fileset *new, const struct fileset *kept,
                          struct fileset *ret);
 

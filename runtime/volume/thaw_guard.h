@@ -14,10 +14,13 @@ struct runtime;
 
 struct thaw_guard {
     pid_t pid; /* 0: there is none */
-    int fd;
+    int fd;    /* a pipe to the guard, which closes if the daemon dies */
 };
 
-/* Guard the containers @ids, one a line. After thawing them, the guard deletes the file @note. */
+/*
+ * Start a guard for the containers whose IDs are the lines of @ids. If the daemon dies, the guard
+ * thaws them and then deletes the file at the path @note. End it with thaw_guard_stop().
+ */
 int thaw_guard_start(const struct runtime *rt, const char *ids, const char *note,
                      struct thaw_guard *ret, struct err *err);
 

@@ -22,7 +22,7 @@ int volumes_disk_check(const struct runtime *rt, struct err *err);
 /* Return true if @path is the directory of the volumes. */
 bool volumes_disk_is_at(const struct runtime *rt, const char *path);
 
-/* Go on with what is there now, as a person has chosen. */
+/* Forget the recorded disk, because a user has chosen to go on with the directory as it is now. */
 int volumes_disk_accept(const struct runtime *rt, struct err *err);
 
 #endif

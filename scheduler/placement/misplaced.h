@@ -12,7 +12,10 @@
 
 #include "scheduler/planner.h"
 
-/* Write the steps for all services. To be called after their plans are complete. */
+/*
+ * Add a move to the plan for each service that has such a task. Call this after all services have
+ * been planned. It adds nothing while the cluster is being upgraded.
+ */
 void misplaced_plan(struct planner *planner);
 
 #endif

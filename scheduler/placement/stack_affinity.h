@@ -12,8 +12,11 @@
 
 #include "scheduler/placement/filter.h"
 
-/* Refuse all but the best nodes for @demand, which says what a task needs, until its next task is
- * placed. The focus of @ledger, the plan's account of each node, must be on that service. */
+/*
+ * Mark all but the best nodes as refused in the affinity_verdicts() of the service of @demand,
+ * which says what its task needs. The marks last until the next task is placed. @ledger is the
+ * plan's account of each node, and must be focused on that service.
+ */
 void stack_home_prefer(const struct demand *demand, const struct ledger *ledger);
 
 #endif

@@ -8,8 +8,11 @@
 #include "scheduler/lookup.h"
 #include "store/replication/replication_size.h"
 
-/* The bytes that @node_id has for further copies, after those that it has yet to reserve. Negative
- * if these do not fit, and very large if the view does not know its disk. */
+/*
+ * Return the free bytes on the disk of node @node_id, less a safety margin and the space that the
+ * copies assigned to it have yet to reserve. The result is negative if those do not fit, and very
+ * large if the node's free space is not known.
+ */
 int64_t copy_disk_space_left(const struct lookup *lookup, int64_t node_id);
 
 #endif

@@ -27,7 +27,7 @@ bool slot_home(const struct lookup *lookup, const struct service *service, int64
 bool slot_is_pinned_to(const struct lookup *lookup, const struct service *service,
                        const struct task *task);
 
-/* Put @rows in the order that view.slot_data has. */
+/* Sort the @n @rows by name, which is the order that view.slot_data must have. */
 void slot_home_sort(struct slot_data *rows, size_t n);
 
 #endif

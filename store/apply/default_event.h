@@ -10,7 +10,10 @@
 struct apply;
 struct change;
 
-/* Call this after the handler of @change has succeeded. Does nothing for other changes. */
+/*
+ * Call this after the handler of @change has succeeded. It writes an event for @change, unless that
+ * has no author, wrote no rows, has its own event, or is only bookkeeping.
+ */
 void default_event_add(struct apply *apply, const struct change *change);
 
 #endif

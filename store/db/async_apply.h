@@ -15,15 +15,20 @@
 
 struct async_apply;
 
-/* Begin with the batch of the entry at @index. @batch is borrowed until the end. */
+/*
+ * Prepare to apply @batch, the @len bytes of encoded changes in the Raft log entry @index. @batch
+ * must stay valid until async_apply_end(), which frees the result. Only one may be under way.
+ */
 struct async_apply *async_apply_begin(struct store *store, int64_t index, const void *batch,
                                       size_t len);
 
-/* Do the work, once. Touches nothing that readers of the store do. */
+/* Apply the batch in the open transaction. Call it once; the store may be read meanwhile. */
 void async_apply_work(struct async_apply *aside);
 
-/* After the work: make it the state, call the watchers and free @aside. Results and failures are
- * those of store_apply(). */
+/*
+ * Call this after the work. It commits the transaction, calls the store's watchers and frees
+ * @aside. Results and failures are those of store_apply().
+ */
 int async_apply_end(struct async_apply *aside, struct change_result **ret_results, size_t *ret_n,
                     struct err *err);
 

@@ -11,7 +11,7 @@
 #define CLUSTER_NETWORK "wherry-cluster"
 
 enum {
-    CLUSTER_NETWORK_LEVEL = 10,
+    CLUSTER_NETWORK_LEVEL = 10, /* the cluster feature level from which deploys create it */
 };
 
 #endif

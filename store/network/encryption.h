@@ -8,7 +8,7 @@
 #include "store/model.h"
 
 enum {
-    ENCRYPTION_LEVEL = 10,
+    ENCRYPTION_LEVEL = 10, /* the cluster feature level that the setting requires */
 };
 
 /* Parse "auto", "on", "wan" or "off". ERR_INVALID for anything else. */

@@ -3,11 +3,14 @@
 #ifndef WHERRY_STORE_NETWORK_RESERVED_ADDRESS_H
 #define WHERRY_STORE_NETWORK_RESERVED_ADDRESS_H
 
-/* Begins the key of a network's label whose value is such an address. */
+/*
+ * A network reserves an address with a label whose key is this prefix followed by a name, and whose
+ * value is the address.
+ */
 #define RESERVED_ADDRESS_LABEL "wherry.docker.aux."
 
 enum {
-    RESERVED_ADDRESS_LEVEL = 10,
+    RESERVED_ADDRESS_LEVEL = 10, /* the cluster feature level that such labels require */
 };
 
 #endif

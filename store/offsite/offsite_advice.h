@@ -20,7 +20,10 @@ char *offsite_advice_dump(const char *database, const struct spec *spec);
 /* The advice for OFFSITE_WAL_FILE. */
 #define OFFSITE_WAL_ADVICE "mount its directory instead of the file, or its latest commits get lost"
 
-/* "add LINE to service NAME" for @item, which has a database. A new string. */
+/*
+ * Return "add to service NAME: LINE" for @item, which must have a database. LINE comes from
+ * offsite_advice_line(). The caller frees the result.
+ */
 char *offsite_advice(struct store *store, const struct offsite_item *item);
 
 #endif

@@ -21,8 +21,11 @@ struct dump_loader {
     bool is_partial; /* the dump is known to have only the databases that its command names */
 } RECORD(dump_loader);
 
-/* True when the dump of @backup can be loaded; the commands go to @ret unless that is NULL. False
- * without a dump command, and when there is no restore command and none can be inferred. */
+/*
+ * Return true if the dump of @backup can be loaded. Unless @ret is NULL, it then gets the commands;
+ * free them with record_release(). Returns false without a dump command, and when there is no
+ * restore command and none can be inferred.
+ */
 bool offsite_dump_loader(const struct backup_spec *backup, struct dump_loader *ret);
 
 #endif

@@ -16,8 +16,8 @@ enum {
 
 struct disk_use {
     char *stack;
-    int64_t bytes;
-    int64_t files;
+    int64_t bytes; /* the disk space that the stack uses on this node */
+    int64_t files; /* the number of its files there */
     int64_t stops; /* times that the node stopped tasks since the stack exceeded its quota */
     bool watched;  /* it has data here that the kernel does not limit */
 } RECORD(disk_use);

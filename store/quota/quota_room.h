@@ -17,10 +17,13 @@ struct store;
 /* A service under a memory quota. One that is under two has an entry for each. */
 struct quota_room {
     int64_t service_id;
-    bool fits_twice;
+    bool fits_twice; /* the quota has room for a task and its replacement at once */
 };
 
-/* The entries of all services, as a new array. Only reads the store. */
+/*
+ * Return the *@ret_n entries of all services under a memory quota, or NULL if there are none. The
+ * caller frees the array. Only reads the store.
+ */
 struct quota_room *quota_rooms_read(struct store *store, size_t *ret_n);
 
 #endif

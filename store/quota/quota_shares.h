@@ -19,7 +19,10 @@ void quota_shares_add(struct store *store, const char *stack, struct quota_amoun
 /* True if @limits has a share. */
 bool quota_has_shares(const struct quota_amounts *limits);
 
-/* Return the default of each share that no quota of @cover names. */
+/*
+ * Return the default limit for each of these resources that no quota in @cover limits. All other
+ * fields of the result are 0.
+ */
 struct quota_amounts quota_default_shares(const struct quota_cover *cover);
 
 #endif

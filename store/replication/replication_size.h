@@ -17,10 +17,16 @@ struct copy_bounds {
 /* Return the bounds of @volume. */
 struct copy_bounds copy_bounds_of(const struct volume *volume);
 
-/* The size for a new volume that is to hold @used_bytes. */
+/*
+ * Return the size in bytes for a new volume that is to hold @used_bytes, with room to grow, within
+ * @bounds.
+ */
 int64_t copy_first_size(int64_t used_bytes, struct copy_bounds bounds);
 
-/* The size that a volume of @size_bytes with @free_bytes left should have. */
+/*
+ * Return the size that a volume of @size_bytes should have now, within @bounds. It grows when
+ * @free_bytes, the space left in it, runs low.
+ */
 int64_t copy_next_size(int64_t size_bytes, int64_t free_bytes, struct copy_bounds bounds);
 
 /* The bytes that each copy of the replicated @volume has, or will have if it starts empty. */

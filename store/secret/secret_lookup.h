@@ -8,7 +8,10 @@
 
 #include "store/store.h"
 
-/* Read the newest version of secret @base that is marked as generated. ERR_NOTFOUND. */
+/*
+ * Read into @ret the newest generated version of the secret whose name without a version is @base.
+ * Free it with record_release(). ERR_NOTFOUND if there is none.
+ */
 int store_generated_secret(struct store *store, const char *base, struct content *ret);
 
 /* Read all versions of all age keys (age_key.h), oldest first. Free with record_free_list(). */

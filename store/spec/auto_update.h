@@ -21,16 +21,16 @@ enum version_step {
 } WORDS(version_step);
 
 struct auto_update {
-    char *schedule;  /* base/time/cron.h; "": never */
-    char *time_zone; /* "": UTC */
-    enum version_step only;
+    char *schedule;         /* base/time/cron.h; "": never */
+    char *time_zone;        /* "": UTC */
+    enum version_step only; /* the largest version change that an update may make */
     char *base; /* the image in the Compose file, once spec.image has moved on from it */
 } RECORD(auto_update);
 
 struct auto_update_state {
-    int64_t looked_ms;
-    char *problem; /* of that check */
-    char *tried;   /* image_digest of the last update: after a rollback it is not made again */
+    int64_t looked_ms; /* when the leader last checked for a newer image */
+    char *problem;     /* of that check */
+    char *tried;       /* image_digest of the last update: after a rollback it is not made again */
 } RECORD(auto_update_state);
 
 /* The leader has looked for a newer image. ERR_CONFLICT: the service was changed meanwhile. */

@@ -27,7 +27,10 @@ typedef void (*needs_find_cb)(const void *arg, const char *name, struct needs *t
 /* Append the depends_on of @spec to @to. */
 void needs_add(struct needs *to, const struct spec *spec);
 
-/* Return what a service with @spec needs. The caller releases it. */
+/*
+ * Return the dependencies of a service with @spec. @find is called with @arg for each migration
+ * among them, to add that one's dependencies. Free the result with record_release().
+ */
 struct needs needs_of(const struct spec *spec, needs_find_cb find, const void *arg);
 
 /* Return needs_of() a service of @stack, whose other services are read from @store. */

@@ -16,7 +16,10 @@ enum {
 /* ERR_INVALID unless @header can be sent as it is in the request of an HTTP probe. */
 int probe_header_check(const struct pair *header, struct err *err);
 
-/* Check all checks of @spec. @object begins the message. */
+/*
+ * Validate the health, liveness and startup checks of @spec. Returns 0, or an error for the first
+ * invalid setting. Its message begins with @object, which names the service.
+ */
 int health_checks_validate(const struct spec *spec, const char *object, struct err *err);
 
 /* True if a task of @spec runs a command as one of its checks. */

@@ -25,7 +25,7 @@ struct sidecars {
 /* True when @service is a sidecar of @partner, and neither is being removed. Pure. */
 bool sidecar_is_of(const struct service *service, const struct service *partner);
 
-/* The sidecars of @partner. */
+/* Return the sidecars of the service @partner. Free them with sidecars_release(). */
 struct sidecars sidecars_of(struct store *store, const struct service *partner);
 
 /* Free the list that sidecars_of() returned. */

@@ -37,7 +37,10 @@ struct sleep_spec {
 /* Why tasks of @spec cannot sleep, such as "a job", or NULL if they can. */
 const char *sleep_obstacle(const struct spec *spec);
 
-/* Check spec->sleep. @object begins the message. */
+/*
+ * Validate spec->sleep. ERR_INVALID for a bad setting or a service that cannot sleep, ERR_TOOBIG
+ * for too many ignored ports. The message begins with @object, which names the service.
+ */
 int sleep_spec_validate(const struct spec *spec, const char *object, struct err *err);
 
 #endif

@@ -26,8 +26,11 @@ struct moving_services {
     size_t list_n;
 } RECORD(moving_services);
 
-/* List the services that have to run where @volume is: those that mount it, and those that share a
- * pod or a network namespace with one of them. Global services stay where they are. */
+/*
+ * Fill @ret with the services that have to run where @volume is: those that mount it, and those
+ * that share a pod or a network namespace with one of them. Global services stay where they are.
+ * Free @ret with record_release().
+ */
 void volume_move_services(struct store *store, const char *volume, struct moving_services *ret);
 
 /* Return true if @service has a task that runs, and is meant to. */

@@ -15,7 +15,7 @@
 
 #include "store/offsite/offsite.h"
 
-/* List the stored operations, and then the conversions. The caller frees the list. */
+/* List the stored operations, and then the conversions. Free the list with record_free_list(). */
 void volume_operations_list(struct store *store, struct offsite_restore **ret, size_t *ret_n);
 
 /* Get the operation that is under way on the volume @name, or return false. A conversion counts

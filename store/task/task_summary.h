@@ -9,8 +9,11 @@
 
 struct task;
 
-/* Return a new string: @now, which describes @task and may be empty or NULL, followed by the task's
- * last failure. The failure is left out if @now begins with it. */
+/*
+ * Return "NOW; last failure: ..." for @task, which the caller frees. @now is text that says what
+ * the task is doing, and may be empty or NULL. The failure is left out if there is none, or if @now
+ * begins with it.
+ */
 char *task_summary(const struct task *task, const char *now);
 
 /* Return true if the last pull of the image of @task has failed, also while it is retried. */

@@ -11,7 +11,10 @@
 struct runtime;
 struct tree_size;
 
-/* Add those of container @id that are in its writable layer or on the volumes' file system. */
+/*
+ * Add to @size the deleted files that container @id still has open, if they are in its writable
+ * layer or on the volumes' file system. Each file counts once. Errors are ignored.
+ */
 void deleted_files_add(struct runtime *rt, const char *id, struct tree_size *size);
 
 #endif

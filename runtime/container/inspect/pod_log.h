@@ -17,8 +17,11 @@ struct runtime;
  * other error the old file stays in use. */
 int container_reopen_log(struct runtime *rt, const char *id, struct err *err);
 
-/* Before a start: create the log of @spec, if it has a path, and name it to the shim of
- * @state_dir. */
+/*
+ * Call this before a start. It creates the log file of @spec and writes its path into @state_dir,
+ * where the shim (the process that supervises the container) reads it. Does nothing if @spec has no
+ * log path. ERR_INVALID if the log is not a regular file.
+ */
 int pod_log_prepare(const struct container_spec *spec, const char *state_dir, struct err *err);
 
 #endif

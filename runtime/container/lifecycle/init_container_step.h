@@ -26,7 +26,10 @@ int container_start_step(struct runtime *rt, const char *id, int64_t run, int64_
 
 /* --- for run.c and state.c -------------------------------------------------------------------- */
 
-/* Complete @state, which was read from the shim's files, from the note. */
+/*
+ * Add the progress of the init containers, from the note on disk, to @state. The caller has read
+ * the rest of @state from the shim's files.
+ */
 void step_read(const struct runtime *rt, const char *id, struct container_state *state);
 
 /* Note that @step (0: the container's program) is next, and forget the exit and the layer of the

@@ -18,15 +18,22 @@ struct runtime;
  * container_end_start() or until this process dies. Returns the descriptor to pass to that
  * function, or an error code. */
 int container_begin_start(const struct runtime *rt, const char *id, struct err *err);
+/* Remove that mark, and close @fd. */
 void container_end_start(int fd);
 
 /* Wait up to @timeout_ms for the container's shim to exit. False if it is still alive. */
 bool container_wait_shim(const struct runtime *rt, const char *id, int timeout_ms);
 
-/* Use signal @number as the stop signal, if the current run is stopped within minutes. */
+/*
+ * Make signal @number the stop signal of the current run of container @id. The choice expires after
+ * some minutes.
+ */
 int container_choose_stop_signal(struct runtime *rt, const char *id, int number, struct err *err);
 
-/* The signal that stops it: the one that was chosen, its spec's, its image's, or SIGTERM. */
+/*
+ * Set *@ret_signal to the signal that stops container @id. That is the first that is set of: the
+ * one chosen above, its spec's, its image's, and SIGTERM.
+ */
 int container_stop_signal(struct runtime *rt, const char *id, int *ret_signal, struct err *err);
 
 /* The kill time that container_stop() recorded for @run in the state directory @dir; 0: none. */

@@ -13,16 +13,18 @@
 
 struct runtime;
 
-/* What a container was last seen to have. Zero it for each new run. */
+/* The file or directory that was last seen mounted in the container. Zero it for each new run. */
 struct mounted_directory {
     dev_t device;
     ino_t inode;
     bool is_file;
 };
 
-/* True when the running container @id has a file or directory at @target that is not the one at
- * @source on the host. False when that cannot be told. While @source is as in @seen, the container
- * is not looked at. */
+/*
+ * Return true if the running container @id has a file or directory at @target that is not the one
+ * at @source on the host. Returns false if that cannot be told. @seen is a cache that this call
+ * updates: while @source still matches it, the container is not inspected.
+ */
 bool mount_is_replaced(struct runtime *rt, const char *id, const char *source, const char *target,
                        struct mounted_directory *seen);
 

@@ -8,7 +8,10 @@
 #include <nghttp2/nghttp2.h>
 #include <string.h>
 
-/* nghttp2 copies both strings when the field is submitted. */
+/*
+ * Return a header field that points to @name and @value. Both must stay valid until the field is
+ * submitted, when nghttp2 copies them.
+ */
 static inline nghttp2_nv grpc_header(const char *name, const char *value)
 {
     return (nghttp2_nv){.name = (uint8_t *)name,

@@ -15,10 +15,13 @@
 
 struct grpc_workers;
 
-/* @service is borrowed. */
+/* Return a new pool of threads for @service, which must outlive it. */
 struct grpc_workers *grpc_workers_new(const struct grpc_service *service);
 
-/* After grpc_workers_stop() returned true, and the finished calls were taken. */
+/*
+ * Free the pool. Call this only after grpc_workers_stop() has returned true, and the finished calls
+ * have been taken.
+ */
 void grpc_workers_free(struct grpc_workers *workers);
 
 /* Have @call run. One that is canceled before its turn finishes without running. ERR_TOOBIG when

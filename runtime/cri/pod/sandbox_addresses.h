@@ -12,10 +12,13 @@
 struct err;
 struct sandbox_entry;
 
-/* After CNI ADD. */
+/* Save the addresses and routes of the pod @entry. Call this after CNI ADD has set them up. */
 int sandbox_addresses_save(const struct sandbox_entry *entry, struct err *err);
 
-/* Before a start, while none of its containers runs. */
+/*
+ * Put the saved addresses and routes back into the pod's network namespace. Call this before a
+ * container starts, while none of the pod's containers runs.
+ */
 int sandbox_addresses_restore(const struct sandbox_entry *entry, struct err *err);
 
 #endif

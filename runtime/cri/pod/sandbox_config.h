@@ -21,7 +21,7 @@ int sandbox_config_check(const CRI(PodSandboxConfig) *config, struct err *err);
 int sandbox_config_check_isolated(const CRI(PodSandboxConfig) *config, const char *handler, bool vm,
                                   struct err *err);
 
-/* Borrowed. */
+/* Return the namespace options of @config. The result points into @config. */
 const CRI(NamespaceOption) *sandbox_config_namespaces(const CRI(PodSandboxConfig) *config);
 
 /* Append the pod's /etc/resolv.conf; nothing if it is to have the host's. */
@@ -31,7 +31,11 @@ void sandbox_config_resolv_conf(const CRI(PodSandboxConfig) *config, struct buf 
  * to free. NULL if it is malformed, or belongs to neither the network nor the IPC namespace. */
 char *sandbox_config_sysctl_file(const char *name);
 
-/* Checks that a container's settings need too. @options and @selinux may be NULL. */
+/*
+ * Check the namespace @options or the @selinux options of a pod or a container; NULL passes.
+ * ERR_INVALID for a mode that is not allowed, ERR_UNSUPPORTED for user namespaces and for SELinux
+ * labels that ask for confinement.
+ */
 int config_check_namespaces(const CRI(NamespaceOption) *options, struct err *err);
 int config_check_selinux(const CRI(SELinuxOption) *selinux, struct err *err);
 

@@ -43,7 +43,9 @@ bool sandbox_files_are_ready(const struct sandbox_entry *entry);
 /* Remove that mark. */
 int sandbox_files_unmark(const struct sandbox_entry *entry, struct err *err);
 
-/* Remove all of it, however much there is. */
+/*
+ * Stop the holder of its PID namespace, and remove its namespaces and files. Missing ones are fine.
+ */
 int sandbox_files_remove(const struct sandbox_entry *entry, struct err *err);
 
 /* Make @dir a shared mount, as ip-netns(8) does, so that network add-ons in containers see the

@@ -19,6 +19,7 @@ struct layer_size {
     int64_t wall_ms; /* when it was measured */
 };
 
+/* Return an empty history, never NULL. Free it with cri_history_free(). */
 struct cri_history *cri_history_new(void);
 
 /* Cancels a running measurement. No other call may be in progress. NULL is fine. */

@@ -10,14 +10,20 @@
 
 #include "runtime/cri/common/call.h"
 
-/* One that is not running has only its attributes and its writable layer. */
+/*
+ * ContainerStats and ListContainerStats: report the resource usage of one container, or of those
+ * that match the filter. One that is not running has only its attributes and its writable layer.
+ */
 int cri_container_stats(struct cri_call *call, const CRI(ContainerStatsRequest) *request,
                         CRI(ContainerStatsResponse) *response, struct err *err);
 
 int cri_list_container_stats(struct cri_call *call, const CRI(ListContainerStatsRequest) *request,
                              CRI(ListContainerStatsResponse) *response, struct err *err);
 
-/* ERR_CONFLICT if the sandbox is not ready. One in the host's network has no network usage. */
+/*
+ * PodSandboxStats and ListPodSandboxStats: the same for pods. The first fails with ERR_CONFLICT if
+ * the sandbox is not ready. A pod in the host's network has no network usage.
+ */
 int cri_pod_sandbox_stats(struct cri_call *call, const CRI(PodSandboxStatsRequest) *request,
                           CRI(PodSandboxStatsResponse) *response, struct err *err);
 

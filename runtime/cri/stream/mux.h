@@ -76,9 +76,13 @@ struct mux {
     struct buf out;
 };
 
+/* Return a new mux that speaks SPDY. Free it with mux->ops->free(). */
 struct mux *spdy_new(void);
 
-/* With @base64, messages are text. With @can_end, the client can end a channel (version 5). */
+/*
+ * The same for WebSocket. With @base64, messages are base64 text. With @can_end, the client can end
+ * a channel (protocol version 5).
+ */
 struct mux *websocket_new(bool base64, bool can_end);
 
 #endif

@@ -24,9 +24,9 @@ struct layer_toc_piece {
 
 /* Begin with a zeroed one; free() @pieces. */
 struct layer_toc {
-    int64_t offset; /* of the table */
-    int64_t packed_bytes;
-    bool in_tar;
+    int64_t offset;                 /* of the table */
+    int64_t packed_bytes;           /* the compressed size of the table */
+    bool in_tar;                    /* the table is an entry of a tar archive, as in eStargz */
     struct layer_toc_piece *pieces; /* end to end, from 0 to @offset */
     size_t n;
 };

@@ -11,8 +11,10 @@
 struct err;
 struct settings;
 
-/* Report the digest of the tag in @name, NAME:TAG[@DIGEST]. If the tag stands for an index that has
- * DIGEST in it, that one is reported. */
+/*
+ * Report the digest of the tag in @name, NAME:TAG[@DIGEST]. If the tag stands for an index that has
+ * DIGEST in it, that one is reported. @folder_fd and @max_bytes are ignored, here and below.
+ */
 int newer_digest(const struct settings *settings, const char *name, int folder_fd,
                  int64_t max_bytes, struct err *err);
 

@@ -34,8 +34,8 @@ struct egress_history {
     int64_t service_id;
     struct egress_answer *answers;
     size_t answers_n;
-    int64_t burst_ms;
-    unsigned burst;
+    int64_t burst_ms; /* when the current period of EGRESS_BURST_MS began */
+    unsigned burst;   /* how many new addresses were added in that period */
 };
 
 /* Zeroed, it is empty. */

@@ -31,7 +31,10 @@ struct egress_block {
     uint64_t packets;
 };
 
-/* @main, the memory of the node's other table, must outlive it. */
+/*
+ * Return a new filter, never NULL. @main is what this process remembers of the node's main nftables
+ * table, and must outlive the filter.
+ */
 struct egress_filter *egress_filter_new(struct ruleset_memory *main);
 
 /* Free @filter, which must not be NULL. Its rules stay in the kernel. */
@@ -42,7 +45,10 @@ void egress_filter_free(struct egress_filter *filter);
 int egress_filter_sync(struct egress_filter *filter, struct netplan *plan,
                        const struct netaddresses *addresses, struct err *err);
 
-/* As egress_answers_add(). */
+/*
+ * Remember a copy of the DNS @answer for the service; egress_filter_commit() then tells the kernel.
+ * Returns false if the service has had too many new addresses lately.
+ */
 bool egress_filter_learn(struct egress_filter *filter, int64_t service_id,
                          const struct egress_answer *answer);
 

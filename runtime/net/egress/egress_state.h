@@ -9,10 +9,10 @@
 
 #include "base/net/egress_rule.h"
 
-/* A connection must pass both, in this order. */
+/* The two rules that limit a service's outgoing connections. Both must pass, in this order. */
 enum egress_layer {
-    EGRESS_ADMIN,
-    EGRESS_OWN,
+    EGRESS_ADMIN, /* the policy that an administrator has set */
+    EGRESS_OWN,   /* the rule in the service's own spec */
     EGRESS_LAYERS,
 };
 

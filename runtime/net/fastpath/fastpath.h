@@ -34,7 +34,7 @@ enum {
     FASTPATH_PAUSE_MS = 10, /* between two calls of fastpath_offload(), to limit its cost */
 };
 
-/* Nothing is loaded before the first container is there. */
+/* Return a new fast path, never NULL. It loads no eBPF program until there is a container. */
 struct fastpath *fastpath_new(void);
 
 /* Deletes the flows. The programs stay attached. NULL is fine. */

@@ -14,16 +14,22 @@ enum {
     FLOW_COUNTER_BITS = 10, /* of an index into the counters */
 };
 
-/* Connections whose keys have the same hash share one, which only makes reports less exact. */
+/*
+ * The packet counter by which "watch" finds busy connections. Connections whose keys have the same
+ * hash share one, which only makes reports less exact.
+ */
 struct flow_counter {
     uint64_t packets;
     uint64_t full_ns; /* when they last reached FLOW_PROGRAMS_BUSY */
 };
 
-/* Assemble the program "forward" into the empty @c. The maps of @programs must exist. */
+/*
+ * Write the eBPF instructions of "forward", which sends packets of known connections straight to
+ * their device, into the empty @c. The maps of @programs must exist.
+ */
 void flow_code_forward(struct ebpf_code *c, const struct flow_programs *programs);
 
-/* The same for "watch". */
+/* The same for "watch", the program that reports busy connections. */
 void flow_code_watch(struct ebpf_code *c, const struct flow_programs *programs);
 
 #endif

@@ -61,7 +61,10 @@ enum {
     TCP_CHECKSUM_IN_FRAME = ETH_HLEN + IP_BYTES + 16,
 };
 
-/* Copy @bytes from @offset in the packet to @at on the stack, or else go to LABEL_PASS. */
+/*
+ * Append eBPF instructions to @c that copy @bytes from @offset in the packet to @at on the stack,
+ * and jump to LABEL_PASS if that fails.
+ */
 static inline void copy_from_packet(struct ebpf_code *c, int offset, int at, int bytes)
 {
     ebpf_alu(c, BPF_MOV, R1, SKB);
@@ -72,7 +75,7 @@ static inline void copy_from_packet(struct ebpf_code *c, int offset, int at, int
     ebpf_jump_imm(c, BPF_JNE, R0, 0, LABEL_PASS);
 }
 
-/* Copy the other way, or else go to LABEL_DROP. */
+/* Append instructions that copy from the stack to the packet, and jump to LABEL_DROP on failure. */
 static inline void copy_to_packet(struct ebpf_code *c, int offset, int at, int bytes)
 {
     ebpf_alu(c, BPF_MOV, R1, SKB);
@@ -84,7 +87,7 @@ static inline void copy_to_packet(struct ebpf_code *c, int offset, int at, int b
     ebpf_jump_imm(c, BPF_JNE, R0, 0, LABEL_DROP);
 }
 
-/* At @label, the program returns @action. */
+/* Place @label here, and append instructions that return @action from the program. */
 static inline void end_with(struct ebpf_code *c, uint8_t label, int32_t action)
 {
     ebpf_label(c, label);

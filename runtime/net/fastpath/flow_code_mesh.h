@@ -21,13 +21,21 @@
 struct ebpf_code;
 struct flow_programs;
 
-/* False if this kernel cannot take part. Its flows then keep to the VXLAN device. */
+/* Return true on Linux 5.14 or later. On older kernels, all flows use the VXLAN device. */
 bool flow_code_mesh_is_supported(void);
 
-/* A step of "forward", for a packet that has a flow: pass its offer on to the reverse flow. */
+/*
+ * Append eBPF instructions to @c, the program "forward", at a point where it has found the packet's
+ * flow. If the packet says that its sender accepts IPv6, they mark the flow of the opposite
+ * direction, so that replies are sent as IPv6.
+ */
 void flow_code_note_offer(struct ebpf_code *c, const struct flow_programs *programs);
 
-/* The step after rewriting: send the packet as IPv6 if its flow may, and otherwise go on. */
+/*
+ * Append eBPF instructions to @c, after those that rewrite the packet. If the peer accepts IPv6,
+ * they convert the packet, send it to the WireGuard device and end the program. Otherwise the
+ * program continues with the next instruction.
+ */
 void flow_code_to_ipv6(struct ebpf_code *c);
 
 /* Assemble the program "translate" into the empty @c. The maps of @programs must exist. */

@@ -24,12 +24,17 @@ uint32_t flow_conntrack_idle_s(void);
 bool flow_conntrack_find(struct netlink *nl, const struct flow_key *key, uint32_t idle_s,
                          struct flow_key ret_keys[2]);
 
-/* Before it misses packets: let the entry accept sequence numbers beyond those it has seen. False
- * if it is gone. */
+/*
+ * Call this before the connection @key takes the fast path. It makes the entry accept sequence
+ * numbers beyond those it has seen. Returns false if the entry is gone.
+ */
 bool flow_conntrack_loosen(struct netlink *nl, const struct flow_key *key);
 
-/* Once it misses them: let it forget that it waits for an acknowledgement. Unless @idle_s is 0, it
- * expires that much later. False if it is gone. */
+/*
+ * Call this once the connection is on the fast path. It makes the entry forget that it waits for an
+ * acknowledgement and, unless @idle_s is 0, expire in @idle_s seconds. Returns false if the entry
+ * is gone.
+ */
 bool flow_conntrack_settle(struct netlink *nl, const struct flow_key *key, uint32_t idle_s);
 
 #endif

@@ -43,6 +43,7 @@ struct flow_programs {
 
 /* Create the maps and load the programs. They stay in the kernel while they are attached. */
 int flow_programs_new(struct flow_programs **ret, struct err *err);
+/* Close the descriptors and free @programs, which may be NULL. */
 void flow_programs_free(struct flow_programs *programs);
 
 /* Take the oldest report. False if there is none. */

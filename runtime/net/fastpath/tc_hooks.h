@@ -21,7 +21,10 @@ struct netdev;
 struct netdevs;
 struct netlink;
 
-/* Ask for the qdisc of our device @dev, which tc_hooks_sync() would add later. */
+/*
+ * Queue a request on @nl that adds the clsact qdisc to our device @dev; the caller flushes @nl.
+ * Without this call, tc_hooks_sync() adds the qdisc later.
+ */
 void tc_hooks_prepare(struct netlink *nl, const struct netdev *dev);
 
 /* Attach @programs where they are missing: to our devices among @devs, and to the device @link,

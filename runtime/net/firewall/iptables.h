@@ -23,8 +23,8 @@
 struct err;
 
 struct iptables_kind {
-    bool legacy;
-    bool six;
+    bool legacy; /* use iptables-legacy, not the nftables variant */
+    bool six;    /* IPv6, not IPv4 */
 };
 
 /* Add our missing rules to the chains of the table "filter" that drop by default. ERR_UNSUPPORTED

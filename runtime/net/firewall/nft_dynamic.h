@@ -26,14 +26,20 @@ void nft_dynamic_set(struct nft_batch *b, const struct nft_dynamic_set *set);
 /* Add a chain that is on no hook and is not loose, so that loose chains can go to it. */
 void nft_fixed_chain(struct nft_batch *b, const char *name);
 
-/* Add the key at @reg to @set, or begin its timeout again. Go on unless the set is full. */
+/*
+ * Append an expression to @rule that adds the key in register @reg to @set, or restarts its
+ * timeout. The rule stops matching if the set is full.
+ */
 void nft_dynamic_refresh(struct nftnl_rule *rule, const char *set, uint32_t reg);
 
-/* Add the key at @reg to @set with a counter, which counts this packet and each that nft_find()
- * finds there. Go on unless the set is full. */
+/*
+ * Append an expression to @rule that adds the key in register @reg to @set with a counter. That
+ * counts this packet and each that nft_find() finds there. The rule stops matching if the set is
+ * full.
+ */
 void nft_dynamic_count(struct nftnl_rule *rule, const char *set, uint32_t reg);
 
-/* Go on for @burst packets, and then for @per_minute. */
+/* Append a rate limit to @rule: it matches @burst packets, and then @per_minute a minute. */
 void nft_dynamic_limit(struct nftnl_rule *rule, uint32_t per_minute, uint32_t burst);
 
 /* Called for each element; with NULL before the first, and again if the listing starts over. */

@@ -64,8 +64,11 @@ void ruleset_egress_match_ports(struct nftnl_rule *rule, const struct egress_ent
 /* Limit @rule, which is for the family of @subnet, to destinations in it. */
 void ruleset_egress_match_subnet(struct nftnl_rule *rule, const struct network_prefix *subnet);
 
-/* What stands for @text, a rule or a name, of one layer of a service in the keys of the sets. It is
- * part of a SHA-256 digest, so that no tenant can choose a text that stands for another's. */
+/*
+ * Write to @out the ID that set keys use for @text, which is a rule or a DNS name in this @layer of
+ * the service. It is part of a SHA-256 digest, so that no tenant can choose a text that has the ID
+ * of another's.
+ */
 void ruleset_egress_id(int64_t service_id, enum egress_layer layer, const char *text,
                        unsigned char out[EGRESS_ID_BYTES]);
 

@@ -14,6 +14,10 @@
 struct egress_family {
     bool six;
     const struct match_family *match;
+    /*
+     * The sets inside and sites have those addresses of struct egress_plan, and closed has all
+     * ranges that are not the internet. ruleset_egress.h describes the others.
+     */
     const char *inside, *closed, *resolved, *active, *blocked, *sites;
 };
 extern const struct egress_family egress_families[2];
@@ -25,7 +29,10 @@ extern const char *const egress_layer_maps[EGRESS_LAYERS];
 void ruleset_egress_chain_name(const struct egress_service *service, enum egress_layer layer,
                                char out[NFT_KEY_MAX]);
 
-/* Add all sets, after the chains that they lead to. */
+/*
+ * Append all sets and maps of @plan to the batch @b, which must already have the chains that the
+ * maps lead to.
+ */
 void ruleset_egress_build_sets(struct nft_batch *b, const struct egress_plan *plan);
 
 #endif

@@ -20,7 +20,10 @@
 struct netplan;
 struct nft_batch;
 
-/* Add them, after the sets of ruleset_sets.h. Without a mesh there is only mesh_source. Pure. */
+/*
+ * Append these chains to the batch @b, after the sets of ruleset_sets.h. Without a mesh it adds
+ * only mesh_source, and that only if the node has peers. Pure.
+ */
 void ruleset_build_mesh(struct nft_batch *b, const struct netplan *plan);
 
 /* Add rules to the prerouting @chain that accept WireGuard's packets from the link, and all that

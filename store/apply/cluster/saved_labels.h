@@ -17,7 +17,10 @@ void saved_labels_add(struct cluster *cluster, const char *name, const struct no
  * feature level 10. */
 void saved_labels_keep(struct apply *apply, const struct node *node);
 
-/* Give @node, which is joining, the labels that were kept for its name. */
+/*
+ * Give @node, which is joining, the labels that were kept for its name, and remove them from the
+ * cluster's row. The caller writes the row of @node.
+ */
 void saved_labels_return(struct apply *apply, struct node *node);
 
 #endif

@@ -8,7 +8,7 @@
 
 #include "store/apply/apply.h"
 
-/* The data on the node @node_id no longer counts against any quota. */
+/* Delete the report of node @node_id, so that its data no longer counts against any quota. */
 void disk_report_on_node_removed(struct apply *apply, int64_t node_id);
 
 #endif

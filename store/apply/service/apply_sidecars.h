@@ -5,7 +5,10 @@
 
 #include "store/apply/apply.h"
 
-/* Give @sidecar the replica count of @partner, and write it if that is a change. */
+/*
+ * Give @sidecar the replica count of @partner, the service that it is part of. If the count
+ * changes, this writes the row of @sidecar and an event.
+ */
 void sidecar_follow_count(struct apply *apply, struct service *sidecar,
                           const struct service *partner);
 
