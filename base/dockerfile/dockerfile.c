@@ -115,7 +115,8 @@ static int read_heredocs(struct parser *p, struct instruction *step, struct err 
         if (!name || strchr(name, ')') || isdigit((unsigned char)*name))
             continue; /* a shift: $((1 << 4)) */
         if (step->heredocs_n == DOCKERFILE_PARTS_MAX)
-            return dockerfile_error(&p->file, step->line, err, "too many here-documents");
+            return dockerfile_error(&p->file, step->line, err,
+                                    "too many here-documents in one instruction");
         struct heredoc *doc = &LIST_ADD(step->heredocs);
         *doc = (struct heredoc){.name = dockerfile_expand(name, &(struct build_scope){0}, true),
                                 .quoted = strpbrk(name, "'\"\\") != NULL,
@@ -137,7 +138,8 @@ static int read_instruction(struct parser *p, const char *text, struct instructi
                                 str_or_empty(step->keyword));
     while (str_starts(text, "--")) {
         if (step->flags_n == DOCKERFILE_PARTS_MAX)
-            return dockerfile_error(&p->file, step->line, err, "too many options");
+            return dockerfile_error(&p->file, step->line, err,
+                                    "too many options in one instruction");
         LIST_ADD(step->flags) = dockerfile_word(&text);
     }
     step->rest = str_copy(text);

@@ -140,7 +140,9 @@ int fileset_parse(const char *data, size_t len, struct fileset *ret, struct err 
     int64_t offsets[FILESET_PACKS] = {0}, bytes = 0;
     const size_t magic = strlen(FILESET_MAGIC);
     if (len <= magic || memcmp(data, FILESET_MAGIC, magic) != 0)
-        return err_set(err, ERR_CORRUPT, "the file list has an unknown format");
+        return err_set(
+            err, ERR_CORRUPT,
+            "the file list has an unknown format: it is damaged, or from a newer release");
     for (const char *at = data + magic, *end = data + len; at < end;) {
         cleanup_free char *numbers = take_string(&at, end);
         cleanup_free char *path = take_string(&at, end);
@@ -207,6 +209,7 @@ int fileset_copy(int from, int64_t offset, int64_t len, int to, const char *dige
     if (failed)
         return err_errno(err, failed, "copy");
     if (len > 0 || (digest && strcmp(found, digest) != 0))
-        return err_set(err, ERR_CORRUPT, "the content does not match its digest");
+        return err_set(err, ERR_CORRUPT,
+                       "the content does not match its digest: the file was changed or damaged");
     return 0;
 }

@@ -214,7 +214,7 @@ static int unpack_record(struct decoder *d, const struct record_type *type, void
     struct scan_head map = take_head(d);
     size_t next = 0; /* no field from here on was given yet */
     if (map.kind != SCAN_MAP)
-        return err_set(d->err, ERR_CORRUPT, "%s: not a map", type->name);
+        return err_set(d->err, ERR_CORRUPT, "%s: not a map of fields", type->name);
     if (++d->depth > RECORD_DEPTH_MAX)
         return err_set(d->err, ERR_CORRUPT, "%s: nested too deeply", type->name);
     for (uint64_t n = 0; n < map.value; n++) {

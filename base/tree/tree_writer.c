@@ -182,7 +182,7 @@ static int write_data(struct tree_writer *w, const struct tree_item *item, struc
 static int defer_directory(struct tree_writer *w, const struct tree_item *item, struct err *err)
 {
     if (w->directories.len > DIRECTORIES_BYTES_MAX)
-        return err_set(err, ERR_TOOBIG, "there are too many directories");
+        return err_set(err, ERR_TOOBIG, "there are too many directories to copy");
     tree_item_encode(item, &w->directories);
     return 0;
 }

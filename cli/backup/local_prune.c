@@ -166,7 +166,8 @@ static int run_restic(const struct local_prune *prune, const char *command,
                           : err_set(err, ERR_FAILED, "'restic %s' failed; it is safe to try again",
                                     command);
     if (ret_json && !(*ret_json = json_loads(str_or_empty(out.data), 0, NULL)))
-        return err_set(err, ERR_FAILED, "'restic %s' printed invalid JSON", command);
+        return err_set(err, ERR_FAILED,
+                       "cannot prune the backups: 'restic %s' printed invalid JSON", command);
     return 0;
 }
 
@@ -216,10 +217,14 @@ static int check_remaining(const struct local_prune *prune, const json_t *before
         const bool goes = chosen < n && str_equal(ids[chosen], id);
         chosen += goes;
         if (goes && json_object_get(left, id))
-            rv = err_set(err, ERR_DENIED, "these credentials cannot delete backups");
+            rv = err_set(err, ERR_DENIED,
+                         "these credentials cannot delete backups, so the old ones are still in "
+                         "the repository");
         else if (!goes && !json_object_get(left, id))
             rv = err_set(err, ERR_FAILED,
-                         "backup %.8s has gone missing: run 'wherry backup verify'", id);
+                         "backup %.8s has gone missing, although pruning was to keep it: run "
+                         "'wherry backup verify'",
+                         id);
     }
     json_decref(left);
     json_decref(after);

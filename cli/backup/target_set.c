@@ -46,7 +46,9 @@ static int read_settings(const struct set_options *o, struct offsite_set_request
     const char *const texts[] = {o->name, o->key_out, o->schedule, o->zone, o->limit};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         if (str_equal(texts[i], ""))
-            return err_set(err, ERR_INVALID, "the value of an option must not be empty");
+            return err_set(
+                err, ERR_INVALID,
+                "the value of an option must not be empty: give it one, or omit the option");
     if (o->key_out && o->access.key_file)
         return err_set(err, ERR_INVALID, "--key-file and --key-out cannot be used together");
     if (str_equal(o->key_out, "-"))

@@ -311,7 +311,9 @@ static int find(struct run *run, struct build_find_reply *ret, struct err *err)
     if (rv < 0)
         return rv;
     if (ret->found_n != run->n)
-        return err_set(err, ERR_CORRUPT, "incomplete build information from the node");
+        return err_set(
+            err, ERR_CORRUPT,
+            "incomplete build information from the node: cannot tell which images need building");
     for (size_t i = 0; i < run->n; i++)
         run->units[i].found = &ret->found[i];
     return 0;

@@ -21,7 +21,7 @@ int git_get(struct cli *cli, const char *name, struct git_source_info *ret, stru
     if (cli_call(cli, "git.list", &(struct name_request){(char *)(uintptr_t)name}, &list, err) < 0)
         return err->code;
     if (list.sources_n != 1)
-        return err_set(err, ERR_CORRUPT, "the node's reply has no git source");
+        return err_set(err, ERR_CORRUPT, "the node's reply has no git source of that name");
     record_copy(&git_source_info_type, &list.sources[0], ret);
     return 0;
 }

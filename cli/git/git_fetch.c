@@ -204,7 +204,8 @@ static int read_commit(const struct git_order *order, struct git_outcome *outcom
     cleanup_free char *parent = str_printf("\nparent %s\n", str_or_empty(row->deployed));
     if (run(GIT("cat-file", "commit", row->commit), &object, err) < 0) {
         outcome->moved = true;
-        return err_set(err, ERR_UNAVAILABLE, "%.100s is no longer at commit %.7s",
+        return err_set(err, ERR_UNAVAILABLE,
+                       "%.100s is no longer at commit %.7s: it changed during the fetch",
                        git_ref_short(row->ref), row->commit);
     }
     char *body = object.data ? strstr(object.data, "\n\n") : NULL;

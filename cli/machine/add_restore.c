@@ -48,7 +48,8 @@ static int ask(struct machine *m, const char *const *step, struct cluster_restor
     json_t *root = json_loads(str_or_empty(out.data), 0, NULL);
     const json_t *info = json_array_get(root, 0);
     int rv = info ? record_from_json_value(&cluster_restore_info_type, info, ret, err)
-                  : err_set(err, ERR_CORRUPT, "unexpected output from 'wherry cluster restore'");
+                  : err_set(err, ERR_CORRUPT,
+                            "unexpected output from 'wherry cluster restore' on the machine");
     json_decref(root);
     return rv;
 }

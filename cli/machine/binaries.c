@@ -248,7 +248,9 @@ int binaries_stage(const struct binaries *p, struct machine *m, struct err *err)
     const char *only = *m->facts.kind ? m->facts.kind : *m->facts.apt ? NULL : "archive";
     bool runs = false;
     if (str_equal(only, "image"))
-        return err_set(err, ERR_NOTFOUND, "the binaries are part of the machine's OS image");
+        return err_set(
+            err, ERR_NOTFOUND,
+            "the binaries are part of the machine's OS image, and cannot be replaced on their own");
     if (check_space(m, err) < 0)
         return err->code;
     for (size_t k = 0; k < ARRAY_SIZE(kinds); k++)

@@ -80,7 +80,7 @@ int bundle_deploy(struct cli *cli, const char *root, struct err *err)
         record_decode(&compose_project_type, bytes.data, bytes.len, true, &project, err) < 0)
         return err_wrap(err, "read the bundle's stack (is it from a newer release?)");
     if (!project.name || project.builds_n > 0)
-        return err_set(err, ERR_CORRUPT, "the bundle's stack is corrupt");
+        return err_set(err, ERR_CORRUPT, "the bundle's stack is corrupt, so it cannot be deployed");
     for (size_t i = 0; i < project.services_n; i++)
         if (check_mounts(&project.services[i].spec, root, err) < 0)
             return err->code;

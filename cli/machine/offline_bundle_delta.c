@@ -160,7 +160,8 @@ static int read_header(FILE *in, struct header *h, struct err *err)
 {
     char format[64];
     if (!read_line(in, format, sizeof(format)) || !str_equal(format, FORMAT))
-        return err_set(err, ERR_UNSUPPORTED, "the bundle is from a newer release");
+        return err_set(err, ERR_UNSUPPORTED,
+                       "the bundle is from a newer release of Wherry than this one");
     bool good = read_line(in, h->base_digest, sizeof(h->base_digest)) &&
                 read_line(in, h->digest, sizeof(h->digest)) &&
                 read_line(in, h->base_name, sizeof(h->base_name));

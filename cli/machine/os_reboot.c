@@ -87,7 +87,7 @@ static int await_outcome(const struct os_reboot *r, struct machine *m, const cha
     for (bool warned = false;; sleep(POLL_SECONDS)) {
         int rv = os_slots_read(m, now, err);
         if (rv == 0 && str_equal(now->boot_id, old_boot_id)) {
-            rv = err_set(err, ERR_TIMEOUT, "it has not rebooted");
+            rv = err_set(err, ERR_TIMEOUT, "it has not rebooted in time");
         } else if (rv == 0 && now->on_trial) {
             machine_say(m, "%s is on trial", now->running.version);
             rv = err_set(err, ERR_TIMEOUT,

@@ -106,7 +106,8 @@ int os_update_open(const char *directory, struct os_update *ret, struct err *err
     if (!copy_word(&manifest, "VERSION", u.offer.version, sizeof(u.offer.version)) ||
         !copy_word(&manifest, "ARCH", u.offer.architecture, sizeof(u.offer.architecture)) ||
         !copy_word(&manifest, "WHERRY", u.wherry, sizeof(u.wherry)))
-        return err_set(err, ERR_CORRUPT, "the update's manifest is damaged");
+        return err_set(err, ERR_CORRUPT,
+                       "the update's manifest is damaged: copy or build the OS update again");
     u.built_ms = number(&manifest, "BUILT") * 1000;
     cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)

@@ -72,9 +72,9 @@ static int stage(struct machine *m, void *arg, struct err *err)
 {
     const struct upgrade *u = arg;
     if (!*m->facts.kind || !*m->facts.pid)
-        return err_set(
-            err, ERR_UNSUPPORTED,
-            "the daemon is stopped, or was not started by systemd or 'wherry machine add'");
+        return err_set(err, ERR_UNSUPPORTED,
+                       "cannot upgrade: the daemon is stopped, or was not started by systemd or "
+                       "'wherry machine add'");
     if (binaries_stage(&u->programs, m, err) < 0)
         return err->code;
     if (strverscmp(m->staged->version, m->facts.version) < 0 && !u->options->downgrade)

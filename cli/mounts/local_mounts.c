@@ -139,7 +139,8 @@ static void spread(struct local_mounts *b, const struct source *s)
             files_spread(b->cli, &s->scan, b->look.members[i], &why) == 0)
             return;
     if (b->look.members_all > 1)
-        cli_warn("only %s has %s for now: %s", b->look.node, s->name, why.msg);
+        cli_warn("only %s has %s for now, because the upload to a second node failed: %s",
+                 b->look.node, s->name, why.msg);
 }
 
 static int send_source(struct local_mounts *b, struct source *s, struct err *err)

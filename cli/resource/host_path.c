@@ -108,7 +108,8 @@ static int run_home(struct cli *cli, const void *options, int words_n, char **wo
     const struct path_home_request request = {words[0], words_n > 1 ? words[1] : NULL};
     (void)options;
     if (request.node && !*request.node)
-        return err_set(err, ERR_INVALID, "the node name is empty");
+        return err_set(err, ERR_INVALID,
+                       "the node name is empty: name a node, or omit the argument");
     if (cli_call(cli, "path.home", &request, &(struct empty){0}, err) < 0)
         return err->code;
     if (request.node)

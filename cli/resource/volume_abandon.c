@@ -70,8 +70,8 @@ static int abandon_restore(const struct abandoning *a, const struct restore_info
                        r->name);
     if (r->failures == 0 && !a->options->force)
         return err_set(err, ERR_CONFLICT,
-                       "the data of %.100s is on its way (see 'wherry status'); to cancel its "
-                       "restore and start without it, add --force",
+                       "the data of %.100s is on its way from a backup (see 'wherry status'); to "
+                       "cancel its restore and start without it, add --force",
                        r->name);
     if (cli_call(a->cli, "offsite.cancel", &request, &reply, err) < 0)
         return err->code;

@@ -105,9 +105,9 @@ static int run_old_restore(struct cli *cli, const void *options, int words_n, ch
                                                    .entry = v.old.entry,
                                                    .force = true};
     if (!*str_or_empty(request.volume))
-        return err_set(
-            err, ERR_INVALID,
-            "its service was removed: deploy that again, or name a volume to restore it into");
+        return err_set(err, ERR_INVALID,
+                       "this old data has no volume to return to, because its service was removed: "
+                       "deploy that again, or name a volume to restore it into");
     if (cli_call(cli, "volume.replace", &request, &started, err) < 0 ||
         volume_await_replacement(cli, &started, err) < 0)
         return err->code;

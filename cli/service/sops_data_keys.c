@@ -26,7 +26,8 @@ int data_keys_unwrap(void *data, const struct pair *keys, size_t n,
     if (rv < 0)
         return rv;
     if (n == 0 || reply.data_key.len != SOPS_KEY_BYTES)
-        return err_set(err, ERR_CORRUPT, "the node sent an invalid data key");
+        return err_set(err, ERR_CORRUPT,
+                       "the node sent an invalid data key, so the sops file stays encrypted");
     struct data_key *key = &LIST_ADD(all->known);
     key->armored = str_copy(keys[0].value);
     memcpy(key->bytes, reply.data_key.data, SOPS_KEY_BYTES);

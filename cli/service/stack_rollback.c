@@ -150,7 +150,8 @@ int stack_rollback_choose(const struct history_reply *histories, size_t n,
 {
     for (size_t i = 0; i < n; i++)
         if (histories[i].revisions_n == 0 || !histories[i].name)
-            return err_set(err, ERR_CORRUPT, "the node sent an empty history");
+            return err_set(err, ERR_CORRUPT,
+                           "cannot roll back: the node sent an empty history for a service");
     cleanup_free struct service *services = services_of(histories, n);
     const int64_t at_ms = find_moment(histories, services, n);
     cleanup_free const struct revision_info **results =

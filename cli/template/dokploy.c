@@ -119,7 +119,8 @@ static bool put_call(struct blueprint *b, const char *call, const char *label, s
         int64_t ms = clock_wall_ms();
         struct err why;
         if (*argument && moment_parse(kind, argument, ms, &ms, &why) < 0)
-            template_fail(app, ERR_INVALID, "invalid time in '${%.60s}'", call);
+            template_fail(app, ERR_INVALID, "invalid time in the template's variable '${%.60s}'",
+                          call);
         buf_printf(out, "%" PRId64, str_equal(kind, "timestamps") ? ms / 1000 : ms);
     } else {
         /* In a file, which has no label, "${name:16}" may be a script's. */

@@ -19,7 +19,7 @@ int stored_project_decode(const void *data, size_t len, struct stored_project *r
 {
     cleanup_of(stored_project) struct stored_project project = {0};
     if (record_decode(&stored_project_type, data, len, false, &project, err) < 0)
-        return err_wrap(err, "the stored files are damaged");
+        return err_wrap(err, "the stored files are damaged: deploy the stack again");
     if (project.too_large)
         return err_set(err, ERR_TOOBIG,
                        "its Compose files, env files, configs and secrets are too large to store "
@@ -31,7 +31,7 @@ int stored_project_decode(const void *data, size_t len, struct stored_project *r
     for (size_t i = 0; i < project.variables_n; i++)
         valid &= project.variables[i].key != NULL;
     if (!valid)
-        return err_set(err, ERR_CORRUPT, "the stored files are damaged");
+        return err_set(err, ERR_CORRUPT, "the stored files are damaged: deploy the stack again");
     *ret = project;
     project = (struct stored_project){0};
     return 0;

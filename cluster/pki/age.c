@@ -206,13 +206,16 @@ int age_decrypt(const unsigned char private_key[AGE_KEY_BYTES], const char *armo
     if (remove_armor(armored, &file) && str_starts(file.data, VERSION "\n"))
         end = strstr(file.data, HEADER_END);
     if (!end)
-        return err_set(err, ERR_CORRUPT, "the age key entry is damaged");
+        return err_set(err, ERR_CORRUPT, "the age key entry is damaged in the sops metadata");
     bool opened = false;
     for (const char *at = file.data; !opened && (at = strstr(at, STANZA)) && at < end; at++)
         opened = open_stanza(private_key, at + strlen(STANZA), file_key);
     if (!opened)
-        return err_set(err, ERR_DENIED, "the age key entry was not encrypted for its recipient");
+        return err_set(err, ERR_DENIED,
+                       "the age key entry was not encrypted for its recipient, so the cluster's "
+                       "key cannot open it");
     opened = open_payload(&file, (size_t)(end - file.data) + strlen(HEADER_END), file_key, out);
     OPENSSL_cleanse(file_key, sizeof(file_key));
-    return opened ? 0 : err_set(err, ERR_CORRUPT, "the age key entry is damaged");
+    return opened ? 0
+                  : err_set(err, ERR_CORRUPT, "the age key entry is damaged in the sops metadata");
 }

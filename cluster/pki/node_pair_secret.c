@@ -34,7 +34,9 @@ int pair_secret(const char *key_pem, const struct bytes *peer_key, const char *p
     if (rv == 0)
         rv = cert_key_from_public(peer_key, &peer, err);
     if (rv == 0 && !derive(key, peer, purpose, ret))
-        rv = err_set(err, ERR_INVALID, "cannot derive a secret from the other node's key");
+        rv = err_set(
+            err, ERR_INVALID,
+            "cannot agree on a shared secret with the other node: its public key is unusable");
     EVP_PKEY_free(key);
     EVP_PKEY_free(peer);
     return rv;

@@ -55,7 +55,8 @@ int long_reply_part(struct server *server, struct long_reply *rest, int64_t offs
 {
     if (offset < 0 || (uint64_t)offset >= rest->body.len)
         return err_set(err, ERR_UNKNOWN,
-                       "the rest of the response is no longer available; try again");
+                       "the node sent a large response in parts, and the rest of the response is "
+                       "no longer available; try again");
     rest->read_ms = uv_now(server->config.loop);
     size_t left = rest->body.len - (size_t)offset;
     reply->size = (int64_t)rest->body.len;

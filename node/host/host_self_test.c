@@ -179,8 +179,10 @@ static int run_apart(trial_cb trial, const char *folder, struct host_checks *che
                                     pid, &(struct process_limits){0}, err);
     const bool late = status == 128 + SIGALRM;
     if (status != 0 && !late)
-        return status < 0 ? status
-                          : err_set(err, ERR_FAILED, "the test ended with status %d", status);
+        return status < 0
+                   ? status
+                   : err_set(err, ERR_FAILED,
+                             "the test ended with status %d before it reported a result", status);
     cleanup_free char *data = mem_alloc(RESULT_MAX, 1);
     const ssize_t len = pread(fd, data, RESULT_MAX, 0);
     if (record_decode(&host_checks_type, data, len > 0 ? (size_t)len : 0, true, &found, err) < 0)

@@ -116,7 +116,9 @@ static int await_exit(struct runtime *rt, struct err *err)
         if (container_state(rt, NAME, &state, err) < 0)
             return err->code;
     if (state.status != CONTAINER_EXITED || state.exit_code != 0)
-        return err_set(err, ERR_FAILED, "its program ended with status %d", state.exit_code);
+        return err_set(err, ERR_FAILED,
+                       "the test container ran, but its program ended with status %d",
+                       state.exit_code);
     return 0;
 }
 

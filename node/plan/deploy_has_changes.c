@@ -82,5 +82,6 @@ int deploy_news_check(struct store *store, const struct deploy_request *r, struc
                                        : most != REPEATS_UNDONE || prunes_any(store, r))
         return 0;
     return err_set_reason(err, ERR_EXISTS, REASON_NOTHING_NEW, r->name,
-                          "this commit has nothing new for stack %s", r->name);
+                          "this commit has nothing new for stack %s, so it is not deployed",
+                          r->name);
 }

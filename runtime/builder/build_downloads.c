@@ -26,7 +26,8 @@ static int verify(const struct build *b, const struct build_download *download, 
     }
     free(names);
     if (!*digest)
-        return err_set(err, ERR_FAILED, "the URL must end in a file name");
+        return err_set(err, ERR_FAILED,
+                       "the URL must end in a file name to save the download under");
     if (!str_equal(digest, download->digest))
         return err_set(err, ERR_FAILED, "checksum mismatch: the download has %s", digest);
     return 0;

@@ -157,7 +157,8 @@ static int load_result(struct build *b, const char *name, char ret_digest[DIGEST
     if (build_command(b, push, false, err) < 0)
         return err->code;
     if (lstat(archive, &st) < 0 || !S_ISREG(st.st_mode))
-        return err_set(err, ERR_CORRUPT, "buildah did not produce an image archive");
+        return err_set(err, ERR_CORRUPT,
+                       "the build failed: buildah did not produce an image archive");
     b->told_ms = 0;
     if (image_load(b->rt, archive, name, &names, build_on_progress, b, err) < 0)
         return err->code;

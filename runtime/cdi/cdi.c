@@ -101,7 +101,7 @@ static void add_devices(struct registry *r, const json_t *file, const char *path
         fits = add_entry(r, entry);
     }
     if (!fits)
-        add_error(r, path, "this node has too many devices");
+        add_error(r, path, "this node has too many devices in its CDI files");
 }
 
 static void read_file(struct registry *r, const char *path, size_t dir)

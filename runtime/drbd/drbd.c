@@ -178,7 +178,8 @@ int drbd_check(const char *run_dir, struct err *err)
             return err_set(err, ERR_UNSUPPORTED, "%s is missing: install the package %s",
                            tools[i].program, tools[i].package);
     if (is_used_by_others(run_dir))
-        return err_set(err, ERR_UNSUPPORTED, "another program uses DRBD on this machine");
+        return err_set(err, ERR_UNSUPPORTED,
+                       "another program uses DRBD on this machine, so Wherry does not use it");
     return 0;
 }
 
@@ -447,7 +448,8 @@ int drbd_abandon(const struct runtime *rt, int minor, struct err *err)
         return err->code;
     while (!is_detached(minor)) {
         if (clock_boot_ms() > deadline)
-            return err_set(err, ERR_TIMEOUT, "the disk of /dev/drbd%d does not detach", minor);
+            return err_set(err, ERR_TIMEOUT,
+                           "timed out: the disk of /dev/drbd%d does not detach from DRBD", minor);
         nanosleep(&(struct timespec){.tv_nsec = 20000000}, NULL);
     }
     return run(&d, TOOL("drbdsetup", "resume-io", d.number), err);

@@ -133,7 +133,9 @@ int image_fileset_open(struct runtime *rt, const char *digest, struct image_file
     fileset_digest(str_or_empty(list.data), list.len, found);
     if (strcmp(found, ret->manifest.layers[0].digest) != 0) {
         unlink(path);
-        return err_set(err, ERR_CORRUPT, "the file list was corrupt and will be fetched again");
+        return err_set(err, ERR_CORRUPT,
+                       "the file list was corrupt and will be fetched again; until then the "
+                       "uploaded files cannot be used");
     }
     ret->rt = rt;
     return fileset_parse(list.data, list.len, &ret->set, err);
@@ -146,7 +148,9 @@ int image_fileset_read(const struct image_files *files, const struct fileset_ent
     if (entry->size == 0)
         return 0;
     if ((size_t)entry->pack + 1 >= files->manifest.layers_n)
-        return err_set(err, ERR_CORRUPT, "the file list references a pack that does not exist");
+        return err_set(
+            err, ERR_CORRUPT,
+            "the uploaded files are damaged: the file list references a pack that does not exist");
     const char *digest = files->manifest.layers[entry->pack + 1].digest;
     cleanup_free char *path = image_store_blob_path(files->rt, digest);
     cleanup_close int pack = open(path, O_RDONLY | O_CLOEXEC);

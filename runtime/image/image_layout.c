@@ -120,7 +120,9 @@ static int save_index(struct saving *s, const struct manifest_summary *index, in
             return rv;
         whole += rv == 0;
     }
-    return whole > 0 ? 0 : err_set(err, ERR_NOTFOUND, "no reachable node has it for any platform");
+    return whole > 0
+               ? 0
+               : err_set(err, ERR_NOTFOUND, "no reachable node has the image for any platform");
 }
 
 static int save_document(struct saving *s, const struct image_blob *document, int depth,
@@ -249,7 +251,9 @@ static int load_blob(struct runtime *rt, int dir_fd, const char *hex,
     struct image_upload u = {.fd = -1};
     struct stat st;
     if (!image_digest_valid(digest) || fd < 0 || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode))
-        return err_set(err, ERR_CORRUPT, "'%.70s' is not a blob", hex);
+        return err_set(err, ERR_CORRUPT,
+                       "'%.70s' is not a blob: expected a regular file named after its digest",
+                       hex);
     if (image_store_have(rt, digest, st.st_size))
         return 0;
     if (image_upload_open(rt, NULL, &u, err) < 0)

@@ -378,7 +378,9 @@ int image_newer_digest(struct runtime *rt, const struct image_ref *ref, const at
     else if (ask(rt, "moved", &q, err) < 0)
         return err->code;
     if (!*q.digest)
-        return err_set(err, ERR_INTERNAL, "wherry-image returned no digest");
+        return err_set(
+            err, ERR_INTERNAL,
+            "cannot tell which image the tag points to: wherry-image returned no digest");
     str_fill(ret, IMAGE_DIGEST_SIZE, q.digest);
     return 0;
 }

@@ -75,7 +75,8 @@ int image_upload_open(struct runtime *rt, const char *id, struct image_upload *r
     if (fd < 0 && errno != ENOENT)
         return err_errno(err, errno, "open %s", path);
     if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) < 0)
-        return err_set(err, ERR_BUSY, "another request is writing to this upload");
+        return err_set(err, ERR_BUSY,
+                       "another request is writing to this upload; try again when it has finished");
     /* By name: whoever had the lock may have made a blob of the file. */
     if (fd < 0 || stat(path, &st) < 0)
         return err_set(err, ERR_NOTFOUND, unknown);

@@ -120,7 +120,7 @@ static int set_script(json_t *process, const char *path, struct err *err)
         return err->code;
     if (json_array_set_new(args, json_array_size(args) - 1, json_string(str_or_empty(text.data))) <
         0)
-        return err_set(err, ERR_INVALID, "the script is not UTF-8");
+        return err_set(err, ERR_INVALID, "invalid RUN instruction: the script is not UTF-8");
     return 0;
 }
 

@@ -74,7 +74,10 @@ static int check_sources(const struct restic_backup *backup, struct err *err)
 static int check_request(const struct restic_backup *backup, struct err *err)
 {
     if (!restic_layout_is_valid(backup->path) || backup->sources_n == 0)
-        return err_set(err, ERR_INVALID, "invalid backup of '%.150s'", str_or_empty(backup->path));
+        return err_set(
+            err, ERR_INVALID,
+            "invalid backup of '%.150s': the path is invalid, or there is nothing to save",
+            str_or_empty(backup->path));
     for (size_t i = 0; backup->tags && backup->tags[i]; i++)
         if (strchr(backup->tags[i], ','))
             return err_set(err, ERR_INVALID, "invalid backup tag '%.150s'", backup->tags[i]);
@@ -218,7 +221,10 @@ static int save(const struct restic *r, struct saving *s, const char *marker_pat
                        s->unreadable, s->first_unreadable);
     if (rv < 0 && !(run.status == EXIT_INCOMPLETE && s->vanished > 0))
         return err_set_from(err, &cause, rv, "%s", cause.msg);
-    return *s->saved.id ? 0 : err_set(err, ERR_FAILED, "restic did not report a snapshot");
+    return *s->saved.id
+               ? 0
+               : err_set(err, ERR_FAILED,
+                         "restic did not report a snapshot, so the backup counts as failed");
 }
 
 /* The cache has a file of that name, which saves starting restic again. */
@@ -243,7 +249,9 @@ static int complete_id(const struct restic *r, const char *path, char id[RESTIC_
         if (str_starts(snapshots[i - 1].id, id))
             str_fill(id, RESTIC_ID_SIZE, snapshots[i - 1].id);
     record_free_list(&restic_snapshot_type, snapshots, n);
-    return restic_is_id(id) ? 0 : err_set(err, ERR_CORRUPT, "the target does not list it");
+    return restic_is_id(id)
+               ? 0
+               : err_set(err, ERR_CORRUPT, "the backup was saved, but the target does not list it");
 }
 
 /* That takes the snapshot, the index, a pack of trees and a pack of data from the target. */

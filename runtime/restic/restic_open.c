@@ -21,7 +21,9 @@ static int read_id(const struct restic *r, unsigned flags, char ret_id[RESTIC_ID
     if (restic_is_id(id))
         str_fill(ret_id, RESTIC_ID_SIZE, id);
     else
-        rv = err_set(err, ERR_CORRUPT, "restic did not print the repository's ID");
+        rv = err_set(
+            err, ERR_CORRUPT,
+            "cannot identify the backup repository: restic did not print the repository's ID");
     json_decref(config);
     return rv;
 }

@@ -93,7 +93,8 @@ static int list(const struct restic *r, const char *path, restic_line_cb on_erro
     }
     if (*rest != ']' && !str_starts(rest, "[]") && !str_starts(rest, "null")) {
         record_free_list(&restic_snapshot_type, snapshots, snapshots_n);
-        return err_set(err, ERR_FAILED, "restic printed an invalid list of snapshots");
+        return err_set(err, ERR_FAILED,
+                       "cannot list the backups: restic printed an invalid list of snapshots");
     }
     if (snapshots)
         qsort(snapshots, snapshots_n, sizeof(*snapshots), compare_times);

@@ -238,7 +238,8 @@ static int check_limits(struct watch *w, struct err *err)
     if (run->r->cancel && atomic_load(run->r->cancel))
         return err_set(err, ERR_CANCELED, "canceled");
     if (run->out.len > OUTPUT_MAX_BYTES)
-        return err_set(err, ERR_TOOBIG, "restic printed more than %d MiB", OUTPUT_MAX_BYTES >> 20);
+        return err_set(err, ERR_TOOBIG, "restic printed more than %d MiB, and was stopped",
+                       OUTPUT_MAX_BYTES >> 20);
     if (restic_errors_are_final(&run->errors, patience_ms(w)))
         return restic_errors_explain(&run->errors, run->r->access->url, err);
     if (now_ms - w->sampled_ms < SAMPLE_MS)

@@ -92,7 +92,8 @@ static int take_terminal(struct program *p, int listener, struct err *err)
                              .msg_controllen = sizeof(control)};
     cleanup_close int fd = accept(listener, NULL, NULL);
     if (fd < 0 || recvmsg(fd, &message, 0) < 0 || control.header.cmsg_type != SCM_RIGHTS)
-        return err_set(err, ERR_FAILED, "guest: crun did not send a terminal");
+        return err_set(err, ERR_FAILED,
+                       "guest: crun did not send a terminal, so the program cannot run with a TTY");
     memcpy(&p->fds[0], control.space + CMSG_LEN(0), sizeof(int));
     p->fds[1] = p->fds[0];
     fcntl(p->fds[0], F_SETFL, O_NONBLOCK);

@@ -187,7 +187,8 @@ static int loop(struct run *r, struct err *err)
              relay->network && r->started ? keep_time(relay->stream, &clock_due_ms) : -1);
         /* The shim has killed our caller, and would not watch the program. */
         if (fds[5].revents & POLLERR)
-            return err_set(err, ERR_FAILED, "the start was canceled");
+            return err_set(err, ERR_FAILED,
+                           "the start was canceled before the virtual machine ran the program");
         if (fds[0].revents)
             read_console(r);
         if (fds[1].revents)

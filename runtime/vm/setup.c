@@ -184,7 +184,8 @@ static int fill(const char *dir, const struct vm_args *a, struct err *err)
         return err->code;
     cleanup_free char *kernel = a->kernel ? str_copy(a->kernel) : find(work, "vmlinuz*");
     if (!kernel)
-        return err_set(err, ERR_INVALID, "the package contains no kernel (vmlinuz)");
+        return err_set(err, ERR_INVALID,
+                       "the package contains no kernel (vmlinuz) for virtual machines to boot");
     int rv = take(kernel, dir, "kernel", err);
     /* A module that is missing is built in, or this kernel does not need it. */
     for (const char *const *name = vm_modules; *name && rv == 0; name++) {

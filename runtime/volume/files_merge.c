@@ -268,7 +268,7 @@ static int write_entry(struct merge *m, const struct fileset_entry *e, struct er
     struct marked marked;
     const struct fileset_entry *old = find_before(m->root, m->old, e, &marked);
     if (!parent)
-        return err_set(err, ERR_IO, "cannot open the directory");
+        return err_set(err, ERR_IO, "cannot open the directory to update its files");
     int rv = files_has(m->root, parent) ? 0 : write_entry(m, parent, err);
     if (rv < 0)
         return rv;

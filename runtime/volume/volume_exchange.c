@@ -210,7 +210,8 @@ static int move_only(const struct volume_exchange *exchange, const struct sides 
 static int take_out(const struct volume_exchange *exchange, const struct sides *s, struct err *err)
 {
     if (!has(s->work, VOLUME_EXCHANGE_NEW))
-        return err_set(err, ERR_NOTFOUND, "the downloaded files are gone");
+        return err_set(err, ERR_NOTFOUND,
+                       "the downloaded files are gone, so they cannot be restored");
     if (mkdirat(s->dir, s->old, 0700) < 0 && errno != EEXIST)
         return err_errno(err, errno, "create a directory in the volume");
     cleanup_close int old = open_below(s->dir, s->old);
@@ -302,7 +303,7 @@ int volume_exchange_run(const struct volume_exchange *exchange, struct err *err)
     if (open_sides(exchange, &s, err) < 0)
         return err->code;
     if (has(s.work, CLEARED_FILE))
-        return err_set(err, ERR_CONFLICT, "the restore was undone");
+        return err_set(err, ERR_CONFLICT, "the restore was undone, so it cannot be continued");
     /* A stack's quota must not stop the exchange or its undo. The next start joins again. */
     disk_project_leave(exchange->directory);
     if (!has(s.work, VOLUME_EXCHANGE_OLD) && take_out(exchange, &s, err) < 0)

@@ -527,8 +527,10 @@ int replication_change(struct volume *volume, const struct change_copy *change, 
         break;
     }
     if (!done)
-        return err_set(err, ERR_CONFLICT, "the copies of volume %.130s changed in the meantime",
-                       str_or_empty(volume->name));
+        return err_set(
+            err, ERR_CONFLICT,
+            "the copies of volume %.130s changed in the meantime, so this change was not applied",
+            str_or_empty(volume->name));
     r->generation++;
     return 0;
 }

@@ -11,7 +11,7 @@ const struct yaml *workload_list(struct kube *k, const struct yaml *node, const 
     const struct yaml *list = kube_list(k, node, path);
     if (kube_count(list) <= max)
         return list;
-    kube_error(k, list, "too many entries (limit %zu)", max);
+    kube_error(k, list, "too many entries (limit %zu) in this list", max);
     kube_accept(k, list, "");
     return NULL;
 }

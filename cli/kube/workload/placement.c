@@ -56,7 +56,8 @@ static void constrain(struct workload *w, const struct yaml *at, const char *key
     struct kube *k = w->k;
     if (is_label(key, "kubernetes.io/os")) {
         if (str_equal(value, "linux") != equal)
-            kube_error(k, at, "the pod does not run on Linux, and all nodes do");
+            kube_error(k, at,
+                       "the pod does not run on Linux, and all nodes do, so no node can run it");
         return;
     }
     if (is_role(key)) {
@@ -100,7 +101,10 @@ static void require_presence(struct workload *w, const struct yaml *at, const ch
                     is_label(key, "kubernetes.io/arch")))
         return;
     if (!is_role(key))
-        kube_warn(w->k, at, "counts only nodes with the label %.100s=true as having it", key);
+        kube_warn(
+            w->k, at,
+            "counts only nodes with the label %.100s=true as having it; other values do not match",
+            key);
     constrain(w, at, key, present, "true");
 }
 

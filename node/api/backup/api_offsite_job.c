@@ -160,7 +160,9 @@ static int choose_jobs(struct requesting *q, const struct offsite_target *target
                        const struct offsite_run_request *r, struct err *err)
 {
     if (r->action != OFFSITE_ACTION_BACKUP && r->names_n > 0)
-        return err_set(err, ERR_INVALID, "only a backup can be limited to stacks or volumes");
+        return err_set(err, ERR_INVALID,
+                       "only a backup can be limited to stacks or volumes; verifying and pruning "
+                       "cover the whole target");
     q->target = target;
     offsite_items_list(q->call->daemon->store, &q->items, &q->items_n);
     if (r->action != OFFSITE_ACTION_BACKUP) {

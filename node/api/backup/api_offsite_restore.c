@@ -214,7 +214,9 @@ static void finish(struct restoring *w, struct store *store)
     cleanup_of(offsite_restore) struct offsite_restore row = {0};
     cleanup_free char *name = offsite_restore_name(OFFSITE_VOLUME, w->row.destination);
     if (w->err.code == 0 && store_find(store, TABLE_OFFSITE_RESTORE, name, &row) < 0)
-        err_set(&w->err, ERR_UNKNOWN, "the restore may have begun: see 'wherry backup restores'");
+        err_set(&w->err, ERR_UNKNOWN,
+                "the request was not confirmed, but the restore may have begun: see 'wherry backup "
+                "restores'");
     if (w->err.code != 0) {
         api_fail(w->call, &w->err);
     } else {

@@ -292,7 +292,8 @@ static int check_limits(const struct offsite_settings *settings, struct err *err
             return err_set(err, ERR_INVALID, "the number of backups to keep must be 0 to %d",
                            BACKUP_KEEP_MAX);
     if (k->hourly + k->daily + k->weekly + k->monthly == 0)
-        return err_set(err, ERR_INVALID, "keep at least one backup");
+        return err_set(err, ERR_INVALID,
+                       "the numbers of backups to keep are all 0: keep at least one backup");
     return 0;
 }
 

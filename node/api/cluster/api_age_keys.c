@@ -88,7 +88,9 @@ static void on_created(void *arg, const struct change_result *result)
     if (result->err.code != 0)
         api_fail(w->call, &result->err);
     else
-        api_fail_with(w->call, ERR_UNAVAILABLE, "this node does not have the key yet; try again");
+        api_fail_with(
+            w->call, ERR_UNAVAILABLE,
+            "cannot use the cluster's age key: this node does not have the key yet; try again");
 }
 
 static int new_key(struct daemon *d, const char *base, struct change_content_add *ret,
@@ -175,14 +177,16 @@ static int unwrap_with(struct api_call *c, const struct content *key, const char
         content_open(cluster_key, key, &private_key, err) < 0)
         return err->code;
     if (private_key.len != AGE_KEY_BYTES)
-        return err_set(err, ERR_CORRUPT, "the cluster's age key is damaged");
+        return err_set(err, ERR_CORRUPT,
+                       "the cluster's age key is damaged, so it cannot decrypt sops files");
     if (age_decrypt((const unsigned char *)private_key.data, armored, out, err) < 0)
         return err->code;
     if (out->len == DATA_KEY_BYTES)
         return 0;
     seal_wipe(out);
     return err_set(err, ERR_CORRUPT,
-                   "invalid sops metadata: the age key entry does not hold a data key");
+                   "invalid sops metadata: the age key entry does not hold a data key to decrypt "
+                   "the file with");
 }
 
 static int unwrap(struct api_call *c, const struct age_unwrap_request *r, struct buf *out,

@@ -282,7 +282,7 @@ static void work_put(void *arg)
     if (fd >= 0)
         image_fileset_put(w->daemon->runtime, r->digest, fd, blobs, r->blobs_n, &w->err);
     else
-        err_set(&w->err, ERR_NOTFOUND, "the upload no longer exists; try again");
+        err_set(&w->err, ERR_NOTFOUND, "the upload no longer exists on the node; try again");
 }
 
 void api_files_put(struct api_call *c, const void *request)

@@ -96,7 +96,9 @@ void api_ingress_inspect(struct api_call *c, const void *request)
     cleanup_of(cluster) struct cluster cluster = {0};
     (void)request;
     if (store_get(c->daemon->store, TABLE_CLUSTER, 1, &cluster) < 0)
-        api_fail_with(c, ERR_UNAVAILABLE, "this node has no cluster state yet");
+        api_fail_with(
+            c, ERR_UNAVAILABLE,
+            "this node has no cluster state yet: it is starting, or has not joined a cluster");
     else
         api_reply(c, &cluster.ingress);
 }

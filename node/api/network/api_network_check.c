@@ -83,7 +83,8 @@ static int find_path(struct daemon *d, const char *to, const struct netpath **re
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, to,
                               "no such node: %.80s (see 'wherry node ls')", str_or_empty(to));
     if (node.id == d->id)
-        return err_set(err, ERR_INVALID, "a check needs two different nodes");
+        return err_set(err, ERR_INVALID,
+                       "a check needs two different nodes to test the network between them");
     if (!d->task->netsync || node.witness)
         return err_set(err, ERR_INVALID, "%s is a witness and has no network",
                        node.witness ? node.name : d->name);

@@ -146,7 +146,8 @@ static void open_old_volume(void *arg)
     struct slot_recovery *r = arg;
     const int fd = r->runtime
                        ? volume_open(r->runtime, r->volumes[r->checked - 1].request.volume, &r->err)
-                       : err_set(&r->err, ERR_NOTFOUND, "a witness has no volumes");
+                       : err_set(&r->err, ERR_NOTFOUND,
+                                 "this node is a witness, and a witness has no volumes");
     if (fd >= 0)
         close(fd);
 }

@@ -70,7 +70,9 @@ static void on_begun(void *arg, const struct change_result *result)
     }
     record_free_list(&offsite_restore_type, rows, n);
     if (b->err.code == 0 && b->reply.restores_n == 0)
-        err_set(&b->err, ERR_UNKNOWN, "it may have begun: see 'wherry status'");
+        err_set(&b->err, ERR_UNKNOWN,
+                "the volume's move or restore was not confirmed, but it may have begun: see "
+                "'wherry status'");
     answer_beginning(b);
 }
 
@@ -85,7 +87,8 @@ static int get_node(struct daemon *d, const char *name, struct node *ret, struct
 {
     if (store_level(d->store) < TRANSFER_LEVEL)
         return err_set_reason(err, ERR_UNSUPPORTED, REASON_UNKNOWN_METHOD, NULL,
-                              "this needs all nodes to be upgraded (see 'wherry machine upgrade')");
+                              "moving or restoring a volume like this needs all nodes to be "
+                              "upgraded (see 'wherry machine upgrade')");
     if (store_find(d->store, TABLE_NODE, name, ret) < 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, name,
                               "no such node: %.80s (see 'wherry node ls')", name);

@@ -118,7 +118,7 @@ int item_source_open(struct runtime *rt, struct item_source *s, struct err *err)
         missing || (may_be_new && !directory_has_data(s->path, -1) && !has_held_data(rt, s));
     if (s->is_new && s->was_saved && is_disk(s))
         return err_set_reason(err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, s->item->item,
-                              "its disk has held data but is empty now");
+                              "its disk has held data but is empty now, so it is not backed up");
     return 0;
 }
 

@@ -59,7 +59,8 @@ static int check_room(const struct claim *claim, int64_t bytes, struct err *err)
 {
     if (volume_capture_room(claim->dir, claim->reserve_bytes) >= bytes)
         return 0;
-    return err_set(err, ERR_UNSUPPORTED, "%s has no room for a copy", claim->daemon->name);
+    return err_set(err, ERR_UNSUPPORTED, "%s has no room for a copy of the database on its disk",
+                   claim->daemon->name);
 }
 
 /* Returns @rv, or 0 if that only says that something could not be tested. */
@@ -85,7 +86,9 @@ static int check_sqlite_file(struct claim *claim, const char *name, size_t files
             str_printf("%s/" SQLITE_HELPER_FILE "%s", dir, sqlite_suffixes[i]);
         rv = fetch_entry_to(claim, entry, path, err);
         if (rv == ERR_NOTFOUND && err->reason == REASON_NONE)
-            rv = i > 0 ? 0 : err_set(err, ERR_UNSUPPORTED, "it was deleted during the backup");
+            rv = i > 0 ? 0
+                       : err_set(err, ERR_UNSUPPORTED,
+                                 "the database file is missing: it was deleted during the backup");
     }
     claim->jobs->step = "checking SQLite databases";
     if (rv == 0)
@@ -106,7 +109,8 @@ static int check_sqlite_files(struct claim *claim, struct err *err)
     if (fetch_entry_to(claim, SQLITE_LIST_ENTRY, path, err) < 0)
         return err->code;
     if (lstat(path, &st) < 0 || !S_ISREG(st.st_mode))
-        return err_set(err, ERR_CORRUPT, "the list of SQLite databases is not a file");
+        return err_set(err, ERR_CORRUPT,
+                       "the backup is damaged: the list of SQLite databases is not a file");
     if (file_read(path, (size_t)SQLITE_LIST_MAX * PATH_MAX, &list, err) < 0)
         return err->code;
     for (size_t at = 0; at < list.len; at += strlen(list.data + at) + 1) {
@@ -204,7 +208,7 @@ static int check_dump(struct claim *claim, struct err *err)
         fetch_entry_to(claim, "dump", dump, err) < 0)
         return err->code;
     if (lstat(data, &st) < 0 || !S_ISDIR(st.st_mode))
-        return err_set(err, ERR_UNSUPPORTED, "its data is not a directory");
+        return err_set(err, ERR_UNSUPPORTED, "its data is not a directory in the backup");
     const bool is_known = dump_load_find_databases(data, &database) == 1;
     cleanup_free char *data_dir = is_known ? str_printf("%s/%s", data, database) : NULL;
     if (!is_known && !loader.is_given)
@@ -265,7 +269,7 @@ static void step_drill(struct claim *claim, const struct err *result)
     if (claim->jobs->ended)
         return;
     if (!*str_or_empty(claim->jobs->item.storage))
-        err_set(&err, ERR_UNSUPPORTED, "the volume is no longer in use");
+        err_set(&err, ERR_UNSUPPORTED, "the volume is no longer in use by any service");
     if (claim_is_canceled(claim, &err) || claim->data || err.code != 0) {
         claim_end(claim->jobs, excuse(claim, err.code, &err) < 0 ? &err : &(struct err){0});
         return;

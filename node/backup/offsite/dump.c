@@ -127,7 +127,9 @@ static int take_output(struct output *o, struct shim_message *m, struct err *err
         while (stream != STREAM_STDOUT && secret_line_take(&o->line, &piece, &len))
             note_line(o);
     }
-    return stream < 0 ? err_set(err, ERR_CORRUPT, "its output was garbled") : 0;
+    return stream < 0
+               ? err_set(err, ERR_CORRUPT, "its output was garbled on the way from the container")
+               : 0;
 }
 
 static int check_time(const struct output *o, int64_t started_ms, struct err *err)

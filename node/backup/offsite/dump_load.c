@@ -282,7 +282,7 @@ int dump_load_run(const struct dump_load *load, struct err *err)
     if (dump < 0 || fstat(dump, &st) < 0)
         return err_errno(err, errno, "open the dump");
     if (!S_ISREG(st.st_mode))
-        return err_set(err, ERR_CORRUPT, "the dump is not a file");
+        return err_set(err, ERR_CORRUPT, "the dump is not a file, so it cannot be loaded");
     random_bytes(drawn, sizeof(drawn));
     hex_encode(drawn, sizeof(drawn), name);
     if (wait_for_server(load, err) < 0 ||

@@ -208,7 +208,8 @@ static void watch(struct claim *claim)
                            "an admin canceled it");
         else
             err_set_reason(&err, ERR_CANCELED, REASON_BACKUP_INTERRUPTED, NULL,
-                           "the cluster went on without this run");
+                           "this run of the backup job no longer counts: the cluster gave up on it "
+                           "and went on without it");
         claim_cancel(claim, &err);
     }
     if (claim->data && claim->ops->watch)

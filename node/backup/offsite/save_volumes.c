@@ -343,8 +343,10 @@ static int check_capture(const struct claim *claim, const struct capture *c, str
     }
     if (uploading && c->method == OFFSITE_STOP && !c->needs_hold &&
         !item_tasks_are_idle(claim->daemon, item))
-        return err_set_reason(err, ERR_CANCELED, REASON_BACKUP_INTERRUPTED, item->item,
-                              "%s was started during the backup of its files", item->dump_service);
+        return err_set_reason(
+            err, ERR_CANCELED, REASON_BACKUP_INTERRUPTED, item->item,
+            "%s was started during the backup of its files, so the backup was canceled",
+            item->dump_service);
     return 0;
 }
 

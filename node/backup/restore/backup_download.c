@@ -110,7 +110,8 @@ void backup_download_read(struct api_call *c, const struct backup_piece_request 
         api_reply(c, &(struct backup_piece_reply){0});
     } else if (dl->call || (request->offset != dl->piece_offset &&
                             request->offset != dl->piece_offset + (int64_t)dl->piece.len)) {
-        api_fail_with(c, dl->call ? ERR_BUSY : ERR_INVALID, "a download has to be read in order");
+        api_fail_with(c, dl->call ? ERR_BUSY : ERR_INVALID,
+                      "a download has to be read in order, one piece at a time");
     } else if (request->offset == dl->piece_offset && dl->piece.len > 0) {
         dl->call = c;
         answer(dl, false);

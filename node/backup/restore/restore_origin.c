@@ -58,7 +58,8 @@ static int fetch_move(struct restore_work *work, const char *path, struct err *e
 int restore_origin_finish_move(struct restore_work *work, struct err *err)
 {
     if (!*work->transfer)
-        return err_set(err, ERR_UNAVAILABLE, "the copy was interrupted");
+        return err_set(err, ERR_UNAVAILABLE,
+                       "the copy was interrupted before the volume reached its new node");
     return transfer_finish(*work->transfer, work->in.row.id,
                            &(struct transfer_watch){on_percent, work}, err);
 }

@@ -451,7 +451,9 @@ static int open_volume(const struct restore_work *work, char **ret_dir, struct e
          */
         cleanup_free char *real = realpath(dir, NULL);
         if ((*str_or_empty(v->folder) || v->id == 0) && !str_equal(real, dir))
-            return err_set(err, ERR_DENIED, "%.150s now passes through a symlink", dir);
+            return err_set(err, ERR_DENIED,
+                           "%.150s now passes through a symlink, so nothing is restored there",
+                           dir);
     } else if (volume_ensure(work->rt, work->in.row.storage, &dir, err) < 0 ||
                (*str_or_empty(mount.type) && volume_mount(dir, &mount, err) < 0)) {
         return err->code;

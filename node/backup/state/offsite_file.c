@@ -60,7 +60,9 @@ int offsite_file_locate(struct runtime *rt, const struct change_file_written *fi
     const struct files_copy copy = copy_of(file);
     char *dir = files_copy_changed(rt, &copy);
     if (!dir)
-        return err_set(err, ERR_NOTFOUND, "this node has no changed copy of %.150s", file->source);
+        return err_set(err, ERR_NOTFOUND,
+                       "this node has no changed copy of %.150s to back up or restore",
+                       file->source);
     *ret_dir = dir;
     return 0;
 }

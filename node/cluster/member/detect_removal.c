@@ -127,7 +127,9 @@ void removal_check_answer(struct daemon *d, struct bus_stranger *stranger, int64
     if (known) {
         admission_answer(stranger, &(struct welcome){0});
     } else {
-        err_set(&err, ERR_DENIED, "n%lld has a different key", (long long)id);
+        err_set(&err, ERR_DENIED,
+                "n%lld has a different key than the one that the cluster knows for that node",
+                (long long)id);
         admission_refuse(stranger, &err);
     }
 }

@@ -191,9 +191,9 @@ static bool poll_progress(void *arg, bool last)
         return false;
     free(c->work);
     if (!p) {
-        api_fail_with(
-            c, ERR_NOTFOUND,
-            "the job no longer exists on this node: run the plan again to see what is left to do");
+        api_fail_with(c, ERR_NOTFOUND,
+                      "the result of this plan or deploy is unknown, because the job no longer "
+                      "exists on this node: run the plan again to see what is left to do");
         return true;
     }
     cleanup_of(pasted_progress) struct pasted_progress reply = {

@@ -110,7 +110,9 @@ static bool refuse_if_unavailable(const struct daemon *d, struct http_request *r
 {
     const bool unavailable = d->stopping || !d->waiters || d->witness;
     if (unavailable)
-        http_refuse(r, 503, ERR_UNAVAILABLE, "this node cannot take webhooks: use another node");
+        http_refuse(r, 503, ERR_UNAVAILABLE,
+                    "this node cannot take webhooks, because it is a witness, starting or "
+                    "stopping: use another node");
     return unavailable;
 }
 
@@ -180,7 +182,9 @@ void git_webhook_serve(struct daemon *d, struct http_request *r)
         return;
     store_find(d->store, TABLE_GIT_SOURCE, http_path(r) + strlen(GIT_HOOK_PATH), &source);
     if (git_credentials_open(d, &source, &credentials, &err) < 0) {
-        http_refuse(r, 503, ERR_UNAVAILABLE, "this node lacks the cluster key: use another node");
+        http_refuse(r, 503, ERR_UNAVAILABLE,
+                    "cannot check the webhook's signature, because this node lacks the cluster "
+                    "key: use another node");
         return;
     }
     struct webhook *hook = mem_alloc(1, sizeof(*hook));

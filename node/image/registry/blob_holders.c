@@ -73,7 +73,8 @@ int holders_find(struct daemon *d, struct held_blob *blob, struct err *err)
     blob->copies = 0;
     ask(d, blob, 1, true, before);
     if (!blob->holder)
-        return err_set(err, ERR_NOTFOUND, "no available node has %s", blob->digest);
+        return err_set(err, ERR_NOTFOUND, "no available node has %s, a part of the image",
+                       blob->digest);
     return 0;
 }
 

@@ -89,7 +89,8 @@ static int copy_run(struct receiving *w, int fd, const struct push_run *run,
                                                      &w->data, NULL) == 0 &&
                                          w->data.len == len;
         if (!whole)
-            return err_set(&w->err, ERR_CONFLICT, "cannot read part of the blob; try again");
+            return err_set(&w->err, ERR_CONFLICT,
+                           "cannot read part of the blob (an image layer) on the node; try again");
         if (!push_goes_on(w->daemon, ""))
             return err_set(&w->err, ERR_UNAVAILABLE, "this node is shutting down");
         if (image_upload_write(rt, to, w->data.data, len, &w->err) < 0)
@@ -109,7 +110,7 @@ static void work_blob(void *arg)
     struct stat st;
     unlink(path);
     if (fd < 0 || fstat(fd, &st) < 0) {
-        err_set(&w->err, ERR_NOTFOUND, "the upload no longer exists; try again");
+        err_set(&w->err, ERR_NOTFOUND, "the upload no longer exists on the node; try again");
         return;
     }
     if (image_upload_open(rt, NULL, &to, &w->err) < 0)

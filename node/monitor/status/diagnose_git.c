@@ -41,7 +41,7 @@ static void judge_source(struct store *store, const struct git_source *source, i
     } else if (source->waiting > 0) {
         advice = str_printf("delete branches, or run 'wherry git set %s --preview-limit N'", name);
         diagnose_add(to, REASON_GIT_PREVIEW_LIMIT, FINDING_NOTE, KIND, name, advice,
-                     "the limit of previews is reached; branches without one: %" PRId64,
+                     "the limit of previews is reached; branches without a preview: %" PRId64,
                      source->waiting);
     }
 }

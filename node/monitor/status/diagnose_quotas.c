@@ -52,7 +52,7 @@ static void judge(struct store *store, const struct stack_quota *quota, struct h
     buf_reset(&excess);
     if (quota_excess_text(&quota->limits, &used, NULL, &excess))
         diagnose_add(to, REASON_OVER_QUOTA, FINDING_WARNING, KIND, title, raise,
-                     "its tasks use %s; they keep it, but are killed if they take much more",
+                     "its tasks use %s; they keep running, but are killed if they take much more",
                      excess.data);
     /* So that a notifier of that stack reports them. */
     for (size_t i = first; i < to->findings_n && quota->stacks_n == 1; i++)

@@ -116,7 +116,9 @@ static int exchange(struct acme *acme, const char *method, const char *url, cons
     json_decref(steal(&acme->json));
     acme->retry_after_ms = 0;
     if (!str_starts(to, "https://") || strlen(to) > URL_MAX)
-        return err_set(err, ERR_DENIED, "the CA's response is missing a required https URL");
+        return err_set(
+            err, ERR_DENIED,
+            "cannot get a certificate: the CA's response is missing a required https URL");
     if (http_client_send(&request, &acme->answer, err) < 0) {
         err->code = ERR_UNAVAILABLE;
         return err_wrap(err, "the CA is unreachable");
@@ -195,7 +197,8 @@ int acme_login(struct acme *acme, struct err *err)
         return rv;
     acme->account = str_copy(http_client_header(&acme->answer, "location"));
     if (!acme->account)
-        return err_set(err, ERR_DENIED, "the CA did not return an account URL");
+        return err_set(err, ERR_DENIED,
+                       "cannot register an account: the CA did not return an account URL");
     json_t *known = json_object_get(acme->json, "contact");
     if (known ? !json_equal(known, contact) : *email != '\0')
         acme_post(acme, acme->account, update, &(struct err){0}); /* not worth a certificate */

@@ -49,7 +49,8 @@ static int copy(struct daemon *d, const struct want *want, struct order *o, stru
     cleanup_of(content) struct content secret = {0};
     cleanup_site_cert struct site_cert cert = {0};
     int rv = store_get(d->store, TABLE_CONTENT, want->secret_id, &secret) < 0
-                 ? err_set(err, ERR_NOTFOUND, "its secret no longer exists")
+                 ? err_set(err, ERR_NOTFOUND,
+                           "the certificate cannot be loaded: its secret no longer exists")
                  : sites_read_secret(d, &secret, want->host, &cert, err);
     if (rv == 0)
         order_install(o, &cert, ORIGIN_SECRET, want->source);

@@ -179,7 +179,7 @@ static int read_chain(const char *folder, struct buf *out, struct err *err)
     char chain[CERTIFICATE_PEM_MAX];
     ssize_t len = fd < 0 ? -1 : read(fd, chain, sizeof(chain));
     if (len <= 0)
-        return err_set(err, ERR_FAILED, "lego succeeded, but wrote no certificate");
+        return err_set(err, ERR_FAILED, "the ACME client lego succeeded, but wrote no certificate");
     buf_append(out, chain, (size_t)len);
     return 0;
 }
@@ -216,7 +216,8 @@ int lego_order(const struct order *order, const struct lego_request *request, st
         return err->code;
     while (atomic_flag_test_and_set(&running))
         if (!order_sleep(order, TURN_POLL_MS))
-            return err_set(err, ERR_CANCELED, "the order was canceled");
+            return err_set(err, ERR_CANCELED,
+                           "the order was canceled before a certificate was issued");
     int rv = file_remove_tree(folder, err);
     if (rv == 0)
         rv = file_mkdirs(folder, 0700, err);

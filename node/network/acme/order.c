@@ -115,7 +115,8 @@ static int place(struct order *o, struct acme *acme, struct err *err)
         return rv;
     const char *location = str_or_empty(http_client_header(&acme->answer, "location"));
     if (!*location)
-        return err_set(err, ERR_DENIED, "the CA did not return an order URL");
+        return err_set(err, ERR_DENIED,
+                       "cannot order a certificate: the CA did not return an order URL");
     o->row.order_url = str_copy(location);
     return 0;
 }
@@ -168,8 +169,10 @@ static int authorize(struct order *o, struct acme *acme, struct err *err)
     if (rv == 0 && is_in(acme->json, "pending")) {
         json_auto_t *challenge = json_incref(find_challenge(o, acme->json));
         if (!challenge)
-            return err_set(err, ERR_DENIED, "the CA does not offer the %s challenge",
-                           o->row.thumbprint ? "http-01" : "dns-01");
+            return err_set(
+                err, ERR_DENIED,
+                "the CA does not offer the %s challenge to prove control of this host name",
+                o->row.thumbprint ? "http-01" : "dns-01");
         if (!o->row.thumbprint && !o->row.txt) {
             cleanup_free char *thumbprint = acme_thumbprint(&o->keys);
             cleanup_free char *proof =
@@ -184,9 +187,12 @@ static int authorize(struct order *o, struct acme *acme, struct err *err)
     if (is_in(acme->json, "valid"))
         return await(o, acme, o->row.order_url, "pending", err);
     json_t *problem = json_object_get(find_challenge(o, acme->json), "error");
-    return problem ? acme_problem(problem, ERR_DENIED, err)
-                   : err_set(err, ERR_DENIED, "the CA reports authorization status '%.30s'",
-                             acme_text(acme->json, "status"));
+    return problem
+               ? acme_problem(problem, ERR_DENIED, err)
+               : err_set(
+                     err, ERR_DENIED,
+                     "the host name was not validated: the CA reports authorization status '%.30s'",
+                     acme_text(acme->json, "status"));
 }
 
 static int finalize(struct order *o, struct acme *acme, const char *key, struct err *err)
@@ -210,8 +216,8 @@ static int install(struct order *o, const char *pem, struct err *err)
     if (str_equal(source, ACME_STAGING) &&
         site_cert_loses_trust(o->row.chain, cert.chain, order_now_ms(o)))
         return err_set(err, ERR_DENIED,
-                       "staging works, but browsers trust only the old certificate; switch back "
-                       "with 'wherry ingress set --acme letsencrypt'");
+                       "Let's Encrypt staging works, but browsers trust only the old certificate; "
+                       "switch back with 'wherry ingress set --acme letsencrypt'");
     if (str_equal(o->row.source, source) &&
         site_cert_loses_trust(o->row.chain, cert.chain, order_now_ms(o)))
         return err_set(err, ERR_DENIED,
@@ -230,7 +236,8 @@ static int download(struct order *o, struct acme *acme, struct buf *pem, struct 
                        "timed out waiting for the CA: the order is not finalized yet");
     if (!is_in(acme->json, "valid"))
         return problem ? acme_problem(problem, ERR_DENIED, err)
-                       : err_set(err, ERR_DENIED, "the CA reports order status '%.30s'",
+                       : err_set(err, ERR_DENIED,
+                                 "no certificate was issued: the CA reports order status '%.30s'",
                                  acme_text(acme->json, "status"));
     int rv = post(o, acme, acme_text(acme->json, "certificate"), NULL, err);
     if (rv == ERR_NOTFOUND) /* it was issued, and another would count against the limits */

@@ -106,7 +106,8 @@ int haproxy_usage_totals(const struct runtime *rt,
         return err->code;
     /* All zeros would be taken for a reload, and the next answer for a burst of requests. */
     if (!str_starts(str_or_empty(servers.data), "# pxname,") || !str_ends(servers.data, "\n\n"))
-        return err_set(err, ERR_IO, "HAProxy's statistics are incomplete");
+        return err_set(err, ERR_IO,
+                       "HAProxy's statistics are incomplete, so requests cannot be counted");
     for (char *rest = servers.data; rest;) {
         char *column[COLUMNS];
         const int64_t task_id = split_server(strsep(&rest, "\n"), column);

@@ -260,7 +260,7 @@ static void open_socket(struct routing *r, int family, struct probe_socket **slo
     struct err err;
     int fd = punch_open(family, (uint16_t)d->port, &err);
     if (fd < 0) {
-        routing_warn(r, "cannot look for direct paths through NAT", &err);
+        routing_warn(r, "cannot look for direct paths through NAT to other nodes", &err);
         return;
     }
     struct probe_socket *s = *slot = mem_alloc(1, sizeof(*s));

@@ -97,7 +97,8 @@ int kept_secrets_apply(struct daemon *d, struct deploy_request *request, struct 
         rv = open_stored(d, request->name, given->base, s, err);
         opened += s->stored.len;
         if (rv == 0 && opened > CONTENTS_BYTES_MAX) /* only if it names one again and again */
-            rv = err_set(err, ERR_TOOBIG, "the secrets are too large");
+            rv = err_set(err, ERR_TOOBIG,
+                         "the secrets are too large in total to keep their current values");
     }
     if (rv == 0)
         rv = kept_secrets_merge(secrets, n, err);

@@ -33,7 +33,8 @@ int site_keys_open(struct store *store, const struct seal_key *cluster_key, stru
         return err_set(err, ERR_NOTFOUND, "the cluster has no HTTPS sites yet");
     if (sealing_open(cluster_key, SEALED_SITE_KEY, "", &keys->issuer.key, &plain, err) < 0 ||
         plain.len != SEAL_KEY_BYTES)
-        return err_set(err, ERR_DENIED, "cannot decrypt the site key with the cluster key");
+        return err_set(err, ERR_DENIED,
+                       "cannot decrypt the site key (for HTTPS certificates) with the cluster key");
     memcpy(keys->key.bytes, plain.data, SEAL_KEY_BYTES);
     return open_secrets(keys, err);
 }

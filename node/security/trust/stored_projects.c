@@ -55,5 +55,7 @@ int stored_projects_open(struct daemon *d, const struct stack *stack, struct buf
                        "its files were encrypted with another cluster key, as after a restore");
     int rv = seal_open(&own, "project", stack->name, &stack->stored.data, out, err);
     seal_key_wipe(&own);
-    return rv < 0 ? err_set(err, ERR_CORRUPT, "the stored files are damaged") : 0;
+    return rv < 0
+               ? err_set(err, ERR_CORRUPT, "the stored files are damaged: deploy the stack again")
+               : 0;
 }

@@ -58,7 +58,8 @@ static int await_piece(struct transfer *t, const struct transfer_watch *watch, s
     const int64_t began_ms = clock_boot_ms();
     while (!t->answers[t->written % TRANSFER_WINDOW]) {
         if (!watch->on_progress(watch->arg, MIN(99, t->bytes / (t->total_bytes / 100 + 1))))
-            return err_set(err, ERR_CANCELED, "the copy is no longer needed");
+            return err_set(err, ERR_CANCELED,
+                           "copying the volume was canceled: the copy is no longer needed");
         struct exchange_answer *answer = exchange_next(t->exchange, ANSWER_POLL_MS);
         if (!answer)
             continue;

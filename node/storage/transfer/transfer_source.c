@@ -71,7 +71,9 @@ static int check_source(struct volume_source *s)
         s->fd = steal_fd(&fd);
     else if (fstat(s->fd, &before) < 0 || fstat(fd, &now) < 0 || before.st_ino != now.st_ino ||
              before.st_dev != now.st_dev)
-        return err_set(&s->err, ERR_CONFLICT, "the volume was replaced while it was being copied");
+        return err_set(
+            &s->err, ERR_CONFLICT,
+            "the volume was replaced while it was being copied, so the copy was stopped");
     return 0;
 }
 
@@ -168,7 +170,8 @@ static void end_source(void *self)
 {
     struct volume_source *s = self, **link = &volume_sources;
     for (size_t i = 0; i < TRANSFER_WINDOW; i++)
-        refuse_place(&s->places[i], ERR_UNAVAILABLE, "the copy was interrupted");
+        refuse_place(&s->places[i], ERR_UNAVAILABLE,
+                     "the copy was interrupted before the volume reached its new node");
     while (*link != s)
         link = &(*link)->next;
     *link = s->next;
@@ -276,7 +279,7 @@ bool transfer_on_call(struct daemon *d, int64_t from, const struct call *call,
     if (!s || r.piece < s->next_piece - TRANSFER_WINDOW ||
         r.piece >= s->next_piece + TRANSFER_WINDOW) {
         refuse_place(&(struct piece_place){.cb = cb, .arg = arg}, ERR_CANCELED,
-                     "the copy was interrupted");
+                     "the copy was interrupted before the volume reached its new node");
         return true;
     }
     struct piece_place *place = &s->places[r.piece % TRANSFER_WINDOW];

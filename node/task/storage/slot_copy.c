@@ -66,7 +66,8 @@ static int call(struct remote *r, const char *method, const struct record_type *
     exchange_ask(r->exchange, r->copier->source.node_id, 0, method, type, request, CALL_MS);
     while (!answer) {
         if (!is_still_wanted(r->copier, ""))
-            return err_set(err, ERR_CANCELED, "the copy is no longer needed");
+            return err_set(err, ERR_CANCELED,
+                           "copying the volume was canceled: the copy is no longer needed");
         answer = exchange_next(r->exchange, POLL_MS);
     }
     int rv = answer->err.code;
@@ -212,7 +213,8 @@ static int finish_volume(struct slot_copier *c, struct copied_volume *v, struct 
         return 0;
     c->percent = 100 * (int64_t)c->at / (int64_t)c->volumes_n;
     if (!is_still_wanted(c, ""))
-        return err_set(err, ERR_CANCELED, "the copy is no longer needed");
+        return err_set(err, ERR_CANCELED,
+                       "copying the volume was canceled: the copy is no longer needed");
     if (begin_volume(c, v, err) < 0)
         return err->code;
     if (v->transfer)

@@ -72,7 +72,7 @@ int container_dial(struct runtime *rt, const char *id, uint16_t port, int *ret_f
     if ((rv = find_process(rt, id, &after, err)) < 0)
         return rv;
     if (after != pid)
-        return err_set(err, ERR_NOTFOUND, "container %s was restarted", id);
+        return err_set(err, ERR_NOTFOUND, "container %s was restarted while connecting to it", id);
     *ret_fd = steal_fd(&fd);
     return 0;
 }

@@ -79,6 +79,7 @@ int container_reopen_log(struct runtime *rt, const char *id, struct err *err)
     if (answer > 0) /* never ERR_NOTFOUND, which is about the container */
         return err_set(err, ERR_IO, "reopen the log of container %s: %s", id, strerror(answer));
     if (answer < 0 && (rv = check_running(rt, id, err)) == 0)
-        return err_set(err, ERR_UNAVAILABLE, "the shim of container %s is not responding", id);
+        return err_set(err, ERR_UNAVAILABLE,
+                       "cannot reopen the log: the shim of container %s is not responding", id);
     return rv;
 }

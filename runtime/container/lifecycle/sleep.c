@@ -76,7 +76,7 @@ static int check_unused(struct runtime *rt, const char *id, int64_t idle_ms, str
     if (file_read(path, TEXT_MAX, &used, NULL) == 0 &&
         clock_boot_ms() - strtoll(str_or_empty(used.data), NULL, 10) <
             (idle_ms > USE_MIN_MS ? idle_ms : USE_MIN_MS))
-        return err_set(err, ERR_BUSY, "container %s was just used", id);
+        return err_set(err, ERR_BUSY, "container %s was just used, so it stays awake", id);
     return 0;
 }
 

@@ -144,7 +144,8 @@ int container_root_find(struct runtime *rt, const char *id, struct container_roo
                         : take_unknown(&root));
     /* The number was that process's when its folder was opened, if it still is. */
     if (root.process_fd < 0 || container_state(rt, id, &after, NULL) < 0 || after.pid != state.pid)
-        rv = err_set(err, ERR_NOTFOUND, "container %s has just exited", id);
+        rv = err_set(err, ERR_NOTFOUND,
+                     "container %s has just exited; try again to access its files", id);
     else if (!found)
         rv = err_set(err, ERR_UNSUPPORTED,
                      "cannot access the files of container %s while it is running: its OCI runtime "

@@ -150,7 +150,8 @@ int cri_update_container_resources(struct cri_call *call,
     if (cri_container_find(call->cri->pods, request->container_id, &container, err) < 0)
         return err->code;
     if (request->windows || !request->linux_)
-        return err_set(err, ERR_INVALID, "expected resources for Linux");
+        return err_set(err, ERR_INVALID,
+                       "cannot update the container: expected resources for Linux");
     struct container_entry *entry = container_entry_of(container);
     SCOPED_LOCK(&entry->sandbox->busy);
     SCOPED_LOCK(&entry->syncing);

@@ -258,7 +258,7 @@ static void begin_call(struct stream *stream)
         call->request.len != GRPC_PREFIX_BYTES + grpc_prefix_length(call->request.data))
         err_set(&err, ERR_INVALID, "the request's message is missing or incomplete");
     else if ((call->cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) < 0)
-        err_set(&err, ERR_TOOBIG, "cannot take another call: %s", strerror(errno));
+        err_set(&err, ERR_TOOBIG, "the server cannot take another call: %s", strerror(errno));
     else
         stream->running = connection->on_call(connection->arg, call, &err) == 0;
     if (!stream->running)

@@ -210,7 +210,7 @@ int cri_run_pod_sandbox(struct cri_call *call, const CRI(RunPodSandboxRequest) *
                         CRI(RunPodSandboxResponse) *response, struct err *err)
 {
     if (!request->config)
-        return err_set(err, ERR_INVALID, "missing sandbox config");
+        return err_set(err, ERR_INVALID, "missing sandbox config in the request to run a pod");
     struct sandbox_entry *entry = sandbox_entry_new(call->cri->pods, NULL);
     cleanup_sandbox struct cri_sandbox *s = &entry->sandbox;
     s->config = CRI_CLONE(&entry->arena, request->config);

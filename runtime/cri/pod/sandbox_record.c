@@ -29,7 +29,7 @@ int sandbox_record_save(const struct sandbox_entry *entry, struct err *err)
     cleanup_free char *text = stored_text(record);
     cleanup_free char *path = record_path(entry);
     if (strlen(text) > STORED_BYTES_MAX)
-        return err_set(err, ERR_TOOBIG, "the sandbox's record is too large (limit %d MiB)",
+        return err_set(err, ERR_TOOBIG, "the sandbox's record is too large (limit %d MiB) to store",
                        STORED_BYTES_MAX >> 20);
     return file_write(path, text, strlen(text), 0600, err);
 }

@@ -102,7 +102,10 @@ int exec_sync(struct runtime *rt, const char *id, const char *const *argv, int64
         err_set(err, rv, "command '%.100s' was canceled", argv[0]);
     } else if (command.state == COMMAND_LOST) {
         exec_kill(rt, id, command.name);
-        rv = err_set(err, ERR_FAILED, "lost the shim of command '%.100s'", argv[0]);
+        rv = err_set(err, ERR_FAILED,
+                     "command '%.100s' was killed, because contact with the process that "
+                     "supervises it (its shim) was lost",
+                     argv[0]);
     } else if (reaped) {
         rv = check_executed(&result, err);
     }

@@ -41,7 +41,7 @@ int pod_dial(struct cri *cri, const char *id, uint16_t port, int *ret_fd, struct
 {
     cleanup_sandbox struct cri_sandbox *sandbox = NULL;
     if (cri_sandbox_find(cri->pods, id, &sandbox, err) < 0 || !cri_sandbox_is_ready(sandbox))
-        return err_set(err, ERR_NOTFOUND, "the pod has stopped");
+        return err_set(err, ERR_NOTFOUND, "the pod has stopped, so its port cannot be reached");
     if (sandbox->isolated)
         return dial_isolated(cri, sandbox, port, ret_fd, err);
     int home = -1;

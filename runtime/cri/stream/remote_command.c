@@ -170,7 +170,8 @@ static int start(struct session *s, struct runtime *rt, struct err *err)
 {
     const struct ticket *t = s->ticket;
     if (!wait_until(s, has_all_streams, CLIENT_OPEN_MS))
-        return err_set(err, ERR_TIMEOUT, "the client did not open all streams");
+        return err_set(err, ERR_TIMEOUT,
+                       "the client did not open all streams (stdin, stdout, stderr) in time");
     client_flush(s->client);
     if (t->kind == TICKET_ATTACH)
         return command_attach(&s->command, rt, t->id, err);
@@ -214,14 +215,16 @@ static int relay(struct session *s, struct err *err)
             until_ms = clock_boot_ms() + grace_ms(s->ticket);
         }
         if (until_ms != 0 && clock_boot_ms() >= until_ms)
-            return err_set(err, ERR_CANCELED, "the client is gone");
+            return err_set(err, ERR_CANCELED, "the session was ended, because the client is gone");
         step(s, until_ms);
     }
     if (s->command.state != COMMAND_LOST)
         return 0;
     if (s->ticket->kind == TICKET_ATTACH && !s->command.welcome)
         return err_set(err, ERR_BUSY, "too many clients are attached, or the container has exited");
-    return err_set(err, ERR_FAILED, "lost the connection to the process's shim");
+    return err_set(err, ERR_FAILED,
+                   "lost the connection to the process's shim (its supervisor), so its exit status "
+                   "is unknown");
 }
 
 /* From version 4 on, the result is a Status object of the Kubernetes API. Before, it is a message,

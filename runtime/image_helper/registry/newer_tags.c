@@ -128,7 +128,8 @@ static int choose_image(const struct buf *content, char digest[IMAGE_DIGEST_SIZE
     if (entry)
         str_fill(digest, IMAGE_DIGEST_SIZE, entry->blob.digest);
     image_index_release(&index);
-    return entry ? 0 : err_set(err, ERR_NOTFOUND, "the index lists no image");
+    return entry ? 0
+                 : err_set(err, ERR_NOTFOUND, "the registry's index lists no image for this tag");
 }
 
 static int report_config(struct registry *registry, const struct buf *content, struct err *err)
@@ -160,7 +161,7 @@ static int report_created(struct registry *registry, const char *image, struct e
             return err->code;
         int rv = image_document_kind(str_or_empty(content.data), content.len, &kind, err);
         if (rv == ERR_UNSUPPORTED) /* schema 1, which nothing can run */
-            return err_set(err, ERR_NOTFOUND, "the image has an obsolete format");
+            return err_set(err, ERR_NOTFOUND, "the image has an obsolete format (schema 1)");
         if (rv == 0 && kind == IMAGE_DOCUMENT_MANIFEST)
             return report_config(registry, &content, err);
         if (rv < 0 || (rv = choose_image(&content, digest, err)) < 0)

@@ -82,7 +82,8 @@ void fastpath_resume(struct fastpath *fast, struct netlink *nl, const struct net
         return;
     fast->idle_s = flow_conntrack_idle_s();
     if (!fast->idle_s) {
-        err_set(&fast->problem, ERR_NOTFOUND, "cannot read the timeouts of connection tracking");
+        err_set(&fast->problem, ERR_NOTFOUND,
+                "cannot read the timeouts of connection tracking from the kernel");
         return;
     }
     fast->problem = (struct err){0};

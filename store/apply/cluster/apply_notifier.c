@@ -69,9 +69,12 @@ int apply_notifier_mark(struct apply *apply, const struct change_notifier_mark *
     if (apply_get(apply, TABLE_NOTIFIER, change->notifier_id, &old, err) < 0)
         return err->code;
     if (old.delivery.stamp != change->expected_stamp)
-        return err_set(err, ERR_CONFLICT, "notifier %s: another node updated it first", old.name);
+        return err_set(
+            err, ERR_CONFLICT,
+            "notifier %s: the delivery was not recorded, because another node updated it first",
+            old.name);
     if (change->delivery.alerts_n > NOTIFIER_ALERTS_MAX)
-        return err_set(err, ERR_TOOBIG, "notifier %s: too many alerts", old.name);
+        return err_set(err, ERR_TOOBIG, "notifier %s: too many alerts to keep track of", old.name);
     struct notifier row = old; /* borrows */
     row.delivery = change->delivery;
     apply_put(apply, TABLE_NOTIFIER, &row);

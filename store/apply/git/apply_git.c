@@ -300,8 +300,10 @@ int apply_git_report(struct apply *apply, const struct change_git_report *change
         return err->code;
     if (source.reports != change->expected_reports ||
         store_find(apply->store, TABLE_GIT_STACK, source.name, &row) < 0)
-        return err_set(err, ERR_CONFLICT, "git source %s was modified during the poll",
-                       source.name);
+        return err_set(
+            err, ERR_CONFLICT,
+            "git source %s was modified during the poll, so the poll's result is discarded",
+            source.name);
     bool listed = !*str_or_empty(change->problem);
     cleanup_free char *problem =
         listed ? find_downgrade(apply->store, str_or_empty(source.settings.tag), &row, &change->ref)

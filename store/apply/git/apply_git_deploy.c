@@ -70,8 +70,10 @@ int apply_git_begin(struct apply *apply, const struct change_git_begin *change, 
         return err->code;
     if (row.modified_index != change->expected_index || row.state > GIT_FAILED ||
         store_find(apply->store, TABLE_GIT_SOURCE, row.source, &source) < 0 || source.paused)
-        return err_set(err, ERR_CONFLICT, "the git source of %s was modified concurrently",
-                       row.name);
+        return err_set(
+            err, ERR_CONFLICT,
+            "the git source of %s was modified concurrently, so this deploy was not started",
+            row.name);
     if (change->hash.len != DIGEST_BYTES)
         return err_set(err, ERR_INVALID, "invalid token hash");
     hex_encode(change->hash.data, DIGEST_BYTES, hex);
@@ -148,7 +150,9 @@ int apply_git_end(struct apply *apply, const struct change_git_end *change, stru
     if (apply_get(apply, TABLE_GIT_STACK, change->stack_id, &row, err) < 0)
         return err->code;
     if (row.state != GIT_DEPLOYING || row.token_id != change->token_id)
-        return err_set(err, ERR_CONFLICT, "the deploy of %s was superseded", row.name);
+        return err_set(err, ERR_CONFLICT,
+                       "the deploy of %s was superseded: it was canceled, or a newer one began",
+                       row.name);
     const bool was_called = row.is_called;
     if (outcome->unchanged)
         end_unchanged(apply, &row);
@@ -235,7 +239,10 @@ int git_on_deploy(struct apply *apply, const struct change_stack_deploy *change,
         free(steal(&row.deployed));
     } else if (row.state != GIT_DEPLOYING || row.applied) {
         /* It passed the check of its token just before that was deleted. */
-        return err_set(err, ERR_CONFLICT, "the deploy of %s from git was superseded", row.name);
+        return err_set(
+            err, ERR_CONFLICT,
+            "the deploy of %s from git was superseded: it was canceled, or a newer one began",
+            row.name);
     } else {
         if (git_stack_is_preview(&row) && claim_preview(apply, change, &row, err) < 0)
             return err->code;

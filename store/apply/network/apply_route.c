@@ -178,7 +178,7 @@ int apply_ingress_pause(struct apply *apply, const struct change_ingress_pause *
     struct service *services;
     size_t n, found = 0;
     if (strlen(str_or_empty(change->message)) > ROUTE_MESSAGE_MAX)
-        return err_set(err, ERR_INVALID, "the message is too long (limit %d bytes)",
+        return err_set(err, ERR_INVALID, "the maintenance message is too long (limit %d bytes)",
                        ROUTE_MESSAGE_MAX);
     rows_mentioning(apply->store, TABLE_SERVICE, MENTION_HOST, host, &services, &n);
     for (size_t i = 0; i < n; i++) {
@@ -284,7 +284,8 @@ int apply_ingress_weight(struct apply *apply, const struct change_ingress_weight
 {
     cleanup_of(service) struct service service = {0};
     if (change->weights_n == 0 || change->weights_n > ROUTE_LIST_MAX)
-        return err_set(err, ERR_INVALID, "specify 1 to %d services", ROUTE_LIST_MAX);
+        return err_set(err, ERR_INVALID, "specify 1 to %d services with their weights",
+                       ROUTE_LIST_MAX);
     for (size_t i = 0; i < change->weights_n; i++) {
         const struct service_weight *weight = &change->weights[i];
         cleanup_free char *title =

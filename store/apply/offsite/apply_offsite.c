@@ -37,7 +37,8 @@ static int check_settings(const struct offsite_settings *s, struct err *err)
             return err_set(err, ERR_INVALID, "the number of backups to keep must be 0 to %d",
                            BACKUP_KEEP_MAX);
     if (k->hourly + k->daily + k->weekly + k->monthly == 0)
-        return err_set(err, ERR_INVALID, "keep at least one backup");
+        return err_set(err, ERR_INVALID,
+                       "the numbers of backups to keep are all 0: keep at least one backup");
     if (s->limit_bytes < 0 || strlen(str_or_empty(s->zone)) > TIME_ZONE_MAX)
         return err_set(err, ERR_INVALID, "invalid bandwidth limit or time zone");
     return offsite_schedule_check(s->schedule, err);

@@ -192,7 +192,7 @@ int apply_offsite_end(struct apply *apply, const struct change_offsite_end *chan
         strlen(str_or_empty(change->run.note)) > OFFSITE_ERROR_MAX ||
         strlen(str_or_empty(change->damage.error)) > OFFSITE_ERROR_MAX ||
         change->damage.backups_n > OFFSITE_AFFECTED_MAX)
-        return err_set(err, ERR_TOOBIG, "the report of a backup job is too long");
+        return err_set(err, ERR_TOOBIG, "the report of a backup job is too long to store");
     if (offsite_target_get(apply, change->target, &target, err) < 0)
         return err->code;
     offsite_job_find(apply->store, target.name, change->job.kind, change->job.item, &job);
@@ -200,7 +200,8 @@ int apply_offsite_end(struct apply *apply, const struct change_offsite_end *chan
                       job.running.node_id == change->run.node_id;
     if (change->interim && !is_current)
         return err_set_reason(err, ERR_CONFLICT, REASON_BACKUP_INTERRUPTED, NULL,
-                              "the cluster went on without this run");
+                              "this run of the backup job no longer counts: the cluster gave up on "
+                              "it and went on without it");
     if (change->interim) {
         offsite_ledger_apply(&target.ledger, &change->ledger);
         apply_put(apply, TABLE_OFFSITE_TARGET, &target);
@@ -244,7 +245,7 @@ static int check_exclusion(struct apply *apply, const char *target, bool is_prun
         if (!is_up(apply, jobs[i].running.node_id))
             abandon(apply, &jobs[i]);
         else if (is_prune || jobs[i].kind == OFFSITE_PRUNE)
-            rv = err_set(err, ERR_BUSY, "job %s is running", jobs[i].name);
+            rv = err_set(err, ERR_BUSY, "backup job %s is running", jobs[i].name);
     }
     record_free_list(&offsite_job_type, jobs, n);
     if (rv == 0 && is_prune && offsite_restore_reads(apply, target))
@@ -272,9 +273,10 @@ int apply_offsite_begin(struct apply *apply, const struct change_offsite_begin *
         if (find_or_create(apply, target.name, &change->jobs[i], &job, err) < 0)
             return err->code;
         if (job.running.index != 0)
-            return err_set(err, ERR_BUSY, "job %s is running", job.name);
+            return err_set(err, ERR_BUSY, "backup job %s is running", job.name);
         if (job.good.index > change->seen_index || job.failed.index > change->seen_index)
-            return err_set(err, ERR_CONFLICT, "job %s has run meanwhile", job.name);
+            return err_set(err, ERR_CONFLICT,
+                           "backup job %s has run meanwhile, so it is not started again", job.name);
         job.running = (struct offsite_run){.index = apply->index,
                                            .node_id = node.id,
                                            .node = str_copy(node.name),

@@ -395,8 +395,8 @@ static int cancel(struct apply *apply, const struct offsite_restore *given, stru
                        str_or_empty(given->name));
     if (row.fresh && !given->fresh)
         return err_set_reason(err, ERR_CONFLICT, REASON_RESTORING, row.destination,
-                              "the volume has no other data: restore another backup, or start "
-                              "without it with 'wherry volume abandon --force %.110s'",
+                              "canceling would leave the volume empty: restore another backup, or "
+                              "start without it with 'wherry volume abandon --force %.110s'",
                               row.destination);
     if (row.phase <= RESTORE_FETCHING || row.origin == ORIGIN_MOVE) {
         fail(apply, &row, canceled_by("canceled"));
@@ -465,7 +465,7 @@ void offsite_restores_on_node_lost(struct apply *apply, const struct node *node)
     size_t n;
     struct err why;
     err_set_reason(&why, ERR_UNAVAILABLE, REASON_VOLUME_UNAVAILABLE, node->name,
-                   "node %s went down", node->name);
+                   "node %s went down during the restore", node->name);
     store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++) {
         cleanup_of(offsite_restore) struct offsite_restore row = {0};
@@ -704,12 +704,14 @@ static int report(struct apply *apply, struct offsite_restore *row,
                   const struct offsite_restore *next, int64_t node_id, struct err *err)
 {
     if (row->node_id != node_id || row->modified_index != next->modified_index)
-        return err_set(err, ERR_CONFLICT, "the restore of %.130s has changed in the meantime",
-                       row->destination);
+        return err_set(
+            err, ERR_CONFLICT,
+            "the restore of %.130s has changed in the meantime, so this progress report is ignored",
+            row->destination);
     if (!may_follow(row, next) || next->percent < 0 || next->percent > 100)
-        return err_set(err, ERR_INVALID, "a restore cannot go from '%s' to '%s'",
-                       offsite_restore_phase_names[row->phase],
-                       offsite_restore_phase_names[next->phase]);
+        return err_set(
+            err, ERR_INVALID, "invalid progress report: a restore cannot go from '%s' to '%s'",
+            offsite_restore_phase_names[row->phase], offsite_restore_phase_names[next->phase]);
     if (next->phase == RESTORE_LOADING || next->phase == RESTORE_DONE) {
         doubt_deployed_files(apply, row);
         offsite_restore_keep_files(apply, row);

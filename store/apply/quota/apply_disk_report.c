@@ -18,11 +18,13 @@ int apply_disk_report(struct apply *apply, const struct change_disk_report *chan
     if (apply_get(apply, TABLE_NODE, report->id, &node, err) < 0)
         return err->code;
     if (report->stacks_n > DISK_REPORT_STACKS_MAX)
-        return err_set(err, ERR_TOOBIG, "too many stacks (limit %d)", DISK_REPORT_STACKS_MAX);
+        return err_set(err, ERR_TOOBIG,
+                       "too many stacks (limit %d) in a node's report of disk usage",
+                       DISK_REPORT_STACKS_MAX);
     for (size_t i = 0; i < report->stacks_n; i++)
         if (!is_amount(report->stacks[i].bytes) || !is_amount(report->stacks[i].files) ||
             !is_amount(report->stacks[i].stops))
-            return err_set(err, ERR_INVALID, "invalid disk usage of stack %.63s",
+            return err_set(err, ERR_INVALID, "a node reported invalid disk usage of stack %.63s",
                            str_or_empty(report->stacks[i].stack));
     store_get(apply->store, TABLE_DISK_REPORT, report->id, &old);
     record_copy(&disk_report_type, report, &row);

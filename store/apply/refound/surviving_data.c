@@ -462,12 +462,18 @@ int apply_data_found(struct apply *apply, const struct change_data_found *change
     if (apply_get(apply, TABLE_NODE, change->node_id, &node, err) < 0)
         return err->code;
     if (restored_cluster_find(apply->store, &state) < 0 || !restored_cluster_awaits(&state, &node))
-        return err_set(err, ERR_CONFLICT, "no restore is waiting for the data of %s", node.name);
+        return err_set(err, ERR_CONFLICT,
+                       "no restore is waiting for the data of %s, so its report is ignored",
+                       node.name);
     if (state.survey.reports_n >= REPORTS_MAX)
-        return err_set(err, ERR_TOOBIG, "too many reports of data (limit %d)", REPORTS_MAX);
+        return err_set(err, ERR_TOOBIG,
+                       "too many reports of data (limit %d) that survived on the nodes",
+                       REPORTS_MAX);
     for (size_t i = 0; i < change->found_n; i++)
         if (!*str_or_empty(change->found[i].name) || change->found[i].changed_ms == INT64_MAX)
-            return err_set(err, ERR_INVALID, "node %s reported invalid data", node.name);
+            return err_set(err, ERR_INVALID,
+                           "node %s reported invalid data when it listed its surviving volumes",
+                           node.name);
     record_copy(&change_data_found_type, change, &LIST_ADD(state.survey.reports));
     apply_put(apply, TABLE_OFFSITE_RESTORE, &state);
     surviving_data_decide(apply);

@@ -94,7 +94,9 @@ int apply_autoscale(struct apply *apply, const struct change_autoscale *change, 
     if (autoscale_clamp(&service.spec.autoscale, change->to) != change->to ||
         change->problem > AUTOSCALE_UNMEASURED || strlen(cause) > TEXT_MAX ||
         strlen(str_or_empty(change->detail)) > TEXT_MAX)
-        return err_set(err, ERR_INVALID, "service %s: invalid autoscaling decision", title);
+        return err_set(err, ERR_INVALID,
+                       "service %s: invalid autoscaling decision; the number of tasks is unchanged",
+                       title);
     if (change->to > change->from &&
         change->to - change->from > quota_tasks_left(apply->store, &service, NULL))
         return err_set(err, ERR_CONFLICT, "service %s: its quota has no room for more tasks",

@@ -242,7 +242,8 @@ static int rewire(struct apply *apply, struct service *s, struct task *task,
     size_t at = 0, n = spec->networks_n;
     if (change->spec.networks_n != 1 || task->id == 0 || task->addresses_n != n)
         return err_set(err, ERR_INVALID,
-                       "specify exactly one network, and a container that is assigned to a node");
+                       "to connect or disconnect, specify exactly one network, and a container "
+                       "that is assigned to a node");
     while (at < n && !str_equal(spec->networks[at].network, a->network))
         at++;
     if ((at < n) == (change->action == SOLO_CONNECT))

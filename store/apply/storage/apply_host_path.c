@@ -274,7 +274,8 @@ int apply_path_report(struct apply *apply, const struct change_path_report *chan
     if (apply_get(apply, TABLE_NODE, change->node_id, &node, err) < 0)
         return err->code;
     if (change->observations_n > PATH_REPORT_MAX)
-        return err_set(err, ERR_INVALID, "too many paths in one report (limit %d)",
+        return err_set(err, ERR_INVALID,
+                       "too many paths in one report (limit %d) of a node's host paths",
                        PATH_REPORT_MAX);
     cleanup_path_writers struct path_writers writers = path_writers_of(apply->store, node.id);
     for (size_t i = 0; i < change->observations_n; i++)

@@ -228,7 +228,9 @@ int replication_cancel(struct apply *apply, const char *name, struct err *err)
         return err_set(err, ERR_NOTFOUND, "volume %.130s is not being converted", name);
     if (r->phase == REPLICATION_CLEANUP)
         return err_set(err, ERR_CONFLICT,
-                       "volume %.100s is converted already: deploy again to get two copies", name);
+                       "volume %.100s is converted already, so it is too late to cancel: deploy "
+                       "again to get two copies",
+                       name);
     volume.copies = replication_has_data(r) ? REPLICATION_COPIES : 1;
     free(steal(&r->conversion_error));
     settle(apply, &volume);

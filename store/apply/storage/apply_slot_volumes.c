@@ -191,8 +191,10 @@ static int claim(struct apply *apply, const struct change_slot_claim *change,
     }
     if (task->desired != DESIRED_RUN || (kept && change->targets_n > 0) ||
         (!kept && !slot_copy_is(current, change->from_node, change->from_generation)))
-        return err_set(err, ERR_CONFLICT, "the volumes of %s have changed in the meantime",
-                       data->name);
+        return err_set(
+            err, ERR_CONFLICT,
+            "the volumes of %s have changed in the meantime, so this task cannot take them",
+            data->name);
     if (kept)
         data->unused = true;
     else
@@ -371,5 +373,5 @@ int apply_slot_act(struct apply *apply, const struct change_slot_act *change, st
                        "%.70s has no lost data; to undo a renewal, name the task, as in 'wherry "
                        "volume old restore %.70s.1'",
                        name, name);
-    return err_set(err, ERR_NOTFOUND, "%.150s has no lost data", name);
+    return err_set(err, ERR_NOTFOUND, "%.150s has no lost data, so nothing was changed", name);
 }

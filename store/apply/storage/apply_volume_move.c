@@ -130,7 +130,8 @@ void volume_move_advance(struct apply *apply, int64_t group)
         if (get_movable(apply, row->destination, &volume, &why) < 0 ||
             (volume.home_node_id != row->from_node_id &&
              err_set(&why, ERR_CONFLICT,
-                     "the volume was assigned to another node during the move") < 0)) {
+                     "the volume was assigned to another node during the move, so the move was not "
+                     "completed") < 0)) {
             volume_move_fail(apply, group, &why);
             return;
         }

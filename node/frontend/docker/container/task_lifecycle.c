@@ -16,8 +16,10 @@ enum {
 
 static void give_up(struct docker_request *q)
 {
-    docker_refuse(q, 504, "%s has not reported on %s in time: see 'wherry ps'", q->container->node,
-                  q->container->name);
+    docker_refuse(
+        q, 504,
+        "%s has not reported on %s in time, so the container's state is unknown: see 'wherry ps'",
+        q->container->node, q->container->name);
 }
 
 /* False: @q was answered, since no report will come. */
