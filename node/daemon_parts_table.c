@@ -28,7 +28,7 @@
 #include "node/image/local/imagecare.h"
 #include "node/image/registry/pushed_image_copies.h"
 #include "node/monitor/notify/notify.h"
-#include "node/network/acme/sites.h"
+#include "node/network/acme/site_certificates.h"
 #include "node/network/dns/dns.h"
 #include "node/network/ingress/floating_ip.h"
 #include "node/network/ingress/ingress.h"

@@ -80,7 +80,7 @@ struct view {
     size_t paths_n;
     const struct network *networks; /* no plan depends on them: for node/monitor/status */
     size_t networks_n;
-    const struct slot_data *slot_data; /* sorted by name (slot_home.h) */
+    const struct slot_data *slot_data; /* sorted by name (slot_volume_node.h) */
     size_t slot_data_n;
     const struct job_run *runs; /* of jobs, under way and over */
     size_t runs_n;

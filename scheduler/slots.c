@@ -7,7 +7,7 @@
 #include "scheduler/rollout/replace.h"
 #include "scheduler/rollout/supervise.h"
 #include "scheduler/storage/replication.h"
-#include "scheduler/storage/slot_home.h"
+#include "scheduler/storage/slot_volume_node.h"
 
 #include "base/base.h"
 #include "scheduler/rollout/stateful_order.h"

@@ -19,7 +19,7 @@
 #include "store/git/git_source.h"
 #include "store/model.h"
 #include "store/network/egress_policy.h"
-#include "store/network/site.h"
+#include "store/network/site_certificates.h"
 #include "store/notifier.h"
 #include "store/offsite/offsite.h"
 #include "store/pushed_image.h"

@@ -19,7 +19,7 @@ node/monitor/status/diagnose.c            | "cut off"         | a role: a JSON v
 node/frontend/ui/app/screens/plan.jsx     | compose\.yaml     | a position, as FILE:LINE
 node/frontend/ui/app/screens/plan.jsx     | detail.split      | a list of field names
 runtime/cri/image/pull.c                  | advice            | advice for another program; tests/e2e/cri/images.sh checks each
-cli/compose/yaml/text_encoding.c          | habits            | output of libfyaml
+cli/compose/yaml/yaml_syntax_fixes.c      | habits            | output of libfyaml
 cli/machine/ssh.c                         | said              | output of ssh
 cli/git/git_fetch.c                       | *                 | output of git and ssh
 runtime/builder/build_output.c            | *                 | output of buildah

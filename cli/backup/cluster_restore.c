@@ -254,7 +254,7 @@ struct watch {
 static bool is_up(const struct service_info *s)
 {
     return s->removed || s->stopped || str_ends(s->mode, "-job") ||
-           service_state_is_healthy(s) >= s->replicas;
+           service_state_healthy_count(s) >= s->replicas;
 }
 
 static int64_t count_down(const struct watch *w, bool only_starting)

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "cli/compose/compose_inputs.h"
 #include "cli/compose/compose_tree.h"
-#include "cli/compose/yaml/text_encoding.h"
+#include "cli/compose/yaml/yaml_syntax_fixes.h"
 
 #include <stdarg.h>
 

@@ -5,7 +5,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/push/local_image.h"
-#include "cli/push/send.h"
+#include "cli/push/upload_blob.h"
 #include "cli/text/progress.h"
 #include "cli/text/units.h"
 

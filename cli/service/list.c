@@ -26,7 +26,7 @@ static void add_service(struct table *table, const struct service_info *s, bool 
                    s->spec.autoscale.max);
     else
         table_add(table, s->mode);
-    table_addf(table, "%" PRId64 "/%" PRId64, service_state_is_healthy(s), s->replicas);
+    table_addf(table, "%" PRId64 "/%" PRId64, service_state_healthy_count(s), s->replicas);
     if (s->sleeping == 0 || !str_equal(service_state_text(s), "running"))
         table_add(table, service_state_text(s));
     else if (s->sleeping < s->healthy)

@@ -437,7 +437,7 @@ static void describe(struct rollout *r, const struct service_info *s, const stru
         buf_puts(&line, "skipped (not a hook of this deploy)");
     } else {
         bool ends = going && r->ends && !job;
-        int64_t well = ends ? e->steady + s->complete : service_state_is_healthy(s);
+        int64_t well = ends ? e->steady + s->complete : service_state_healthy_count(s);
         int64_t updated = ends ? e->fresh + s->complete : s->updated;
         buf_printf(&line, "%" PRId64 "/%" PRId64 " %s", well < s->replicas ? well : s->replicas,
                    s->replicas, job || service_state_is_complete(s) ? "complete" : "running");

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "cluster/api/api.h"
 
-int64_t service_state_is_healthy(const struct service_info *s)
+int64_t service_state_healthy_count(const struct service_info *s)
 {
     if (str_ends(s->mode, "-job"))
         return s->complete;

@@ -13,7 +13,7 @@ struct service_info;
 /* Return how many replicas are healthy or have completed, whichever revision they run. The result
  * is at most the replica count, although a slot may have two tasks during an update. For a job,
  * return how many tasks have completed. */
-int64_t service_state_is_healthy(const struct service_info *service);
+int64_t service_state_healthy_count(const struct service_info *service);
 
 /* True when a job, or a service that is not restarted, has completed all its work. */
 bool service_state_is_complete(const struct service_info *service);

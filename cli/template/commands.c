@@ -5,8 +5,8 @@
 #include "base/fs/basename.h"
 #include "cli/compose/compose_tree.h"
 #include "cli/template/catalog.h"
-#include "cli/template/project_files.h"
 #include "cli/template/template.h"
+#include "cli/template/write_project.h"
 #include "cli/text/confirm.h"
 #include "cli/text/table.h"
 

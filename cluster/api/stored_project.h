@@ -4,9 +4,9 @@
  * web UI can read it again with a change.
  *
  * The command line collects it (cli/compose/compose_inputs.h) and sends it with the deploy. The
- * node keeps it encrypted (node/security/trust/stored_projects.h), and gives all of it only to the
- * confined process of an update (cli/service/web_ui_edit.h). Mounted files and build contexts are
- * not in it: an update keeps those that are deployed.
+ * node keeps it encrypted (node/security/trust/project_encryption.h), and gives all of it only to
+ * the confined process of an update (cli/service/web_ui_edit.h). Mounted files and build contexts
+ * are not in it: an update keeps those that are deployed.
  */
 #ifndef WHERRY_CLUSTER_API_STORED_PROJECT_H
 #define WHERRY_CLUSTER_API_STORED_PROJECT_H

@@ -3,8 +3,8 @@
  * http_client - one request from the daemon to a server outside the cluster: HTTP, or mail by SMTP.
  *
  * The daemon does not link libcurl. A confined wherry-image makes the request
- * (runtime/image_helper/request.h). It follows no redirect, and uses the HTTP proxies of the
- * daemon's environment. Blocking: for jobs (job.h).
+ * (runtime/image_helper/http_or_mail_request.h). It follows no redirect, and uses the HTTP proxies
+ * of the daemon's environment. Blocking: for jobs (job.h).
  */
 #ifndef WHERRY_NODE_COMMON_HTTP_CLIENT_H
 #define WHERRY_NODE_COMMON_HTTP_CLIENT_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The files of ADD --checksum. buildah downloads each in a build of its own, and we check it. */
-#include "runtime/builder/build.h"
+#include "runtime/builder/build_internal.h"
 
 #include "base/base.h"
 #include "base/fs/open_inside.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The contexts and images that a build starts from. Images reach buildah in the format "dir:" of
  * containers-transports(5), where they are named by the digests of their configs. */
-#include "runtime/builder/build.h"
+#include "runtime/builder/build_internal.h"
 
 #include "base/base.h"
 #include "base/fs/file.h"

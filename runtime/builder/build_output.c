@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Translates buildah's output so that it refers to the Dockerfile that the user wrote. */
-#include "runtime/builder/build.h"
+#include "runtime/builder/build_internal.h"
 
 #include "base/base.h"
 #include "base/time/clock.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Secrets and SSH keys of a build, and the socket that stands in for the caller's SSH agent. */
-#include "runtime/builder/build.h"
+#include "runtime/builder/build_internal.h"
 
 #include "base/base.h"
 #include "base/fs/file.h"

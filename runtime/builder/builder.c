@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "runtime/builder/build.h"
+#include "runtime/builder/build_internal.h"
 
 #include "base/base.h"
 #include "base/fs/file.h"

@@ -10,7 +10,7 @@
 #ifndef WHERRY_RUNTIME_BUILDER_GENERATED_DOCKERFILE_H
 #define WHERRY_RUNTIME_BUILDER_GENERATED_DOCKERFILE_H
 
-#include "runtime/builder/build.h"
+#include "runtime/builder/build_internal.h"
 
 /* The working directory is kept among the variables, under a name that none can have. */
 #define SCRIPT_WORKDIR "."

@@ -16,7 +16,7 @@
 #include "runtime/cri/methods.h"
 #include "runtime/cri/options.h"
 #include "runtime/cri/pod/pods.h"
-#include "runtime/cri/stats/history.h"
+#include "runtime/cri/stats/stats_cache.h"
 #include "runtime/cri/stream/streams.h"
 #include "runtime/runtime.h"
 

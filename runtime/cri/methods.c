@@ -9,7 +9,7 @@
 #include "runtime/cri/grpc/status.h"
 #include "runtime/cri/image/images.h"
 #include "runtime/cri/pod/sandbox.h"
-#include "runtime/cri/service/status.h"
+#include "runtime/cri/service/runtime_info.h"
 #include "runtime/cri/stats/stats.h"
 #include "runtime/cri/stream/streams.h"
 

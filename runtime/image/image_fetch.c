@@ -10,8 +10,8 @@
 #include "runtime/image/format/platform.h"
 #include "runtime/image/image_helper.h"
 #include "runtime/image/image_peers.h"
-#include "runtime/image/image_similar.h"
 #include "runtime/image/image_store.h"
+#include "runtime/image/similar_layer.h"
 
 #include <errno.h>
 #include <fcntl.h>

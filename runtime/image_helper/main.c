@@ -9,7 +9,7 @@
  *     wherry-image manifests FOLDER MAX-BYTES NAME   the same, with the manifest of each
  *     wherry-image moved|tags FOLDER MAX-BYTES NAME  is there a newer one: newer_tags.h
  *     wherry-image check FOLDER MAX-BYTES REGISTRY   does it let us in
- *     wherry-image request - MAX-BYTES               for the daemon: request.h
+ *     wherry-image request - MAX-BYTES               for the daemon: http_or_mail_request.h
  *     wherry-image load FOLDER MAX-BYTES             the archive at descriptor 3 to FOLDER
  *     wherry-image unpack FOLDER MAX-BYTES DIGEST SIZE DIFF-ID MAX-ENTRIES TOO-BIG
  *                                the layer at descriptor 3 to FOLDER; TOO-BIG is said of more bytes
@@ -48,12 +48,12 @@
 #include "runtime/image_helper/common/confine.h"
 #include "runtime/image_helper/common/report.h"
 #include "runtime/image_helper/common/stream.h"
+#include "runtime/image_helper/http_or_mail_request.h"
 #include "runtime/image_helper/registry/ask.h"
 #include "runtime/image_helper/registry/newer_tags.h"
 #include "runtime/image_helper/registry/pull.h"
 #include "runtime/image_helper/registry/push.h"
 #include "runtime/image_helper/registry/settings.h"
-#include "runtime/image_helper/request.h"
 #include "runtime/image_helper/unpack/layer.h"
 #include "runtime/image_helper/unpack/load.h"
 #include "runtime/image_helper/unpack/tarball.h"

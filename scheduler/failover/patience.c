@@ -2,7 +2,7 @@
 #include "scheduler/failover/patience.h"
 
 #include "scheduler/failover/site_link_failure.h"
-#include "scheduler/storage/slot_home.h"
+#include "scheduler/storage/slot_volume_node.h"
 
 #include "base/base.h"
 #include "store/storage/dataset.h"

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "scheduler/rollout/supervise.h"
-#include "scheduler/storage/slot_home.h"
+#include "scheduler/storage/slot_volume_node.h"
 #include "store/spec/lifecycle.h"
 #include "store/spec/pre_start.h"
 #include "store/task/task_standing.h"

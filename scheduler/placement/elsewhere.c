@@ -4,7 +4,7 @@
 #include "scheduler/failover/patience.h"
 #include "scheduler/placement/companion.h"
 #include "scheduler/placement/filter.h"
-#include "scheduler/storage/slot_home.h"
+#include "scheduler/storage/slot_volume_node.h"
 
 #include "base/mem.h"
 #include "base/reason.h"

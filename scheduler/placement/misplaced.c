@@ -5,7 +5,7 @@
 #include "scheduler/placement/filter.h"
 #include "scheduler/placement/place.h"
 #include "scheduler/placement/rebalance.h"
-#include "scheduler/storage/slot_home.h"
+#include "scheduler/storage/slot_volume_node.h"
 
 #include "base/mem.h"
 #include "store/task/task_standing.h"

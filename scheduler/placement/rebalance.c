@@ -9,7 +9,7 @@
 #include "scheduler/placement/spread.h"
 #include "scheduler/rollout/replace.h"
 #include "scheduler/rollout/supervise.h"
-#include "scheduler/storage/slot_home.h"
+#include "scheduler/storage/slot_volume_node.h"
 
 #include "base/mem.h"
 #include "store/storage/storage.h"

@@ -11,7 +11,7 @@
 #include "scheduler/rollout/stop_order.h"
 #include "scheduler/rollout/supervise.h"
 #include "scheduler/storage/replication.h"
-#include "scheduler/storage/slot_home.h"
+#include "scheduler/storage/slot_volume_node.h"
 #include "store/storage/storage.h"
 #include "store/task/run_once.h"
 #include "store/task/task_serving.h"

@@ -19,7 +19,7 @@
 #include "node/security/trust/daemon_parts.h"
 #include "node/security/trust/keys.h"
 #include "node/security/trust/offsite_keys.h"
-#include "node/security/trust/offsite_targets.h"
+#include "node/security/trust/offsite_target_encryption.h"
 #include "store/level.h"
 #include "store/offsite/offsite_items.h"
 #include "store/offsite/offsite_uncovered.h"

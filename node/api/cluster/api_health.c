@@ -38,7 +38,7 @@
 #include "node/monitor/status/diagnose_quotas.h"
 #include "node/monitor/status/diagnose_tunnels.h"
 #include "node/monitor/status/diagnose_volume_copies.h"
-#include "node/network/acme/sites.h"
+#include "node/network/acme/site_certificates.h"
 #include "node/network/dns/dns.h"
 #include "node/network/ingress/floating_ip.h"
 #include "node/network/ingress/route_report.h"

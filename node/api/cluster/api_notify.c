@@ -10,7 +10,7 @@
 #include "node/monitor/notify/notify.h"
 #include "node/security/trust/daemon_parts.h"
 #include "node/security/trust/keys.h"
-#include "node/security/trust/notifiers.h"
+#include "node/security/trust/notifier_encryption.h"
 
 enum {
     AFTER_MIN_MS = 1000,

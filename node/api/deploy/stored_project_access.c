@@ -7,7 +7,7 @@
 #include "node/common/daemon.h"
 #include "node/security/auth/host_access.h"
 #include "node/security/auth/takeover_risks.h"
-#include "node/security/trust/stored_projects.h"
+#include "node/security/trust/project_encryption.h"
 
 static bool has_admins_volume(const struct deploy_request *r)
 {

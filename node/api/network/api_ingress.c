@@ -6,7 +6,7 @@
 #include "node/cluster/call/elsewhere.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/network/acme/sites.h"
+#include "node/network/acme/site_certificates.h"
 #include "node/network/ingress/ingress.h"
 #include "node/network/ingress/route_report.h"
 #include "node/network/ingress/routes.h"

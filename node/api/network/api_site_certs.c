@@ -11,7 +11,7 @@
 #include "node/common/job_pools.h"
 #include "node/network/acme/acme.h"
 #include "node/network/acme/settings.h"
-#include "node/network/acme/sites.h"
+#include "node/network/acme/site_certificates.h"
 #include "node/network/acme/wanted_certs.h"
 #include "node/network/ingress/floating_ip.h"
 #include "runtime/net/floating_address.h"

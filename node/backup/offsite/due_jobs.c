@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "store/network/site.h"
+#include "store/network/site_certificates.h"
 #include "store/offsite/offsite_paths.h"
 #include "store/offsite/offsite_restore_tests.h"
 #include "store/offsite/offsite_restores.h"

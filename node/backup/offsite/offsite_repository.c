@@ -7,7 +7,7 @@
 #include "node/backup/state/daemon_parts.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/security/trust/offsite_targets.h"
+#include "node/security/trust/offsite_target_encryption.h"
 
 #include <utlist.h>
 

@@ -8,7 +8,7 @@
 #include "node/common/daemon.h"
 #include "node/security/trust/daemon_parts.h"
 #include "node/security/trust/keys.h"
-#include "node/security/trust/offsite_targets.h"
+#include "node/security/trust/offsite_target_encryption.h"
 
 static char *name_of(const struct claim *claim)
 {

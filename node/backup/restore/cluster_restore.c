@@ -10,7 +10,7 @@
 #include "node/backup/state/offsite_state.h"
 #include "node/backup/state/restore.h"
 #include "node/common/daemon.h"
-#include "node/security/trust/offsite_targets.h"
+#include "node/security/trust/offsite_target_encryption.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/offsite/restored_cluster.h"
 

@@ -14,7 +14,7 @@
 #include "node/cluster/member/space.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "scheduler/storage/slot_home.h"
+#include "scheduler/storage/slot_volume_node.h"
 #include "store/level.h"
 #include "store/offsite/restored_cluster.h"
 #include "store/quota/quota_demand.h"

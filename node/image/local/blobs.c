@@ -14,7 +14,7 @@
 #include "runtime/common/peers.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/image_gzip_tokens.h"
-#include "runtime/image/image_similar.h"
+#include "runtime/image/similar_layer.h"
 
 #include <stdatomic.h>
 

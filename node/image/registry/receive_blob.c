@@ -10,8 +10,8 @@
 #include "node/common/job_pools.h"
 #include "node/image/registry/blob_holders.h"
 #include "runtime/common/peers.h"
-#include "runtime/image/image_similar.h"
 #include "runtime/image/image_upload.h"
+#include "runtime/image/similar_layer.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>

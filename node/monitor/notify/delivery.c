@@ -11,7 +11,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/monitor/notify/notification.h"
-#include "node/security/trust/notifiers.h"
+#include "node/security/trust/notifier_encryption.h"
 
 #include <unistd.h>
 

@@ -8,7 +8,7 @@
 #include "node/monitor/notify/delivery.h"
 #include "node/monitor/notify/notification.h"
 #include "node/monitor/status/diagnose.h"
-#include "node/security/trust/notifiers.h"
+#include "node/security/trust/notifier_encryption.h"
 
 enum {
     SENDING_MAX_MS = 60000

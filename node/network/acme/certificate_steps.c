@@ -6,7 +6,7 @@
 #include "base/net/hostport.h"
 #include "cluster/pki/identity.h"
 #include "node/common/daemon.h"
-#include "node/network/acme/sites.h"
+#include "node/network/acme/site_certificates.h"
 
 enum {
     QUIET_MISSES = 2, /* the first tries often come before HAProxy has the route */

@@ -17,7 +17,7 @@
 #include "node/common/daemon.h"
 #include "node/network/acme/certificate_steps.h"
 #include "node/network/acme/renewal.h"
-#include "node/network/acme/sites.h"
+#include "node/network/acme/site_certificates.h"
 #include "node/security/trust/daemon_parts.h"
 #include "node/security/trust/keys.h"
 

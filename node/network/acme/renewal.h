@@ -5,7 +5,7 @@
 #ifndef WHERRY_NODE_NETWORK_ACME_RENEWAL_H
 #define WHERRY_NODE_NETWORK_ACME_RENEWAL_H
 
-#include "store/network/site.h"
+#include "store/network/site_certificates.h"
 
 /* The time to renew a certificate: after two thirds of its lifetime. One that was nearly expired
  * when it arrived is still used for a third of the time that was left. */

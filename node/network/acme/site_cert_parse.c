@@ -6,7 +6,7 @@
 #include "base/time/clock.h"
 #include "cluster/pki/cert.h"
 #include "cluster/pki/seal.h"
-#include "store/network/site.h"
+#include "store/network/site_certificates.h"
 
 #include <openssl/err.h>
 #include <openssl/pem.h>

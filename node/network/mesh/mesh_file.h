@@ -16,7 +16,7 @@
 
 struct err;
 
-/* What path.h has found out about a peer, where NAT is involved. */
+/* What peer_path.h has found out about a peer, where NAT is involved. */
 struct saved_path {
     int64_t peer;
     bool indirect;

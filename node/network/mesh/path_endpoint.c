@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Where a peer's WireGuard packets go: the state machine of path.h. */
-#include "node/network/mesh/path.h"
+/* Where a peer's WireGuard packets go: the state machine of peer_path.h. */
+#include "node/network/mesh/peer_path.h"
 
 #include "base/base.h"
 #include "base/net/netip.h"

@@ -15,7 +15,7 @@
 #include "node/common/daemon.h"
 #include "node/network/mesh/hole_punch.h"
 #include "node/network/mesh/mesh_internal.h"
-#include "node/network/mesh/path.h"
+#include "node/network/mesh/peer_path.h"
 #include "runtime/net/host_routes.h"
 #include "runtime/net/netname.h"
 

@@ -2,9 +2,9 @@
 /*
  * routing - how each peer's tunnel is reached, also through NAT: fills in mesh_peer.route.
  *
- * The decisions are in path.h. This part feeds them with the device, the bus and the other nodes'
- * hints, and carries them out. In a cluster without NAT whose tunnels work it opens no socket
- * and sends nothing. Loop thread.
+ * The decisions are in peer_path.h. This part feeds them with the device, the bus and the other
+ * nodes' hints, and carries them out. In a cluster without NAT whose tunnels work it opens no
+ * socket and sends nothing. Loop thread.
  */
 #ifndef WHERRY_NODE_NETWORK_MESH_ROUTING_H
 #define WHERRY_NODE_NETWORK_MESH_ROUTING_H

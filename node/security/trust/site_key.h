@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * site_key - the key that seals the private keys of sites (store/network/site.h), and what it
- * opens.
+ * site_key - the key that seals the private keys of sites (store/network/site_certificates.h), and
+ * what it opens.
  *
  * People keep it as text: "WHRS-" and 64 hexadecimal digits. Any thread that owns the store.
  *

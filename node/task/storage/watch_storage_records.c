@@ -5,7 +5,7 @@
 #include "node/cluster/member/heartbeat.h"
 #include "node/common/daemon.h"
 #include "node/task/storage/data_watch.h"
-#include "node/task/storage/storage_sync.h"
+#include "node/task/storage/storage_record_sync.h"
 #include "node/task/storage/task_storage.h"
 #include "store/storage/storage.h"
 

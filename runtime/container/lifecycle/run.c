@@ -40,7 +40,7 @@
 #include "runtime/container/lifecycle/init_container_step.h"
 #include "runtime/container/lifecycle/shim_answer.h"
 #include "runtime/container/lifecycle/sleep.h"
-#include "runtime/container/lifecycle/start_memory.h"
+#include "runtime/container/lifecycle/start_oom_risk.h"
 #include "runtime/container/lifecycle/state.h"
 #include "runtime/container/mounts/container_root.h"
 #include "runtime/container/mounts/mount_owner.h"

@@ -6,7 +6,7 @@
 #include "base/time/clock.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"
-#include "runtime/image/image_usage.h"
+#include "runtime/image/image_disk_usage.h"
 
 /* The name in @spec, which may be NULL. */
 static const char *name_in(const CRI(ImageSpec) *spec)

@@ -8,7 +8,7 @@
 #include "runtime/container/container.h"
 #include "runtime/container/inspect/stats.h"
 #include "runtime/cri/pod/pods.h"
-#include "runtime/cri/stats/history.h"
+#include "runtime/cri/stats/stats_cache.h"
 #include "runtime/net/netns.h"
 
 enum {

@@ -3,7 +3,7 @@
  * stats - the CRI's statistics of containers and pods. Handlers as in common/call.h.
  *
  * The lists have what is running or ready. Counters are read from the cgroups at each call; what
- * takes longer or needs an earlier reading is in history.h.
+ * takes longer or needs an earlier reading is in stats_cache.h.
  */
 #ifndef WHERRY_RUNTIME_CRI_STATS_STATS_H
 #define WHERRY_RUNTIME_CRI_STATS_STATS_H

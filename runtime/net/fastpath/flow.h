@@ -18,8 +18,9 @@ struct netdevs;
 struct netplan;
 
 enum {
-    FLOW_TAG = 0x5748,   /* tc_index of packets that the fast path hands to a container */
-    FLOW_OFFER_BYTE = 3, /* is 1 in the source MAC of a node that accepts IPv6 (flow_code_mesh.h) */
+    FLOW_TAG = 0x5748, /* tc_index of packets that the fast path hands to a container */
+    FLOW_OFFER_BYTE =
+        3, /* is 1 in the source MAC of a node that accepts IPv6 (flow_code_wireguard.h) */
     FLOW_PREFIX_BYTES = 12,
 };
 
@@ -45,7 +46,7 @@ struct flow {
     uint8_t in_mac[NETNAME_MAC];       /* … and from this MAC */
     uint8_t out_macs[2 * NETNAME_MAC]; /* destination and source */
 
-    /* Only to an encrypted peer; see flow_code_mesh.h. */
+    /* Only to an encrypted peer; see flow_code_wireguard.h. */
     uint32_t mesh_index;                    /* the WireGuard device */
     uint8_t prefixes[2][FLOW_PREFIX_BYTES]; /* of this node, and of the peer */
     uint8_t accepted;                       /* set by the programs: the peer has made its offer */

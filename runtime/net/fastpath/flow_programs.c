@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "runtime/net/fastpath/flow.h"
 #include "runtime/net/fastpath/flow_code.h"
-#include "runtime/net/fastpath/flow_code_mesh.h"
+#include "runtime/net/fastpath/flow_code_wireguard.h"
 
 #include <errno.h>
 #include <sys/mman.h>

@@ -8,7 +8,7 @@
  * expired, or arrived from another device or MAC. The program drops no packet by policy.
  *
  * "translate" runs on the WireGuard device, and undoes what "forward" did to packets for a node
- * that encrypts (flow_code_mesh.h).
+ * that encrypts (flow_code_wireguard.h).
  *
  * "watch" runs where packets leave for a container, behind all firewalls. It reports connections
  * that are busy on the normal path.

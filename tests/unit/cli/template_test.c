@@ -7,8 +7,8 @@
 #include "cli/common/commands.h"
 #include "cli/compose/compose.h"
 #include "cli/template/catalog.h"
-#include "cli/template/project_files.h"
 #include "cli/template/template.h"
+#include "cli/template/write_project.h"
 
 #include <openssl/hmac.h>
 #include <setjmp.h>

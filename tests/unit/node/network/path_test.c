@@ -11,7 +11,7 @@
 #include "base/list.h"
 #include "base/net/hostport.h"
 #include "node/network/mesh/hole_punch.h"
-#include "node/network/mesh/path.h"
+#include "node/network/mesh/peer_path.h"
 #include "runtime/net/netname.h"
 
 /* This node is at home. Its twin has the same address in another home. */

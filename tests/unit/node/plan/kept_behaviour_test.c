@@ -3,7 +3,7 @@
 #include "tests/unit/store/world.h"
 
 #include "cluster/api/api.h"
-#include "node/plan/kept_behaviour.h"
+#include "node/plan/legacy_defaults.h"
 #include "node/plan/stackplan.h"
 #include "store/spec/lifecycle.h"
 

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * yaml_syntax_fixes - detect characters that make a YAML file invalid, and fix syntax that only
+ * Docker Compose accepts. Pure.
+ */
+#ifndef WHERRY_CLI_COMPOSE_YAML_YAML_SYNTAX_FIXES_H
+#define WHERRY_CLI_COMPOSE_YAML_YAML_SYNTAX_FIXES_H
+
+#include <stdbool.h>
+
+struct buf;
+struct yaml_error;
+
+/* Return the name of the first character in @text that is invisible or only looks like a space or a
+ * quote, such as "a no-break space (U+00A0)". Returns NULL if there is none. */
+const char *text_encoding_lookalike(const char *text);
+
+/* The YAML reader of Docker Compose takes a comment without a blank before it, a lone '-' in
+ * brackets, and \' in double quotes. If @error is about one of these, write it in @text as YAML 1.2
+ * has it, and return true. */
+bool text_encoding_fix(struct buf *text, const struct yaml_error *error);
+
+#endif

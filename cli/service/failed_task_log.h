@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * failed_task_log - the last lines of a failed task's log, shown with the error.
+ */
+#ifndef WHERRY_CLI_SERVICE_FAILED_TASK_LOG_H
+#define WHERRY_CLI_SERVICE_FAILED_TASK_LOG_H
+
+#include <stdint.h>
+
+struct cli;
+
+/* Print the last few lines of task @task_id of @service to stderr, even if that task is gone. If
+ * @task_id is 0, take the task of @revision that has fared worst. Prints nothing if the log is
+ * empty or cannot be read. */
+void log_tail_print(struct cli *cli, const char *service, int64_t revision, int64_t task_id);
+
+#endif

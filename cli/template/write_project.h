@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * write_project - write a template, of any format, as an ordinary Compose project. Blocking.
+ */
+#ifndef WHERRY_CLI_TEMPLATE_WRITE_PROJECT_H
+#define WHERRY_CLI_TEMPLATE_WRITE_PROJECT_H
+
+struct err;
+struct app_template;
+
+/* Return ERR_EXISTS unless @directory is missing or empty. */
+int template_check_directory(const char *directory, struct err *err);
+
+/* Adapt and review a @app that has been read, which completes its report. It leaves no file. */
+int template_prepare(struct app_template *app, struct err *err);
+
+/* Write the prepared @app to @directory, which must be missing or empty. After a failure it is
+ * as it was. */
+int template_write(struct app_template *app, const char *directory, struct err *err);
+
+#endif

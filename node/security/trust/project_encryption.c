@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/security/trust/project_encryption.h"
+
+#include "base/base.h"
+#include "node/common/daemon.h"
+#include "node/security/trust/daemon_parts.h"
+#include "node/security/trust/keys.h"
+#include "node/security/trust/sealing.h"
+#include "store/level.h"
+
+enum {
+    STORED_PROJECT_LEVEL = 10,
+};
+
+void stored_projects_seal(struct daemon *d, const char *stack, const struct bytes *plain,
+                          struct sealed_project *ret)
+{
+    const struct seal_key *key;
+    struct seal_key own;
+    struct err ignored;
+    if (plain->len == 0 || store_level(d->store) < STORED_PROJECT_LEVEL ||
+        keys_current(d->trust->keys, &key, &ignored) < 0)
+        return;
+    seal_key_new(0, &own);
+    seal_close(&own, "project", stack, plain->data, plain->len, &ret->data);
+    sealing_close(key, SEALED_PROJECT_KEY, stack, own.bytes, sizeof(own.bytes), &ret->key);
+    seal_key_wipe(&own);
+}
+
+static bool open_key(const struct seal_key *key, const struct stack *stack, struct seal_key *ret)
+{
+    cleanup_secret struct buf opened = BUF_INIT;
+    struct err ignored;
+    if (stack->stored.key.data.len == 0 ||
+        sealing_open(key, SEALED_PROJECT_KEY, stack->name, &stack->stored.key, &opened, &ignored) <
+            0 ||
+        opened.len != sizeof(ret->bytes))
+        return false;
+    *ret = (struct seal_key){0};
+    memcpy(ret->bytes, opened.data, sizeof(ret->bytes));
+    return true;
+}
+
+int stored_projects_open(struct daemon *d, const struct stack *stack, struct buf *out,
+                         struct err *err)
+{
+    const struct seal_key *key;
+    struct seal_key own;
+    if (stack->stored.key.data.len == 0)
+        return err_set(err, ERR_NOTFOUND, "its files are not stored in the cluster");
+    if (keys_current(d->trust->keys, &key, err) < 0)
+        return err->code;
+    if (!open_key(key, stack, &own))
+        return err_set(err, ERR_UNAVAILABLE,
+                       "its files were encrypted with another cluster key, as after a restore");
+    int rv = seal_open(&own, "project", stack->name, &stack->stored.data, out, err);
+    seal_key_wipe(&own);
+    return rv < 0
+               ? err_set(err, ERR_CORRUPT, "the stored files are damaged: deploy the stack again")
+               : 0;
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * storage_record_sync - compare this node's records of storage with its marks in the cluster's
+ * state.
+ *
+ * A record (runtime/volume/data_loss_record.h) takes precedence over a mark
+ * (store/storage/storage_mark.h). A mark without a record comes from an earlier machine of this
+ * name, and becomes a record. Loop thread.
+ *
+ * Both say that a volume or host path has held data, so that no container starts on an empty one by
+ * mistake. A "record" is a file on this node's disk. A "mark" is its copy in the cluster's state,
+ * under the node's name.
+ */
+#ifndef WHERRY_NODE_TASK_STORAGE_STORAGE_RECORD_SYNC_H
+#define WHERRY_NODE_TASK_STORAGE_STORAGE_RECORD_SYNC_H
+
+#include "runtime/volume/data_loss_record.h"
+#include "store/storage/storage_mark.h"
+
+struct daemon;
+
+/* What is to be done to the records. */
+struct record_work {
+    char **expect; /* keys for storage_identity_expect() */
+    size_t expect_n;
+    char **purge; /* keys for storage_identity_purge() */
+    size_t purge_n;
+};
+
+/* Compare all @n @records with the state, and add what follows to @change and @work. The state must
+ * be current. */
+void storage_sync(struct daemon *d, const struct identity_record *records, size_t n,
+                  struct change_storage_mark *change, struct record_work *work);
+
+/* Do @work and empty it. Blocking; any thread. */
+void record_work_run(const struct runtime *rt, struct record_work *work);
+
+/* Empty @work without doing it. */
+void record_work_release(struct record_work *work);
+
+#endif
