@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * compose_inputs - a recording of the files and variables that the reader used.
+ * compose_inputs - record the files and variables that the Compose reader used, so that the cluster can store them and the project can be read again later.
  *
  *     struct compose_inputs inputs = {0};
  *     compose_load(&(struct compose_options){..., .inputs = &inputs}, &project, &errors);
  *     compose_inputs_encode(&inputs, &project, &bytes);
  *     compose_inputs_release(&inputs);
  *
- * The .env file is not recorded, only those of its variables that are used. Nor are the secrets of
- * builds, which the cluster never stores.
+ * The .env file itself is not recorded, but the variables used from it are. Build secrets are not recorded, because the cluster never stores them.
  */
 #ifndef WHERRY_CLI_COMPOSE_COMPOSE_INPUTS_H
 #define WHERRY_CLI_COMPOSE_COMPOSE_INPUTS_H
@@ -18,15 +17,15 @@
 
 struct compose_inputs {
     struct stored_project stored;
-    size_t bytes; /* of its files and variables */
-    bool replay;  /* the input is such a recording, so the secrets of builds are missing */
+    size_t bytes; /* the total size of the recorded files and variables */
+    bool replay;  /* the project is being read from a recording, so build secrets are missing */
 };
 
-/* Record the file at @path with its @data. Does nothing if @inputs is NULL, or has it already. */
+/* Record the file at @path with its @data. Does nothing if @inputs is NULL, or if the file is already recorded. */
 void compose_inputs_add_file(struct compose_inputs *inputs, enum stored_kind kind, const char *path,
                              const struct buf *data);
 
-/* The same for a variable; @secret: its value came from an encrypted file. */
+/* Record the variable @name with its @value. Set @secret if the value came from an encrypted file. Does nothing if @inputs is NULL, or if the variable is already recorded. */
 void compose_inputs_add_variable(struct compose_inputs *inputs, const char *name, const char *value,
                                  bool secret);
 
@@ -34,17 +33,17 @@ void compose_inputs_add_variable(struct compose_inputs *inputs, const char *name
 void compose_inputs_add_options(struct compose_inputs *inputs,
                                 const struct compose_options *options);
 
-/* The recorded file at the absolute, normalized @path, or NULL. */
+/* Return the recorded file at the absolute, normalized @path, or NULL. */
 const struct stored_file *compose_inputs_find_file(const struct stored_project *stored,
                                                    const char *path);
 
-/* The recorded value of the variable @name, or NULL. */
+/* Return the recorded value of the variable @name, or NULL. */
 const char *compose_inputs_find_variable(const struct stored_project *stored, const char *name);
 
-/* A digest of @project as the reader returned it, without its builds. The caller frees it. */
+/* Return a hex digest of @project as the reader returned it, leaving out its builds. The caller frees the string. */
 char *compose_inputs_digest(const struct compose_project *project);
 
-/* Append @inputs, which gave @project, to @out for deploy_request.stored. */
+/* Encode the recording @inputs and append it to @out, for use as deploy_request.stored. @project is the project that was read from these inputs. */
 void compose_inputs_encode(struct compose_inputs *inputs, const struct compose_project *project,
                            struct buf *out);
 

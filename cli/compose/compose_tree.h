@@ -2,8 +2,7 @@
 /*
  * compose_tree - read a Compose document that was built in memory, as cli/kube does.
  *
- * The source of each node is a struct compose_file whose name is set, so that messages point to
- * what the node was made from.
+ * The `source` field of each YAML node must point to a struct compose_file whose name is set, so that messages can name the original file that the node was made from.
  */
 #ifndef WHERRY_CLI_COMPOSE_COMPOSE_TREE_H
 #define WHERRY_CLI_COMPOSE_COMPOSE_TREE_H
@@ -17,31 +16,31 @@ enum {
     COMPOSE_MEMORY_MIN = 6 << 20, /* bytes; a lower memory limit is refused */
 };
 
-/* The file of a config or secret, which is not on disk. */
+/* The file of a config or secret, held in memory instead of on disk. */
 struct compose_tree_file {
-    char *path; /* as the document has it */
+    char *path; /* as written in the document */
     struct buf data;
     bool secret;
 };
 
 struct compose_tree {
-    const struct yaml *root; /* without include:, extends: and relative paths but those of @files */
-    const char *path;        /* absolute: where it would be as a file */
+    /* The document. It must not use include: or extends:, and its only relative paths must be the paths of @files. */
+    const struct yaml *root;
+    const char *path;        /* the absolute path that the document would have as a file */
     const struct compose_tree_file *files;
     size_t files_n;
 };
 
-/* As compose_parse() for @tree. Of @options only the file's name and the services count: no
- * variable is set, and nothing is recorded. */
+/* Read @tree into the project @ret, as compose_parse() reads a file. Only the file name and the selected services of @options are used: no variables are defined, and no inputs are recorded. */
 int compose_read_tree(const struct compose_options *options, const struct compose_tree *tree,
                       struct compose_project *ret, struct compose_errors *errs);
 
-/* Add an @error or a warning about @subject, which may be NULL, at the place of @at. */
+/* Add a message to @errs: an error if @error is set, otherwise a warning. The message starts with the file position of @at, and then @subject unless that is NULL. */
 void compose_tree_report(struct compose_errors *errs, bool error, const struct yaml *at,
                          const char *subject, const char *fmt, va_list args)
     __attribute__((format(printf, 5, 0)));
 
-/* @text as a stack's name: in lower case, and without other bytes. The caller frees it. */
+/* Turn @text into a stack name: convert it to lower case, and drop the characters that a stack name cannot have. The caller frees the result. */
 char *compose_plain_name(const char *text);
 
 /* Free a list of @n files. */

@@ -4,10 +4,7 @@
  *
  *     git_sandbox_run() ─► git_sandbox_lock()
  *
- * git sees the machine's programs and libraries, its credentials, and GIT_WORK, all in memory. It
- * runs in a PID namespace as a user that owns nothing else. When it has ended, the process locks
- * itself into GIT_WORK as nobody, so that a Compose file can name neither the credentials nor
- * anything of the node. Requires root and a single thread.
+ * git sees only the machine's programs and libraries, the repository's credentials, and the directory GIT_WORK. The credentials and GIT_WORK are kept in memory. git runs in a PID namespace as a user that owns nothing else. After git has exited, the calling process chroots into GIT_WORK and becomes the user nobody, so that a Compose file can refer neither to the credentials nor to any file of the node. Requires root and a single thread.
  */
 #ifndef WHERRY_CLI_GIT_GIT_SANDBOX_H
 #define WHERRY_CLI_GIT_GIT_SANDBOX_H
@@ -15,10 +12,10 @@
 #include "cluster/api/git_job.h"
 
 #define GIT_WORK        "/work"
-#define GIT_CHECKOUT    "/repository" /* in GIT_WORK */
+#define GIT_CHECKOUT    "/repository" /* relative to GIT_WORK */
 #define GIT_KNOWN_HOSTS "/home/known_hosts"
 
-/* Runs git, and fills in @answer. */
+/* A callback that runs git for the request @order, and stores the result in @answer. */
 typedef void (*git_stage_cb)(const struct git_order *order, struct git_answer *answer);
 
 /* Enter the sandbox for @order, run @stage in a child, and read its answer into the zeroed *@ret.

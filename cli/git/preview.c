@@ -93,7 +93,7 @@ void preview_warn_of_variables(const struct git_settings *s, const struct compos
                 buf_printf(&names, "%s%s", names.len ? ", " : "", name);
     }
     if (names.len > 0)
-        cli_warn("the preview has production's value of %s; set its own in " PREVIEW_ENV
+        cli_warn("the preview uses production's value of %s; set a separate value in " PREVIEW_ENV
                  " or with --preview-env",
                  names.data);
     for (size_t i = 0; i < p->read.inputs.names_n; i++)

@@ -3,8 +3,7 @@
  * docker_inventory - read the containers, images, volumes and networks of this machine's Docker
  * through the `docker` command.
  *
- * That command takes care of DOCKER_HOST, contexts and API versions. Objects are those of `docker
- * inspect` (Docker Engine API). A missing field, or one of another type, reads as empty. Nothing
+ * That command takes care of DOCKER_HOST, contexts and API versions. Each object is the JSON that `docker inspect` prints (Docker Engine API). A field that is missing or has an unexpected type reads as empty. Nothing
  * here changes anything in Docker. Blocking; one thread.
  */
 #ifndef WHERRY_CLI_IMPORT_DOCKER_INVENTORY_H
@@ -19,11 +18,11 @@ struct err;
 #define LABEL_PROJECT "com.docker.compose.project"
 #define LABEL_STACK   "com.docker.stack.namespace"
 
-/* Go through the objects of a JSON array, which may be NULL. */
+/* Loop over the objects of a JSON array, which may be NULL. */
 #define JSON_EACH(item, array)                                                                     \
     for (size_t item##_at = 0; ((item) = json_array_get(array, item##_at)); item##_at++)
 
-/* Arrays of objects. The last two are NULL unless the machine manages a Swarm. */
+/* Each field is a JSON array of objects. @services and @configs are NULL unless the machine is a Swarm manager. */
 struct docker {
     json_t *containers;
     json_t *images;
@@ -33,37 +32,37 @@ struct docker {
     json_t *configs;
 };
 
-/* Fill the zeroed @docker. Release it after a failure too. */
+/* Query Docker and fill the zeroed @docker. Call docker_release() afterwards, even after a failure. */
 int docker_read(struct docker *docker, struct err *err);
 
 /* Free what @docker holds. */
 void docker_release(struct docker *docker);
 
-/* The value at @path ("Config/Labels/a.b") in @object, or NULL. Borrowed. */
+/* Return the value at @path ("Config/Labels/a.b") in @object, or NULL. The value still belongs to @object. */
 json_t *inspected_get(const json_t *object, const char *path);
 
-/* The text at @path, or "". */
+/* Return the string at @path in @object, or "" if there is none. */
 const char *inspected_text(const json_t *object, const char *path);
 
-/* The first object of @array that has @text at @path, or NULL. */
+/* Return the first object of @array that has @text at @path, or NULL. */
 json_t *inspected_find(const json_t *array, const char *path, const char *text);
 
-/* True while @container runs, is paused or restarts. */
+/* Return true if @container is running, paused or restarting. */
 bool docker_runs(const json_t *container);
 
-/* The Compose project or Swarm stack of @container; "" for none, and for `compose run`'s. */
+/* Return the name of the Compose project or Swarm stack of @container. Returns "" if the container belongs to neither, or was started by `docker compose run`. */
 const char *docker_project_of(const json_t *container);
 
-/* Its service, as the Compose file calls it. */
+/* Return the name that the service of @container has in the Compose file. */
 const char *docker_service_of(const json_t *container);
 
-/* @name without "@stack_" in front. */
+/* Return @name without the prefix "@stack_", if it has that prefix. */
 const char *docker_short_name(const char *stack, const char *name);
 
-/* Append the content of the Swarm's config @name to @out. False when there is none. */
+/* Append the content of the Swarm's config @name to @out. Returns false if there is no such config. */
 bool docker_config(const struct docker *docker, const char *name, struct buf *out);
 
-/* The same for a secret. Only a container that runs with it on this machine gives it out. */
+/* Append the content of the Swarm's secret @name to @out. The content is read from a running container on this machine that mounts the secret. Returns false if there is no such container. */
 bool docker_secret(const struct docker *docker, const char *name, struct buf *out);
 
 #endif

@@ -2,8 +2,7 @@
 /*
  * external_commands - run the programs that an import needs: docker, tar, and wherry itself.
  *
- * A command is a NULL-terminated list of words; no shell reads it. "wherry" is this very program.
- * What a program writes to stderr goes to ours. Blocking; one thread.
+ * A command is a NULL-terminated list of words; no shell reads it. The program name "wherry" stands for the running executable. Commands inherit this process's stderr. Blocking; one thread.
  */
 #ifndef WHERRY_CLI_IMPORT_EXTERNAL_COMMANDS_H
 #define WHERRY_CLI_IMPORT_EXTERNAL_COMMANDS_H
@@ -14,9 +13,10 @@
 struct buf;
 struct err;
 
+/* Make a command from its words: STEP("docker", "ps"). */
 #define STEP(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-/* A command that is put together. It borrows its words; free() @words. */
+/* A command that is built up word by word. The strings are borrowed. The caller must free() the @words array. */
 struct step {
     const char **words;
     size_t n;
@@ -25,21 +25,19 @@ struct step {
 /* Append @words to @step. */
 void import_command_add(struct step *step, const char *const *words);
 
-/* Run @command to its end. Its output is appended to @out, 64 MiB at most; NULL shows it.
- * ERR_FAILED unless it ends with 0, ERR_CANCELED after an interruption. */
+/* Run @command and wait for it to exit. Its output, at most 64 MiB, is appended to @out. If @out is NULL, the output goes to this process's stdout. Returns ERR_FAILED if the exit status is not 0, and ERR_CANCELED after an interruption. */
 int import_command_run(const char *const *command, struct buf *out, struct err *err);
 
-/* As import_command_run(), but its output is dropped. */
+/* As import_command_run(), but the command's output is dropped. */
 int import_command_run_quietly(const char *const *command, struct err *err);
 
-/* Run @command with the files @in and @out as its input and output. */
+/* Run @command with the file descriptors @in and @out as its input and output. */
 int import_command_filter(const char *const *command, int in, int out, struct err *err);
 
 /* Run @from | @to, dropping the output of @to. Both must succeed. */
 int import_command_pipe(const char *const *from, const char *const *to, struct err *err);
 
-/* From now on, Ctrl-C, SIGTERM and a lost terminal do not kill this process. With @cancel, they
- * make the running step and all later ones fail. Without it, the steps continue. */
+/* Stop Ctrl-C, SIGTERM and a lost terminal from killing this process. If @cancel is true, these signals make the running command and all later commands fail. Otherwise the signals are ignored. */
 void import_command_on_interrupt(bool cancel);
 
 #endif

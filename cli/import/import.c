@@ -90,8 +90,7 @@ static int find_files(const json_t *container, struct buf *paths, struct err *er
         cleanup_free char *path = *file == '/' ? str_copy(file) : str_printf("%s/%s", folder, file);
         if (!*file || !file_exists(path))
             return err_set(err, ERR_NOTFOUND,
-                           "Docker started it from '%s', which does not exist: specify the Compose "
-                           "file with -f",
+                           "the project's Compose file '%s' no longer exists: specify the file with -f",
                            *file ? path : "");
         buf_append(paths, path, strlen(path) + 1);
     }
@@ -115,7 +114,7 @@ static int write_file(struct import *im, struct buf *paths, struct err *err)
         return 0;
     return err_set(
         err, ERR_EXISTS,
-        "%s differs from the stack running in the Swarm: use it with -f, or move it elsewhere",
+        "%s already exists and differs from the stack running in the Swarm: import that file with -f, or move it elsewhere",
         path);
 }
 
@@ -131,7 +130,7 @@ static int choose_files(struct import *im, const struct import_options *o, struc
                        "Docker has no project or stack '%.80s'; run 'wherry import' to list them",
                        im->name);
     if (!im->swarm && inspected_get(container, "Config/Labels/" LABEL_STACK))
-        return err_set(err, ERR_INVALID, "%s is a Swarm stack: import it on a manager", im->name);
+        return err_set(err, ERR_INVALID, "cannot import the Swarm stack %s on this machine: run the import on a Swarm manager", im->name);
     for (size_t i = 0; i < o->project.files.n; i++)
         buf_append(paths, o->project.files.items[i], strlen(o->project.files.items[i]) + 1);
     if (o->project.files.n > 0)

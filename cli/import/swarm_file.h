@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * swarm_file - write a Swarm's stack as a Compose file. Swarm keeps the services, not the file.
+ * swarm_file - reconstruct the Compose file of a Swarm stack. This is needed because Swarm stores only the services, not the file that they were deployed from.
  *
- * Standalone configs, secrets and networks are `external` in it, so the file holds no secret's
- * content. Pure.
+ * Standalone configs, secrets and networks are declared `external`, so the file holds no secret's content. Pure.
  */
 #ifndef WHERRY_CLI_IMPORT_SWARM_FILE_H
 #define WHERRY_CLI_IMPORT_SWARM_FILE_H
@@ -11,7 +10,7 @@
 struct buf;
 struct docker;
 
-/* Append the file of @stack to @out, and to @lost a line for each setting that it cannot keep. */
+/* Append the Compose file for @stack to @out. For each setting that the file cannot express, append a line to @lost. */
 void swarm_file_write(const struct docker *docker, const char *stack, struct buf *out,
                       struct buf *lost);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * ingress - what the files of 'wherry ingress' share.
+ * ingress - declarations shared by the 'wherry ingress' commands.
  */
 #ifndef WHERRY_CLI_INGRESS_INGRESS_H
 #define WHERRY_CLI_INGRESS_INGRESS_H
@@ -9,7 +9,7 @@
 
 extern const struct command ingress_set_command, ingress_log_command;
 
-/* The host that a user means by @word, which may be a URL or have upper case. Free it. */
+/* Turn @word, a host name or URL that the user typed, into a host name: convert it to lower case, and remove the scheme and a final '/'. The caller frees the result. */
 char *ingress_host_of(const char *word);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * site_probe - one request to one address of a site, as a browser would make it. Blocking.
+ * site_probe - send one HTTP request to one IP address of a site, as a browser would. Blocking.
  */
 #ifndef WHERRY_CLI_INGRESS_SITE_PROBE_H
 #define WHERRY_CLI_INGRESS_SITE_PROBE_H
@@ -10,17 +10,17 @@
 struct err;
 
 struct site_visit {
-    const char *address; /* IP */
+    const char *address; /* the IP address to connect to */
     const char *host;    /* for the Host header and TLS */
     const char *path;
     bool https;
-    const char *ca;    /* PEM to trust besides this machine's, or NULL */
-    const char *chain; /* PEM that the server should show, or NULL */
-    /* The caller sets the fields above, and site_probe() those below. */
+    const char *ca;    /* a CA certificate (PEM) to trust besides the system's CAs, or NULL */
+    const char *chain; /* the certificate chain (PEM) expected from the server, or NULL */
+    /* The caller sets the fields above, and site_probe() sets the fields below. */
     int status;           /* the HTTP status code */
-    char body[64];        /* its start */
-    bool same;            /* the server showed @chain */
-    const char *distrust; /* why the certificate is not trusted; NULL: it is */
+    char body[64];        /* the start of the response body */
+    bool same;            /* the server presented the certificate in @chain */
+    const char *distrust; /* why the certificate is not trusted, or NULL if it is trusted */
 };
 
 /* Send one GET request for visit->path to port 80, or 443 with visit->https, and fill in the result

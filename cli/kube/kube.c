@@ -116,7 +116,7 @@ static int read_project(struct kube *k, const struct kube_input *input, const ch
     /* What is missing after a syntax error would only cause more errors. */
     const bool is_whole = k->errs->n == 0 && !overflow;
     if (is_whole && k->objects_n == 0)
-        kube_error(k, NULL, "there are no manifests in it");
+        kube_error(k, NULL, "the input contains no Kubernetes manifests");
     kube_sort_kinds(k);
     if (overflow && (!is_operator || k->errs->n == 0)) /* else that is the better reason */
         compose_error_at(k->errs, overflow, 0, 0,

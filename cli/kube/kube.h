@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * kube - read Kubernetes manifests into the same project as a Compose file.
+ * kube - read Kubernetes manifests into a struct compose_project, as if they were a Compose file.
  *
- * The manifests are translated into a Compose document whose nodes keep their files and lines, and
- * the Compose reader reads that. So all that a manifest can do has a Compose spelling, and the
- * daemon knows nothing of Kubernetes. kube_reader.h describes the translation.
+ * The manifests are translated into a Compose document whose YAML nodes remember their original files and lines, and the Compose reader then reads that document. So everything that a manifest can do can also be written in a Compose file, and the daemon knows nothing of Kubernetes. kube_reader.h describes the translation.
  *
- * The input is hostile until read: its size and its numbers of files, objects and values are
+ * The input is untrusted, so its size and its numbers of files, objects and values are
  * capped.
  */
 #ifndef WHERRY_CLI_KUBE_KUBE_H
@@ -21,32 +19,34 @@ enum {
     KUBE_FILES_MAX = 1000,
     KUBE_FOLDER_DEPTH_MAX = 8,
     KUBE_OBJECTS_MAX = 2000,
-    KUBE_KEYS_MAX = 1000,     /* of a ConfigMap or Secret */
+    KUBE_KEYS_MAX = 1000,     /* keys in one ConfigMap or Secret */
     KUBE_VALUES_MAX = 300000, /* keys and values of all objects, with aliases expanded */
 };
 
 /* The Compose project that manifests were translated into. */
 struct kube_converted {
-    struct buf text;                 /* the Compose file; empty if the input was one */
-    struct compose_tree_file *files; /* that it names: secrets, and large or binary configs */
+    struct buf text;                 /* the Compose file; empty if the input was already Compose */
+    /* The files that @text refers to: secrets, and large or binary configs. */
+    struct compose_tree_file *files;
     size_t files_n;
 };
 
 struct kube_options {
-    /* A file may also be a folder of manifests. For manifests, only the files, the stack, the
-     * services and the inputs count; the inputs get the Compose project, not the manifests. */
+    /* The options of the Compose reader. Each file name may also name a folder of manifests. For manifests, only the file names, the stack, the services and `inputs` are used. `inputs` records the translated Compose project, not the manifests. */
     struct compose_options compose;
-    const char *namespace;   /* of objects that name none; NULL: the only one that is named */
-    const char *const *skip; /* KIND or KIND/NAME to leave out, each perhaps several, with commas */
+    /* The namespace for objects that have none. If this is NULL, they get the namespace that all other objects agree on, or else "default". */
+    const char *namespace;
+    /* The objects to leave out. Each string is a comma-separated list of KIND or KIND/NAME. */
+    const char *const *skip;
     size_t skip_n;
     struct kube_converted *converted; /* is filled on success; may be NULL */
 };
 
-/* As compose_load(), which it calls unless the first file holds manifests or is a folder. */
+/* Load the files that @options names into the project @ret. If the first file holds manifests or is a folder, the manifests are translated. Otherwise this works like compose_load(). */
 int kube_load(const struct kube_options *options, struct compose_project *ret,
               struct compose_errors *errs);
 
-/* The same for @len bytes of manifests, which are called options->compose.file. */
+/* Like kube_load(), for the @len bytes of manifests at @text. Messages use options->compose.file as the file name. */
 int kube_parse(const struct kube_options *options, const char *text, size_t len,
                struct compose_project *ret, struct compose_errors *errs);
 

@@ -70,7 +70,7 @@ static void read_balancer(struct reader *r, const char *router, struct entry *en
     if (name && !traefik_find(draft, "%s.*", prefix).key)
         traefik_refuse(
             r, service,
-            "'%.64s' is not defined here; put the router on the service that handles the requests",
+            "Traefik service '%.64s' is not defined in this service's labels; put the router on the service that handles the requests",
             name);
     else if (!name && has_several_ports(draft))
         traefik_refuse(r, entry->rule,
@@ -80,7 +80,7 @@ static void read_balancer(struct reader *r, const char *router, struct entry *en
         traefik_refuse(r, port, "invalid port '%.64s'", port.value);
     else if (route->port == 0)
         traefik_refuse(r, entry->rule,
-                       "requires a port; add the label " SERVICES "%.64s.loadbalancer.server.port",
+                       "the router has no port to send requests to; add the label " SERVICES "%.64s.loadbalancer.server.port",
                        name ? name : router);
     while (scheme.key && route->protocol < ROUTE_HTTPS &&
            strcasecmp(scheme.value, route_protocol_names[route->protocol]) != 0)
@@ -160,7 +160,7 @@ static void read_service(struct reader *r, const struct compose_draft *draft, st
         struct traefik_label rule = traefik_find(draft, ROUTERS "%s.rule", router);
         if (!rule.key)
             traefik_refuse(r, label,
-                           "its router requires a rule, such as Host(`shop.example.com`)");
+                           "this label's router has no rule; add one, such as Host(`shop.example.com`)");
         else if (rule.key == label.key)
             read_router(r, rule, router, all);
     }
@@ -178,8 +178,7 @@ static void check_priority(struct reader *r, const struct entry *wide, const str
                                            ? atoll(narrow->priority.value)
                                            : (long long)strlen(narrow->rule.value)))
         traefik_refuse(r, wide->priority,
-                       "would take priority over %.100s, but the longest path always wins; remove "
-                       "that router or this label",
+                       "cannot take priority over the router for %.100s, because the longest path always wins; remove that router or this label",
                        narrow->route.path);
 }
 

@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * compose_autoscale - x-wherry.autoscale: the range of a service's tasks, and their targets.
+ * compose_autoscale - read x-wherry.autoscale, which sets the minimum and maximum number of a service's tasks, and the target load for each task.
  */
 #ifndef WHERRY_CLI_COMPOSE_KEYS_COMPOSE_AUTOSCALE_H
 #define WHERRY_CLI_COMPOSE_KEYS_COMPOSE_AUTOSCALE_H
 
 #include "cli/compose/compose_reader.h"
 
-/* Read the mapping, or false, into @object, the service's draft. */
+/* Read @value, which is a mapping or false. @object is the struct compose_draft of the service that is being read. */
 void compose_read_autoscale(struct reader *r, const struct yaml *value, void *object);
 
-/* When all services have their routes and mounts: give autoscaled ones their first count, and
- * report what does not go with autoscaling. */
+/* Set the initial replica count of each autoscaled service, and report settings that conflict with autoscaling to @r. Call this after all services have their routes and mounts. */
 void compose_settle_autoscale(struct reader *r);
 
 #endif

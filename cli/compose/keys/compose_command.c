@@ -71,12 +71,12 @@ static void read_text(struct reader *r, const struct yaml *value, char ***ret, s
         cleanup_free char *before = str_printf("%.*s", (int)(start - text), text);
         if (split(r, value, before, ret, ret_n) && split(r, value, start, rest, rest_n))
             compose_warn(r, value,
-                         "this is not run in a shell, so it ends before '%.20s', as in Docker "
+                         "the command is not run in a shell, so it ends before '%.20s', as in Docker "
                          "Compose; " SHELL_ADVICE,
                          word);
     } else if (text && split(r, value, text, ret, ret_n) && at) {
         compose_warn(r, value,
-                     "this is not run in a shell, so '%c' is passed as an argument or a part of "
+                     "the command is not run in a shell, so '%c' is passed as an argument or a part of "
                      "one; quote it if that is meant, or " SHELL_ADVICE,
                      *at);
     }

@@ -5,8 +5,7 @@
 
 struct reader;
 
-/* Put the MAC addresses into the specs, once all networks are read. One that cannot be honored gets
- * a warning, never an error: released versions accept any value. */
+/* Store the MAC addresses in the services' specs. Call this after all networks are read. An address that cannot be honored causes a warning, never an error, because earlier releases accept any value. */
 void compose_settle_macs(struct reader *r);
 
 #endif

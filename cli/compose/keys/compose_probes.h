@@ -1,19 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * compose_probes - the checks under a service's x-wherry: probe, readiness, liveness and startup.
+ * compose_probes - read the health checks under a service's x-wherry key: probe, readiness, liveness and startup. The last three correspond to the Kubernetes probes of the same names.
+ *
+ * In each function, @object or @draft is the struct compose_draft of the service being read.
  */
 #ifndef WHERRY_CLI_COMPOSE_KEYS_COMPOSE_PROBES_H
 #define WHERRY_CLI_COMPOSE_KEYS_COMPOSE_PROBES_H
 
 #include "cli/compose/compose_reader.h"
 
-/* Read x-wherry.probe into the draft @object. */
+/* Read x-wherry.probe, a health check that uses HTTP, TCP or gRPC instead of a command. */
 void compose_read_probe(struct reader *r, const struct yaml *value, void *object);
 
-/* Read x-wherry.liveness into the draft @object. */
+/* Read x-wherry.liveness, a check whose failure restarts the task. */
 void compose_read_liveness(struct reader *r, const struct yaml *value, void *object);
 
-/* Read x-wherry.startup into the draft @object. */
+/* Read x-wherry.startup, a check that tells when the task has finished starting. */
 void compose_read_startup(struct reader *r, const struct yaml *value, void *object);
 
 /* Read x-wherry.readiness, which takes the place of the health check. Call it after the service's

@@ -116,7 +116,7 @@ int sops_begin(struct sops_reader *r, struct err *err)
     unsigned char prefix[DIGEST_BYTES];
     if (!r->mac || !r->modified)
         return err_set(err, ERR_CORRUPT,
-                       "it has encrypted values, but the metadata of sops is missing");
+                       "the file has encrypted values, but its sops metadata is missing");
     if (r->has_key_groups)
         return err_set(err, ERR_UNSUPPORTED, "files with several key groups are not supported");
     if (r->mac_only_encrypted) { /* sops keeps the two kinds of MAC apart with this prefix */
@@ -138,7 +138,7 @@ int sops_verify(struct sops_reader *r, struct err *err)
     if (decrypt(r, r->mac, r->modified, &given) && strcasecmp(str_or_empty(given.data), hex) == 0)
         return 0;
     return err_set(err, ERR_CORRUPT,
-                   "MAC mismatch: it was edited or merged without sops; restore the file and "
+                   "MAC mismatch: the file was edited or merged without sops; restore it and "
                    "change it with 'sops edit'");
 }
 

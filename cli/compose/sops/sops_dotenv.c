@@ -48,7 +48,7 @@ static int split(char *text, struct lines *lines, struct err *err)
         if (!line)
             return err_set(err, ERR_CORRUPT, "line %d: expected NAME=VALUE", number);
         if (lines->values_n == LINES_MAX || lines->metadata_n == METADATA_MAX)
-            return err_set(err, ERR_TOOBIG, "it has too many lines");
+            return err_set(err, ERR_TOOBIG, "the file has too many lines");
         if (str_starts(name, METADATA) || sops_value_is_encrypted(line))
             line = text_trim(line); /* in other values the MAC covers the blanks */
         unescape(line);

@@ -162,7 +162,7 @@ static int put_children(struct sops_reader *r, const struct yaml *node, const ch
         cleanup_free char *below =
             map ? str_printf("%s%s:", path, node->pairs[i].key->text) : str_copy(path);
         if (out->len > PLAIN_MAX || strlen(below) > PATH_MAX_BYTES)
-            return err_set(err, ERR_TOOBIG, "it is too large after decryption");
+            return err_set(err, ERR_TOOBIG, "the file is too large after decryption");
         if (!json && out->len > 0 && out->data[out->len - 1] == ' ')
             out->len--;
         buf_puts(out, json && written > 0 ? "," : "");

@@ -140,7 +140,7 @@ static void check_tls_hosts(const struct ingress *in, const struct yaml *rules)
             plain = host->text;
     }
     if (plain)
-        kube_warn(k, in->tls, "does not list the host %.100s, so that is served without HTTPS",
+        kube_warn(k, in->tls, "does not list the host %.100s, so that host is served without HTTPS",
                   plain);
 }
 

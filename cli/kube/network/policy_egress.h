@@ -8,14 +8,13 @@
 
 #include "cli/kube/network/site_routes.h"
 
-/* Add the entries for @rule to @entries. The list stops growing one entry above EGRESS_ENTRIES_MAX,
- * the limit of an egress rule. */
+/* Translate the NetworkPolicy egress rule @rule, and add the resulting entries to @entries. The list stops growing at EGRESS_ENTRIES_MAX + 1 entries, so the caller can tell that the limit of x-wherry.egress was exceeded. */
 void kube_egress_entries(struct kube *k, const struct yaml *rule, struct kube_words *entries);
 
-/* Add @word to @words, unless it is there already or the list is above that limit. */
+/* Add @word to @words, unless it is there already or the list has more than EGRESS_ENTRIES_MAX entries. */
 void kube_egress_add(struct kube *k, struct kube_words *words, const char *word);
 
-/* True if @rule only lets pods ask the cluster's name server, which they always may here. */
+/* True if @rule only allows queries to the cluster's DNS server, which Wherry always allows. */
 bool kube_is_dns_rule(struct kube *k, const struct yaml *rule);
 
 #endif

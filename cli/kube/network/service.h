@@ -2,7 +2,7 @@
 /*
  * service - Kubernetes' Services, with the pods that they select and the ports that they lead to.
  *
- * Routes, published ports and names are all made from these. Everything belongs to the struct kube.
+ * Ingress routes, published ports and DNS names are all made from these Services. All memory belongs to the struct kube.
  */
 #ifndef WHERRY_CLI_KUBE_NETWORK_SERVICE_H
 #define WHERRY_CLI_KUBE_NETWORK_SERVICE_H
@@ -12,9 +12,9 @@
 #define KUBE_DOMAIN "cluster.local"
 
 enum {
-    KUBE_SHORT_LIST_MAX = 256,
-    KUBE_PORTS_MAX =
-        4096, /* of all Services, each counted once for every workload that it selects */
+    KUBE_SHORT_LIST_MAX = 256, /* the most items that kube_short_list() accepts */
+    /* The most ports of all Services together. A port counts once for every workload that its Service selects. */
+    KUBE_PORTS_MAX = 4096,
 };
 
 enum kube_service_type {
@@ -26,13 +26,13 @@ enum kube_service_type {
 
 struct kube_service_port {
     const struct yaml *at;
-    const char *name; /* may be NULL, like the next */
-    const char *app_protocol;
+    const char *name; /* may be NULL */
+    const char *app_protocol; /* may be NULL */
     const char *protocol; /* "tcp" or "udp" */
     int64_t port;
     int64_t node_port;       /* 0: none */
-    int64_t target;          /* 0: by target_name */
-    const char *target_name; /* of a container's port */
+    int64_t target;          /* the container port, or 0 if @target_name gives it */
+    const char *target_name; /* the name of a container port */
 };
 
 struct kube_service {
@@ -42,7 +42,7 @@ struct kube_service {
     enum kube_service_type type;
     bool headless;
     bool has_selector;
-    bool exposed; /* a route or a published port leads to it */
+    bool exposed; /* an ingress route or a published port leads to this Service */
     struct kube_service_port *ports;
     size_t ports_n;
     struct kube_pod **pods;
@@ -57,36 +57,36 @@ struct kube_services {
 /* Read all Services of the input. */
 struct kube_services kube_services_read(struct kube *k);
 
-/* The Service @name in @namespace, or NULL. */
+/* Return the Service @name in @namespace, or NULL. */
 struct kube_service *kube_service_find(const struct kube_services *services, const char *namespace,
                                        const char *name);
 
-/* The port of @pod that @port leads to; 0 if it has none of that name. */
+/* Return the container port of @pod that the Service port @port leads to. Returns 0 if the target is given by name and @pod has no port of that name. */
 int64_t kube_service_target(const struct kube_service_port *port, const struct kube_pod *pod);
 
-/* The value of @key in @annotations, which may be NULL, or NULL. */
+/* Return the value of @key in @annotations, or NULL if it is missing. @annotations may be NULL. */
 const char *kube_annotation(const struct yaml *annotations, const char *key);
 
-/* True if @text matches one of the blank-separated @patterns (fnmatch(3)), in any case. */
+/* True if @text matches one of the blank-separated @patterns (fnmatch(3)), ignoring case. */
 bool kube_matches(const char *text, const char *patterns);
 
-/* As kube_list(). A list of more than KUBE_SHORT_LIST_MAX items is reported, and counts as missing.
+/* Like kube_list(), but a list of more than KUBE_SHORT_LIST_MAX items is reported as an error and treated as missing.
  */
 const struct yaml *kube_short_list(struct kube *k, const struct yaml *node, const char *path);
 
 /* True if @pod runs as a job, and so has no service address. */
 bool kube_pod_is_job(const struct kube_pod *pod);
 
-/* publish.c: the ports of NodePort and LoadBalancer Services, and of those with externalIPs. */
+/* Publish the ports of NodePort and LoadBalancer Services, and of Services with externalIPs (publish.c). */
 void kube_publish_services(struct kube *k, const struct kube_services *services);
 
-/* service_dns_names.c: DNS names and service ports. It goes by kube_service.exposed. */
+/* Give the Compose services the DNS names and ports of the Services that select them (service_dns_names.c). This reads kube_service.exposed, so call it after routes and published ports are translated. */
 void kube_name_services(struct kube *k, const struct kube_services *services);
 
-/* endpoints.c: Services without a selector, with their Endpoints and EndpointSlices. */
+/* Translate the Services that have no selector, using their Endpoints and EndpointSlices (endpoints.c). */
 void kube_read_endpoints(struct kube *k, const struct kube_services *services);
 
-/* network_policy.c: the networks of all pods, and their egress rules. It comes last. */
+/* Translate the NetworkPolicies into the networks and egress rules of all pods (network_policy.c). Call this after the other functions here. */
 void kube_read_policies(struct kube *k, const struct kube_services *services);
 
 #endif
