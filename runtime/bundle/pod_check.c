@@ -67,9 +67,9 @@ static int check_namespaces(const struct container_spec *spec, struct err *err)
                         : uts && str_equal(o->uts, "host") ? "UTS"
                                                            : NULL;
     if (twice)
-        return err_set(err, ERR_INVALID, "pod: two %s namespaces are specified", twice);
+        return err_set(err, ERR_INVALID, "pod: a container cannot use both its pod's %s namespace and another one", twice);
     if ((pid || ipc || uts || shm) && options_have_userns(o))
-        return err_set(err, ERR_INVALID, "pod: a user namespace cannot share a pod's namespaces");
+        return err_set(err, ERR_INVALID, "pod: a container with a user namespace cannot share its pod's namespaces");
     return 0;
 }
 
@@ -116,7 +116,7 @@ static int check_files(const struct pod_options *pod, struct err *err)
         const char *size = str_or_empty(pod->hugepages[i].page_size);
         if (!is_page_size(size) || pod->hugepages[i].bytes < 0)
             return err_set(err, ERR_INVALID,
-                           "hugepages: invalid page size '%.40s', or a negative limit", size);
+                           "hugepages: the page size '%.40s' is invalid, or its limit is negative", size);
     }
     for (size_t i = 0; i < pod->unified_n; i++) {
         const char *name = str_or_empty(pod->unified[i].key);
@@ -134,7 +134,7 @@ int pod_check(const struct container_spec *spec, struct err *err)
 {
     if (!spec->pod.enabled &&
         !record_equal(&pod_options_type, &spec->pod, &(struct pod_options){0}))
-        return err_set(err, ERR_INVALID, "pod: options are set, but 'enabled' is not");
+        return err_set(err, ERR_INVALID, "pod: cannot use pod options unless 'enabled' is set");
     int rv = check_paths(&spec->pod, err);
     if (rv == 0)
         rv = check_namespaces(spec, err);

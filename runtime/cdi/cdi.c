@@ -138,7 +138,7 @@ static void read_dir(struct registry *r, const char *dir, size_t index)
         if (str_ends(path, ".json") || str_ends(path, ".yaml"))
             read_file(r, path, index);
         else if (str_ends(path, ".yml"))
-            add_error(r, path, "the name must end in .yaml or .json");
+            add_error(r, path, "the file is ignored, because its name must end in .yaml or .json");
         free(names[i]);
     }
     free(names);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * tool_version - is the installed HAProxy or buildah new enough?
+ * tool_version - check that the installed HAProxy or buildah is new enough.
  *
- * Blocking; any thread. A binary is run once, and again only after it was replaced.
+ * Blocking; any thread. The version is cached until the binary is replaced.
  */
 #ifndef WHERRY_RUNTIME_COMMON_TOOL_VERSION_H
 #define WHERRY_RUNTIME_COMMON_TOOL_VERSION_H
@@ -15,8 +15,7 @@ enum tool {
     TOOL_COUNT,
 };
 
-/* Returns ERR_UNSUPPORTED, naming both versions, if the installed @tool is too old. Returns 0
- * otherwise, also if it is missing or does not tell its version. */
+/* Return ERR_UNSUPPORTED if the installed @tool is too old. The message names the installed and the required version. Returns 0 otherwise, even if the tool is missing or does not print its version. */
 int tool_version_check(enum tool tool, struct err *err);
 
 #endif

@@ -86,7 +86,7 @@ static int join_holder(const char *file, char **ret_path, struct err *err)
     pid_t pid = pid_holder_pid(file);
     if (pid == 0)
         return err_set_reason(err, ERR_FAILED, REASON_START_FAILED, NULL,
-                              "the PID namespace of its pod no longer exists");
+                              "cannot join the pod's PID namespace, because it no longer exists");
     *ret_path = str_printf("/proc/%d/ns/pid", (int)pid);
     return 0;
 }

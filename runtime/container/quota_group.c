@@ -41,7 +41,7 @@ static int put(const struct runtime *rt, const char *path, const char *controlle
     if (file && file_exists(file))
         return file_write_kernel(file, text, err);
     return value > 0
-               ? err_set(err, ERR_UNSUPPORTED, "its kernel has no %s cgroup controller", controller)
+               ? err_set(err, ERR_UNSUPPORTED, "the node's kernel has no %s cgroup controller", controller)
                : 0;
 }
 

@@ -2,10 +2,7 @@
 /*
  * clone_container - an isolated clone of a task's container, for loading a database dump safely.
  *
- * It has the same image, command, variables and secrets, but no network, devices or namespaces of
- * the node. It mounts none of the task's directories, since even a read-only one may have the
- * socket of the real server. It gets a copy of each small one, and an empty directory for the
- * others.
+ * The clone has the same image, command, variables and secrets as the original, but has no access to the node's network, devices or namespaces. It mounts none of the task's directories, since even a read-only directory may contain the socket of the real database server. Instead, the clone gets a copy of each small directory, and an empty directory in place of each large one.
  *
  * If the daemon is killed, the next daemon removes the clone, like any container without a task.
  * Blocking; any thread.
@@ -15,27 +12,26 @@
 
 #include "runtime/volume/volume_capture.h"
 
-/* Everything is borrowed. */
+/* The description of a clone. All pointers are borrowed. */
 struct clone_container {
     struct runtime *rt;
     const char *id;
     const char *netns;    /* the path for its network namespace */
     const char *original; /* the ID of the task's container */
-    const char *service;  /* a name that means localhost in it */
-    const char *dir;      /* for its directories */
-    /* Where the original has the volume or the directory "from", it gets the directory "to". */
+    const char *service;  /* a host name that resolves to localhost in the clone */
+    const char *dir;      /* where the copies of the task's directories are made */
+    /* Where the original mounts the volume data.volume or the directory data.from, the clone mounts the directory data.to. */
     struct volume_capture data;
-    int64_t lifetime_ms; /* after which it is killed */
+    int64_t lifetime_ms; /* the clone is killed after this time */
 };
 
-/* Create and start it. Returns ERR_UNSUPPORTED if the original cannot be cloned. Call
- * clone_container_remove() in any case. */
+/* Create and start the clone. Returns ERR_UNSUPPORTED if the original cannot be cloned. Call clone_container_remove() afterwards, even if this fails. */
 int clone_container_start(const struct clone_container *scratch, struct err *err);
 
-/* True when something in it has tried to reach another machine or a name server. */
+/* Return true if a process in the clone has tried to reach another machine or a name server. */
 bool clone_container_missed_network(const struct clone_container *scratch);
 
-/* Kill and remove it. Its directories stay. */
+/* Kill and remove the clone. Its directories are not deleted. */
 void clone_container_remove(const struct clone_container *scratch);
 
 #endif

@@ -2,14 +2,10 @@
 /*
  * sqlite_copy - consistent copies of SQLite databases that are in use, on any file system.
  *
- * Each database is copied with its WAL or journal while its writers run. If one has changed
- * meanwhile, the writers are frozen, and the copies of the changed files are brought up to date.
- * That is what a crash would have left, so SQLite then recovers each copy (sqlite_helper.h).
+ * Each database is copied with its WAL or journal while its writers run. If a database has changed meanwhile, the containers that write to it are frozen, and the copies of the changed files are brought up to date. The result looks like the files after a crash, so SQLite then recovers each copy (sqlite_helper.h).
  *
- * In WAL mode, the locks of an ordinary reader keep checkpoints from changing the main file, so the
- * pause does not depend on its size. SQLite's own backup is not used, because with a rollback
- * journal it makes writers fail with SQLITE_BUSY, and it cannot read a database that is locked for
- * good. Blocking; any thread.
+ * In WAL mode, the locks of an ordinary reader keep checkpoints from changing the main file, so the length of the freeze does not depend on that file's size. SQLite's own backup is not used, because with a rollback
+ * journal it makes writers fail with SQLITE_BUSY, and it cannot read a database that is permanently locked. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_DATABASE_SQLITE_COPY_H
 #define WHERRY_RUNTIME_DATABASE_SQLITE_COPY_H
@@ -18,24 +14,23 @@
 #include "runtime/volume/volume_capture.h"
 
 struct sqlite_copy {
-    char *path;      /* of the database, relative to the volume */
+    char *path;      /* the path of the original database, relative to the volume */
     int fd;          /* the copy, which has the original's attributes and needs no other file */
-    int original_fd; /* keeps its inode number from being reused */
+    int original_fd; /* the original, kept open so that its inode number is not reused */
 };
 
 struct sqlite_copies {
     struct sqlite_copy *list;
     size_t list_n;
     int64_t paused_ms; /* the longest time for which the writers were frozen */
-    char *obstacle;    /* why a database has no copy, for people; NULL: there is none */
+    char *obstacle;    /* a message that says why a database could not be copied, or NULL */
 };
 
-/* Copy the SQLite databases that @scan has found in @capture, as of one moment. Those that cannot
- * be copied are left out, and so are large ones that have not changed for a week. */
+/* Copy the SQLite databases that @scan has found in the volume of @capture, all as of the same moment. Databases that cannot be copied are left out, and so are large databases that have not changed for a week. */
 void sqlite_copies_make(struct runtime *rt, const struct volume_capture *capture,
                         const struct database_scan *scan, struct sqlite_copies *ret);
 
-/* True when @copies has one of the very file that @database is. */
+/* Return true if @copies has a copy of @database, and the copy's original has the same path and inode as @database. */
 bool sqlite_copies_have(const struct sqlite_copies *copies, const struct found_database *database);
 
 /* Close and free everything, and zero @copies. The files stay. */

@@ -74,7 +74,7 @@ int container_reopen_log(struct runtime *rt, const char *id, struct err *err)
     if (dir_fd < 0)
         return err_errno(err, errno, "open %s", dir);
     if (faccessat(dir_fd, SHIM_FILE_LOG_PATH, F_OK, 0) < 0)
-        return err_set(err, ERR_INVALID, "container %s has no log path", id);
+        return err_set(err, ERR_INVALID, "cannot reopen the log: container %s has no log path", id);
     const int answer = ask_shim(dir_fd);
     if (answer > 0) /* never ERR_NOTFOUND, which is about the container */
         return err_set(err, ERR_IO, "reopen the log of container %s: %s", id, strerror(answer));

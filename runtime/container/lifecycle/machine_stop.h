@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * machine_stop - what containers need when their machine shuts down. These block; any thread.
+ * machine_stop - detect that the machine is shutting down, and prepare containers for the shutdown. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_CONTAINER_LIFECYCLE_MACHINE_STOP_H
 #define WHERRY_RUNTIME_CONTAINER_LIFECYCLE_MACHINE_STOP_H
@@ -19,15 +19,13 @@ enum {
  * MACHINE_QUERY_MS. */
 bool machine_is_shutting_down(void);
 
-/* Note durably that the shutdown is about to end the present run of container @id. Its exit must
- * not look as if the program had finished its work. */
+/* Record on disk that the shutdown is about to end the current run of container @id, so that its exit is not mistaken for the program having finished its work. */
 int container_note_shutdown(struct runtime *rt, const char *id, struct err *err);
 
-/* Return true if that was noted for @run. */
+/* Return true if container_note_shutdown() was called for run number @run of container @id. */
 bool container_was_shut_down(const struct runtime *rt, const char *id, int64_t run);
 
-/* Tell the shim of container @id its stop signal and @grace_ms, which it uses if the machine shuts
- * down without a daemon. If this fails, the shim keeps its defaults. */
+/* Pass the stop signal of container @id and the grace period @grace_ms to its supervisor process (the shim). The shim uses them if the machine shuts down while no daemon is running. If this call fails, the shim keeps its defaults. */
 void container_prepare_halt(struct runtime *rt, const char *id, int64_t grace_ms);
 
 #endif

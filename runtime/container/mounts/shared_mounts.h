@@ -6,9 +6,7 @@
 struct container_spec;
 struct err;
 
-/* Tell the next shim in @state_dir which mounts of @spec have shared propagation. A source that is
- * not on a shared mount of the host cannot propagate (mount_namespaces(7)): that is logged, or is
- * ERR_INVALID for a container of a pod. */
+/* Write the list of the mounts of @spec that have shared propagation into @state_dir, where the container's supervisor (its shim) reads it at the next start. A source that is not on a shared mount of the host cannot propagate (mount_namespaces(7)). Such a source is only logged, except for a container of a Kubernetes pod, where this returns ERR_INVALID. */
 int shared_mounts_write(const struct container_spec *spec, const char *state_dir, struct err *err);
 
 #endif

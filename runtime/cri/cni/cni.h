@@ -5,12 +5,12 @@
  * An attachment is a JSON object with all that DEL needs. The caller stores it durably before ADD,
  * and again with the result:
  *
- *     "config"        the list (cni_config.h)
- *     "args"          CNI_ARGS
+ *     "config"        the network configuration list (cni_config.h)
+ *     "args"          the value of the variable CNI_ARGS
  *     "capabilities"  what plugins may ask for: "portMappings", "bandwidth", ...
- *     "result"        of the last plugin; only after a complete ADD
+ *     "result"        the output of the last plugin; present only after a complete ADD
  *
- * Blocking; any thread. Calls for one pod are the caller's to serialize.
+ * Blocking; any thread. The caller must serialize the calls for one pod.
  */
 #ifndef WHERRY_RUNTIME_CRI_CNI_CNI_H
 #define WHERRY_RUNTIME_CRI_CNI_CNI_H
@@ -24,11 +24,10 @@ enum {
 };
 
 struct cni_target {
-    char *const *bin_dirs; /* NULL-terminated */
+    char *const *bin_dirs; /* the directories that hold the plugins; NULL-terminated */
     const char *id;        /* CNI_CONTAINERID */
-    const char *netns;     /* "": it is gone */
-    /* A file that plugins keep locked. One that outlives this process is waited for by the next
-     * call, so that it cannot allocate an address after DEL. */
+    const char *netns;     /* the path of the pod's network namespace; "" if it no longer exists */
+    /* A file that stays locked while a plugin runs. If a plugin outlives this process, the next call waits for the lock, so that the old plugin cannot allocate an address after DEL. */
     const char *lock_path;
 };
 
@@ -36,8 +35,7 @@ struct cni_target {
  * must still call cni_delete(). */
 int cni_add(const struct cni_target *target, json_t *attachment, struct err *err);
 
-/* Run DEL for each plugin in reverse. It stops at the first failure, unless ADD never completed:
- * then a plugin that rejects its configuration must not keep the others from cleaning up. */
+/* Run DEL for each plugin in reverse order, and stop at the first failure. If ADD never completed, continue after a failure, so that a plugin that rejects its configuration does not keep the others from cleaning up. */
 int cni_delete(const struct cni_target *target, const json_t *attachment, struct err *err);
 
 #endif

@@ -82,7 +82,7 @@ json_t *cni_config_parse(const char *text, size_t len, struct err *err)
     json_auto_t *plugins = listed ? json_incref(listed) : json_pack("[O]", file);
     const char *version = choose_version(file);
     if (!is_name(text_of(file, "name")))
-        err_set(err, ERR_INVALID, "\"name\" must be a word of letters, digits, '_', '.' and '-'");
+        err_set(err, ERR_INVALID, "\"name\" must consist of letters, digits, '_', '.' and '-'");
     else if (!version)
         err_set(err, ERR_INVALID, "unsupported cniVersion '%.20s': expected %s to %s",
                 text_of(file, "cniVersion"), versions[0], versions[ARRAY_SIZE(versions) - 1]);

@@ -5,14 +5,13 @@
  *     int cri_stop_container(struct cri_call *call, const CRI(StopContainerRequest) *request,
  *                            CRI(StopContainerResponse) *response, struct err *err);
  *
- * A handler is listed in methods.c. It runs on a worker thread, beside any other handlers, and may
- * block. It returns 0 with @response filled in, or an error code (grpc/status.h maps them).
+ * A handler is listed in methods.c. It runs on a worker thread, concurrently with other handlers, and may
+ * block. It returns 0 with @response filled in, or an error code (grpc/status.h maps it to a gRPC status).
  *
- * The response is packed after the handler has returned. So it may point only to the call's arena,
+ * The response is serialized after the handler has returned. So the response may point only to the call's arena,
  * the request and string literals, never to state that another thread may change or free.
  *
- * When the client cancels, disconnects or passes its deadline, the server ends the call for it at
- * once. The handler runs on until it returns, and what it returns is dropped.
+ * When the client cancels, disconnects or passes its deadline, the server ends the call at once. The handler keeps running until it returns, and its result is discarded.
  */
 #ifndef WHERRY_RUNTIME_CRI_COMMON_CALL_H
 #define WHERRY_RUNTIME_CRI_COMMON_CALL_H
@@ -26,15 +25,16 @@ struct err;
 
 struct cri_call {
     struct cri *cri;
-    struct arena *arena; /* holds request and response; freed when the response is packed */
-    int64_t deadline_ms; /* by clock_boot_ms(); 0: none */
-    int cancel_fd;       /* readable once nobody waits for the response; poll it, never read it */
+    struct arena *arena; /* holds request and response; freed once the response is serialized */
+    int64_t deadline_ms; /* on the clock of clock_boot_ms(); 0 means no deadline */
+    /* becomes readable when the client stops waiting; poll it, never read it */
+    int cancel_fd;
 };
 
-/* 0 while somebody waits for the response. Else ERR_TIMEOUT after the deadline, or ERR_CANCELED. */
+/* Return 0 if the client is still waiting for the response. Otherwise returns ERR_TIMEOUT if the deadline has passed, or ERR_CANCELED. */
 int cri_call_check(const struct cri_call *call, struct err *err);
 
-/* Sleep for up to @ms, but no longer than somebody waits. Returns as cri_call_check(). */
+/* Sleep for @ms, or until the client stops waiting. Returns the result of cri_call_check(). */
 int cri_call_sleep(const struct cri_call *call, int ms, struct err *err);
 
 #endif

@@ -30,7 +30,7 @@ static int set_user(const struct spec_draft *d, const CRI(LinuxContainerSecurity
 {
     char *user = s->run_as_username;
     if (s->run_as_user && *user)
-        return err_set(err, ERR_INVALID, "run_as_user and run_as_username exclude each other");
+        return err_set(err, ERR_INVALID, "run_as_user and run_as_username cannot both be set");
     if (s->run_as_group && !s->run_as_user && !*user)
         return err_set(err, ERR_INVALID, "run_as_group requires run_as_user or run_as_username");
     if (strchr(user, ':'))
@@ -230,7 +230,7 @@ static int check_protected(const struct spec_draft *d, char *const *paths, size_
 {
     for (size_t i = 0; d->isolated && !d->oci->vm && i < n; i++)
         if (!str_starts(paths[i], "/proc/") && !str_starts(paths[i], "/sys/"))
-            return err_set(err, ERR_UNSUPPORTED, "runtime class %s cannot protect the path %.80s",
+            return err_set(err, ERR_UNSUPPORTED, "runtime class %s cannot mask the path %.80s or make it read-only",
                            d->oci->name, paths[i]);
     return 0;
 }

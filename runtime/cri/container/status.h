@@ -2,13 +2,9 @@
 /*
  * status - keep a container's CRI status (pod/table.h) in sync with the runtime core.
  *
- * It only moves forward: CREATED → RUNNING → EXITED. An exit that a shim recorded is durable in the
- * core; one that is decided here is written to the container's record.
+ * The "core" is Wherry's own container runtime (runtime/container). The status only moves forward: CREATED → RUNNING → EXITED. The core stores the exits that a container's supervisor (its shim) saw. This module stores any other exit, such as a failed start, in the container's record.
  *
- * Blocking. The caller holds the container's lock for syncing.
- *
- * The "core" is Wherry's own container runtime (runtime/container). The "lock for syncing" is
- * container_entry.syncing.
+ * Blocking. The caller holds the lock container_entry.syncing.
  */
 #ifndef WHERRY_RUNTIME_CRI_CONTAINER_STATUS_H
 #define WHERRY_RUNTIME_CRI_CONTAINER_STATUS_H
@@ -20,19 +16,18 @@ struct container_entry;
 struct container_state;
 struct cri_container_status;
 
-/* Read the core's state. False if a start from before a crash is still under way;
- * the entry is then marked as stale. */
+/* Update the status of @entry from the core's state. Returns false if a start from before a crash is still under way. The entry is then marked as stale, so that it is checked again soon. */
 bool status_sync(struct container_entry *entry);
 
-/* The same for an entry that was just loaded. */
+/* Call status_sync() for an @entry that was just loaded from disk. If its sandbox is not ready, also call status_abandon(). */
 void status_recover(struct container_entry *entry);
 
-/* Let a container that is still CREATED exit: because its start failed with @message, or because
- * its sandbox is not ready any more. */
+/* If the container is still CREATED, mark it as EXITED because its start failed with @message. */
 void status_fail_start(struct container_entry *entry, const char *message);
+/* If the container is still CREATED, mark it as EXITED because its sandbox is no longer ready. */
 void status_abandon(struct container_entry *entry);
 
-/* Move @status on to what the core's @state says, at the wall clock @now_ms. Pure. */
+/* Advance @status to match the core's @state. @now_ms is the wall-clock time. Pure. */
 void status_advance(struct cri_container_status *status, const struct container_state *state,
                     int64_t now_ms);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * user - the identity that a container's first process was started with.
+ * user - read the user and groups that a container's first process was started with.
  */
 #ifndef WHERRY_RUNTIME_CRI_CONTAINER_USER_H
 #define WHERRY_RUNTIME_CRI_CONTAINER_USER_H
@@ -9,8 +9,7 @@
 
 struct runtime;
 
-/* Read it into @arena from the bundle of the core's container @core_id. NULL if that has not been
- * started in this boot. Blocking. */
+/* Read the user and groups of container @core_id from its OCI bundle. @core_id is the container's ID in Wherry's runtime. The result is allocated in @arena. Returns NULL if the container has not been started since the machine booted. Blocking. */
 CRI(ContainerUser) *container_user_read(const struct runtime *rt, const char *core_id,
                                         struct arena *arena);
 

@@ -10,7 +10,7 @@
 
 #include <stdint.h>
 
-/* Each lane has its own worker threads, so calls never wait for those of another lane. */
+/* A "lane" is a class of calls that has its own worker threads, so a call never waits for calls in another lane. */
 enum grpc_lane {
     GRPC_LANE_QUICK, /* reads state */
     GRPC_LANE_SLOW,  /* changes state, or waits for a process */
@@ -25,18 +25,18 @@ struct grpc_method {
 
 struct grpc_call {
     const struct grpc_method *method;
-    struct buf request;  /* the message after its prefix (status.h) */
-    int64_t deadline_ms; /* by clock_boot_ms(); 0: none */
-    int cancel_fd;       /* an eventfd; readable once nobody waits for the response */
+    struct buf request;  /* the length prefix (status.h), followed by the message */
+    int64_t deadline_ms; /* on the clock of clock_boot_ms(); 0 means no deadline */
+    int cancel_fd;       /* an eventfd; becomes readable when the client stops waiting */
 
-    struct buf response; /* likewise with its prefix */
-    struct err err;      /* code 0: there is a response */
+    struct buf response; /* the length prefix, followed by the message */
+    struct err err;      /* if err.code is 0, the call succeeded and @response is set */
 
     struct grpc_call *next; /* in the queues of workers.c */
 };
 
 struct grpc_service {
-    /* The method for @path, or NULL. On the server's thread. */
+    /* Return the method for @path, or NULL if there is none. Runs on the server's thread. */
     const struct grpc_method *(*find)(const char *path);
     /* Fill in @call->response or @call->err. On a worker thread; may block. */
     void (*run)(void *arg, struct grpc_call *call);

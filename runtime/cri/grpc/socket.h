@@ -10,18 +10,16 @@ struct err;
 struct grpc_socket {
     const char *path; /* borrowed */
     int fd;           /* non-blocking */
-    int lock_fd;      /* of PATH.lock */
+    int lock_fd;      /* holds the lock on the file PATH.lock */
 };
 
-/* Create the socket @path with mode 0600, and its directory; one that a dead server left is
- * replaced. Connections are refused until listen(2). ERR_BUSY when another server has it, and
- * ERR_EXISTS when @path is another kind of file. */
+/* Create the socket @path with mode 0600, and its directory if needed. A socket that a dead server left behind is replaced. Connections are refused until the caller calls listen(2). Returns ERR_BUSY if another server uses the socket, and ERR_EXISTS if @path is another kind of file. */
 int grpc_socket_bind(struct grpc_socket *listener, const char *path, struct err *err);
 
-/* Close and remove it. */
+/* Close the socket and remove its file. */
 void grpc_socket_release(struct grpc_socket *listener);
 
-/* Connect to @path. The descriptor blocks. ERR_UNAVAILABLE when no server listens. */
+/* Connect to @path, and set *@ret_fd to a blocking socket. Returns ERR_UNAVAILABLE if no server is listening. */
 int grpc_socket_connect(const char *path, int *ret_fd, struct err *err);
 
 #endif

@@ -13,7 +13,7 @@ static int import(const char *socket_path, const char *archive, struct err *err)
     cleanup_buf struct buf request = BUF_INIT;
     cleanup_buf struct buf response = BUF_INIT;
     if (str_equal(archive, "-"))
-        return err_set(err, ERR_INVALID, "import cannot read a pipe: save the archive to a file");
+        return err_set(err, ERR_INVALID, "cannot import from a pipe: save the archive to a file");
     cleanup_free char *path = realpath(archive, NULL);
     if (!path)
         return err_errno(err, errno, "import %s", archive);

@@ -67,7 +67,7 @@ static int load_container(struct cri_pods *pods, const char *core_id, struct err
     if (strspn(core_id, "0123456789abcdef") != CRI_CORE_ID_LENGTH)
         return err_set(
             err, ERR_CONFLICT,
-            "%s has container %s of another program; give wherry-cri a --data-dir of its "
+            "cannot use the data directory %s, because container %s in it belongs to another program; give wherry-cri a --data-dir of its "
             "own",
             pods->options->data_dir, core_id);
     cleanup_container struct cri_container *container = NULL;

@@ -2,9 +2,7 @@
 /*
  * pods - the sandboxes and containers of wherry-cri, and how to look them up.
  *
- * All of them are in memory. A lookup returns a counted reference: the struct stays valid until it
- * is put back, even if the sandbox or container is removed meanwhile. Its public fields never
- * change; what changes is read with cri_sandbox_is_ready() and cri_container_status().
+ * All sandboxes and containers are kept in memory. A lookup returns a counted reference: the struct stays valid until the reference is released, even if the sandbox or container is removed meanwhile. The public fields never change. Read the state that does change with cri_sandbox_is_ready() and cri_container_status().
  *
  *     cleanup_container struct cri_container *c = NULL;
  *     if (cri_container_find(call->cri->pods, request->container_id, &c, err) < 0)
@@ -42,16 +40,17 @@ struct cri_sandbox {
     CRI(PodSandboxConfig) *config; /* its metadata is never NULL */
     char *handler;                 /* the runtime class; "": the default */
     bool isolated;                 /* its containers have a kernel of their own (runsc, vm) */
-    char *netns;  /* path of its network namespace while it is ready; "": the host's */
-    char *cgroup; /* the pod's, "/kubepods/burstable/pod1234"; its containers are below it */
+    /* the path of its network namespace, valid while the sandbox is ready; "" means the host's network */
+    char *netns;
+    char *cgroup; /* the parent cgroup of its containers, such as "/kubepods/burstable/pod1234" */
     int64_t created_ns;
 };
 
 struct cri_container {
     char id[CRI_ID_LENGTH + 1];
-    char core_id[CRI_CORE_ID_LENGTH + 1]; /* for runtime/container/; the start of @id */
+    char core_id[CRI_CORE_ID_LENGTH + 1]; /* its ID in runtime/container/; a prefix of @id */
     struct cri_sandbox *sandbox;
-    CRI(ContainerConfig) *config; /* its metadata and image are never NULL; no envs */
+    CRI(ContainerConfig) *config; /* metadata and image are never NULL; envs is left out */
     char *image_id;               /* as the image service reports it */
     char *log_path;               /* absolute; "": no log */
     int64_t created_ns;
@@ -66,26 +65,22 @@ struct cri_container_status {
     char message[240];
 };
 
-/* Set @cri->pods: load the records, find out what became of each container, and start the threads
- * that notice exits and clean up after a crash. */
+/* Set up @cri->pods: load the stored sandboxes and containers, read each container's current state, and start the threads that notice exits and clean up after a crash. */
 int cri_pods_open(struct cri *cri, struct err *err);
 
-/* Stop the threads and free @cri->pods, once no call is under way. Containers run on. Fine if it is
- * not open. */
+/* Stop the threads and free @cri->pods. No CRI call may be under way. Containers keep running. Does nothing if @cri->pods was never opened. */
 void cri_pods_close(struct cri *cri);
 
-/* 0 when a pod could get a network now; otherwise @err says what is missing. Reads the CNI
- * configuration directory. */
+/* Return 0 if a new pod could get a network now. Otherwise @err says what is missing. Reads the CNI configuration directory. */
 int cri_pods_network_ready(struct cri *cri, struct err *err);
 
-/* Find one by its ID or a unique prefix. ERR_NOTFOUND without a match, ERR_INVALID for an empty or
- * ambiguous @id. */
+/* Find a sandbox or a container by its ID or a unique prefix of its ID. Returns ERR_NOTFOUND if nothing matches, and ERR_INVALID if @id is empty or ambiguous. */
 int cri_sandbox_find(struct cri_pods *pods, const char *id, struct cri_sandbox **ret_sandbox,
                      struct err *err);
 int cri_container_find(struct cri_pods *pods, const char *id, struct cri_container **ret_container,
                        struct err *err);
 
-/* Put a reference back and set it to NULL. A NULL reference is fine. */
+/* Release a reference and set the pointer to NULL. A NULL reference is fine. */
 void cri_sandbox_put(struct cri_sandbox **sandbox);
 void cri_container_put(struct cri_container **container);
 #define cleanup_sandbox   __attribute__((cleanup(cri_sandbox_put)))
@@ -94,26 +89,26 @@ void cri_container_put(struct cri_container **container);
 /* All fields must match; NULL and "" match everything. IDs may be prefixes. */
 struct cri_filter {
     const char *id;
-    const char *sandbox_id; /* for containers */
+    const char *sandbox_id; /* used only when listing containers */
     const void *labels;     /* a request's label_selector */
     size_t labels_n;
 };
 
-/* Those that match @filter (NULL: all), oldest first, as a NULL-terminated array of references. */
+/* Return the sandboxes or containers that match @filter, oldest first, as a NULL-terminated array of references. A NULL @filter matches everything. */
 struct cri_sandbox **cri_sandbox_list(struct cri_pods *pods, const struct cri_filter *filter);
 struct cri_container **cri_container_list(struct cri_pods *pods, const struct cri_filter *filter);
 
-/* Put back all references of such an array, and free it. */
+/* Release all references in an array from cri_sandbox_list() or cri_container_list(), and free the array. */
 void cri_sandbox_list_free(struct cri_sandbox **list);
 void cri_container_list_free(struct cri_container **list);
 
-/* The first address that CNI gave it. False if it has none. */
+/* Set *@ret_address to the first IP address that CNI gave @sandbox. Returns false if the sandbox has no address. */
 bool cri_sandbox_address(const struct cri_sandbox *sandbox, struct in6_addr *ret_address);
 
-/* True if clients see it as ready. */
+/* Return true if @sandbox is reported to clients as ready. */
 bool cri_sandbox_is_ready(const struct cri_sandbox *sandbox);
 
-/* A copy of its last known status. */
+/* Return a copy of the last known status of @container. */
 struct cri_container_status cri_container_status(const struct cri_container *container);
 
 #endif

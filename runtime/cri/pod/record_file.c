@@ -23,10 +23,10 @@ json_t *stored_parse(const char *text, size_t len, struct err *err)
         return steal(&record);
     if (version > STORED_VERSION)
         err_set(err, ERR_UNSUPPORTED,
-                "a newer wherry-cri wrote it (format %" PRId64 "); install that version again",
+                "the data was written by a newer wherry-cri (format %" PRId64 "); install that version again",
                 version);
     else
-        err_set(err, ERR_CORRUPT, "it is corrupt");
+        err_set(err, ERR_CORRUPT, "the stored data is corrupt");
     return NULL;
 }
 

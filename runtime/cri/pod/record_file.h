@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * record_file - what the records of sandboxes and containers have in common: they are JSON objects
- * with a "version", and hold the kubelet's messages in base64 of their wire form.
+ * record_file - helpers to read and write the stored records of sandboxes and containers.
+ *
+ * A record is a JSON object with a "version". The kubelet's protobuf messages are stored in it as base64 of their wire format.
  */
 #ifndef WHERRY_RUNTIME_CRI_POD_RECORD_FILE_H
 #define WHERRY_RUNTIME_CRI_POD_RECORD_FILE_H
@@ -15,25 +16,25 @@ enum {
     STORED_BYTES_MAX = 32 << 20,
 };
 
-/* @record as text with its version, for the caller to free. Takes the reference to @record. */
+/* Add the version to @record, and return the record as text, which the caller frees. Takes ownership of the reference to @record. */
 char *stored_text(json_t *record);
 
-/* Read what stored_text() wrote. NULL with ERR_CORRUPT, or with ERR_UNSUPPORTED for a version of a
- * later release. */
+/* Parse the text that stored_text() wrote. Returns NULL with ERR_CORRUPT if the text is damaged, or with ERR_UNSUPPORTED if a later release wrote it in a newer format. */
 json_t *stored_parse(const char *text, size_t len, struct err *err);
 
-/* A new JSON string that holds @message. */
+/* Return a new JSON string that holds @message in base64. */
 json_t *stored_message(const ProtobufCMessage *message);
 
 /* Read the message under @key of @record into @arena; NULL if it is missing or malformed. */
 void *stored_get_message(const json_t *record, const char *key, struct arena *arena,
                          const ProtobufCMessageDescriptor *descriptor);
 
-/* The string (borrowed; "" if missing) or number (0 if missing) under @key. */
+/* Return the string under @key, or "" if it is missing. The string is borrowed. */
 const char *stored_get_text(const json_t *record, const char *key);
+/* Return the number under @key, or 0 if it is missing. */
 int64_t stored_get_number(const json_t *record, const char *key);
 
-/* The wall clock in nanoseconds. The kubelet orders attempts by it, so milliseconds are too few. */
+/* Return the wall-clock time in nanoseconds. The kubelet sorts the attempts to run a pod or container by creation time, and milliseconds are too coarse for that. */
 int64_t stored_now_ns(void);
 
 #endif

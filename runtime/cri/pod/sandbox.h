@@ -2,12 +2,15 @@
 /*
  * sandbox - the CRI's calls for pod sandboxes (api.proto has their contracts).
  *
- *     Run:     record → namespaces → CNI ADD → sysctls, ready mark → record, complete
- *     Stop:    ready mark → containers killed → CNI DEL → namespaces → record, without network
- *     Remove:  Stop → containers → cgroup → record
+ * The calls take these steps, in order:
  *
- * Each step of Stop and Remove can be repeated, so a call that a crash cut short is just made
- * again. A record that is not complete was never acknowledged, and is removed at the next start.
+ *     Run:     write the sandbox's record to disk, create the namespaces, run CNI ADD, set the
+ *              sysctls, mark the sandbox as ready, save the record as complete
+ *     Stop:    remove the ready mark, kill the containers, run CNI DEL, remove the namespaces,
+ *              save the record without its network
+ *     Remove:  do the steps of Stop, then remove the containers, the cgroup and the record
+ *
+ * Each step of Stop and Remove is safe to repeat, so a call that a crash interrupted is simply made again. If a record is not complete, RunPodSandbox never reported success for it. Such an "abandoned" sandbox is removed the next time wherry-cri starts.
  */
 #ifndef WHERRY_RUNTIME_CRI_POD_SANDBOX_H
 #define WHERRY_RUNTIME_CRI_POD_SANDBOX_H
@@ -20,27 +23,27 @@ struct sandbox_entry;
 int cri_run_pod_sandbox(struct cri_call *call, const CRI(RunPodSandboxRequest) *request,
                         CRI(RunPodSandboxResponse) *response, struct err *err);
 
-/* StopPodSandbox: end its containers by force, and release its network. */
+/* StopPodSandbox: kill a sandbox's containers, and release its network. */
 int cri_stop_pod_sandbox(struct cri_call *call, const CRI(StopPodSandboxRequest) *request,
                          CRI(StopPodSandboxResponse) *response, struct err *err);
 
-/* RemovePodSandbox: stop it, and remove it with its containers. */
+/* RemovePodSandbox: stop a sandbox, and remove it with its containers. */
 int cri_remove_pod_sandbox(struct cri_call *call, const CRI(RemovePodSandboxRequest) *request,
                            CRI(RemovePodSandboxResponse) *response, struct err *err);
 
-/* PodSandboxStatus: its state and addresses. ERR_NOTFOUND if it does not exist. */
+/* PodSandboxStatus: return a sandbox's state and addresses. Returns ERR_NOTFOUND if the sandbox does not exist. */
 int cri_pod_sandbox_status(struct cri_call *call, const CRI(PodSandboxStatusRequest) *request,
                            CRI(PodSandboxStatusResponse) *response, struct err *err);
 
-/* ListPodSandbox: those that match the filter. */
+/* ListPodSandbox: list the sandboxes that match the request's filter. */
 int cri_list_pod_sandbox(struct cri_call *call, const CRI(ListPodSandboxRequest) *request,
                          CRI(ListPodSandboxResponse) *response, struct err *err);
 
-/* Remove an abandoned sandbox, whose lock the caller holds. If that fails it is listed as not
+/* Remove an abandoned sandbox, whose lock the caller holds. If the removal fails, the sandbox is listed as not
  * ready, so that the kubelet removes it later. */
 void sandbox_clean_up(struct sandbox_entry *entry);
 
-/* Fill in a new @entry whose record is corrupt, well enough for sandbox_clean_up(). */
+/* Fill in a new @entry whose record is corrupt with default values, which are good enough for sandbox_clean_up() to remove the sandbox. */
 void sandbox_guess(struct sandbox_entry *entry);
 
 #endif

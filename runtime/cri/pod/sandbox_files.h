@@ -15,37 +15,34 @@
 struct err;
 struct sandbox_entry;
 
+/* The names of the files in a sandbox's directory. */
 #define SANDBOX_IPC        "ipc"
 #define SANDBOX_UTS        "uts"
 #define SANDBOX_SHM        "shm"
 #define SANDBOX_PID_HOLDER "pid-holder"
 #define SANDBOX_CNI_LOCK   "cni.lock"
 
-/* Whether its containers share these. With a kernel of their own they cannot. */
+/* Return true if the sandbox's containers share its IPC, UTS or PID namespace. Containers that have their own kernel (gVisor or a virtual machine) never share these namespaces. */
 bool sandbox_shares_ipc(const struct sandbox_entry *entry);
 bool sandbox_shares_uts(const struct sandbox_entry *entry);
 bool sandbox_shares_pid(const struct sandbox_entry *entry);
 
-/* The path of its resolv.conf, for the caller to free. Containers can write to it, so it is in the
- * data directory, where they cannot fill the node's /run. */
+/* Return the path of the sandbox's resolv.conf, which the caller frees. Containers can write to this file, so it is kept in the data directory, where they cannot fill up the node's /run. */
 char *sandbox_resolv_conf(const struct sandbox_entry *entry);
 
-/* Create its directory, its namespaces, /dev/shm and resolv.conf. */
+/* Create the sandbox's directory, namespaces, /dev/shm and resolv.conf. */
 int sandbox_files_create(const struct sandbox_entry *entry, struct err *err);
 
-/* Once it has its network interface: set its sysctls, start the holder of its PID namespace, and
- * mark it as ready. */
+/* Set the sandbox's sysctls, start process 1 of its PID namespace (runtime/container/pid_holder.h), and mark the sandbox as ready. Call this once the sandbox has its network interface. */
 int sandbox_files_finish(const struct sandbox_entry *entry, struct err *err);
 
-/* True if it was marked as ready in this boot, and its namespaces are still there. */
+/* Return true if the sandbox was marked as ready since the machine booted, and its namespaces still exist. */
 bool sandbox_files_are_ready(const struct sandbox_entry *entry);
 
-/* Remove that mark. */
+/* Remove the sandbox's "ready" mark. */
 int sandbox_files_unmark(const struct sandbox_entry *entry, struct err *err);
 
-/*
- * Stop the holder of its PID namespace, and remove its namespaces and files. Missing ones are fine.
- */
+/* Kill process 1 of the sandbox's PID namespace, and remove the sandbox's namespaces and files. It is not an error if some are already gone. */
 int sandbox_files_remove(const struct sandbox_entry *entry, struct err *err);
 
 /* Make @dir a shared mount, as ip-netns(8) does, so that network add-ons in containers see the

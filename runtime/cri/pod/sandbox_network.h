@@ -13,13 +13,11 @@
 struct cri_sandbox;
 struct err;
 
-/* A new attachment (cni.h) of @sandbox to the network @list. NULL with ERR_INVALID for a malformed
- * bandwidth annotation. */
+/* Return a new attachment object (cni.h), which describes how to connect @sandbox to the network configuration @list. Returns NULL with ERR_INVALID if a bandwidth annotation is malformed. */
 json_t *sandbox_network_attachment(const struct cri_sandbox *sandbox, json_t *list,
                                    struct err *err);
 
-/* Read a Kubernetes quantity such as "10M", "1.5Gi" or "2e6" as bits per second. False unless it is
- * from 1k to 1P, the kubelet's range. */
+/* Read a Kubernetes quantity such as "10M", "1.5Gi" or "2e6" as bits per second. Returns false unless the value is between 1k and 1P, the range that the kubelet accepts. */
 bool sandbox_network_bandwidth(const char *text, int64_t *ret_bits);
 
 #endif

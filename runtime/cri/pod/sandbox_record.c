@@ -25,7 +25,7 @@ int sandbox_record_save(const struct sandbox_entry *entry, struct err *err)
                   entry->owns_cgroup, "complete", entry->complete, "network", entry->network,
                   "config", stored_message(&s->config->base));
     if (!record)
-        return err_set(err, ERR_INVALID, "a path of the sandbox is not valid UTF-8");
+        return err_set(err, ERR_INVALID, "cannot save the pod sandbox: one of its paths is not valid UTF-8");
     cleanup_free char *text = stored_text(record);
     cleanup_free char *path = record_path(entry);
     if (strlen(text) > STORED_BYTES_MAX)
@@ -55,7 +55,7 @@ int sandbox_record_load(struct sandbox_entry *entry, struct err *err)
         return err_wrap(err, "%s", path);
     s->config = stored_get_message(record, "config", arena, CRI_DESCRIPTOR(PodSandboxConfig));
     if (!s->config || *stored_get_text(record, "cgroup") != '/')
-        return err_set(err, ERR_CORRUPT, "%s: it is corrupt", path);
+        return err_set(err, ERR_CORRUPT, "%s: the stored data is corrupt", path);
     sandbox_config_complete(arena, s->config);
     s->created_ns = stored_get_number(record, "created_ns");
     s->handler = arena_string(arena, stored_get_text(record, "handler"));

@@ -6,7 +6,7 @@
  * client go to mux->ops->feed(), which calls back with events. Bytes for the client are appended to
  * mux->out, for the caller to send and consume.
  *
- * A mux keeps nothing for a stream, and passes data on as it comes, without waiting for the end of
+ * A mux keeps no per-stream state, and passes data on as it comes, without waiting for the end of
  * a frame. So its memory is bounded, and its caller ignores events of streams that it does not
  * know. Neither protocol has flow control: the caller stops feeding to slow the client down.
  */
@@ -22,12 +22,13 @@ struct err;
 struct mux;
 
 enum {
-    MUX_DATA_MAX = 1 << 20,      /* in one call of send() */
-    MUX_VALUE_MAX = 64,          /* of a header in struct mux_headers, with the final 0 */
-    SPDY_CONTROL_MAX = 16 << 10, /* a control frame, and its headers after decompression */
+    MUX_DATA_MAX = 1 << 20,      /* the most bytes in one call of send() */
+    MUX_VALUE_MAX = 64,          /* the size of a value in struct mux_headers, with its final 0 */
+    /* the largest control frame, and the largest size of its headers after decompression */
+    SPDY_CONTROL_MAX = 16 << 10,
 };
 
-/* The headers of a new stream that Kubernetes uses; "" for one that is missing. */
+/* The headers that Kubernetes sets on a new stream. A missing header is "". */
 struct mux_headers {
     char type[MUX_VALUE_MAX];
     char port[MUX_VALUE_MAX];
@@ -35,10 +36,10 @@ struct mux_headers {
 };
 
 enum mux_event_kind {
-    MUX_OPEN,  /* SPDY only: answer with accept() or reset() */
-    MUX_DATA,  /* at least one byte */
+    MUX_OPEN,  /* the client opened a stream (SPDY only); answer with accept() or reset() */
+    MUX_DATA,  /* the client sent data, at least one byte */
     MUX_END,   /* the client sends no more on this stream */
-    MUX_RESET, /* and wants no more either */
+    MUX_RESET, /* the client aborted this stream in both directions */
     MUX_CLOSE, /* the client is done with the connection; nothing follows */
 };
 
@@ -46,25 +47,24 @@ enum mux_event_kind {
 struct mux_event {
     enum mux_event_kind kind;
     uint32_t stream;
-    const struct mux_headers *headers; /* MUX_OPEN */
-    const unsigned char *data;         /* MUX_DATA */
+    const struct mux_headers *headers; /* set for MUX_OPEN */
+    const unsigned char *data;         /* set for MUX_DATA */
     size_t len;
 };
 
-/* May call any operation but feed() and free(). */
+/* Handle one event. The callback may call any operation except feed() and free(). */
 typedef void mux_event_cb(void *arg, const struct mux_event *event);
 
 struct mux_ops {
-    /* Take the next @len bytes. ERR_INVALID or ERR_TOOBIG if the client broke the protocol: it is
-     * told so, and all further bytes are ignored. */
+    /* Process the next @len bytes from the client. Returns ERR_INVALID or ERR_TOOBIG if the client broke the protocol. The client is then sent an error, and all its further bytes are ignored. */
     int (*feed)(struct mux *mux, const unsigned char *data, size_t len, struct err *err);
     void (*accept)(struct mux *mux, uint32_t stream);
     void (*send)(struct mux *mux, uint32_t stream, const void *data, size_t len);
-    /* Say that no more is sent on @stream, or refuse it. WebSocket has no such messages. */
+    /* end() tells the client that no more data will be sent on @stream, and reset() refuses the stream. WebSocket has no such messages. */
     void (*end)(struct mux *mux, uint32_t stream);
     void (*reset)(struct mux *mux, uint32_t stream);
     void (*ping)(struct mux *mux);
-    /* Send nothing more. MUX_CLOSE comes when the client has read all that was sent. */
+    /* Begin to close the connection; nothing more is sent. MUX_CLOSE follows when the client has read all that was sent. */
     void (*close)(struct mux *mux);
     void (*free)(struct mux *mux);
 };
@@ -79,10 +79,7 @@ struct mux {
 /* Return a new mux that speaks SPDY. Free it with mux->ops->free(). */
 struct mux *spdy_new(void);
 
-/*
- * The same for WebSocket. With @base64, messages are base64 text. With @can_end, the client can end
- * a channel (protocol version 5).
- */
+/* Return a new mux that speaks WebSocket. If @base64 is true, messages are base64 text. If @can_end is true, the client can end a channel (protocol version 5). Free it with mux->ops->free(). */
 struct mux *websocket_new(bool base64, bool can_end);
 
 #endif

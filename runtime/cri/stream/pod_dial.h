@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * pod_dial - a TCP connection to a port in a pod, which may listen on its loopback only.
+ * pod_dial - open a TCP connection to a port in a pod, even if the pod listens only on loopback.
  *
  * It tries 127.0.0.1, ::1, and then the pod's other addresses. Blocks briefly; any thread.
  */

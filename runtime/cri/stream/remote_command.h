@@ -6,15 +6,16 @@
  * which the session ends with its result. Over SPDY the client opens them; over WebSocket they are
  * fixed channels.
  *
- *                  at the end of stdin                       when the client is gone
- *     exec         the command's is closed                   the same, and it may finish for
- *                                                            CLIENT_GRACE_MS; then it is ended
- *     exec, tty    nothing                                   the command is ended
- *     attach       the session ends                          the session ends
- *     attach, once the container's is closed, unless a tty   the same, and the session ends
+ * When the client ends stdin, or disconnects, the effect depends on the kind of session:
  *
- * An exec without stdin is ended at once. The grace is for clients that cannot end stdin in any
- * other way, as WebSocket clients before version 5 when they upload a file.
+ * - exec: The command's stdin is closed. After a disconnect, the command has CLIENT_GRACE_MS to
+ *   finish, and is then terminated. A command without stdin is terminated at once on a disconnect.
+ * - exec with a tty: The end of stdin has no effect. A disconnect terminates the command.
+ * - attach: The session ends in both cases.
+ * - attach with stdin_once: The container's stdin is closed, unless it is a tty. A disconnect also
+ *   ends the session.
+ *
+ * The grace period is for clients that can end stdin only by disconnecting, such as WebSocket clients before protocol version 5 when they upload a file.
  */
 #ifndef WHERRY_RUNTIME_CRI_STREAM_REMOTE_COMMAND_H
 #define WHERRY_RUNTIME_CRI_STREAM_REMOTE_COMMAND_H
@@ -23,7 +24,7 @@ struct client;
 struct runtime;
 struct ticket;
 
-/* Serve @ticket for @client, and return when the session is over. */
+/* Run the exec or attach request @ticket (tickets.h) for @client. Returns when the session is over. */
 void remote_command_serve(struct client *client, const struct ticket *ticket, struct runtime *rt);
 
 #endif

@@ -15,10 +15,10 @@ struct err;
 struct mux_headers;
 struct spdy_headers;
 
-/* The compression state of one connection, for both directions. */
+/* Return new compression state for both directions of one connection. */
 struct spdy_headers *spdy_headers_new(void);
 
-/* Free that state. */
+/* Free the compression state @headers. */
 void spdy_headers_free(struct spdy_headers *headers);
 
 /* Read the client's next block. ERR_TOOBIG if it expands beyond SPDY_CONTROL_MAX or a value does

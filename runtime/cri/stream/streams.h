@@ -8,17 +8,17 @@
  *     upgrade.h -> client.h, mux.h -+- remote_command.h -> shim_connection.h -> the shim
  *                                   +- port_forward.h   -> a socket in the pod
  *
- * Sessions do not survive wherry-cri, and neither do the commands that they started.
+ * When wherry-cri exits, all sessions end, and so do the commands that they started.
  */
 #ifndef WHERRY_RUNTIME_CRI_STREAM_STREAMS_H
 #define WHERRY_RUNTIME_CRI_STREAM_STREAMS_H
 
 #include "runtime/cri/common/call.h"
 
-/* Start the streaming server, and set cri->streams. cri->pods is open. */
+/* Start the streaming server, and set cri->streams. cri->pods must already be open. */
 int cri_streams_open(struct cri *cri, struct err *err);
 
-/* End all sessions. False if one is still blocked, so that nothing else of @cri may be closed. */
+/* End all sessions. Returns false if a session is still blocked. In that case the caller must not close any other part of @cri. */
 bool cri_streams_close(struct cri *cri);
 
 /* ExecSync: run a command, and return its output and exit code. ERR_TIMEOUT if it takes too long.

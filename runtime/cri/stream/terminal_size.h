@@ -10,15 +10,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Zeroed before the first byte. */
+/* The parser's state and the latest size. Zero it before the first call. */
 struct terminal_size {
     uint16_t rows, columns;
-    char text[128]; /* of an unfinished object */
+    char text[128]; /* the text of a JSON object that is not complete yet */
     size_t len;
 };
 
-/* Take the next @len bytes. True if they have set rows and columns. An object that is invalid or
- * too long is skipped. */
+/* Parse the next @len bytes. Returns true if they completed an object that set size->rows and size->columns. An object that is invalid or too long is skipped. */
 bool terminal_size_feed(struct terminal_size *size, const unsigned char *data, size_t len);
 
 #endif

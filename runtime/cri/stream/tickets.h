@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * tickets - streaming requests that wait for their client.
+ * tickets - exec, attach and port-forward requests ("tickets") that wait for their client to connect.
  *
  * Exec, Attach and PortForward only return a URL with a random token. Any local process can reach
- * the streaming server, so that token is the only credential: it works once, and not for long.
- * The caller locks.
+ * the streaming server, so that token is the only credential: it works once, and expires after TICKET_LIFE_MS. The caller is responsible for locking.
  */
 #ifndef WHERRY_RUNTIME_CRI_STREAM_TICKETS_H
 #define WHERRY_RUNTIME_CRI_STREAM_TICKETS_H
@@ -30,10 +29,10 @@ enum ticket_kind {
 
 struct ticket {
     enum ticket_kind kind;
-    char *id;    /* of the container in the core, or of the sandbox */
-    char **argv; /* exec: NULL-terminated */
+    char *id;    /* the container's ID in Wherry's runtime, or the sandbox's ID */
+    char **argv; /* for exec: the command, NULL-terminated */
     bool wants_stdin, wants_stdout, wants_stderr, tty;
-    bool stdin_once;                  /* attach: the end of input closes the container's */
+    bool stdin_once;                  /* for attach: close the container's stdin when input ends */
     uint16_t ports[TICKET_PORTS_MAX]; /* for WebSocket; SPDY streams name their own */
     size_t ports_n;
 
@@ -42,7 +41,7 @@ struct ticket {
     struct ticket *next;
 };
 
-/* Zeroed, it is empty. */
+/* A list of tickets. A zeroed struct is an empty list. */
 struct tickets {
     struct ticket *first;
 };
@@ -50,9 +49,10 @@ struct tickets {
 /* Free @ticket and its strings. NULL is fine. */
 void ticket_free(struct ticket *ticket);
 
+/* Free all tickets in the list. */
 void tickets_release(struct tickets *tickets);
 
-/* Take over @ticket and set its path. At TICKETS_MAX it is freed, and ERR_NOSPACE is returned. */
+/* Add @ticket to the list, take ownership of it, and set its path. If the list already has TICKETS_MAX tickets, frees @ticket and returns ERR_NOSPACE. */
 int tickets_add(struct tickets *tickets, struct ticket *ticket, int64_t now_ms, struct err *err);
 
 /* Remove the ticket for @path and return it; NULL if there is none. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * upgrade - the HTTP request that turns a connection into a SPDY or WebSocket one, and its
- * response.
+ * upgrade - parse and answer the HTTP request that upgrades a connection to SPDY or WebSocket.
  *
  *     u = upgrade_new(); while (upgrade_feed(u, ...) == 0) ...
  *     upgrade_path(u); upgrade_accept(u, ...) or upgrade_refuse(...)
@@ -27,26 +26,23 @@ struct stream_protocol {
     const char *name;
     bool websocket;
     bool base64;
-    /* Of exec and attach. 3 added resizing to SPDY, 4 exit codes, 5 the end of input to WebSocket.
-     */
+    /* The version of the exec and attach protocol. Version 3 added terminal resizing to SPDY, version 4 added exit codes, and version 5 added the end of input to WebSocket. */
     int version;
 };
 
-/* A parser for one request. */
+/* Return a new parser for one request. */
 struct upgrade *upgrade_new(void);
 
-/* Free the parser, and the path that it lent. */
+/* Free the parser. The string from upgrade_path() becomes invalid. */
 void upgrade_free(struct upgrade *upgrade);
 
-/* Take the next @len bytes. Returns 0 if more are needed, or 1 if the request ends after *@ret_used
- * of them. ERR_INVALID if it is not HTTP, ERR_TOOBIG beyond UPGRADE_REQUEST_MAX. */
+/* Parse the next @len bytes. Returns 0 if more bytes are needed, or 1 if the request ended after *@ret_used of these bytes. Returns ERR_INVALID if the request is not HTTP, and ERR_TOOBIG if it is longer than UPGRADE_REQUEST_MAX. */
 int upgrade_feed(struct upgrade *upgrade, const char *data, size_t len, size_t *ret_used);
 
 /* The path of the complete request, without a query. Borrowed. */
 const char *upgrade_path(const struct upgrade *upgrade);
 
-/* Choose the first of the client's protocols that we speak, for port forwarding or else for exec
- * and attach, and append the response to @out. NULL if that response is a refusal. */
+/* Choose the first of the client's protocols that this server supports, and append the HTTP response to @out. The protocol is for port forwarding if @port_forward is true, and for exec and attach otherwise. Returns the protocol, or NULL if the response is a refusal. */
 const struct stream_protocol *upgrade_accept(const struct upgrade *upgrade, bool port_forward,
                                              struct buf *out);
 
