@@ -179,7 +179,7 @@ int drbd_check(const char *run_dir, struct err *err)
                            tools[i].program, tools[i].package);
     if (is_used_by_others(run_dir))
         return err_set(err, ERR_UNSUPPORTED,
-                       "another program uses DRBD on this machine, so Wherry does not use it");
+                       "Wherry cannot use DRBD on this machine, because another program uses DRBD");
     return 0;
 }
 
@@ -449,7 +449,7 @@ int drbd_abandon(const struct runtime *rt, int minor, struct err *err)
     while (!is_detached(minor)) {
         if (clock_boot_ms() > deadline)
             return err_set(err, ERR_TIMEOUT,
-                           "timed out: the disk of /dev/drbd%d does not detach from DRBD", minor);
+                           "timed out: DRBD did not detach the disk of /dev/drbd%d", minor);
         nanosleep(&(struct timespec){.tv_nsec = 20000000}, NULL);
     }
     return run(&d, TOOL("drbdsetup", "resume-io", d.number), err);

@@ -2,9 +2,7 @@
 /*
  * drbd - drive the kernel's DRBD 8.4 with drbdsetup and drbdmeta. No other file runs them.
  *
- * A primary that loses its peer freezes, and the kernel runs our helper
- * (runtime/shim/drbd_fence.c). The helper lets it continue only while the device has a permit
- * (drbd_grant()). Never disconnect cleanly, because the primary would then continue without running
+ * DRBD mirrors a replicated volume between two nodes. Each node's replica is called a "copy", and only the primary copy accepts writes. A primary that loses its peer freezes its I/O, and the kernel runs our helper (runtime/shim/drbd_fence.c). The helper lets the primary continue only while the device has a "permit" to write alone (drbd_grant()). Never disconnect cleanly, because the primary would then continue without running
  * the helper.
  *
  * What a restarted daemon must know of a device is in RUN_DIR/drbd. Functions that change a device
@@ -21,21 +19,20 @@
 struct drbd_peer {
     struct in_addr local, remote;
     int port;
-    char secret[64];
-    bool can_verify; /* DRBD refuses a peer whose setting differs */
+    char secret[64]; /* the shared secret with which the two nodes authenticate */
+    bool can_verify; /* Enables drbd_verify(). DRBD refuses a peer on which this setting differs. */
 };
 
-/* 0 when this machine can hold copies; otherwise ERR_UNSUPPORTED says what is missing. @run_dir
- * tells our devices from others'. It changes nothing. Only the first call may run a program. */
+/* Return 0 if this machine can hold copies, or else ERR_UNSUPPORTED with a message that says what is missing. The records in @run_dir distinguish our devices from those of other programs. Changes nothing. Only the first call may run a program. */
 int drbd_check(const char *run_dir, struct err *err);
 
-/* Load the modules, make wherry-shim its helper, and start the guard (drbd_shutdown_guard.h). */
+/* Load the kernel modules, register wherry-shim as DRBD's helper, and start the process that releases the copies at shutdown (drbd_shutdown_guard.h). */
 int drbd_prepare(const struct runtime *rt, struct err *err);
 
-/* True when device @minor was set up for a copy, which is then in *@ret. Does not block. */
+/* If device @minor was set up for a copy, store that copy in *@ret and return true. Does not block. */
 bool drbd_owner(const struct runtime *rt, int minor, struct drbd_copy *ret);
 
-/* The copies that devices were set up for. The caller frees *@ret. */
+/* List the copies for which a device has been set up. The caller frees *@ret. */
 void drbd_list(const struct runtime *rt, struct drbd_copy **ret, size_t *ret_n);
 
 /* Write new metadata to the block device @meta. */
@@ -45,12 +42,11 @@ int drbd_create_metadata(const struct runtime *rt, int minor, const char *meta, 
 int drbd_attach(const struct runtime *rt, const struct drbd_copy *copy, const char *data,
                 const char *meta, struct err *err);
 
-/* Begin to connect, and drop packets to the port that do not come from the peer. With @yield, this
- * copy is overwritten if both have changed. */
+/* Start connecting to @peer, and add a firewall rule that drops packets to DRBD's port from any other host. With @yield, this copy's data is overwritten if both copies have changed. */
 int drbd_connect(const struct runtime *rt, int minor, const struct drbd_peer *peer, bool yield,
                  struct err *err);
 
-/* Put that firewall rule back if somebody has removed it. */
+/* Restore the firewall rule of drbd_connect() if another program has removed it. */
 int drbd_restore_firewall(const struct runtime *rt, int minor, struct err *err);
 
 /* Begin to compare the bytes from @from up to @to with the peer's. Blocks that differ count as out
@@ -66,33 +62,31 @@ int drbd_disconnect(const struct runtime *rt, int minor, struct err *err);
 /* Declare two new, connected copies equal, so that they need no first resync. */
 int drbd_skip_first_sync(const struct runtime *rt, int minor, struct err *err);
 
-/* Give the device the permit to write without its peer. Does not block. */
+/* Give the device a permit to write without its peer. Does not block. */
 int drbd_grant(const struct runtime *rt, int minor, struct err *err);
 
-/* Revoke that permit. */
+/* Revoke the device's permit to write without its peer. */
 int drbd_revoke(const struct runtime *rt, int minor, struct err *err);
 
-/* True while the device has that permit. Does not block. */
+/* True while the device has a permit to write without its peer. Does not block. */
 bool drbd_has_permit(const struct runtime *rt, int minor);
 
-/* Make it the primary. Only with @force can an outdated disk become the primary. */
+/* Make the device the primary. Only with @force can an outdated disk become the primary. */
 int drbd_set_primary(const struct runtime *rt, int minor, bool force, struct err *err);
 
-/* Make it a secondary. It must not be mounted. */
+/* Make the device a secondary. The device must not be mounted. */
 int drbd_set_secondary(const struct runtime *rt, int minor, struct err *err);
 
 /* Unfreeze a device that has a permit, in case the helper did not. */
 int drbd_resume(const struct runtime *rt, int minor, struct err *err);
 
-/* Grow to the size of the disks. @connected: the peer's has grown too, and the new part is zeros on
- * both. */
+/* Grow the device to the size of its backing disks. Set @connected if the peer's disk has grown too, and the new part is all zeros on both nodes. */
 int drbd_resize(const struct runtime *rt, int minor, bool connected, struct err *err);
 
-/* Take the peer and the disk away, and fail all further I/O. Writes that were pending may still
- * succeed, so kill whoever waits for them first. */
+/* Disconnect the peer and detach the disk by force, so that all further I/O fails. Pending writes may still succeed, so first kill the processes that are waiting for them. */
 int drbd_abandon(const struct runtime *rt, int minor, struct err *err);
 
-/* Remove the device, which is not mounted. */
+/* Remove the device. It must not be mounted. */
 int drbd_remove(const struct runtime *rt, int minor, struct err *err);
 
 #endif

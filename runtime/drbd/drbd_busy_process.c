@@ -55,7 +55,7 @@ int drbd_holder_explain(const struct runtime *rt, const struct drbd_copy *copy, 
         int len = 0;
         while (name[len] >= ' ' && name[len] <= '~')
             len++;
-        err_set(err, ERR_BUSY, "process %.10s (%.*s) has it open", e->d_name, len, name);
+        err_set(err, ERR_BUSY, "process %.10s (%.*s) has the volume open", e->d_name, len, name);
         break;
     }
     if (proc)

@@ -118,7 +118,7 @@ static int allocate(const char *dir, int64_t bytes, int mode, struct err *err)
     int64_t available = (int64_t)(disk.f_bavail * disk.f_frsize);
     if (more > 0 && more + HEADROOM_BYTES > available)
         return err_set(err, ERR_NOSPACE,
-                       "not enough disk space: the copy needs %" PRId64
+                       "not enough disk space: the volume's copy needs %" PRId64
                        " MiB more, and %d MiB must "
                        "stay free",
                        more / MIB, HEADROOM_BYTES / MIB);

@@ -19,53 +19,52 @@ struct runtime;
 
 struct drbd_copy {
     char volume[132];
-    int64_t id;
-    int minor; /* of its DRBD device */
+    int64_t id; /* identifies the copy; the ID in its directory's name */
+    int minor; /* the N of /dev/drbdN */
 };
 
 struct drbd_copy_info {
     bool exists;
-    int64_t bytes;          /* as DRBD sees it, so an extension that was cut short is repeated */
+    /* The size that DRBD sees. It stays small after an interrupted drbd_copy_extend(), so that the call is repeated. */
+    int64_t bytes;
     int64_t reserved_bytes; /* the disk space that is set aside for the image file */
     int64_t written_ms;     /* the modification time of the image file */
 };
 
-/* The path of @file in the directory of @copy; "" is the directory. The caller frees it. */
+/* Return the path of @file in the directory of @copy, or of the directory itself if @file is "". The caller frees the path. */
 char *drbd_copy_path(const struct runtime *rt, const struct drbd_copy *copy, const char *file);
 
 /* Return the size and age of the image file of @copy; all zeros if it does not exist. */
 struct drbd_copy_info drbd_copy_inspect(const struct runtime *rt, const struct drbd_copy *copy);
 
-/* True when it has a file system, and is not in the middle of a resync. */
+/* True if @copy has a file system and is not in the middle of a resync. */
 bool drbd_copy_is_usable(const struct runtime *rt, const struct drbd_copy *copy);
 
-/* The copies on this node, without their minors. The caller frees *@ret. */
+/* List the copies on this node. Their minor numbers are not set. The caller frees *@ret. */
 void drbd_copy_list(const struct runtime *rt, struct drbd_copy **ret, size_t *ret_n);
 
-/* Create @copy, of @bytes and all zeros. It appears whole or not at all. ERR_NOSPACE when that
- * would leave too little of the disk. */
+/* Atomically create @copy with a size of @bytes, filled with zeros. Returns ERR_NOSPACE if too little disk space would be left. */
 int drbd_copy_create(struct runtime *rt, const struct drbd_copy *copy, int64_t bytes,
                      struct err *err);
 
-/* Reserve the space for @bytes, without making it larger yet. ERR_NOSPACE as above. */
+/* Reserve disk space for growing @copy to @bytes, without changing its size yet. Returns ERR_NOSPACE if too little disk space would be left. */
 int drbd_copy_reserve(struct runtime *rt, const struct drbd_copy *copy, int64_t bytes,
                       struct err *err);
 
-/* Make it @bytes large, also on its loop devices. */
+/* Grow @copy to @bytes, and update the size of its loop devices. */
 int drbd_copy_extend(struct runtime *rt, const struct drbd_copy *copy, int64_t bytes,
                      struct err *err);
 
-/* Open its files as loop devices and give them to DRBD, as a secondary without a peer. */
+/* Open the files of @copy as loop devices and attach them to DRBD, as a secondary without a peer. */
 int drbd_copy_attach(struct runtime *rt, const struct drbd_copy *copy, struct err *err);
 
-/* Write to the disk what is still in its write cache. */
+/* Flush the image file of @copy to the disk, including the disk's write cache. */
 int drbd_copy_flush(const struct runtime *rt, const struct drbd_copy *copy, struct err *err);
 
-/* Delete @copy, which is not attached. */
+/* Delete @copy, which must not be attached to DRBD. */
 int drbd_copy_delete(struct runtime *rt, const struct drbd_copy *copy, struct err *err);
 
-/* Keep @copy, which is not attached, as the ordinary volume VOLUME.old-ID. The @reason is for
- * runtime/volume/old_data.h, and may be NULL. */
+/* Turn @copy into the ordinary volume VOLUME.old-ID, to preserve its data. The copy must not be attached to DRBD. Unless @reason is NULL, it is recorded for the user (runtime/volume/old_data.h). */
 int drbd_copy_set_aside(struct runtime *rt, const struct drbd_copy *copy, const char *reason,
                         struct err *err);
 

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * drbd_rollback_stamp - a counter beside a copy's image, which detects that its disk was rolled
- * back.
+ * drbd_rollback_stamp - detect that a node's disk was rolled back, for example to a VM snapshot.
  *
- * Steps 7 and 8 in store/replication/replication.h say how it is used. Blocking; any thread.
+ * The "stamp" is a counter that is stored both beside this node's copy of a replicated volume and in the cluster's state. A lower stamp on the disk reveals a rollback. Steps 7 and 8 in store/replication/replication.h have the details. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_DRBD_DRBD_ROLLBACK_STAMP_H
 #define WHERRY_RUNTIME_DRBD_DRBD_ROLLBACK_STAMP_H
@@ -11,18 +10,18 @@
 #include "runtime/drbd/drbd_copy.h"
 
 struct drbd_stamp {
-    int64_t number; /* 0: there is none; -1: it cannot be read */
+    int64_t number; /* 0: the copy has no stamp; -1: the stamp cannot be read */
     bool sealed;    /* the copy was shut down cleanly, and has not been attached since */
 };
 
 /* Return the stamp of @copy. */
 struct drbd_stamp drbd_stamp_read(const struct runtime *rt, const struct drbd_copy *copy);
 
-/* Store @stamp durably. Only the first one needs free space. */
+/* Store @stamp durably. Only the first write for a copy needs free disk space. */
 int drbd_stamp_write(const struct runtime *rt, const struct drbd_copy *copy,
                      struct drbd_stamp stamp, struct err *err);
 
-/* Flush @copy, which has just been detached, and seal its stamp if it has one. */
+/* Flush @copy, which has just been detached from DRBD. If it has a stamp, mark the stamp as sealed. */
 int drbd_stamp_seal(const struct runtime *rt, const struct drbd_copy *copy, struct err *err);
 
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * drbd_shutdown - detach the copies before the machine shuts down.
+ * drbd_shutdown - detach this node's copies of replicated volumes from DRBD before the machine shuts down.
  *
- * A primary that is still mounted when the network stops would freeze, and then the last sync of
+ * A DRBD primary that is still mounted when the network stops would freeze, and then the last sync of
  * the shutdown would hang. Any attached copy keeps the disk from being unmounted.
  *
  * To "seal" a copy is to record on its disk that it was shut down cleanly (drbd_rollback_stamp.h).
@@ -12,8 +12,7 @@
 
 struct runtime;
 
-/* Remove and seal the devices of this node's copies, and kill the containers that still use them.
- * Blocks for about 15 s at most, and logs failures. */
+/* Remove the DRBD devices of this node's copies, seal the copies, and kill the containers that still use them. Blocks for about 15 s at most, and logs failures. */
 void drbd_release_at_shutdown(struct runtime *rt);
 
 #endif

@@ -2,7 +2,7 @@
 /*
  * drbd_status - the state of a DRBD 8.4 device, as /proc/drbd shows it.
  *
- * Nothing here blocks, also not while a device is frozen. Any thread.
+ * Nothing here blocks, even while a device's I/O is frozen. Any thread.
  */
 #ifndef WHERRY_RUNTIME_DRBD_DRBD_STATUS_H
 #define WHERRY_RUNTIME_DRBD_DRBD_STATUS_H
@@ -17,42 +17,42 @@ enum {
 };
 
 enum drbd_link {
-    DRBD_STANDALONE, /* it does not try to connect */
+    DRBD_STANDALONE, /* the device is not trying to connect */
     DRBD_CONNECTING,
     DRBD_RESYNCING,
     DRBD_CONNECTED,
 };
 
-/* From worst to best. */
+/* The state of a device's data, from worst to best. */
 enum drbd_disk {
-    DRBD_UNKNOWN, /* of a peer that is not connected, or about to change */
+    DRBD_UNKNOWN, /* the peer is not connected, or the state is about to change */
     DRBD_DISKLESS,
     DRBD_INCONSISTENT,
     DRBD_OUTDATED,
-    DRBD_CONSISTENT, /* it may be up to date, but has not seen its peer since it was attached */
+    DRBD_CONSISTENT, /* may be up to date, but has not seen its peer since it was attached */
     DRBD_UP_TO_DATE,
 };
 
 struct drbd_status {
     bool exists;
     bool primary;
-    bool frozen;
-    bool verifying; /* it is connected, and compares its blocks with the peer's */
+    bool frozen; /* I/O is suspended, so reads and writes hang */
+    bool verifying; /* the device is connected and is comparing its blocks with the peer's */
     enum drbd_link link;
     enum drbd_disk disk, peer_disk;
     int64_t out_of_sync_kib;
-    int64_t read_kib, written_kib; /* counters of its own disk, which may wrap */
+    int64_t read_kib, written_kib; /* I/O on the local disk; these counters may wrap */
     int resync_percent;
-    int64_t bytes; /* only drbd_status_get() sets it */
+    int64_t bytes; /* the device's size; set only by drbd_status_get() */
 };
 
 /* Append /proc/drbd to @out. False when the module is not loaded. */
 bool drbd_status_read(struct buf *out);
 
-/* The state of device @minor in @text, which is /proc/drbd. */
+/* Return the state of device @minor according to @text, the content of /proc/drbd. */
 struct drbd_status drbd_status_parse(const char *text, int minor);
 
-/* Its state now. */
+/* Read and return the current state of device @minor. */
 struct drbd_status drbd_status_get(int minor);
 
 #endif

@@ -15,8 +15,7 @@ struct loop_device {
     char path[32];
 };
 
-/* Attach @file with direct I/O. Discards are refused, since they would give its reserved space
- * back. The device goes when its last user closes it. */
+/* Attach @file to a new loop device with direct I/O. Discards are disabled, because they would release the file's reserved disk space. The device disappears when its last user closes it. */
 int loop_device_open(const char *file, struct loop_device *ret, struct err *err);
 
 /* Close our descriptor of the device. */
@@ -24,11 +23,10 @@ void loop_device_close(struct loop_device *loop);
 
 #define cleanup_loop_device __attribute__((cleanup(loop_device_close)))
 
-/* Return the size of the file @st, or that of its device if that has not been told of its growth.
- */
+/* Return the size of the file that @st describes. If the file has grown and its loop device has not been refreshed, return the device's smaller size. */
 int64_t loop_device_usable_bytes(const struct stat *st);
 
-/* Tell the device of @file, if it has one, that it has grown. */
+/* Update the size of the loop device of @file after the file has grown. Does nothing if the file has no loop device. */
 int loop_device_refresh(const char *file, struct err *err);
 
 #endif

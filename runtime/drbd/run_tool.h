@@ -9,13 +9,13 @@
 
 struct err;
 
+/* Build a NULL-terminated argv for tool_run(). */
 #define TOOL(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 /* True when @name is in PATH. */
 bool tool_exists(const char *name);
 
-/* Run @argv. If it fails, @err has the last line that it printed. It inherits @lock_fd unless that
- * is -1, so the lock lasts as long as the program, also if this process is killed. */
+/* Run the program @argv. If it fails, @err contains the last line that it printed. The program inherits @lock_fd unless that is -1, so the lock is held until the program exits, even if this process is killed. */
 int tool_run(const char *const *argv, int lock_fd, struct err *err);
 
 #endif

@@ -9,12 +9,13 @@
 struct err;
 struct image_fetch;
 
-/* Replace the names in @f with normalized ones. @name, which may be NULL, renames the archive's
- * only image; if some images have names, the unnamed ones are dropped first. An archive may give
- * only tags (":v1"). They are appended to @name if that has no tag, and without @name to a name
- * made from the file name @archive ("app.tar.gz", or "" if there is none). An unnamed image among
- * several is named by its digest, because the user cannot name it. ERR_INVALID if a name is
- * needed. */
+/* Replace the image names in @f with their final, normalized form.
+ *
+ * Unless @name is NULL, it renames the archive's only image. If some images have names, the unnamed images are dropped first.
+ *
+ * An archive may give only tags (":v1"). These are appended to @name if @name has no tag. Without @name, they are appended to a name derived from @archive, the archive's file name ("app.tar.gz", or "" if it has none).
+ *
+ * An unnamed image among several is named by its digest, because the user cannot name it. Returns ERR_INVALID if the user has to supply a name. */
 int load_names_settle(struct image_fetch *f, const char *name, const char *archive,
                       struct err *err);
 

@@ -17,7 +17,7 @@ struct image_usage {
 
 /*
  * Fill *@ret_usage with the size of all blobs and unpacked layers, each counted once. The sizes of
- * layers come from the image index; this fails if that cannot be read.
+ * layers come from the image index; the call fails if the index cannot be read.
  */
 int image_usage(struct runtime *rt, struct image_usage *ret_usage, struct err *err);
 

@@ -56,7 +56,7 @@ int image_fileset_fetch(struct runtime *rt, const char *digest, image_progress_c
         return 0;
     int rv = image_pull(rt, name, NULL, progress, arg, err);
     if (rv == ERR_NOTFOUND)
-        return err_set(err, rv, "no reachable node has these files; deploy again to upload them");
+        return err_set(err, rv, "no reachable node has the uploaded files; deploy again to upload them");
     return rv;
 }
 
@@ -90,7 +90,7 @@ static int install(struct runtime *rt, const char *digest, const struct image_li
         const struct image_blob *blob = i < m->layers_n ? &m->layers[i] : &m->config;
         if (!image_store_have(rt, blob->digest, blob->size))
             rv = err_set(err, ERR_CONFLICT,
-                         "some of the files were pruned in the meantime; try again");
+                         "the upload failed because some of its files were pruned in the meantime; try again");
     }
     return rv < 0 ? rv : image_fetch_install(rt, digest, name, NULL, listener, err);
 }
@@ -150,7 +150,7 @@ int image_fileset_read(const struct image_files *files, const struct fileset_ent
     if ((size_t)entry->pack + 1 >= files->manifest.layers_n)
         return err_set(
             err, ERR_CORRUPT,
-            "the uploaded files are damaged: the file list references a pack that does not exist");
+            "the uploaded files are damaged: the file list refers to data that does not exist");
     const char *digest = files->manifest.layers[entry->pack + 1].digest;
     cleanup_free char *path = image_store_blob_path(files->rt, digest);
     cleanup_close int pack = open(path, O_RDONLY | O_CLOEXEC);

@@ -94,7 +94,7 @@ static int save_blob(struct saving *s, const struct image_blob *blob, int search
 {
     cleanup_free char *path = blob_path(s->dir, blob->digest);
     if (++s->visits > BLOBS_MAX)
-        return err_set(err, ERR_TOOBIG, "it has too many blobs (limit %d)", BLOBS_MAX);
+        return err_set(err, ERR_TOOBIG, "the image has too many blobs (limit %d)", BLOBS_MAX);
     if (!goes_on(s->listener))
         return err_set(err, ERR_CANCELED, "canceled");
     if (file_exists(path))
@@ -160,7 +160,7 @@ static int resolve(struct runtime *rt, const char *name, char digest[IMAGE_DIGES
         (rt->peers.resolve && rt->peers.resolve(rt->peers.arg, name, digest, err) == 0 &&
          image_digest_valid(digest)))
         return 0;
-    return err_set(err, ERR_NOTFOUND, "no reachable node has it");
+    return err_set(err, ERR_NOTFOUND, "no reachable node has the image");
 }
 
 static int write_index(const struct saving *s, const char *digest, const char *name,
@@ -222,7 +222,7 @@ static int read_index(const char *dir, struct image_ref *ret, char **ret_referen
         *ret_reference = str_copy(name);
     }
     json_decref(root);
-    return valid ? 0 : err_set(err, ERR_CORRUPT, "its index.json is invalid");
+    return valid ? 0 : err_set(err, ERR_CORRUPT, "the index.json of the saved image is invalid");
 }
 
 static int upload(struct runtime *rt, int fd, struct image_upload *u,

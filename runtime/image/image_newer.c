@@ -256,7 +256,7 @@ int image_newer_is_update(struct runtime *rt, const struct image_ref *ref, const
         rv = rv == ERR_NOTFOUND ? 0 : rv; /* many registries delete what has lost its tag */
     }
     if (rv < 0)
-        return err_set_from(err, &why, rv, "cannot tell the platforms of its image: %s", why.msg);
+        return err_set_from(err, &why, rv, "cannot read the image's platforms: %s", why.msg);
     select_manifests(&moved, usage->possible, &after);
     select_manifests(&running, usage->possible, &before);
     *ret = has_required(&moved, usage) && (after.len == 0 || !str_equal(after.data, before.data));
@@ -271,8 +271,7 @@ static int running_date(struct runtime *rt, const struct image_ref *ref, const a
     int rv = *ref->digest ? date_of(rt, ref, cancel, ret_s, &why) : ERR_NOTFOUND;
     if (rv == ERR_NOTFOUND)
         rv = date_of_tag(rt, ref, ref->tag, cancel, ret_s, &why);
-    return rv < 0 ? err_set_from(err, &why, rv, "cannot tell the age of its image: %s", why.msg)
-                  : 0;
+    return rv < 0 ? err_set_from(err, &why, rv, "cannot read the image's date: %s", why.msg) : 0;
 }
 
 /* ERR_NOTFOUND unless the image of @tag suits @usage, and is not older than @running_s. */
@@ -307,7 +306,7 @@ static int choose(struct runtime *rt, const struct image_ref *ref, const struct 
         struct err why = {0};
         int rv = *tags[i] ? check_candidate(rt, ref, tags[i], usage, cancel, running_s, &why) : 0;
         if (rv < 0 && rv != ERR_NOTFOUND)
-            return err_set_from(err, &why, rv, "cannot tell the age of %.60s: %s", tags[i],
+            return err_set_from(err, &why, rv, "cannot check the newer tag %.60s: %s", tags[i],
                                 why.msg);
         if (rv == 0) {
             str_fill(ret_tag, IMAGE_TAG_MAX + 1, tags[i]);
@@ -359,11 +358,11 @@ int image_newer_check_moved(struct runtime *rt, const struct image_ref *ref, con
     if (rv == 0 && running_s > 0)
         rv = date_of(rt, &moved, cancel, &moved_s, &why);
     if (rv < 0)
-        return err_set_from(err, &why, rv, "cannot tell the age of its image: %s", why.msg);
+        return err_set_from(err, &why, rv, "cannot read the image's date: %s", why.msg);
     if (moved_s > 0 && moved_s < running_s)
         return err_set(
             err, ERR_CONFLICT,
-            "tag %.60s now points to an older image; 'wherry deploy --pull' goes back to it",
+            "tag %.60s now points to an older image; to use it anyway, run 'wherry deploy --pull'",
             ref->tag);
     return 0;
 }

@@ -10,7 +10,7 @@
 
 struct err;
 
-/* Rewrite config.json, before the container is created. */
+/* Apply the builder's special mounts to config.json. Call this before the container is created. */
 int step_bundle_prepare(struct err *err);
 
 /* After the container has ended, remove the empty mount points that it added to the image. */

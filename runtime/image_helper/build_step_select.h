@@ -10,7 +10,7 @@
 
 struct err;
 
-/* Stage the files that the JSON object @request asks for. ERR_NOTFOUND if there are none. */
+/* Put the files that the JSON object @request selects from BUILD_SELECT_FROM into BUILD_SELECT_TO. Returns ERR_NOTFOUND if no file matches. */
 int step_select_run(const char *request, struct err *err);
 
 #endif

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * http_or_mail_request - one HTTP request, or one mail, on behalf of the daemon
+ * http_or_mail_request - send one HTTP request or one email on behalf of the daemon
  * (node/common/http_client.h).
  *
  * The request is a JSON object with the fields of struct http_client_request. The answer goes to
- * standard output, before the last line of report.h:
+ * standard output, before the helper's final status line (common/report.h):
  *
  *     answer STATUS HEADER-BYTES BODY-BYTES, a new line, the headers, the body
  *
- * A request with "download": true is one of download.h, and its body goes to the next descriptor.
+ * A request with "download": true is handled by download.h, and the response body goes to the descriptor that follows the request's.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_HELPER_HTTP_OR_MAIL_REQUEST_H
 #define WHERRY_RUNTIME_IMAGE_HELPER_HTTP_OR_MAIL_REQUEST_H
@@ -17,8 +17,7 @@
 
 struct err;
 
-/* Read the request at @fd, confine this process, and send it. A body of more than @max_bytes is
- * ERR_TOOBIG. */
+/* Read the request from @fd, sandbox this process, and send the request. Returns ERR_TOOBIG if the response body is larger than @max_bytes. */
 int request_run(int fd, int64_t max_bytes, struct err *err);
 
 #endif

@@ -14,11 +14,10 @@
     "this node has no IPv4 or IPv6 address that other nodes can reach; assign one, or specify "    \
     "one with --address"
 
-/* The source address of the default route for IPv4. False: there is no such route. */
+/* Store the source address of the IPv4 default route in *@ret. Returns false if there is no such route. */
 bool host_address_routed(struct in_addr *ret);
 
-/* The IPv4 address: that of the default route, else the first of a link that leads out of this
- * machine. ERR_NOTFOUND. */
+/* Find this machine's IPv4 address: the source address of the default route, or else the first address of an interface that leads out of the machine. Returns ERR_NOTFOUND if there is none. */
 int host_address_find4(struct in_addr *ret, struct err *err);
 
 /* What the choice of an IPv6 address depends on. */
@@ -28,15 +27,12 @@ struct host_address_hints {
     struct in_addr beside;   /* the node's IPv4 address; 0.0.0.0: it has none */
 };
 
-/* Choose a global or unique local IPv6 address that is neither temporary nor tentative. It is on
- * the link of the default route or else, if the node has IPv4, on the link of that address. A
- * deprecated one is only kept, and only while there is no other. Returns "::" if there is none.
- * Pure. */
+/* Choose a global or unique local IPv6 address that is neither temporary nor tentative. If the node has an IPv4 address, the choice is limited to the interface of the default route (preferred) and the interface of the IPv4 address. A deprecated address is chosen only if it is already in use and there is no other. Returns "::" if no address qualifies. Pure. */
 struct in6_addr host_address_choose6(const struct netdevs *devs,
                                      const struct netaddresses *addresses,
                                      const struct host_address_hints *hints);
 
-/* The same for this machine. ERR_NOTFOUND. */
+/* Read this machine's addresses and choose one with host_address_choose6(). @beside and @current are as in struct host_address_hints. Returns ERR_NOTFOUND if no address qualifies. */
 int host_address_find6(struct in_addr beside, const struct in6_addr *current, struct in6_addr *ret,
                        struct err *err);
 
@@ -44,10 +40,10 @@ int host_address_find6(struct in_addr beside, const struct in6_addr *current, st
 bool host_address_leads_out(const struct netdevs *devs, const struct netdev *dev);
 
 /* Watch for new and removed IPv6 addresses, and with @four IPv4 addresses too. Returns a descriptor
- * to poll and close, or a code. */
+ * for the caller to poll and close, or a negative error code. */
 int host_address_watch_open(bool four, struct err *err);
 
-/* Read all that has arrived; never blocks. True if any address but a link-local one changed. */
+/* Read all pending events from @fd, without blocking. Returns true if an address changed, not counting link-local addresses. */
 bool host_address_watch_read(int fd);
 
 #endif

@@ -15,7 +15,7 @@ struct in6_addr;
  */
 int netdial(uint16_t port, int *ret_fd);
 
-/* The same for one given @address. */
+/* Like netdial(), but connect only to @address. */
 int netdial_address(const struct in6_addr *address, uint16_t port, int *ret_fd);
 
 #endif

@@ -6,8 +6,8 @@
  * when it reloads or restarts. The kernel reports that at once, so they can be restored without
  * waiting for the next poll. Changes by this process are ignored.
  *
- *     fd = netwatch_open(NETLINK_ROUTE, err);      of the calling thread's namespace
- *     readable: if (netwatch_read(fd)) check and fix
+ *     fd = netwatch_open(NETLINK_ROUTE, err);      watches the calling thread's namespace
+ *     when fd is readable and netwatch_read(fd) is true: check and repair the configuration
  */
 #ifndef WHERRY_RUNTIME_NET_NETWATCH_H
 #define WHERRY_RUNTIME_NET_NETWATCH_H
@@ -17,11 +17,10 @@
 struct err;
 
 /* Subscribe to changes of links, addresses, routes and rules (NETLINK_ROUTE), or of nftables
- * (NETLINK_NETFILTER). Returns a descriptor to be polled and closed, or a code. */
+ * (NETLINK_NETFILTER). Returns a descriptor for the caller to poll and close, or a negative error code. */
 int netwatch_open(int bus, struct err *err);
 
-/* Read all pending events; never blocks. True if something of ours may be gone, or if the rules
- * have changed. */
+/* Read all pending events; never blocks. Returns true if part of Wherry's network configuration may have been removed, or if the rules have changed. */
 bool netwatch_read(int fd);
 
 #endif

@@ -2,7 +2,7 @@
 /*
  * packet_checksum - complete the TCP or UDP checksum of an IP packet (RFC 1071).
  *
- * Between virtual devices the kernel leaves it unfinished. Pure.
+ * Between virtual devices the kernel leaves the checksum unfinished. Pure.
  */
 #ifndef WHERRY_RUNTIME_NET_PACKET_CHECKSUM_H
 #define WHERRY_RUNTIME_NET_PACKET_CHECKSUM_H

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * traffic_watch - notice that a request reaches a container, without being in its way.
+ * traffic_watch - notice that a request reaches a container, without intercepting the request.
  *
- * It is a packet socket (packet(7)) on each device of the container's network namespace, with a
- * filter that lets only packets of interest through. So it sees the same whichever way a packet
- * came, and the node's own rules and routes know nothing of it. Acknowledgements, TCP keepalives,
+ * A watch is a packet socket (packet(7)) on each device of the container's network namespace, with a
+ * filter that lets only packets of interest through. So the watch sees packets whichever way they came, and needs no firewall rules or routes on the node. Acknowledgements, TCP keepalives,
  * pings, broadcasts and traffic to ignored ports never count.
  *
  * One thread at a time.
@@ -23,9 +22,9 @@ enum {
     TRAFFIC_IGNORED_MAX = 16,
 };
 
-/* What counts. Each includes those before it. */
+/* Which packets count as traffic. Each kind includes the kinds before it. */
 enum traffic_kind {
-    /* From outside: new TCP connections, TCP data to ports below the range of clients, and UDP
+    /* From outside: new TCP connections, TCP data to ports below the ephemeral range, and UDP
      * other than DNS responses. */
     TRAFFIC_REQUESTS,
     TRAFFIC_DATA,  /* any data: responses too, and over the loopback device */
@@ -59,11 +58,10 @@ int traffic_watch_set(struct traffic_watch *watch, const struct traffic_filter *
 /* True if traffic has come since the last call, or a device has gone. Does not block. */
 bool traffic_watch_take(struct traffic_watch *watch);
 
-/* False once one of its devices is gone. */
+/* Return true while all watched devices still exist. */
 bool traffic_watch_is_whole(const struct traffic_watch *watch);
 
-/* Close and free. Blocks for some ten milliseconds a device, unless another process holds the
- * sockets too. NULL is fine. */
+/* Close and free @watch, which may be NULL. Blocks for tens of milliseconds per device, unless another process also has the sockets open. */
 void traffic_watch_free(struct traffic_watch *watch);
 
 #endif

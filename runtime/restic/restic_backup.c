@@ -217,7 +217,7 @@ static int save(const struct restic *r, struct saving *s, const char *marker_pat
     if (s->unreadable > 0 && (rv == 0 || run.status == EXIT_INCOMPLETE))
         return err_set(err, ERR_IO,
                        "the backup is incomplete: %" PRId64
-                       " of its files could not be saved, first %s",
+                       " of its files could not be saved, starting with %s",
                        s->unreadable, s->first_unreadable);
     if (rv < 0 && !(run.status == EXIT_INCOMPLETE && s->vanished > 0))
         return err_set_from(err, &cause, rv, "%s", cause.msg);
@@ -288,7 +288,7 @@ int restic_backup(const struct restic *r, const struct restic_backup *backup,
     if (rv < 0 || (rv = check_sources(backup, err)) < 0)
         return rv;
     if (verified < 0 || read_back(r, ret->id, marker_path, marker, &cause) < 0)
-        return err_set_from(err, &cause, cause.code, "cannot read the backup back: %s", cause.msg);
+        return err_set_from(err, &cause, cause.code, "cannot verify the saved backup: %s", cause.msg);
     if (backup->originals)
         restic_parent_keep(r, backup, ret->id);
     return 0;

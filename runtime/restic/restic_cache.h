@@ -3,8 +3,7 @@
  * restic_cache - this node's cache directory for a backup target, DATA/restic/HASH. Blocking; any
  * thread.
  *
- * It has cache/, restic's encrypted copy of the repository's metadata, and tmp/ for packs in
- * transit. Both can be deleted while restic is not running, which a lock on the directory shows.
+ * The directory contains cache/, restic's encrypted copy of the repository's metadata, and tmp/ for data that is being transferred. Both can be deleted while restic is not running. The directory is locked while restic runs.
  * restic_parent.h keeps its files there too.
  */
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_CACHE_H
@@ -13,11 +12,10 @@
 struct err;
 struct runtime;
 
-/* The path of @name in the directory of the target at @url. The caller frees it. */
+/* Return the path of @name in the cache directory for the target at @url. The caller frees the path. */
 char *restic_cache_path(const struct runtime *rt, const char *url, const char *name);
 
-/* Create the directory, and return a descriptor that keeps its content until restic_cache_close().
- */
+/* Create and lock the cache directory for @url, and return the lock's descriptor. The directory's content is not deleted before restic_cache_close(). */
 int restic_cache_open(const struct runtime *rt, const char *url, struct err *err);
 
 /* Close @fd. The last user empties tmp/, and cache/ too if it has grown past its limit. */

@@ -2,7 +2,7 @@
 /*
  * restic_damage - collect the damage that 'restic check' reports, and find the affected snapshots.
  *
- * It comes from the text of restic's errors, so it is good for a report and for nothing else.
+ * restic stores file contents as "blobs" and directories as "trees", and bundles both into "pack" files. The damage is parsed from restic's error messages, so use it only to inform the user.
  * Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_DAMAGE_H
@@ -10,25 +10,24 @@
 
 #include "runtime/restic/restic.h"
 
-/* The lists may have repeats. */
+/* The IDs of the damaged objects. The lists may contain duplicates. */
 struct restic_damage {
-    char **packs; /* that are missing, altered or cut short */
+    char **packs; /* packs that are missing, altered or truncated */
     size_t packs_n;
-    char **snapshots; /* the start of the IDs of those that cannot be decrypted */
+    char **snapshots; /* ID prefixes of the snapshots that cannot be decrypted */
     size_t snapshots_n;
-    char **blobs; /* of files, which are in no index or in one of @packs */
+    char **blobs; /* blobs that no index lists, or that are in one of @packs */
     size_t blobs_n;
-    char **trees; /* in one of @packs */
+    char **trees; /* trees that are in one of @packs */
     size_t trees_n;
-    bool lacks_trees; /* some are in no index */
-    bool is_cut;      /* there was more than the lists can take */
+    bool lacks_trees; /* some trees are not listed in any index */
+    bool is_cut; /* the lists are incomplete, because there was too much damage */
 } RECORD(restic_damage);
 
-/* Add what the @line of a check's errors says to @damage. Pure. */
+/* Parse one @line of the error output of 'restic check', and add any damage to @damage. Pure. */
 void restic_damage_note(struct restic_damage *damage, const char *line);
 
-/* Find the snapshots that need what @damage lists, and add the blobs of its packs to it. This only
- * reads. If the search fails, @ret has those that were found until then. */
+/* Fill @ret with the snapshots that need the objects in @damage. Also adds the blobs of the damaged packs to @damage. Does not change the repository. If the search fails, @ret has the snapshots found so far. */
 void restic_damage_trace(const struct restic *r, struct restic_damage *damage,
                          struct restic_affected *ret);
 

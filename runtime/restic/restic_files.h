@@ -2,7 +2,7 @@
 /*
  * restic_files - write or delete one file of a repository, which restic has no command for.
  *
- * sftp or curl does it in restic's sandbox. A @name is like "data/ab/ab12...".
+ * The work is done by sftp or curl, in restic's sandbox. A @name is a path in the repository, such as "data/ab/ab12...".
  * Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_FILES_H
@@ -10,10 +10,10 @@
 
 #include "runtime/restic/restic.h"
 
-/* The ID of a file with @content, which ends its name. Pure. */
+/* Compute the ID of a repository file with @content. The ID is the last part of the file's name. Pure. */
 void restic_file_id(const struct buf *content, char ret[RESTIC_ID_SIZE]);
 
-/* Write the file @name. After a failure, a part of it may be there. */
+/* Write the file @name. After a failure, a partial file may be left in the repository. */
 int restic_file_put(const struct restic *r, const char *name, const struct buf *content,
                     struct err *err);
 
@@ -21,8 +21,8 @@ int restic_file_put(const struct restic *r, const char *name, const struct buf *
 int restic_file_delete(const struct restic *r, const char *name, struct err *err);
 
 enum restic_deletion {
-    RESTIC_DELETES_ALL,   /* or it is not known */
-    RESTIC_DELETES_LOCKS, /* the target is append-only */
+    RESTIC_DELETES_ALL, /* any file can be deleted, or the answer is not known */
+    RESTIC_DELETES_LOCKS, /* only locks can be deleted: the server is append-only */
     RESTIC_DELETES_NOTHING,
 };
 

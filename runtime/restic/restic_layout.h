@@ -10,17 +10,17 @@
 struct err;
 struct restic_snapshot;
 
+/* The file that describes a snapshot, in the snapshot's directory. */
 #define RESTIC_MARKER "backup.json"
 
 /* True when @path can be the directory of a snapshot. */
 bool restic_layout_is_valid(const char *path);
 
-/* The absolute path of @entry in @snapshot, without empty and "." parts. The caller frees it. NULL
- * with ERR_INVALID if it has "..", or if @snapshot is invalid. */
+/* Return the absolute path of @entry in @snapshot, without empty and "." components. The caller frees it. Returns NULL and sets ERR_INVALID if @entry has a ".." component or @snapshot is invalid. */
 char *restic_layout_path(const struct restic_snapshot *snapshot, const char *entry,
                          struct err *err);
 
-/* Set @err to ERR_NOTFOUND for a missing @entry, and return that. */
+/* Set @err to ERR_NOTFOUND for a missing @entry, and return the code. */
 int restic_layout_no_entry(const char *entry, struct err *err);
 
 /* Return the pattern for --include or --exclude that matches only @path, as a new string. */

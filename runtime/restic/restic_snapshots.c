@@ -180,7 +180,7 @@ int restic_list(const struct restic *r, const struct restic_snapshot *snapshot, 
     if (rv == 0 && !listing.has_entry)
         rv = restic_layout_no_entry(entry, err);
     if (rv == 0 && listing.entries_n > ENTRIES_MAX)
-        rv = err_set(err, ERR_TOOBIG, "that directory has too many files to list");
+        rv = err_set(err, ERR_TOOBIG, "the directory in the backup has too many files to list");
     if (rv < 0) {
         record_free_list(&restic_entry_type, listing.entries, listing.entries_n);
         return rv;

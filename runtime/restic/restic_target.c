@@ -77,7 +77,7 @@ static int check_apart(const struct runtime *rt, const char *path, struct err *e
         if (directory && (is_within(target, directory) || is_within(directory, target)))
             return err_set(
                 err, ERR_INVALID,
-                "%.80s overlaps Wherry's own directory %.80s; choose one on another disk", path,
+                "backup target %.80s overlaps Wherry's own directory %.80s; choose one on another disk", path,
                 directory);
     }
     return 0;

@@ -2,8 +2,7 @@
 /*
  * drbd_fence - wherry-shim as the helper that DRBD runs when a primary has no peer.
  *
- * The kernel runs it through the link RUN_DIR/drbd/FENCE_PROGRAM. It lets device N go on alone only
- * if the file RUN_DIR/drbd/N.permit exists, and waits for that while the device is frozen.
+ * DRBD freezes the device's I/O and runs the helper through the symbolic link RUN_DIR/drbd/FENCE_PROGRAM. The helper lets device N continue without its peer only if the daemon has created the file RUN_DIR/drbd/N.permit. It waits for that file for as long as the device is frozen.
  */
 #ifndef WHERRY_RUNTIME_SHIM_DRBD_FENCE_H
 #define WHERRY_RUNTIME_SHIM_DRBD_FENCE_H
@@ -14,7 +13,7 @@
 #define FENCE_RESOURCE_PREFIX "wherry-"
 #define FENCE_PERMIT_SUFFIX   ".permit"
 
-/* True when the program was started as @path, that link. */
+/* True if @path, the program's argv[0], names the FENCE_PROGRAM link. */
 bool shim_is_fence(const char *path);
 
 /* Handle the event in @argv, and return the exit status that DRBD expects. */

@@ -10,7 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define SWAP_AREAS_PATH "/proc/swaps" /* poll(2) gives POLLPRI when one is turned on or off */
+/* poll(2) gives POLLPRI on this file when an area is turned on or off. */
+#define SWAP_AREAS_PATH "/proc/swaps"
 
 struct swap_area {
     char *path;
@@ -21,17 +22,17 @@ struct swap_area {
 struct swap_areas {
     struct swap_area *list;
     size_t list_n;
-    int64_t bytes, used_bytes; /* of all */
+    int64_t bytes, used_bytes; /* the totals of all areas */
     int64_t zram_bytes;        /* the part of @bytes that is compressed memory */
 };
 
 /* Parse @text, the content of /proc/swaps. Lines of another form are skipped. */
 void swap_areas_parse(const char *text, struct swap_areas *ret_areas);
 
-/* Read those of this machine. A kernel without swap support has none. */
+/* Read this machine's swap areas. A kernel without swap support has none. */
 void swap_areas_read(struct swap_areas *ret_areas);
 
-/* The area whose real path is @path, or NULL if that is not on. Borrowed. */
+/* Return the area whose real path is @path, or NULL if no such area is turned on. The result points into @areas. */
 const struct swap_area *swap_areas_find(const struct swap_areas *areas, const char *path);
 
 /* Free what @areas holds. */

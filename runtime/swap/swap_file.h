@@ -5,11 +5,10 @@
  *     DATA/swap/CACHEDIR.TAG   tells backup programs to skip the directory
  *     DATA/swap/8192m          the file, named after its size
  *
- * To change the size, the new file is turned on before the old one is turned off, so that what is
- * in the old one has somewhere to go. No step needs to be atomic: a file that the kernel does not
- * accept is created again, and any other file that is not on is deleted.
+ * To change the size, the new file is turned on before the old one is turned off, so that the old file's pages have somewhere to go. No step needs to be atomic: a file that the kernel does not
+ * accept is created again, and any other file that is not in use as swap is deleted.
  *
- * These block, and turning a full file off can take minutes. One call at a time for a directory.
+ * These functions block, and turning a full file off can take minutes. Only one call may run at a time for each data directory.
  */
 #ifndef WHERRY_RUNTIME_SWAP_SWAP_FILE_H
 #define WHERRY_RUNTIME_SWAP_SWAP_FILE_H
@@ -19,16 +18,15 @@
 struct err;
 struct runtime;
 
-/* Have one swap file of @bytes, a multiple of 1 MiB, turned on; with 0, have none. Does nothing if
- * that is so already. Errors leave a file that was on as it was:
+/* Ensure that exactly one swap file of @bytes, a multiple of 1 MiB, is turned on. If @bytes is 0, remove the swap file. Does nothing if no change is needed. After an error, the old file stays in use:
  *
- *     ERR_UNSUPPORTED   the file system or the kernel cannot do it
+ *     ERR_UNSUPPORTED   the file system or the kernel does not support a swap file
  *     ERR_NOSPACE       less than 1 GiB of the disk would stay free
- *     ERR_BUSY          what is in the old file fits neither into memory nor into other swap
+ *     ERR_BUSY          the old file's pages fit neither into memory nor into other swap
  */
 int swap_file_set(const struct runtime *rt, int64_t bytes, struct err *err);
 
-/* Delete the files that are not on, as after a reboot. Turns nothing on or off. */
+/* Delete the swap files that are not turned on, for example after a reboot. Turns nothing on or off. */
 void swap_file_sweep(const struct runtime *rt);
 
 #endif

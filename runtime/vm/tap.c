@@ -130,7 +130,7 @@ int vm_network_refresh(struct vm_network *net, struct netlink *nl, struct err *e
             if (net->links[i].index != now.links[k].index)
                 return err_set(
                     err, ERR_CONFLICT,
-                    "its interface %s was replaced while the virtual machine was running",
+                    "the container's network interface %s was replaced while the virtual machine was running",
                     now.links[k].name);
             net->links[i] = now.links[k];
         }

@@ -2,7 +2,7 @@
 /*
  * compat32 - find out whether this 64-bit machine can run 32-bit binaries.
  *
- * The kernel must be built for it and must not have it disabled (ia32_emulation=0), and an ARM
+ * The kernel must be built with 32-bit support and must not have that support disabled (ia32_emulation=0), and an ARM
  * processor must have a 32-bit mode. No file reports all of that, so a tiny test binary is run
  * once.
  */

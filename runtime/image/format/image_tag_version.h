@@ -7,7 +7,7 @@
  * "1.27.3-alpine" is followed by "1.27.4-alpine", but not by "1.28", "1.27.4" or "1.28.0-rc1". A
  * prerelease is also followed by releases.
  *
- * No version in a newer tag is lower, and the largest change decides its step: "2.1.1-pg17" is a
+ * A tag is newer only if none of its version numbers is lower. The "step" between two tags (major, minor or patch) is the largest change in any of their versions: "2.1.1-pg17" is a
  * major step from "2.1.0-pg16". Build numbers ("-r3", "-ls290") and Alpine's minor version are
  * patches. Commit hashes are ignored, and architectures ("arm64v8") are text.
  */
@@ -26,13 +26,13 @@ enum image_step {
 /* True when @tag has a version that others can be compared with. */
 bool image_tag_is_version(const char *tag);
 
-/* True for a name without numbers, such as "latest": it follows new images by itself. */
+/* True for a tag without numbers, such as "latest", which its publisher moves to each new image. */
 bool image_tag_is_channel(const char *tag);
 
-/* How far @tag is ahead of @current. */
+/* Return the step by which @tag is newer than @current. */
 enum image_step image_tag_step(const char *current, const char *tag);
 
-/* Order two tags that are newer than the same tag, as strcmp() does. */
+/* Compare the tags @a and @b, which must both be newer than one common tag. Returns a value like strcmp()'s. */
 int image_tag_compare(const char *a, const char *b);
 
 #endif

@@ -13,7 +13,7 @@ static int add_part(struct manifest_summary *o, json_t *descriptor, struct err *
     const char *digest = text_of(descriptor, "digest");
     json_t *size = json_object_get(descriptor, "size");
     if (!image_digest_valid(digest) || !json_is_integer(size) || json_integer_value(size) < 0)
-        return err_set(err, ERR_INVALID, "each descriptor requires a size and a sha256 digest");
+        return err_set(err, ERR_INVALID, "invalid manifest: each descriptor requires a size and a sha256 digest");
     struct image_blob *blob = &o->parts[o->parts_n++];
     str_fill(blob->digest, sizeof(blob->digest), digest);
     blob->size = json_integer_value(size);
@@ -27,9 +27,9 @@ static int read_type(json_t *root, struct manifest_summary *o, struct err *err)
     const char *docker = o->is_index ? IMAGE_TYPE_DOCKER_LIST : IMAGE_TYPE_DOCKER_MANIFEST;
     const char *config = text_of(json_object_get(root, "config"), "mediaType");
     if (json_integer_value(json_object_get(root, "schemaVersion")) != 2)
-        return err_set(err, ERR_INVALID, "schemaVersion must be 2");
+        return err_set(err, ERR_INVALID, "invalid manifest: schemaVersion must be 2");
     if (*type && !str_equal(type, oci) && !str_equal(type, docker))
-        return err_set(err, ERR_INVALID, "mediaType %.80s does not match this document", type);
+        return err_set(err, ERR_INVALID, "invalid manifest: mediaType %.80s does not match its content", type);
     o->media_type = str_equal(type, docker) ? docker : oci;
     o->is_image = str_equal(config, "application/vnd.oci.image.config.v1+json") ||
                   str_equal(config, "application/vnd.docker.container.image.v1+json");
@@ -43,10 +43,10 @@ static int read_parts(json_t *root, struct manifest_summary *o, struct err *err)
     size_t n = json_array_size(list);
     if ((list && !json_is_array(list) && !json_is_null(list)) || n > IMAGE_INDEX_MAX)
         return err_set(err, ERR_INVALID,
-                       "layers and manifests must be lists of at most %d descriptors",
+                       "invalid manifest: layers and manifests must be lists of at most %d descriptors",
                        IMAGE_INDEX_MAX);
     if (subject && !json_is_null(subject) && !image_digest_valid(text_of(subject, "digest")))
-        return err_set(err, ERR_INVALID, "the subject requires a sha256 digest");
+        return err_set(err, ERR_INVALID, "invalid manifest: the subject requires a sha256 digest");
     str_fill(o->subject, sizeof(o->subject), text_of(subject, "digest"));
     o->parts = mem_alloc(n + 1, sizeof(*o->parts));
     int rv = o->is_index ? 0 : add_part(o, json_object_get(root, "config"), err);

@@ -2,35 +2,32 @@
 /*
  * run_step_mounts - how the builder tells wherry-image to adjust the container of a RUN step.
  *
- * buildah passes a step's mounts on to the OCI runtime. The builder gives them these targets, and
- * wherry-image replaces them in the bundle before the runtime reads it.
+ * buildah passes a step's mounts on to the OCI runtime. The builder adds mounts with the special target paths below. wherry-image replaces these mounts in the OCI bundle before the runtime reads it.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_FORMAT_RUN_STEP_MOUNTS_H
 #define WHERRY_RUNTIME_IMAGE_FORMAT_RUN_STEP_MOUNTS_H
 
 #define BUILD_STEP_PREFIX "/dev/.wherry/"
 
-/* Followed by the real target. buildah 1.28 would delete that from the image after the step. */
+/* An ordinary mount; the real target path follows this prefix. Given the real target directly, buildah 1.28 would delete that path from the image after the step. */
 #define BUILD_STEP_MOUNT BUILD_STEP_PREFIX "mount"
-/* Likewise, and what the step writes there is discarded. */
+/* A mount whose changes are discarded after the step; the real target path follows this prefix. */
 #define BUILD_STEP_OVERLAY BUILD_STEP_PREFIX "overlay"
-/* May follow either target, and is followed by the path to mount within the source. buildah 1.28
- * would follow that path's links out of the stage. */
+/* An optional suffix for the two kinds of target above, followed by the path to mount within the source. Given that path directly, buildah 1.28 would follow its symbolic links out of the stage. */
 #define BUILD_STEP_SOURCE "/.wherry-source"
-/* Followed by the name of a variable, which gets the file's content. */
+/* Sets an environment variable to the mounted file's content; its name follows this prefix. */
 #define BUILD_STEP_ENV BUILD_STEP_PREFIX "env/"
-/* The file's content replaces the last argument of the command. */
+/* The mounted file's content replaces the last argument of the command. */
 #define BUILD_STEP_SCRIPT BUILD_STEP_PREFIX "script"
 /* The step gets an empty network namespace. */
 #define BUILD_STEP_NO_NETWORK BUILD_STEP_PREFIX "no-network"
-/* The step can run BUILD_HELPER_PATH. For a stage whose image is not kept. */
+/* The step can run BUILD_HELPER_PATH. Use this only in a stage whose image is not kept. */
 #define BUILD_STEP_HELPER BUILD_STEP_PREFIX "helper"
 
-/* wherry-image in the sandbox. */
+/* The path of wherry-image inside the build's sandbox. */
 #define BUILD_HELPER_PATH "/etc/wherry-image"
 
-/* "wherry-image select-files JSON" stages files (base/dockerfile/copy_staging.h) from the first of
- * these directories into the second. JSON has "sources", and may have "exclude", "mode" and
+/* "wherry-image select-files JSON" puts the matching files (base/dockerfile/copy_staging.h) from BUILD_SELECT_FROM into BUILD_SELECT_TO. JSON has "sources", and may have "exclude", "mode" and
  * "parents". */
 #define BUILD_SELECT_FROM "/source"
 #define BUILD_SELECT_TO   "/selected"

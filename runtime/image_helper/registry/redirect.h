@@ -2,10 +2,9 @@
 /*
  * redirect - the settings and logins for hosts that a registry redirects to.
  *
- * Each host is contacted with the settings that the runtime gives for it. It gets its own login,
- * and never that of the registry that redirected us.
+ * Each host is contacted with the settings that the daemon supplies for that host. A host gets its own credentials, never those of the registry that redirected us.
  *
- * Shared by the threads of this process. The runtime is asked once for each host.
+ * Shared by the threads of this process. The daemon is asked once for each host.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_HELPER_REGISTRY_REDIRECT_H
 #define WHERRY_RUNTIME_IMAGE_HELPER_REGISTRY_REDIRECT_H
@@ -22,10 +21,10 @@ struct guided {
     struct session *session;
 };
 
-/* @settings is borrowed. Never NULL. */
+/* Return a new, empty table of redirect hosts, never NULL. @settings is borrowed. */
 struct redirect *redirect_new(const struct settings *settings);
 
-/* Free, overwriting secrets. NULL is fine. */
+/* Free @guide, which may be NULL, and overwrite its secrets. */
 void redirect_free(struct redirect *guide);
 
 /* Find the endpoint and session for the host of @url. ERR_TOOBIG if there are too many hosts. */

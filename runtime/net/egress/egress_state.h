@@ -2,7 +2,7 @@
 /*
  * egress_state - the containers of this node that are under egress rules, and those rules.
  *
- * Part of a struct network_state. It owns all that it points to. Pure.
+ * An egress rule limits a service's outgoing connections. A struct egress_state is part of a struct network_state, and owns everything that it points to. Pure.
  */
 #ifndef WHERRY_RUNTIME_NET_EGRESS_EGRESS_STATE_H
 #define WHERRY_RUNTIME_NET_EGRESS_EGRESS_STATE_H
@@ -19,16 +19,17 @@ enum egress_layer {
 struct egress_service {
     int64_t id;
     struct egress_rule rules[EGRESS_LAYERS];
-    char **containers; /* IDs of its endpoints here */
+    char **containers; /* the IDs of the service's containers on this node */
     size_t containers_n;
 };
 
 struct egress_state {
     struct egress_service *services;
     size_t services_n;
-    struct network_prefix *nodes; /* their addresses and subnets, which are not the internet */
+    /* The addresses and subnets of the cluster's nodes. A rule that allows "internet" does not allow these. */
+    struct network_prefix *nodes;
     size_t nodes_n;
-    bool has_ingress; /* the ingress has ports 80 and 443 of this node */
+    bool has_ingress; /* the cluster's HTTP proxy listens on ports 80 and 443 of this node */
     char *file;       /* where DNS answers are kept for the next process; NULL: nowhere */
 };
 
@@ -38,7 +39,7 @@ void egress_state_copy(const struct egress_state *from, struct egress_state *to)
 /* Free what @state holds, and leave it empty. */
 void egress_state_release(struct egress_state *state);
 
-/* The service @id, or NULL. */
+/* Return the service with the ID @id, or NULL if @state does not have it. */
 struct egress_service *egress_state_find(const struct egress_state *state, int64_t id);
 
 #endif

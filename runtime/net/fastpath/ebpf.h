@@ -28,14 +28,17 @@ enum {
 
 struct ebpf_code {
     struct bpf_insn list[EBPF_CODE_MAX];
-    uint8_t waits_for[EBPF_CODE_MAX]; /* 1 + the label of a jump that is not resolved yet */
+    /* For each jump whose label has not been placed yet, the label plus 1. */
+    uint8_t waits_for[EBPF_CODE_MAX];
     size_t n;
 };
 
 struct ebpf_program {
     int fd;
-    uint32_t id; /* by which the kernel reports it */
+    uint32_t id; /* the kernel's ID for the program */
 };
+
+/* The functions from here to ebpf_exit() append the instructions described to @c. */
 
 /* dst = dst OP src, or dst OP imm. @op is BPF_MOV, BPF_ADD, BPF_AND and so on. */
 void ebpf_alu(struct ebpf_code *c, uint8_t op, uint8_t dst, uint8_t src);
@@ -58,7 +61,7 @@ void ebpf_map(struct ebpf_code *c, uint8_t dst, int fd);
 void ebpf_jump(struct ebpf_code *c, uint8_t op, uint8_t reg, uint8_t other, uint8_t label);
 void ebpf_jump_imm(struct ebpf_code *c, uint8_t op, uint8_t reg, int32_t imm, uint8_t label);
 
-/* The jumps to @label so far lead to the next instruction. */
+/* Place @label here: all earlier jumps to @label lead to the next instruction. */
 void ebpf_label(struct ebpf_code *c, uint8_t label);
 
 /* Call a helper of bpf-helpers(7): arguments in r1 to r5, which it clobbers; result in r0. */
@@ -74,7 +77,7 @@ bool ebpf_kernel_is_at_least(const char *release);
 int ebpf_program_load(const struct ebpf_code *c, const char *name, struct ebpf_program *ret,
                       struct err *err);
 
-/* Create a map. A hash map allocates its entries on demand. Returns a descriptor, or a code. */
+/* Create a map. A hash map allocates its entries on demand. Returns a descriptor, or a negative error code. */
 int ebpf_map_create(enum bpf_map_type type, const char *name, uint32_t key_bytes,
                     uint32_t value_bytes, uint32_t entries, struct err *err);
 
@@ -84,8 +87,7 @@ bool ebpf_map_put(int fd, const void *key, const void *value);
 /* Delete an entry, if it is there. */
 void ebpf_map_delete(int fd, const void *key);
 
-/* Read the key behind @key into @ret_next; with @key NULL or missing, the first. False at the end.
- */
+/* Read the key that follows @key into @ret_next, or the first key if @key is NULL or not in the map. Returns false if there are no more keys. */
 bool ebpf_map_next(int fd, const void *key, void *ret_next);
 
 #endif

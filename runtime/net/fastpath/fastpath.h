@@ -4,7 +4,7 @@
  *
  * It works like the kernel's flowtables, with tc BPF. Every connection begins and ends on the
  * normal path, which alone decides whether it is allowed and where it leads. When one gets busy,
- * the kernel reports it, and fastpath_offload() copies that decision into two flows (flow.h).
+ * the kernel reports it, and fastpath_offload() copies that decision into two "flows" (flow.h): BPF map entries that say how to forward each direction. The "plan" is the desired network configuration of this node (runtime/net/netplan.h).
  *
  *     fastpath_suspend(fast, nl);               before routes or rules change
  *     fastpath_resume(fast, nl, plan, devs);    when the kernel agrees with the plan
@@ -13,8 +13,9 @@
  * Invariants:
  * 1. A flow is made only from an established conntrack entry, after a packet of it has passed all
  *    firewalls, and only between two containers of one network.
- * 2. No flow outlives the plan that it was made from, or FASTPATH_LEASE_MS. So what others change
- *    takes effect too, and the programs do nothing without a daemon, or with an older one.
+ * 2. No flow outlives the plan that it was made from, or FASTPATH_LEASE_MS. So changes by other
+ *    programs take effect too, and the BPF programs do nothing if the daemon is not running or
+ *    is an older release.
  * 3. Flows can be deleted at any moment: the connection continues on the normal path.
  *
  * The fast path is optional, so its failures are only reported by fastpath_problem(). Setting
@@ -30,31 +31,30 @@ struct netlink;
 struct netplan;
 
 enum {
-    FASTPATH_LEASE_MS = 3000,
-    FASTPATH_PAUSE_MS = 10, /* between two calls of fastpath_offload(), to limit its cost */
+    FASTPATH_LEASE_MS = 3000, /* the longest time that a flow stays valid */
+    FASTPATH_PAUSE_MS = 10, /* the wait between calls of fastpath_offload(), to limit its cost */
 };
 
 /* Return a new fast path, never NULL. It loads no eBPF program until there is a container. */
 struct fastpath *fastpath_new(void);
 
-/* Deletes the flows. The programs stay attached. NULL is fine. */
+/* Delete the flows and free @fast, which may be NULL. The BPF programs stay attached. */
 void fastpath_free(struct fastpath *fast);
 
-/* Delete all flows, also those of an earlier process, and make no new ones. */
+/* Delete all flows, including any that an earlier process made, and make no new flows until fastpath_resume(). */
 void fastpath_suspend(struct fastpath *fast, struct netlink *nl);
 
-/* Attach the programs to those of @devs that need them, and make flows by @plan from now on. */
+/* Attach the BPF programs to the devices in @devs that need them, and make flows according to @plan from now on. */
 void fastpath_resume(struct fastpath *fast, struct netlink *nl, const struct netplan *plan,
                      const struct netdevs *devs);
 
-/* A descriptor that is readable while reports wait, or -1. Once there, it stays until
- * fastpath_free(). */
+/* Return a descriptor that is readable while reports of busy connections are waiting, or -1 if there is no descriptor yet. The descriptor stays valid until fastpath_free(). */
 int fastpath_fd(const struct fastpath *fast);
 
-/* Take all reports, and make flows for a limited number of them. Returns for how many. */
+/* Read all waiting reports of busy connections, and make flows for a limited number of them. Returns the number of connections that got flows. */
 unsigned fastpath_offload(struct fastpath *fast);
 
-/* Why the fast path is off; "" if it is on, or not needed yet. Borrowed. */
+/* Return the reason why the fast path is off, or "" if it is on or not needed yet. The string is borrowed. */
 const char *fastpath_problem(const struct fastpath *fast);
 
 #endif

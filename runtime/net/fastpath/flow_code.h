@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * flow_code - the instructions of the programs that flow_programs.h describes.
+ * flow_code - generate the eBPF instructions of "forward" and "watch", two programs of the network fast path (flow_programs.h).
  */
 #ifndef WHERRY_RUNTIME_NET_FASTPATH_FLOW_CODE_H
 #define WHERRY_RUNTIME_NET_FASTPATH_FLOW_CODE_H
@@ -11,7 +11,7 @@ struct ebpf_code;
 struct flow_programs;
 
 enum {
-    FLOW_COUNTER_BITS = 10, /* of an index into the counters */
+    FLOW_COUNTER_BITS = 10, /* the map of counters has 2^FLOW_COUNTER_BITS entries */
 };
 
 /*
@@ -20,7 +20,7 @@ enum {
  */
 struct flow_counter {
     uint64_t packets;
-    uint64_t full_ns; /* when they last reached FLOW_PROGRAMS_BUSY */
+    uint64_t full_ns; /* when @packets last reached a multiple of FLOW_PROGRAMS_BUSY */
 };
 
 /*
@@ -29,7 +29,7 @@ struct flow_counter {
  */
 void flow_code_forward(struct ebpf_code *c, const struct flow_programs *programs);
 
-/* The same for "watch", the program that reports busy connections. */
+/* Write the eBPF instructions of "watch", which reports busy connections to the daemon, into the empty @c. The maps of @programs must exist. */
 void flow_code_watch(struct ebpf_code *c, const struct flow_programs *programs);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * flow_code_internal - the registers, labels and stack that the programs of the fast path share.
+ * flow_code_internal - the registers, jump labels and stack layout that the eBPF programs of the network fast path (flow_programs.h) share.
  */
 #ifndef WHERRY_RUNTIME_NET_FASTPATH_FLOW_CODE_INTERNAL_H
 #define WHERRY_RUNTIME_NET_FASTPATH_FLOW_CODE_INTERNAL_H
@@ -20,25 +20,25 @@ enum {
     R3,
     R4,
     R5,
-    SKB,
-    ENTRY,
-    STACK = 10
+    SKB,  /* r6: points to the packet's struct __sk_buff */
+    ENTRY, /* r7: points to the map entry that was looked up */
+    STACK = 10 /* r10: the frame pointer */
 };
 
 enum {
-    LABEL_PASS,
-    LABEL_LEAVE,
-    LABEL_DROP,
-    LABEL_SIZED,
-    LABEL_PORTS,
-    LABEL_SEND,
-    LABEL_QUEUE,
-    LABEL_NOTED,
-    LABEL_DEVICE,
-    LABEL_RESET
+    LABEL_PASS,   /* leave the packet to the kernel's normal path */
+    LABEL_LEAVE,  /* delete the connection's map entries, and then go to LABEL_PASS */
+    LABEL_DROP,   /* drop the packet */
+    LABEL_SIZED,  /* the packet's size has been computed */
+    LABEL_PORTS,  /* rewrite the ports */
+    LABEL_SEND,   /* the packet has been rewritten */
+    LABEL_QUEUE,  /* send through the device's queue, not straight into the container */
+    LABEL_NOTED,  /* the end of flow_code_note_offer() */
+    LABEL_DEVICE, /* the packet stays IPv4, and goes to its usual device */
+    LABEL_RESET   /* reset the packet counter, because a new connection starts */
 };
 
-/* The headers are copied to the stack, up to TCP's flags, so that the IP header is aligned. */
+/* AT_* are offsets on the eBPF stack. A packet's headers, up to TCP's flags, are copied there, placed so that the IP header is aligned. */
 enum {
     IP_BYTES = 20,
     HEADER_BYTES = ETH_HLEN + IP_BYTES + 14,
@@ -55,8 +55,8 @@ enum {
     AT_KEY = AT_IP + 12, /* the addresses, and then the ports */
     AT_TCP_LENGTH = AT_IP + IP_BYTES + 12,
     AT_TCP_FLAGS = AT_IP + IP_BYTES + 13,
-    AT_SLOT = -8,
-    AT_IPSEC = -128,
+    AT_SLOT = -8, /* the index for a look-up in an array map */
+    AT_IPSEC = -128, /* a struct bpf_xfrm_state */
     AT_IPV6 = -104, /* a struct ip6_hdr */
     TCP_CHECKSUM_IN_FRAME = ETH_HLEN + IP_BYTES + 16,
 };

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * ruleset_mesh - the rules for the WireGuard device, and for the pairs of nodes that encrypt.
+ * ruleset_mesh - the nftables rules for the WireGuard device, and for encrypted traffic between nodes.
  *
- * They are base chains of their own, so a packet must pass the other chains too.
+ * The rules are in separate base chains, so a packet must pass the table's other chains too.
  *
- *     mesh_raw      mesh addresses are used only on the device; no plain routes from a sealed peer
- *     mesh_in       from the device, only what nodes need; no plain VXLAN from a sealed peer
- *     mesh_forward  from the device, only WireGuard packets for another node; TCP's segment size
- *                   follows the route into the tunnel
- *     mesh_out      nothing that belongs in a tunnel leaves by another route, if ours are flushed
- *     mesh_source   plain VXLAN has this node's address, and never comes from a container
+ *     mesh_raw      drops packets with mesh addresses that arrive on other devices, and container
+ *                   traffic that a sealed peer routes to us unencrypted
+ *     mesh_in       accepts only node-to-node traffic from the WireGuard device, and drops
+ *                   unencrypted VXLAN from a sealed peer
+ *     mesh_forward  forwards from the device only WireGuard packets relayed to another node, and
+ *                   clamps the TCP MSS of connections that enter the tunnel
+ *     mesh_out      keeps tunnel traffic from leaving by another route if our routes are flushed
+ *     mesh_source   gives unencrypted VXLAN this node's address, and drops VXLAN from containers
  *
  * The "mesh" is the set of WireGuard tunnels between nodes. A peer is "sealed" once its container
  * traffic is accepted only through its tunnel (node/network/mesh/peer_encryption_state.h).
@@ -26,9 +28,7 @@ struct nft_batch;
  */
 void ruleset_build_mesh(struct nft_batch *b, const struct netplan *plan);
 
-/* Add rules to the prerouting @chain that accept WireGuard's packets from the link, and all that
- * comes out of the device. For the top of chains that have no other rule for them: each encrypted
- * packet passes this hook in both forms. Pure. */
+/* Add rules to the prerouting @chain that accept WireGuard's UDP packets from the node's network interface, and all packets from the WireGuard device. Call this at the top of a chain whose other rules do not concern these packets. It saves time, because each packet passes the hook twice: encrypted and decrypted. Pure. */
 void ruleset_accept_mesh(struct nft_batch *b, const struct netplan *plan, const char *chain);
 
 #endif

@@ -12,7 +12,7 @@
 /* True when the kernel has WireGuard. Loads its module. */
 bool wg_kernel_available(void);
 
-/* Read the device into @device, which the caller releases whatever the result. */
+/* Read the settings and peers of this node's WireGuard device into @device. The caller releases @device, even after an error. */
 int wg_kernel_read(struct wg_device *device, struct err *err);
 
 /* Send @changes to the device. */

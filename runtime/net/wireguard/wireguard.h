@@ -2,7 +2,7 @@
 /*
  * wireguard - this node's WireGuard device, NETNAME_MESH: the kernel's, or else wireguard-go's.
  *
- * Like the rest of the network, it is described by one struct, and applying that is idempotent.
+ * Like the rest of the network, the device is described by one struct, and applying the struct is idempotent.
  * Only differences are sent, because replacing a peer ends its session. The device outlives the
  * daemon, and so does wireguard-go.
  *
@@ -44,22 +44,23 @@ struct wireguard_endpoint {
 /* An address behind a peer: it is allowed as a source, and routed to the device. */
 struct wireguard_route {
     struct in_addr address;
-    struct in_addr source; /* which of our addresses talks to it */
-    uint16_t mtu;          /* 0: the device's */
+    struct in_addr source; /* the source address of our packets to @address */
+    uint16_t mtu; /* 0: use the device's MTU */
 };
 
 struct wireguard_peer {
     struct wireguard_key public_key;
-    struct wireguard_endpoint endpoint; /* set if given; otherwise the learned one stays */
+    /* if its port is 0, WireGuard keeps the endpoint it learned */
+    struct wireguard_endpoint endpoint;
     uint16_t keepalive_s;               /* 0: none */
     const struct wireguard_route *routes;
     size_t routes_n;
-    struct network_prefix prefix6; /* allowed too, but not routed; length 0: none */
+    struct network_prefix prefix6; /* also allowed as a source, but not routed; length 0: none */
 };
 
 struct wireguard_config {
     bool allow_userspace;      /* start wireguard-go if the kernel has no WireGuard */
-    const char *run_dir;       /* the node's, for wireguard-go's socket */
+    const char *run_dir; /* the node's run directory, for wireguard-go's socket */
     const char *cgroup_parent; /* wireguard-go runs below it, outside the daemon's cgroup */
     struct wireguard_key private_key;
     uint16_t port;
@@ -72,8 +73,8 @@ struct wireguard_config {
 
 struct wireguard_peer_status {
     struct wireguard_key public_key;
-    struct wireguard_endpoint endpoint; /* the one in use */
-    int64_t handshake_ms;               /* wall time of the last one; 0: never */
+    struct wireguard_endpoint endpoint; /* the endpoint in use */
+    int64_t handshake_ms; /* wall-clock time of the last handshake; 0: never */
     uint64_t received_bytes;
     uint64_t sent_bytes;
 };
@@ -84,26 +85,25 @@ struct wireguard_status {
     size_t peers_n;
 };
 
-/* The best that this machine offers. May load the kernel's module. The environment variable
- * WHERRY_WIREGUARD, "userspace" or "none", limits the result. */
+/* Return the best WireGuard implementation that this machine offers. May load the kernel module. Setting the environment variable WHERRY_WIREGUARD to "userspace" or "none" limits the result. */
 enum wireguard_kind wireguard_support(void);
 
 /* Make the device, its addresses, peers and routes agree with @config, creating it if needed.
- * ERR_UNSUPPORTED: neither the kernel nor an allowed wireguard-go can. ERR_BUSY: the port is in
- * use. Even then the mesh's address ranges are made unreachable, so that packets for them never
+ * Returns ERR_UNSUPPORTED if the kernel has no WireGuard and wireguard-go is missing or not allowed, and ERR_BUSY if the port is in use. Even after these errors, the address ranges that nodes use inside WireGuard are made unreachable, so that packets for them never
  * follow the default route. */
 int wireguard_apply(const struct wireguard_config *config, struct err *err);
 
-/* Read the device. No device is not an error. Release @ret with wireguard_status_release(). */
+/* Read the status of the device and its peers. A missing device is not an error. Release @ret with wireguard_status_release(). */
 int wireguard_read(const char *run_dir, struct wireguard_status *ret, struct err *err);
 void wireguard_status_release(struct wireguard_status *status);
 
-/* Delete the device and its routes, and stop wireguard-go. No device is not an error. Without
- * @run_dir, wireguard-go is not waited for: it ends when it loses its device. */
+/* Delete the device and its routes, and stop wireguard-go. A missing device is not an error. If @run_dir is NULL, the call does not wait for wireguard-go, which exits when it loses its device. */
 int wireguard_remove(const char *run_dir, struct err *err);
 
-/* A new private key, and the public key of one. Any thread. */
+/* Generate a new private key. Any thread. */
 void wireguard_key_generate(struct wireguard_key *ret_private);
+
+/* Compute the public key of @private_key. Any thread. */
 void wireguard_key_public(const struct wireguard_key *private_key, struct wireguard_key *ret);
 
 #endif
