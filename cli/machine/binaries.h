@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * binaries - gather the Wherry binaries to install, and send each machine the ones that fit it.
+ * binaries - collect the packages and archives of Wherry to install, and upload to each machine the one for its architecture and distribution.
  *
  * Call binaries_gather() or binaries_open(), then binaries_stage() for each machine, and
  * binaries_clean() at the end.
@@ -15,42 +15,41 @@ enum {
 };
 
 struct programs_options {
-    const char *from; /* a file, a folder or a URL; NULL: this release's own */
+    const char *from; /* a file, a directory or a URL; NULL: the binaries of this release */
     const char *sha256;
 };
 
-/* Rows of an option table, for options of @type with a member `programs`. */
+/* The rows for --from and --sha256 in an option table. @type is the struct of the command's options, and must have a member `programs`. */
 #define PROGRAMS_OPTIONS(type)                                                                     \
     ARG_OPTION(type, ARG_TEXT, programs.from, 0, "from", "SOURCE",                                 \
                "install from this package, archive, directory or URL (default: this binary)"),     \
         ARG_OPTION(type, ARG_TEXT, programs.sha256, 0, "sha256", "HEX",                            \
                    "checksum of the --from file (required for a URL)")
 
-/* A line of the index that local.sh writes. */
+/* One package or archive that can be installed, as listed in programs/index, which local.sh writes. @kind is "package" or "archive", and @file is its name in programs/. */
 struct offer {
     char kind[16], architecture[16], version[64], file[32];
 };
 
-/* It owns no memory, so it does not have to be released. */
+/* The collected packages and archives. The struct owns no memory, so it does not have to be released. */
 struct binaries {
-    const char *root; /* has programs/, and from a bundle perhaps packages.tar; borrowed */
+    /* The directory that contains programs/ and, if it is an unpacked offline bundle, perhaps packages.tar. The string is borrowed. */
+    const char *root;
     struct offer offers[OFFERS_MAX];
     size_t n;
 };
 
-/* Put what @options name into @root/programs, and open that. */
+/* Copy or download the binaries that @options name into @root/programs, and list them in *@ret. */
 int binaries_gather(const struct programs_options *options, const char *root, struct binaries *ret,
                     struct err *err);
 
-/* Open what was gathered earlier. */
+/* List in *@ret the binaries that are already in @root/programs. */
 int binaries_open(const char *root, struct binaries *ret, struct err *err);
 
-/* Send @m the binaries that fit it, with the packages they need, and check that they run. Nothing
- * is installed. Packages are preferred to archives, but a machine keeps the kind it has
- * (ERR_NOTFOUND if that is not offered). Sets m->staged and m->current. */
+/* Upload the matching binaries to @m, with the packages that they need, and check that they run. Nothing is installed. A package is preferred to an archive, but a machine that already has Wherry gets the same kind again. Returns ERR_NOTFOUND if that kind is not available. Sets m->staged and m->current. */
 int binaries_stage(const struct binaries *programs, struct machine *m, struct err *err);
 
-/* Remove what was sent, also from machines that failed. */
+/* Remove the uploaded files from all machines, including machines that have failed. */
 void binaries_clean(struct fleet *fleet);
 
 #endif

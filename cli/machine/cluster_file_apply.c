@@ -153,7 +153,7 @@ static int change_machines(struct fleet *fleet, struct applying *p, struct err *
         struct machine *m = fleet->machines[i];
         m->aside = false;
         if (!m->err.code && machine_do(m, compare, p) < 0)
-            return err_set(err, m->err.code, "stopped at %s; apply again to resume", m->name);
+            return err_set(err, m->err.code, "stopped because machine %s could not be updated; apply the file again to resume", m->name);
     }
     return 0;
 }
@@ -191,7 +191,7 @@ static int check_cluster(const struct fleet *fleet, const struct cluster_access 
         if (*str_or_empty(m->facts.cluster) && !str_equal(m->facts.cluster, a->cluster))
             return err_set(err, ERR_EXISTS,
                            "nothing was changed: the file appears to describe another cluster; "
-                           "select it with name: or --context");
+                           "select that cluster with 'name:' in the file or with --context");
         failed += m->err.code != 0;
     }
     if (failed > 0 && failed == fleet->n)

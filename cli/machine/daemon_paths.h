@@ -3,20 +3,19 @@
  * daemon_paths - find the directories and the cgroup of this machine's daemon, for commands that
  * work without the daemon.
  *
- * The options in /etc/default/wherry are read by remote.sh, as they are for 'wherry machine'.
+ * The paths come from the daemon's options in /etc/default/wherry. The built-in script remote.sh parses that file, as it does for 'wherry machine'.
  */
 #ifndef WHERRY_CLI_MACHINE_DAEMON_PATHS_H
 #define WHERRY_CLI_MACHINE_DAEMON_PATHS_H
 
 struct err;
 
-/* A field that is NULL has the daemon's default. The data directory is always set. */
+/* A NULL field means that the daemon uses its default. @data_dir is never NULL. */
 struct daemon_paths {
     char *data_dir, *run_dir, *cgroup_parent;
 };
 
-/* Fill *@ret from the daemon's options. A @data_dir that is not NULL is the user's choice and may
- * be another daemon's, so the options are then not read. */
+/* Fill *@ret from the daemon's options. If @data_dir is not NULL, it is used and the options are not read, because the user may have chosen the directory of another daemon. */
 int daemon_paths_find(const char *data_dir, struct daemon_paths *ret, struct err *err);
 
 /* Free what @paths holds. */

@@ -147,7 +147,7 @@ int node_flags_change(const char *options, const struct machine_spec *spec, bool
     if (*differs && (strpbrk(options, special) || strpbrk(written, special)))
         return err_set(
             err, ERR_UNSUPPORTED,
-            "the options in /etc/default/wherry contain quotes, \\ or $: edit them manually");
+            "cannot change the options in /etc/default/wherry, because they contain quotes, \\ or $: edit them manually");
     if (*differs && changes)
         buf_puts(changes, differs + strlen(", "));
     *ret = str_copy(*differs ? written + strspn(written, " ") : options);

@@ -11,18 +11,18 @@
 #include "cli/machine/cluster_access.h"
 
 enum impostor {
-    IMPOSTOR_NONE,    /* it is the node, or does not claim to be one of this cluster */
-    IMPOSTOR_COPY,    /* of a node's disk */
-    IMPOSTOR_REMOVED, /* the node that it was is no longer in the cluster */
-    IMPOSTOR_UNSURE,  /* the node is down and had another address: it moved, or this is a copy */
+    IMPOSTOR_NONE,    /* the machine is the real node, or claims no node of this cluster */
+    IMPOSTOR_COPY,    /* the machine runs from a clone of a node's disk */
+    IMPOSTOR_REMOVED, /* the machine was a node, which has since been removed */
+    /* The node is down and had another address. Either the node has moved to this address, or the machine is a clone. */
+    IMPOSTOR_UNSURE,
 };
 
-/* The node whose identity is on the disk of @m, or NULL. Valid until the nodes are listed again. */
+/* Return the node whose identity is on the disk of @m, or NULL. The pointer is valid until a->members is reloaded. */
 const struct node_info *impostor_claimed_node(const struct machine *m,
                                               const struct cluster_access *a);
 
-/* Find out what the probed machine @m is. In doubt this takes a few seconds, probes @m again and
- * lists the nodes again. */
+/* Set *@ret to whether @m is the node that its disk claims to be. m->facts must be filled in (ssh_probe()). If @m looks like a clone, this waits a few seconds, and reloads m->facts and a->members before it decides. */
 int impostor_check(struct machine *m, struct cluster_access *a, enum impostor *ret,
                    struct err *err);
 

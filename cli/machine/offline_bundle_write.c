@@ -178,7 +178,7 @@ static int add_mounts(const struct compose_project *p, const struct spec *spec, 
         if (!str_equal(source, ".") && !str_starts(source, "./"))
             return err_set(
                 err, ERR_UNSUPPORTED,
-                "mount source %.100s is outside the Compose file's directory: move it there",
+                "cannot bundle the mount source %.100s, because it is outside the Compose file's directory: move it into that directory",
                 source);
         cleanup_free char *from = str_printf("%s/%s", folder, source);
         cleanup_free char *name = str_printf("project/%s", source);
@@ -273,7 +273,7 @@ static int check_base(const char *since, const char *output, struct err *err)
         replaced.st_ino == base.st_ino)
         return err_set(
             err, ERR_INVALID,
-            "%.100s is needed to unpack the new bundle: choose another output name with -o", since);
+            "cannot overwrite %.100s, which is needed to unpack the new bundle: choose another output name with -o", since);
     if (bundle_is_delta(fd))
         return err_set(err, ERR_INVALID,
                        "%.100s is itself a delta bundle: pass the last full bundle to --since",

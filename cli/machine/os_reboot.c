@@ -87,11 +87,11 @@ static int await_outcome(const struct os_reboot *r, struct machine *m, const cha
     for (bool warned = false;; sleep(POLL_SECONDS)) {
         int rv = os_slots_read(m, now, err);
         if (rv == 0 && str_equal(now->boot_id, old_boot_id)) {
-            rv = err_set(err, ERR_TIMEOUT, "it has not rebooted in time");
+            rv = err_set(err, ERR_TIMEOUT, "the reboot has not happened yet");
         } else if (rv == 0 && now->on_trial) {
             machine_say(m, "%s is on trial", now->running.version);
             rv = err_set(err, ERR_TIMEOUT,
-                         "it is still on trial (the OS version is not yet confirmed as healthy)");
+                         "the OS version is still on trial (not yet confirmed as healthy)");
         }
         if (rv == 0)
             return 0;
@@ -161,7 +161,7 @@ static int prepare(const struct os_reboot *r, struct machine *m, struct err *err
         return 0;
     if (!r->best_effort)
         return err->code;
-    cli_warn("tasks of %s may fail over: %s", m->name, err->msg);
+    cli_warn("cannot turn off failover for node %s, so its tasks may move during the reboot: %s", m->name, err->msg);
     return 0;
 }
 

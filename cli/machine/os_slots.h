@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * os_slots - the two slots of a node that runs the OS image, as its wherry-slot reports them.
+ * os_slots - read the state of the two A/B system partitions (slots) of a node that runs Wherry's OS image.
  *
- * deploy/os/slots/ has that tool. Any thread.
+ * The state comes from the node's wherry-slot tool, whose source is in deploy/os/slots/. Any thread.
  *
- * The disk has room for two systems, in the slots "a" and "b". The node runs from one. An update is
- * written to the other, and its first boot is a trial that may fall back (os_reboot.h).
+ * The slots are called "a" and "b", and the node runs from one of them. An update is written to the other slot. Its first boot is a trial: if the node does not become healthy, it falls back to the previous system (os_reboot.h).
  */
 #ifndef WHERRY_CLI_MACHINE_OS_SLOTS_H
 #define WHERRY_CLI_MACHINE_OS_SLOTS_H
@@ -14,11 +13,12 @@
 
 struct os_slot {
     char *name;  /* "a", "b" */
-    char *state; /* "running", "trial", "previous", "next", "installed", "failed", "empty" */
+    /* The running slot is "running" or "trial". The other slot is "previous" (it ran before), "installed" (an update that was not tried yet), "next" (the next boot tries it), "failed" (its trial failed) or "empty". */
+    char *state;
     char *version;
-    char *wherry; /* the version of its Wherry */
+    char *wherry; /* the version of Wherry in this system */
     int64_t built_ms;
-    char *id; /* the SHA-256 of its manifest */
+    char *id; /* the SHA-256 of this system's manifest file */
 } RECORD(os_slot);
 
 struct os_slots {
@@ -27,12 +27,12 @@ struct os_slots {
     struct os_slot running;
     struct os_slot other;
     bool on_trial;
-    char *problem;          /* why the trial has not passed yet; "": none is known */
-    char *fallback;         /* why the last trial failed; "": it did not */
-    char *fallback_boot_id; /* of that trial, for journalctl; "": it left no log */
+    char *problem;          /* why the trial has not passed yet; "" if no reason is known */
+    char *fallback;         /* why the last trial failed; "" if it did not fail */
+    char *fallback_boot_id; /* the failed trial's boot ID, for journalctl; "" if it left no log */
 } RECORD(os_slots);
 
-/* True when the probe found the OS image on @m. */
+/* Return true if @m runs the OS image, according to m->facts. */
 bool os_slots_present(const struct machine *m);
 
 /* Parse @status, the output of 'wherry-slot status' on @node, into *@ret, which the caller frees
@@ -40,8 +40,7 @@ bool os_slots_present(const struct machine *m);
 int os_slots_parse(const struct buf *status, const char *node, struct os_slots *ret,
                    struct err *err);
 
-/* Read the slots of @m over ssh. What was in *@slots is released and replaced, unless this
- * fails. */
+/* Read the state of the slots of @m over ssh. On success, the old contents of *@slots are freed and replaced. */
 int os_slots_read(struct machine *m, struct os_slots *slots, struct err *err);
 
 #endif

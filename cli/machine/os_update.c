@@ -48,8 +48,7 @@ int os_update_refuse_file(const char *path, struct err *err)
     if (!str_equal(name, "disk.img") && !str_equal(name, "root.erofs"))
         return 0;
     return err_set(err, ERR_INVALID,
-                   "an update of the OS image is the whole directory that 'wherry machine os "
-                   "build' wrote: use --from %.*s",
+                   "cannot update the OS image from a single file, only from the whole directory that 'wherry machine os build' wrote: use --from %.*s",
                    slash ? (int)(name - path) : 1, slash ? path : ".");
 }
 
@@ -101,7 +100,7 @@ int os_update_open(const char *directory, struct os_update *ret, struct err *err
     if (format != FORMAT)
         return err_set(err, ERR_UNSUPPORTED,
                        "the update has format %" PRId64
-                       ", but this version reads format %d: use the wherry that built it",
+                       ", but this version reads format %d: use the version of wherry that built the update",
                        format, FORMAT);
     if (!copy_word(&manifest, "VERSION", u.offer.version, sizeof(u.offer.version)) ||
         !copy_word(&manifest, "ARCH", u.offer.architecture, sizeof(u.offer.architecture)) ||

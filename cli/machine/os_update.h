@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * os_update - check an update of the OS image, and install it on a node.
+ * os_update - check an update of Wherry's OS image, and install it on a node.
  *
- * An update is the directory that 'wherry machine os build' writes. The node has the last word on
- * whether it can be installed (deploy/os/slots/update.sh); the checks here only spare an upload.
+ * An update is the directory that 'wherry machine os build' writes. The node makes the final decision on whether the update can be installed (deploy/os/slots/update.sh); the checks here only avoid a useless upload.
  *
- * Call os_update_open() once, and then os_update_stage() and os_update_install() for each node. A
- * slot is one of the two places for a system on its disk (os_slots.h); os_reboot.h boots the new
- * one.
+ * Call os_update_open() once, and then os_update_stage() and os_update_install() for each node. A slot is one of a node's two A/B system partitions (os_slots.h). os_reboot.h boots the new system.
  */
 #ifndef WHERRY_CLI_MACHINE_OS_UPDATE_H
 #define WHERRY_CLI_MACHINE_OS_UPDATE_H
@@ -15,31 +12,30 @@
 #include "base/digest.h"
 #include "cli/machine/binaries.h"
 
-/* It owns no memory, so it does not have to be released. */
+/* The description of an update. The struct owns no memory, so it does not have to be released. */
 struct os_update {
     const char *directory; /* borrowed */
-    struct offer offer;    /* its architecture and the version of the image */
-    char wherry[64];       /* the version of its Wherry */
+    struct offer offer;    /* the architecture and the version of the OS image */
+    char wherry[64];       /* the version of Wherry in the image */
     int64_t built_ms;
     int64_t bytes;
-    char digest[DIGEST_TEXT]; /* of its manifest */
+    char digest[DIGEST_TEXT]; /* the digest of the update's manifest file */
 };
 
-/* True when @path, which may be NULL, is meant as an update, even if that is incomplete. */
+/* Return true if @path is a directory with at least one of the main files of an update. @path may be NULL. */
 bool os_update_is_at(const char *path);
 
-/* ERR_INVALID if @path, which may be NULL, is a file of an update instead of its directory. */
+/* Fail with ERR_INVALID if @path names disk.img or root.erofs instead of the update's directory. @path may be NULL. */
 int os_update_refuse_file(const char *path, struct err *err);
 
 /* Read the manifest in @directory, and check that the files are complete. */
 int os_update_open(const char *directory, struct os_update *ret, struct err *err);
 
-/* Send @m the update and have it checked there; no slot is written. Sets m->staged, and m->current
- * if the node runs that update. An older one is refused unless @downgrade. Any thread. */
+/* Upload the update to @m, and have the node check it. No slot is written. Sets m->staged, and also m->current if the node already runs this update. An update that is older than the running system is refused unless @downgrade is true. Any thread. */
 int os_update_stage(const struct os_update *update, struct machine *m, bool downgrade,
                     struct err *err);
 
-/* Write the staged update to the other slot of @m. The next boot is not affected yet. */
+/* Write the uploaded update to the slot that @m is not running from. This does not change which slot boots next. */
 int os_update_install(struct machine *m, struct err *err);
 
 #endif

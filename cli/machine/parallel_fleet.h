@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * parallel_fleet - run steps in parallel on the machines of one command, and track the progress of
- * each.
+ * parallel_fleet - run steps in parallel on the machines that one command works on (the fleet), and track the progress of each machine.
  *
  *     cleanup_fleet struct fleet fleet = {0};
  *     fleet_init(&fleet, cli, &options, err);
@@ -10,8 +9,7 @@
  *     fleet_each(&fleet, install, arg);        a thread for each machine
  *     fleet_report(&fleet);
  *
- * A machine that failed keeps its reason and is left out from then on; the others go on. A machine
- * belongs to the thread that works on it. Only machine_say() may be called from all of them.
+ * When a step fails on a machine, the error is stored in m->err and later steps skip that machine; the other machines go on. A struct machine belongs to the thread that works on it. Only machine_say() may be called from all threads.
  */
 #ifndef WHERRY_CLI_MACHINE_PARALLEL_FLEET_H
 #define WHERRY_CLI_MACHINE_PARALLEL_FLEET_H
@@ -40,27 +38,27 @@ struct fleet_options {
         ARG_OPTION(type, ARG_DURATION, fleet.timeout_ms, 0, "timeout", "DURATION",                 \
                    "how long to wait for a daemon or a service (default 2m)")
 
-/* What step_probe of remote.sh found. */
+/* The facts about a machine that ssh_probe() collects (step_probe in remote.sh). */
 struct machine_facts {
-    char *system;
+    char *system; /* the output of 'uname -s' */
     char *architecture;
-    char *name;      /* that it has as a node, or would have */
-    char *options;   /* of its daemon */
-    char *kind;      /* installed from: "package", "archive", "image", "" */
-    char *version;   /* of the daemon; "": none answers */
-    char *cluster;   /* "": it is in none */
-    char *id;        /* of the node that it is there */
-    char *copy;      /* "yes": the cluster refused it as a copy of that node */
-    char *leader;    /* that its daemon follows; "": none */
-    char *addresses; /* its IPv4 addresses and the one it advertises, separated by spaces */
-    char *lock;      /* as in struct status_reply */
+    char *name;      /* its node name, or the name that it would get as a node */
+    char *options;   /* the command-line options of its daemon */
+    char *kind;      /* how Wherry was installed: "package", "archive", "image"; "": it is not */
+    char *version;   /* the daemon's version; "" if no daemon answers */
+    char *cluster;   /* the UUID of its cluster; "" if it is in no cluster */
+    char *id;        /* its node ID in that cluster */
+    char *copy;      /* "yes" if the cluster refused it as a clone of that node's disk */
+    char *leader;    /* the leader that its daemon follows; "" if there is none */
+    char *addresses; /* its IP addresses and its advertised address, separated by spaces */
+    char *lock;      /* "off", "on" (a restart needs the unlock key) or "locked" */
     char *minimal;   /* "yes": it was last added with --minimal */
-    char *pid;
-    char *apt;  /* "-deb12" on Debian 12, "other"; "": it has no apt */
-    char *free; /* "MIB MOUNT-POINT" of the fullest file system that we write to */
+    char *pid; /* the daemon's process ID; "" if it is not running */
+    char *apt;  /* "-deb12" on Debian 12, "other" on other systems with apt; "" without apt */
+    char *free; /* "MIB MOUNT-POINT": the free space of the fullest file system that Wherry uses */
 } RECORD(machine_facts);
 
-/* What --json prints of a machine. */
+/* The result that --json prints for one machine. */
 struct machine_result {
     char *host;
     char *name;
@@ -74,19 +72,19 @@ struct machine {
     struct fleet *fleet;
     char *host;    /* [USER@]HOST[:PORT] */
     char *name;    /* NULL until it is known */
-    char *control; /* the socket of its ssh connection */
+    char *control; /* the control socket of its shared ssh connection */
     bool connected, sudo;
     char *password;   /* for sudo, or NULL */
-    char *unlock_key; /* of a locked cluster, kept over a restart */
-    char *address;    /* its own end of that connection */
+    char *unlock_key; /* the key to unlock the node after a restart, or NULL */
+    char *address;    /* the machine's address on the ssh connection */
     struct machine_facts facts;
-    const struct machine_spec *spec; /* what a definition says of it, or NULL */
-    char *options;                   /* that its daemon is to have */
-    const struct offer *staged;      /* the binaries that were sent to it */
-    bool current;                    /* it runs those already */
-    bool aside;                      /* fleet_each() leaves it out */
-    char *state;
-    struct buf notes;
+    const struct machine_spec *spec; /* its settings from cluster.yaml or options, or NULL */
+    char *options;                   /* the options that its daemon will be started with */
+    const struct offer *staged;      /* the binaries that were uploaded to it */
+    bool current;                    /* it already runs the @staged binaries */
+    bool aside;                      /* fleet_each() skips this machine */
+    char *state;      /* the last text from machine_say() */
+    struct buf notes; /* lines for the user, which fleet_report() prints */
     struct err err;
 };
 
@@ -101,7 +99,7 @@ struct fleet {
     struct progress progress;
 };
 
-/* Begin without machines. Release @fleet also when this fails. */
+/* Initialize @fleet with no machines. The caller releases @fleet, even after a failure. */
 int fleet_init(struct fleet *fleet, struct cli *cli, const struct fleet_options *options,
                struct err *err);
 
@@ -109,29 +107,29 @@ int fleet_init(struct fleet *fleet, struct cli *cli, const struct fleet_options 
 void fleet_release(struct fleet *fleet);
 #define cleanup_fleet __attribute__((cleanup(fleet_release)))
 
-/* Add a machine; there must be fewer than FLEET_MAX. @name may be NULL. Both are copied. */
+/* Add a machine to @fleet, which must have fewer than FLEET_MAX machines. @name may be NULL. @host and @name are copied. */
 struct machine *fleet_add(struct fleet *fleet, const char *host, const char *name);
 
 /* Do @work for several machines at once, skipping those that have failed or have @aside set. */
 typedef int (*machine_work_cb)(struct machine *m, void *arg, struct err *err);
 void fleet_each(struct fleet *fleet, machine_work_cb work, void *arg);
 
-/* Do it for one such machine. Returns the code that the machine has failed with, or 0. */
+/* Run @work for @m alone, unless @m has failed or has @aside set. Returns the machine's error code, or 0 if it has not failed. */
 int machine_do(struct machine *m, machine_work_cb work, void *arg);
 
-/* Return true if @m is a witness, or is about to become one. */
+/* Return true if @m is, or is about to become, a witness: a node that only votes and runs no containers. */
 bool machine_is_witness(const struct machine *m);
 
-/* Show what is going on with @m. */
+/* Set the text of the progress line of @m. */
 void machine_say(struct machine *m, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
-/* The first machine that failed, or NULL. */
+/* Return the first machine that has failed, or NULL. */
 const struct machine *fleet_failure(const struct fleet *fleet);
 
-/* End the progress, and print the notes and a line for each failure, which sets the exit status. */
+/* Stop the progress display, and print the machines' notes and errors. The first error sets the exit status. */
 void fleet_report(struct fleet *fleet);
 
-/* With --json print a machine_result for each. */
+/* If --json was given, print a machine_result for each machine. */
 void fleet_print_json(const struct fleet *fleet);
 
 #endif

@@ -3,7 +3,7 @@
  * replicated_volume_safety - check that restarting or removing a machine does not endanger a
  * replicated volume.
  *
- * Main thread.
+ * A replicated volume has a primary copy on one node and a second copy on another. Main thread.
  */
 #ifndef WHERRY_CLI_MACHINE_REPLICATED_VOLUME_SAFETY_H
 #define WHERRY_CLI_MACHINE_REPLICATED_VOLUME_SAFETY_H
@@ -12,18 +12,17 @@
 
 struct cli;
 
-/* List the cluster's volumes. The list is empty if its release has no replicated ones. */
+/* List the cluster's volumes. The list is empty if the cluster is too old to support replicated volumes. */
 int copy_safety_list(struct cli *cli, struct volume_locate_reply *ret, struct err *err);
 
 /* True when @node has the primary copy of a replicated volume. */
 bool copy_safety_has_primary(const struct volume_locate_reply *list, const char *node);
 
-/* A volume whose copy on or from @node is catching up or taking over; NULL if there is none. */
+/* Return a volume that has a copy on @node and is synchronizing its copies or switching its primary. Returns NULL if there is no such volume. */
 const struct volume_info *copy_safety_find_busy(const struct volume_locate_reply *list,
                                                 const char *node);
 
-/* Fails if wiping the @n @nodes would delete a copy of a volume that has no current copy on another
- * node that is up. */
+/* Check that the @n @nodes can be wiped. Fails if they have a copy of a replicated volume, and no other node that is up has an up-to-date copy. */
 int copy_safety_check_wipe(const struct volume_locate_reply *list, const char *const *nodes,
                            size_t n, struct err *err);
 

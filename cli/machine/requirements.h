@@ -12,32 +12,29 @@
 
 #define MINIMAL_HELP "skip packages for sites, builds, backups, replicated volumes and wireguard-go"
 
-/* What narrows the optional packages. A witness gets only wireguard-go in any case. */
+/* Selects the optional packages to install. A witness (a node that only votes) never gets more than wireguard-go. */
 struct package_choice {
-    bool minimal;  /* none at all */
-    bool restores; /* those for backups, even with @minimal */
-    bool bundled;  /* only those that a bundle has */
+    bool minimal;  /* install no optional packages */
+    bool restores; /* install the packages for backups, even with @minimal */
+    bool bundled;  /* install only the packages that an offline bundle contains */
 };
 
-/* Install the optional packages of @choice that @m lacks. One that cannot be had is only a note of
- * @m. The machine remembers @choice->minimal, which the next probe reports. */
+/* Install the optional packages that @choice selects and @m lacks. A package that is unavailable only adds a line to m->notes. The machine remembers @choice->minimal, which later shows in m->facts.minimal. */
 int requirements_install(struct machine *m, const struct package_choice *choice, struct err *err);
 
-/* Return the names of those packages, separated by spaces. It is "" if there are none, or if the
- * machine does not answer. The caller frees it. */
+/* Return the names of the optional packages that @choice selects and @m lacks, separated by spaces. Returns "" if none is missing or the machine does not answer. The caller frees the string. */
 char *requirements_missing(struct machine *m, const struct package_choice *choice);
 
+/* When 'machine check' runs, which decides the checks that count. */
 enum check_occasion {
-    CHECK_BEFORE_INSTALL, /* what the installation cannot change */
-    CHECK_AFTER_INSTALL,  /* the rest: the versions of programs, and the trial */
-    CHECK_DRY_RUN,        /* both, but a trial may fail for lack of what would be installed */
-    CHECK_NODE,           /* a node that is in service; no finding is a failure */
+    CHECK_BEFORE_INSTALL, /* only the checks that installing cannot fix */
+    /* only the other checks: program versions, and running a test container */
+    CHECK_AFTER_INSTALL,
+    CHECK_DRY_RUN,        /* all checks, but those of CHECK_AFTER_INSTALL only give notes */
+    CHECK_NODE,           /* for a running node: failed checks only give notes */
 };
 
-/* Run 'machine check' with the staged binaries, or else with the installed ones. Fails with the
- * first requirement that is not met on this @occasion; other findings become notes of @m. With
- * @opens_firewall, ports that the caller is going to open are no finding. @out, which may be NULL,
- * gets a line "REASON/RESULT=WHAT: TEXT" for each check. */
+/* Run 'machine check' on @m with the uploaded binaries, or else with the installed binaries. Fails with the first unmet requirement that counts on this @occasion; other problems are added to m->notes. If @opens_firewall is true, blocked ports that the caller is going to open get no note. A line "REASON/RESULT=WHAT: TEXT" for each check is appended to @out, which may be NULL. */
 int requirements_check(struct machine *m, enum check_occasion occasion, bool opens_firewall,
                        struct buf *out, struct err *err);
 

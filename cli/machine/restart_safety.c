@@ -45,7 +45,7 @@ static int is_up(struct machine *m, const void *arg, struct err *err)
         str_equal(node.version, m->facts.version))
         return 0;
     return err_set(err, ERR_TIMEOUT,
-                   "the cluster reports it as %s, %s, version %s; see 'wherry why %s'", node.status,
+                   "the node is not ready: the cluster reports it as %s, %s, version %s; see 'wherry why %s'", node.status,
                    node.role, node.version, m->name);
 }
 
@@ -94,7 +94,7 @@ static int all_is_well(struct machine *m, const void *arg, struct err *err)
             const struct service_info *was = &before->services[k];
             bool sick = s->healthy < was->healthy && s->healthy < s->replicas;
             if (was->id == s->id && is_well(was) && (!is_well(s) || sick))
-                return err_set(err, ERR_FAILED, "%s was healthy and is now %s%s%s", s->name,
+                return err_set(err, ERR_FAILED, "service %s was healthy and is now %s%s%s", s->name,
                                is_well(s) ? "unhealthy" : s->state,
                                *str_or_empty(s->message) ? ": " : "", str_or_empty(s->message));
         }
@@ -168,7 +168,7 @@ static int has_settled(struct machine *m, const void *arg, struct err *err)
         if (t->id == old->id && str_equal(t->state, "running") &&
             (*str_or_empty(t->moves_to) || !str_equal(t->desired, "run")))
             return err_set(err, ERR_TIMEOUT,
-                           "%s has not moved yet; use --no-drain to leave such tasks in place",
+                           "task %s has not moved to another node yet; use --no-drain to leave such tasks in place",
                            t->name);
     }
     return 0;

@@ -2,14 +2,9 @@
 /*
  * upgrade_task_hold - keep tasks on the nodes that have their data during an upgrade.
  *
- * A daemon that takes a few seconds to restart counts as down, and its tasks fail over without
- * their anonymous volumes. So the cluster is told to hold the node for a limited time. It ends that
- * hold by itself if this process is gone.
+ * A node whose daemon takes a few seconds to restart counts as down, and its tasks (containers) fail over to other nodes without their anonymous volumes. So the cluster is told to "hold" the node, which turns off failover for its tasks for a limited time. The hold expires by itself if this process dies.
  *
- * Released versions have no such hold. Where they would not wait for the node, the other nodes are
- * paused instead, and below feature level 10 rebalancing is turned off. Only this process can undo
- * that, so SIGINT, SIGTERM and SIGHUP are put off from task_hold_begin() to task_hold_end().
- * Main thread.
+ * Older releases do not support holds. If such a cluster would not wait for the node, the other nodes are paused instead, so that they accept no tasks. Below feature level 10 (the version of the features that all nodes support), rebalancing is also turned off. Only this process can undo these changes, so SIGINT, SIGTERM and SIGHUP are deferred from task_hold_begin() to task_hold_end(). Main thread.
  *
  * Call task_hold_begin() first and task_hold_end() last. In between, put task_hold_node() and
  * task_hold_release_node() around the restart of each node.
@@ -23,12 +18,12 @@
 
 struct task_hold {
     struct cli *cli;
-    int64_t level;
-    int64_t extra_ms; /* that a restart may take besides the timeouts of its steps */
-    char *held;       /* the node that the cluster holds; borrowed */
+    int64_t level; /* the cluster's feature level */
+    int64_t extra_ms; /* time added to each hold, beyond the timeouts of the restart's steps */
+    char *held;       /* the name of the held node, or NULL; borrowed */
     bool pauses_own;  /* task_hold_pause() is in effect */
-    bool stopped_rebalancing;
-    char **paused;
+    bool stopped_rebalancing; /* task_hold_end() must turn rebalancing back on */
+    char **paused; /* the other nodes that were paused instead of a hold */
     size_t paused_n;
     struct sigaction old_actions[3];
 };
@@ -37,23 +32,22 @@ struct task_hold {
  * even after a failure. */
 int task_hold_begin(struct task_hold *hold, struct cli *cli, int64_t extra_ms, struct err *err);
 
-/* Keep the data of @m from failing over during its restart or @reboot. The hold of another
- * node is released first. */
+/* Keep the tasks of @m from failing over without their data while its daemon restarts or, if @reboot is true, while it reboots. If another node is held, that hold is released first. */
 int task_hold_node(struct task_hold *hold, struct machine *m, bool reboot, struct err *err);
 
-/* Keep new tasks off @m. */
+/* Pause @m, so that it gets no new tasks. */
 int task_hold_pause(struct task_hold *hold, struct machine *m, struct err *err);
 
-/* Undo task_hold_pause() alone, or warn. */
+/* Undo task_hold_pause(), but keep the hold. Prints a warning if that fails. */
 void task_hold_unpause(struct task_hold *hold, struct machine *m);
 
-/* Undo task_hold_node(), or warn. */
+/* Undo task_hold_node(). Prints a warning if that fails. */
 void task_hold_release_node(struct task_hold *hold);
 
-/* True when one of the signals has arrived. It takes effect in task_hold_end(). */
+/* Return true if a deferred signal has arrived. task_hold_end() raises the signal again. */
 bool task_hold_is_interrupted(void);
 
-/* Restore all settings, or warn with the command that does. */
+/* Release the hold, and restore the cluster's settings and the signal handlers. If a setting cannot be restored, prints a warning with the command that restores it. */
 void task_hold_end(struct task_hold *hold);
 
 #endif

@@ -109,7 +109,7 @@ static int compare_on(struct local_mounts *b, struct source *s, const char *node
     /* The files would be replaced unseen when that node returns. */
     if (b->options.keep_changed && cli_may_retry(rv) && *str_or_empty(s->known->home))
         return err_set(err, ERR_UNAVAILABLE,
-                       "%.40s: cannot compare it with its volume on %.63s: %.90s", s->name, node,
+                       "cannot compare %.40s with its volume on %.63s: %.90s", s->name, node,
                        why.msg);
     if (rv == 0 && reply.conflicts.first_n > 0)
         add_danger(b, NULL, REASON_FILE_CONFLICT,

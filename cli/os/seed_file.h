@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * seed_file - wherry.conf, the settings of a machine that boots the OS image.
+ * seed_file - read and write wherry.conf (the "seed"), which has the settings of a machine that boots Wherry's OS image.
  *
  * The file has lines of KEY=VALUE, and people edit it with any editor: UTF-16, a byte order mark,
  * CR LF, blanks, quotes around a value and the case of a key make no difference. A '#' after a
@@ -21,42 +21,40 @@ enum {
 
 enum seed_key {
     SEED_NAME,
-    SEED_ADDRESS, /* with its prefix length; none: DHCP */
+    SEED_ADDRESS, /* with a prefix length; if it is not set, DHCP is used */
     SEED_GATEWAY,
     SEED_INTERFACE, /* a name or a MAC address */
     SEED_DNS,
     SEED_NTP,
     SEED_SSH_KEY,
-    SEED_OPTIONS, /* of the daemon */
-    SEED_INIT,    /* "yes", or none */
-    SEED_JOIN,
-    SEED_TOKEN,
-    SEED_REPLACE, /* "yes", or none */
-    SEED_KEYS,
+    SEED_OPTIONS, /* command-line options for the daemon */
+    SEED_INIT,    /* "yes" to create a new cluster, or not set */
+    SEED_JOIN,    /* addresses of nodes of the cluster to join */
+    SEED_TOKEN,   /* the join token */
+    SEED_REPLACE, /* "yes" to replace a node of the same name that is down, or not set */
+    SEED_KEYS,    /* the number of keys */
 };
 
-/* Zeroed, it is an empty file. */
+/* The parsed file. A zeroed struct stands for an empty file. */
 struct seed_file {
-    char *values[SEED_KEYS]; /* NULL: not set. A list has a line for each item */
+    char *values[SEED_KEYS]; /* NULL if the key is not set. A list has one item per line. */
 };
 
 /* Free the values, and wipe the token. */
 void seed_file_release(struct seed_file *seed);
 #define cleanup_seed_file __attribute__((cleanup(seed_file_release)))
 
-/* Set @key, or add to it if it is a list. A NULL or empty @value does nothing. ERR_INVALID says
- * what is expected, and never quotes a secret. */
+/* Set @key to @value, or append @value if the key takes a list. A NULL or empty @value does nothing. An invalid value gives ERR_INVALID, with a message that says what is expected and never quotes a secret. */
 int seed_file_set(struct seed_file *seed, enum seed_key key, const char *value, struct err *err);
 
-/* ERR_INVALID if the settings do not fit together. */
+/* Fail with ERR_INVALID if the settings do not fit together, such as an ADDRESS without a GATEWAY. */
 int seed_file_check(const struct seed_file *seed, struct err *err);
 
-/* Read and check @len bytes into the empty @seed, which the caller releases, also on failure.
- * Errors begin with @name and the line. */
+/* Parse and check the @len bytes at @text, and fill the zeroed @seed. The caller releases @seed, even after a failure. Error messages begin with the file name @name and the line number. */
 int seed_file_parse(const char *name, const char *text, size_t len, struct seed_file *seed,
                     struct err *err);
 
-/* Append the file. */
+/* Append @seed to @out in the format of wherry.conf. */
 void seed_file_format(const struct seed_file *seed, struct buf *out);
 
 /* Append the network settings as a .network file of systemd-networkd. */

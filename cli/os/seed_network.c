@@ -37,7 +37,7 @@ static int check_address(const char *text, struct err *err)
     const struct in6_addr last = netprefix_last(&network);
     if (netip_equal(&own.address, &network.address) || netip_equal(&own.address, &last))
         return err_set(err, ERR_INVALID,
-                       "%s is a network or broadcast address: give --address the machine's own",
+                       "%s is a network or broadcast address: set --address to the machine's own address",
                        text);
     return 0;
 }
@@ -46,7 +46,7 @@ static int check_gateway(const struct seed_file *seed, const char *text, struct 
 {
     if (seed_network_has(seed, text))
         return err_set(err, ERR_INVALID,
-                       "the gateway %s is the machine's own address: give --gateway the router's",
+                       "the gateway %s is the machine's own address: set --gateway to the router's address",
                        text);
     /* Router advertisements can supply an IPv6 address, but DHCP is off. */
     if (!strchr(text, ':') && !has_ipv4(seed))
@@ -65,7 +65,7 @@ static int check_join(const char *text, struct err *err)
         (is_ip && (str_starts(host, "127.") || IN6_IS_ADDR_LOOPBACK(&ip))))
         return err_set(
             err, ERR_INVALID,
-            "--join %.60s would be the new machine itself: use a node's address in the network",
+            "cannot join %.60s, which would be the new machine itself: set --join to the network address of an existing node",
             text);
     return 0;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * seed_network - find addresses that are well formed, but would leave a machine unreachable.
+ * seed_network - check a new machine's settings (seed_file.h) for addresses that are well formed, but would leave the machine unreachable.
  *
- * A node has no login at its console, so such a typo takes a visit to the machine to fix. Only
+ * A node has no login at its console, so fixing such a typo requires physical access to the machine. Only
  * 'wherry machine os seed' checks this: a node must keep accepting the settings that it has booted
  * with. Pure.
  */
@@ -14,10 +14,10 @@
 struct err;
 struct seed_file;
 
-/* ERR_INVALID if ADDRESS, GATEWAY or JOIN cannot work. */
+/* Fail with ERR_INVALID if the ADDRESS, GATEWAY or JOIN setting of @seed cannot work. */
 int seed_network_check(const struct seed_file *seed, struct err *err);
 
-/* True if @address, which may have a port or be NULL, is one of the static addresses. */
+/* Return true if @address is one of the static addresses in @seed. @address may have a port, and may be NULL. */
 bool seed_network_has(const struct seed_file *seed, const char *address);
 
 #endif

@@ -147,7 +147,7 @@ static void list_projected(struct listing *l, const struct yaml *source)
             list_data(l, secret, true, "name");
         list_downward(l, kube_map(k, item, "downwardAPI"));
         if (token)
-            kube_warn(k, token, "is left out: there is no API server that could issue a token");
+            kube_warn(k, token, "the token is not mounted: there is no Kubernetes API server to issue it");
         l->incomplete |= token != NULL;
     }
 }
@@ -208,7 +208,7 @@ void mount_files(const struct kube_mount *m, const char *kind, const struct yaml
     else
         list_data(&l, source, false, "name");
     if (*m->subpath && l.files_n == 0 && !l.incomplete)
-        kube_warn(k, m->at, "is left out: volume '%.63s' has no file '%.100s'", m->name,
+        kube_warn(k, m->at, "this mount is skipped: volume '%.63s' has no file '%.100s'", m->name,
                   m->subpath);
     if (!*m->subpath || (l.files_n > 0 && *l.files[0].path)) {
         struct kube_mount folder = *m;

@@ -57,7 +57,7 @@ static void constrain(struct workload *w, const struct yaml *at, const char *key
     if (is_label(key, "kubernetes.io/os")) {
         if (str_equal(value, "linux") != equal)
             kube_error(k, at,
-                       "the pod does not run on Linux, and all nodes do, so no node can run it");
+                       "no node can run the pod: it requires an operating system other than Linux");
         return;
     }
     if (is_role(key)) {
@@ -65,7 +65,7 @@ static void constrain(struct workload *w, const struct yaml *at, const char *key
         return;
     }
     if (!*value && equal)
-        kube_warn(k, at, "a label cannot be empty here; give the nodes the label %.100s=true", key);
+        kube_warn(k, at, "Wherry cannot select nodes by an empty label value; give the nodes the label %.100s=true", key);
     const char *text = kube_printf(k, "%s %s %.255s", constraint_key(k, key),
                                    equal ? "==" : "!=", *value ? value : "true");
     add_to(k, w->pod->service, at, text);
@@ -89,7 +89,7 @@ static void require_one_of(struct workload *w, const char *key, const struct yam
     if (values->n > 1 && !os && !is_role(key))
         kube_warn(k, values,
                   "only the first value is used, so the pod runs where %.100s is %.64s; to allow "
-                  "more nodes, give them one label and select that",
+                  "more nodes, give them a common label and select that label",
                   key, first);
     constrain(w, values, key, true, first);
 }
@@ -103,7 +103,7 @@ static void require_presence(struct workload *w, const struct yaml *at, const ch
     if (!is_role(key))
         kube_warn(
             w->k, at,
-            "counts only nodes with the label %.100s=true as having it; other values do not match",
+            "Wherry tests for the label %.100s=true instead; a node with another value counts as not having the label",
             key);
     constrain(w, at, key, present, "true");
 }
@@ -123,7 +123,7 @@ static void translate_expression(struct workload *w, const struct yaml *expressi
         if (kube_count(values) > 0)
             require_one_of(w, key, values);
         else
-            kube_error(k, expression, "requires values");
+            kube_error(k, expression, "the operator In requires at least one entry in 'values'");
         break;
     case MATCH_NOT_IN:
         for (size_t i = 0; i < kube_count(values); i++)

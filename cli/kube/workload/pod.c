@@ -70,8 +70,7 @@ static void add_container(struct workload *w, const struct yaml *spec, enum cont
     struct kube *k = w->k;
     if (role == ROLE_SIDECAR && w->mode == WORKLOAD_JOB) {
         kube_error(k, spec,
-                   "a job can run only one container at a time; make this one an init container, "
-                   "or a Deployment");
+                   "a job can run only one container at a time; make this container an init container, or move it to a Deployment");
         kube_accept(k, spec, "");
         return;
     }
@@ -111,7 +110,7 @@ static void add_containers(struct workload *w)
     const struct yaml *list = workload_list(k, w->pod->spec, "containers", POD_CONTAINERS_MAX);
     const struct yaml *main = choose_main(w, list);
     if (!main) {
-        kube_error(k, w->pod->spec, "requires containers");
+        kube_error(k, w->pod->spec, "a pod requires at least one container");
         return;
     }
     w->containers = kube_own(k, mem_alloc(2, POD_CONTAINERS_MAX * sizeof(struct kube_container *)));

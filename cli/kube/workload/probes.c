@@ -74,7 +74,7 @@ static void translate_command(struct kube_container *c, const struct yaml *exec,
     const struct yaml *words = workload_list(k, exec, "command", WORDS_MAX);
     struct yaml *list = kube_put_list(k, to, "command", exec);
     if (kube_count(words) == 0)
-        kube_error(k, exec, "requires a command");
+        kube_error(k, exec, "an exec action requires a command");
     for (size_t i = 0; i < kube_count(words); i++) {
         const struct yaml *word = words->items[i];
         const char *text = str_or_empty(kube_text(k, word, ""));

@@ -135,7 +135,7 @@ static const char *expand(struct kube_container *c, const struct yaml *at, const
         return "";
     const bool fits = template_expand(&out, text, lookup, c, VALUE_BYTES_MAX);
     if (!fits)
-        kube_error(c->k, at, "is too long with its variables (limit %d KiB)",
+        kube_error(c->k, at, "is too long after its variables are expanded (limit %d KiB)",
                    VALUE_BYTES_MAX >> 10);
     return charge(c, at, out.len) && fits ? kube_own(c->k, buf_take(&out)) : "";
 }

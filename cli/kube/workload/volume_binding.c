@@ -86,8 +86,7 @@ static void bind_fitting(struct workloads *all, struct claim *claim)
                    any_n);
     else if (rival)
         kube_error(k, claim->object->root,
-                   "PersistentVolume %.100s fits both this claim and %.100s; name it in the "
-                   "spec.volumeName of one",
+                   "PersistentVolume %.100s fits both this claim and %.100s; name it in the spec.volumeName of one of the claims",
                    chosen->name, rival->name);
     claim->bound = chosen;
 }
@@ -104,7 +103,7 @@ static void bind_reserved(struct kube *k, struct claim *claim)
     if (*wanted && !str_starts(wanted, "pvc-")) /* as provisioners name theirs */
         kube_warn(k, at,
                   "PersistentVolume %.100s is not in the input, so the claim gets a volume of its "
-                  "own, which starts empty; add it to use its data",
+                  "own, which starts empty; add the PersistentVolume to use its data",
                   wanted);
 }
 

@@ -38,8 +38,7 @@ static void check_class(struct workloads *all, const struct yaml *spec)
     } else if (!all->told_of_copies) {
         all->told_of_copies = true;
         kube_warn(k, kube_get(k, spec, "storageClassName"),
-                  "is ignored: a volume is on one node, unless you run 'wherry cluster set "
-                  "copies=2' first, which does not apply to volumeClaimTemplates");
+                  "is ignored: the volume is not replicated unless you first run 'wherry cluster set copies=2'; volumeClaimTemplates are never replicated");
     }
 }
 
@@ -52,7 +51,7 @@ static void check_spec(struct workloads *all, const struct yaml *spec, bool boun
         data = kube_get(k, spec, "dataSourceRef");
     if (!kube_is_empty(data))
         kube_error(k, data,
-                   "the volume would start empty; remove this field, and bring the data with "
+                   "is not supported, so the volume would start empty; remove this field, and copy the data in with "
                    "'wherry volume import'");
     if (str_equal(kube_text(k, spec, "volumeMode"), "Block"))
         kube_error(k, kube_get(k, spec, "volumeMode"), "raw block volumes are not supported");
@@ -160,8 +159,7 @@ static bool mount_bound(struct kube_mount *m, const struct claim *claim, const c
     if (!nfs) {
         if (!claim->used)
             kube_error(k, csi ? csi : claim->bound->root,
-                       "only hostPath, local and nfs PersistentVolumes are supported; remove this "
-                       "one, and bring its data with 'wherry volume import'");
+                       "only hostPath, local and nfs PersistentVolumes are supported; remove this PersistentVolume, and copy its data in with 'wherry volume import'");
         return false;
     }
     const char *path = kube_required(k, nfs, csi ? "share" : "path");
@@ -185,7 +183,7 @@ void claims_mount(struct kube_mount *m, const struct yaml *source)
     if (is_of_replica(w->all, w->object->namespace, name)) {
         kube_error(k, source,
                    "'%.100s' belongs to a replica of a StatefulSet, and no other pod can "
-                   "mount it; use a claim of its own for data that they share",
+                   "mount it; use a separate claim for shared data",
                    name);
         return;
     }
@@ -221,7 +219,7 @@ void claims_report_unused(struct workloads *all)
         const struct claim *claim = all->claims[i];
         if (!claim->used && !is_of_replica(all, claim->namespace, claim->name))
             kube_warn(k, claim->object->root,
-                      "no pod of the input mounts it, so it gets no volume");
+                      "no volume is created for this claim, because no pod in the input mounts it");
     }
     KUBE_EACH (k, "PersistentVolume", volume) {
         const struct claim *claim = binding_claim_of(all, volume);

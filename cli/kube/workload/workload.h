@@ -2,10 +2,9 @@
 /*
  * workload - the types and helpers for translating Kubernetes workloads and their pods.
  *
- * A workload becomes one Compose service for its main container. Each further container becomes a
- * service in that one's network, and each init container an entry of its pre_start.
+ * A workload becomes one Compose service for its main container. Each further container becomes a service that shares the main service's network, and each init container becomes an entry in the main service's pre_start list.
  *
- * Mistakes are reported, and the translation goes on. Everything belongs to the struct kube.
+ * Mistakes are reported with kube_error(), and the translation goes on. Fields that are never marked as read get a warning at the end (kube_reader.h). All memory belongs to the struct kube.
  */
 #ifndef WHERRY_CLI_KUBE_WORKLOAD_WORKLOAD_H
 #define WHERRY_CLI_KUBE_WORKLOAD_WORKLOAD_H
@@ -19,7 +18,7 @@ enum {
     WORKLOAD_REPLICAS_MAX = 10000,
     WORKLOAD_SECONDS_MAX = INT32_MAX,
     POD_CONTAINERS_MAX = 64,
-    POD_LIST_MAX = 256, /* volumes, mounts, files, ports and the like */
+    POD_LIST_MAX = 256, /* the most volumes, mounts, files or ports in one list */
 };
 
 enum workload_mode {
@@ -29,16 +28,16 @@ enum workload_mode {
     WORKLOAD_JOB,
 };
 
-/* All workloads of one input. */
+/* All workloads in the manifests that are translated together. */
 struct workloads {
     struct kube *k;
     struct workload **items;
     size_t items_n;
     struct claim **claims;
     size_t claims_n;
-    size_t text_bytes; /* of all variables and arguments so far */
-    bool told_of_login;
-    bool told_of_copies;
+    size_t text_bytes; /* the total size of all variables and arguments so far */
+    bool told_of_login; /* the warning about imagePullSecrets was given */
+    bool told_of_copies; /* the warning about replicated storage classes was given */
 };
 
 struct workload {
@@ -46,17 +45,17 @@ struct workload {
     struct workloads *all;
     const struct kube_object *object;
     enum workload_mode mode;
-    const struct yaml *spec;            /* its own; of a CronJob, that of its jobs */
-    const struct yaml *metadata;        /* of its pods, or NULL */
-    const struct yaml *claim_templates; /* of a StatefulSet, or NULL */
+    const struct yaml *spec;            /* the workload's spec; for a CronJob, its jobs' spec */
+    const struct yaml *metadata;        /* the pod template's metadata, or NULL */
+    const struct yaml *claim_templates; /* a StatefulSet's volumeClaimTemplates, or NULL */
     struct kube_pod *pod;
-    struct kube_container *main; /* NULL: the pod has no container, which was reported */
+    struct kube_container *main; /* NULL if the pod has no container, which is an error */
     struct kube_container **containers;
     size_t containers_n;
-    int64_t fs_group; /* -1: none */
+    int64_t fs_group; /* the pod's fsGroup, or -1 */
     bool indexed;     /* a Job whose pods are told their index */
-    bool exclusive;   /* an old task must stop before its replacement starts */
-    /* A claim that it writes to and that allows one writer, and whether a file server has it. */
+    bool exclusive;   /* an old pod must stop before its replacement starts */
+    /* @sole_writer is a single-writer claim that the workload writes to, or NULL. @sole_writer_remote is true if such a claim is on a file server. */
     const struct yaml *sole_writer;
     bool sole_writer_remote;
 };
@@ -74,42 +73,42 @@ struct kube_container {
     const char *name;
     const struct yaml *spec;
     struct yaml *service; /* its Compose service, or its entry of pre_start */
-    struct yaml *options; /* the same, but for an init container that entry's x-wherry */
+    /* Where its options go: @service, or for an init container the x-wherry mapping in @service. */
+    struct yaml *options;
     struct variables *variables;
-    const char *service_name; /* of a sidecar */
-    bool is_early;            /* a sidecar among the init containers */
-    bool expands;             /* it has a value that only its node knows */
-    size_t files_n;
+    const char *service_name; /* the name of a sidecar's Compose service */
+    bool is_early;            /* it is a sidecar that is listed in initContainers */
+    bool expands;             /* it has a "$(NAME)" that the node must replace */
+    size_t files_n; /* the number of files mounted from ConfigMaps, Secrets and the downward API */
 };
 
 /* --- field_helpers.c ----------------------------------------------------------------------- */
 
-/* As kube_list(). A list of more than @max items is reported, and counts as missing. */
+/* Like kube_list(), but a list of more than @max items is reported as an error and treated as missing. */
 const struct yaml *workload_list(struct kube *k, const struct yaml *node, const char *path,
                                  size_t max);
 
-/* Item @i of @list if it is a mapping. Anything else but null is reported. */
+/* Return item @i of @list if it is a mapping, or else NULL. An item that is neither a mapping nor null is reported as an error. */
 const struct yaml *workload_item(struct kube *k, const struct yaml *list, size_t i);
 
-/* The mapping in @list whose name is @name, or NULL. Nothing counts as read. */
+/* Return the mapping in @list whose name is @name, or NULL. Marks nothing as read. */
 const struct yaml *workload_named(const struct yaml *list, const char *name);
 
-/* The text of the scalar at @key of @map, or NULL. It does not count as read. */
+/* Return the text of the scalar at @key of @map, or NULL. Does not mark the scalar as read. */
 const char *workload_peek(const struct yaml *map, const char *key);
 
-/* As kube_no_effect(), but silent if the value is @usual, which the API server fills in. */
+/* Add the field at @path to the warning about fields without effect, unless its value is @usual, the default that the Kubernetes API server fills in. */
 void workload_no_effect_unless(struct kube *k, const struct yaml *node, const char *path,
                                const char *usual);
 
-/* Set @path below @map, as kube_put_text() does, to a duration of @seconds, but at most a year. */
+/* Set @path below @map to a duration of @seconds, capped at a year. The other arguments are as for kube_put_text(). */
 void workload_put_seconds(struct kube *k, struct yaml *map, const char *path, const struct yaml *at,
                           int64_t seconds);
 
 /* Return @bytes as Compose writes a size, such as "512m". The text belongs to @k. */
 const char *workload_size(struct kube *k, int64_t bytes);
 
-/* The quantity @node, such as "1.5Gi" or "250m", in thousandths. 0 if it is missing or invalid,
- * which is reported. */
+/* Return the quantity in @node, such as "1.5Gi" or "250m", in thousandths. Returns 0 if the quantity is missing or invalid. An invalid quantity is reported as an error. */
 int64_t workload_quantity(struct kube *k, const struct yaml *node);
 
 /* --- the workload ---------------------------------------------------------------------------- */
@@ -119,12 +118,11 @@ int64_t workload_quantity(struct kube *k, const struct yaml *node);
 void controller_read_count(struct workload *w);
 void controller_translate(struct workload *w);
 
-/* jobs.c: the same for a Job, a CronJob, or a Pod that runs to completion. */
+/* jobs.c: for a Job, a CronJob, or a Pod that runs to completion, call these two functions instead of controller_read_count() and controller_translate(). */
 void job_read_count(struct workload *w);
 void job_translate(struct workload *w);
 
-/* Translate Helm's hooks. The other workloads also get the pre-install hooks as depends_on, which
- * is all the order that a cluster with nodes of release 0.10.0 knows. */
+/* Translate Helm's hooks. The pre-install hooks are also added to the depends_on of the other workloads, because nodes of release 0.10.0 support no other way of ordering. */
 void jobs_order_hooks(struct workloads *all);
 
 /* autoscaler.c: apply the HorizontalPodAutoscaler @object to its workload. */
@@ -140,27 +138,27 @@ void pod_translate(struct workload *w);
 void pod_read_ports(struct kube_container *c);
 void pod_translate_network(struct workload *w);
 
-/* placement.c: the pod's node selector and affinities. */
+/* placement.c: translate the pod's node selector and affinities. */
 void placement_translate(struct workload *w);
 
-/* Restrict @w to the nodes that a node @selector (nodeSelectorTerms), which may be NULL, allows. */
+/* Restrict @w to the nodes that match @selector, a mapping with nodeSelectorTerms. @selector may be NULL. */
 void placement_require(struct workload *w, const struct yaml *selector);
 
 /* --- a container ----------------------------------------------------------------------------- */
 
-/* probes.c: its probes and lifecycle hooks. */
+/* probes.c: translate the container's probes and lifecycle hooks. */
 void probes_translate(struct kube_container *c);
 
-/* resources.c: its limits, requests and devices. */
+/* resources.c: translate the container's limits, requests and devices. */
 void resources_translate(struct kube_container *c);
 
-/* The limit of @resource ("cpu") in the @container's spec, in thousandths; 0: none. */
+/* Return the limit of @resource ("cpu") in the container spec @container, in thousandths, or 0 if there is no limit. */
 int64_t resources_limit(struct kube *k, const struct yaml *container, const char *resource);
 
-/* The same for its request, which equals the limit if it is missing. */
+/* Return the request of @resource in @container, in thousandths. A missing request equals the limit. */
 int64_t resources_request(struct kube *k, const struct yaml *container, const char *resource);
 
-/* security.c: its security context, over the pod's. */
+/* security.c: translate the container's security context, which overrides the pod's. */
 void security_translate(struct kube_container *c);
 
 #endif
