@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * base - what nearly every source file uses: memory and strings, growing buffers, errors, scoped
- * release, and the C library's headers that go with them.
+ * base - include the headers that nearly every source file needs: memory and strings, growing buffers, errors, cleanup at the end of a scope, and the related C library headers.
  *
- * For .c files. A header includes or declares just what it needs.
+ * Include this only from .c files. A header includes or declares just what it needs.
  */
 #ifndef WHERRY_BASE_BASE_H
 #define WHERRY_BASE_BASE_H

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * legacy_errors - reasons for the messages of releases 0.8.0 and 0.9.0, which have none.
+ * legacy_errors - derive a reason (a machine-readable cause, base/reason.h) from the text of a message. Releases 0.8.0 and 0.9.0 send messages without reasons.
  *
- * This is the only place that matches the text of Wherry's own messages. It serves replies of those
- * releases, and rows stored below feature level 10. The patterns are the released texts: never
+ * This is the only place that matches the text of Wherry's own messages. It is used for replies from those releases, and for rows that were stored while the cluster's feature level (the version of behavior that all nodes have agreed on) was below 10. The patterns are the released texts: never
  * reword them. Results are values of enum reason. Pure functions; any thread.
  */
 #ifndef WHERRY_BASE_LEGACY_ERRORS_H
@@ -16,20 +15,19 @@ struct err;
 /* Fill in the reason and object of @err from its code and message, if they are recognized. */
 void legacy_error_classify(struct err *err);
 
-/* The reason of a task: the one called @reason or, if that is NULL or "", the one that its
- * @message implies. */
+/* Return the reason for a task's state. If the name @reason is given, it is parsed. If it is NULL or "", the reason is derived from @message. */
 int legacy_task_reason(const char *reason, const char *message);
 
-/* The same for a slot that has no task yet. */
+/* Like legacy_task_reason(), for a slot (one replica of a service) that has no task yet. */
 int legacy_task_slot_reason(const char *reason, const char *message);
 
-/* The same for a finding of `wherry status`, or a stored alert, of @kind with @text. */
+/* Like legacy_task_reason(), for a finding of `wherry status` or a stored alert. The reason is derived from @kind and @text. */
 int legacy_finding_reason(const char *reason, const char *kind, const char *text);
 
-/* The same for a @line of `wherry machine check`, in the form "WHAT: TEXT", that is not "ok". */
+/* Like legacy_task_reason(), for a check of `wherry machine check` that did not pass. @line has the form "WHAT: TEXT". */
 int legacy_host_check_reason(const char *reason, const char *line);
 
-/* How many leading bytes of @text identify an alert that was stored without a reason. */
+/* Return how many leading bytes of @text identify an alert that was stored without a reason. */
 size_t legacy_alert_key_length(const char *text);
 
 #endif

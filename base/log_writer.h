@@ -11,8 +11,7 @@
 #include <stddef.h>
 
 /* Queue a copy of @line and wait briefly until it is written, so that a crash does not lose it.
- * While stderr is blocked this returns at once, and drops what does not fit into 1 MiB. False: no
- * thread could be started, and nothing was queued. */
+ * While stderr is blocked this returns at once, and drops lines that do not fit into the 1 MiB queue. Returns false, and queues nothing, if the thread could not be started. */
 bool log_writer_write(const char *line, size_t len);
 
 #endif

@@ -295,19 +295,19 @@ enum reason {
     REASON_COUNT
 };
 
-/* The stable name of @reason ("no_such_service"); "" for REASON_NONE. */
+/* Return the stable name of @reason, such as "no_such_service", or "" for REASON_NONE. */
 const char *reason_name(int reason);
 
-/* The reason called @name; REASON_NONE for NULL, "" and names that this build does not know. */
+/* Return the reason called @name. Returns REASON_NONE for NULL, "" and names that this build does not know. */
 int reason_parse(const char *name);
 
-/* The reason of the failure @err: its own, or else the generic one of its code. */
+/* Return the reason of @err. If none is set, return the generic reason for its error code. */
 int reason_of_err(const struct err *err);
 
-/* The reason of a task whose container failed to start with @err. */
+/* Return the reason to record for a task whose container failed to start with @err. */
 int reason_of_failed_start(const struct err *err);
 
-/* True for every result of reason_of_failed_start(). */
+/* Return true if @reason is one that reason_of_failed_start() can return. */
 bool reason_is_failed_start(int reason);
 
 /* True when a command that failed to start for @reason gets exit status 127 rather than 126. */
@@ -315,11 +315,11 @@ bool reason_is_missing_command(int reason);
 
 /* Set @err (may be NULL) to an error that another process sent: the wire number of its code, its
  * message, and the names of its reason and object. The strings may be NULL. Releases 0.8.0 and
- * 0.9.0 send no reason; it is then recovered from the message. Returns the code, always < 0. */
+ * 0.9.0 send no reason, so the reason is derived from their message. Returns the code, always < 0. */
 int err_from_peer(struct err *err, int64_t number, const char *message, const char *reason,
                   const char *object);
 
-/* Append @err as one line: {"error": {"code": ..., "message": ..., "reason": ..., "object": ...}}.
+/* Append @err to @out as one line of JSON: {"error": {"code": ..., "message": ..., "reason": ..., "object": ...}}.
  */
 void err_put_json(const struct err *err, struct buf *out);
 

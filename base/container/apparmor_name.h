@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * apparmor_name - the names of AppArmor profiles that have a meaning of their own. Pure.
+ * apparmor_name - the names of AppArmor profiles that Wherry treats specially. Pure functions.
  */
 #ifndef WHERRY_BASE_CONTAINER_APPARMOR_NAME_H
 #define WHERRY_BASE_CONTAINER_APPARMOR_NAME_H

@@ -240,7 +240,7 @@ static int lacks(const struct device_inventory *inventory, const char *what, str
 {
     if (inventory->cdi_errors_n > 0)
         return err_set_reason(err, ERR_UNAVAILABLE, REASON_DEVICE_UNAVAILABLE, what,
-                              "has no %s, but an invalid CDI file: %s", what,
+                              "has no %s, possibly because a CDI file is invalid: %s", what,
                               str_or_empty(inventory->cdi_errors[0]));
     return err_set_reason(err, ERR_NOTFOUND, REASON_DEVICE_UNAVAILABLE, what,
                           "has no %s in its CDI files", what);

@@ -112,10 +112,10 @@ static int append(struct expansion *x, struct buf *out, const char *text, size_t
 {
     x->total_bytes += len;
     if (out->len + len >= EXPANSION_TEXT_MAX)
-        return err_set(err, ERR_TOOBIG, "a value is too long when expanded (limit %d KiB)",
+        return err_set(err, ERR_TOOBIG, "a value is too long after expanding $(NAME) (limit %d KiB)",
                        EXPANSION_TEXT_MAX >> 10);
     if (x->total_bytes > EXPANSION_TOTAL_MAX)
-        return err_set(err, ERR_TOOBIG, "the values are too long when expanded (limit %d MiB)",
+        return err_set(err, ERR_TOOBIG, "the values are too long in total after expanding $(NAME) (limit %d MiB)",
                        EXPANSION_TOTAL_MAX >> 20);
     buf_append(out, text, len);
     return 0;
@@ -127,7 +127,7 @@ static int resolve(struct expansion *x, struct entry *e, struct err *err)
     if (e->source != SOURCE_VARIABLE || e->is_done)
         return 0;
     if (x->depth == EXPANSION_DEPTH_MAX)
-        return err_set(err, ERR_TOOBIG, "references are nested too deeply (limit %d)",
+        return err_set(err, ERR_TOOBIG, "$(NAME) references are nested too deeply (limit %d)",
                        EXPANSION_DEPTH_MAX);
     x->depth++;
     e->is_open = true;

@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * variable_expansion - $(NAME) in a container's variables and arguments, with the syntax of
+ * variable_expansion - expand $(NAME) in a container's variables and arguments, with the syntax of
  * Kubernetes.
  *
- * "$$" is one "$", and a reference to an unknown name stays as it is. A name is looked up in the
- * facts, then in the variables, then in the secrets. Only variables are expanded in turn, in any
- * order, and a variable does not count while its own value is being expanded.
+ * "$$" is one "$", and a reference to an unknown name stays as it is. A name is looked up first in the facts (what a task can learn about itself, such as $(task.address)), then in the variables, then in the secrets. Only the values of variables are expanded recursively, and they may be defined in any order. While a variable's own value is being expanded, lookups skip that variable.
  *
- * Pure; any thread, but one at a time for each struct expansion.
- *
- * Facts are what a task can learn about itself, such as $(task.address).
+ * Pure functions. Any thread may use a struct expansion, but only one thread at a time.
  */
 #ifndef WHERRY_BASE_CONTAINER_VARIABLE_EXPANSION_H
 #define WHERRY_BASE_CONTAINER_VARIABLE_EXPANSION_H
@@ -26,7 +22,7 @@ enum {
     EXPANSION_DEPTH_MAX = 32,
 };
 
-/* All of it is borrowed until expansion_free(). */
+/* The names that references can use. All fields are borrowed until expansion_free(). */
 struct expansion_names {
     const struct pair *facts;
     size_t facts_n;
@@ -35,17 +31,16 @@ struct expansion_names {
     const struct buf *secrets; /* "K=V", each ending in 0; or NULL */
 };
 
-/* Begin to expand texts with @names. */
+/* Create the state for expanding texts with @names. */
 struct expansion *expansion_new(const struct expansion_names *names);
 
-/* Wipe and free what it has computed. */
+/* Wipe the expanded values and free @x. */
 void expansion_free(struct expansion *x);
 
-/* Append "K=V" of names->variables[@i], expanded, to @out. ERR_TOOBIG over one of the limits; the
- * message quotes no value. After an error @x can only be freed. */
+/* Expand names->variables[@i] and append it to @out as "K=V". Fails with ERR_TOOBIG if a limit is exceeded; the message never quotes a value. After an error @x can only be freed. */
 int expansion_variable(struct expansion *x, size_t i, struct buf *out, struct err *err);
 
-/* The same for any @text. *@ret_secret says whether a secret went into it. */
+/* Expand @text and append the result to @out. *@ret_secret says whether the result contains a secret. Fails like expansion_variable(). */
 int expansion_text(struct expansion *x, const char *text, struct buf *out, bool *ret_secret,
                    struct err *err);
 

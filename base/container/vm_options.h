@@ -14,26 +14,26 @@ struct err;
 
 #define VM_RUNTIME "vm"
 
-/* Each includes the one before it. */
+/* The memory sizes of a virtual machine. Each size includes the previous one. */
 struct vm_memory {
     int64_t program_bytes; /* the container's limit in the guest */
-    int64_t guest_bytes;   /* with the guest's kernel; whole MiB */
-    int64_t host_bytes;    /* with QEMU and virtiofsd */
+    int64_t guest_bytes;   /* plus the guest's kernel; a multiple of 1 MiB */
+    int64_t host_bytes;    /* plus QEMU and virtiofsd */
 };
 
-/* The memory of a machine for a container with this limit and reservation (0: none). */
+/* Compute the virtual machine's memory from the container's memory limit and reservation. Either is 0 if it is not set. */
 struct vm_memory vm_memory_of(int64_t limit_bytes, int64_t reserved_bytes);
 
 /* True when @options ask for a virtual machine. */
 bool options_have_vm(const struct container_options *options);
 
-/* The Compose key of the first of @options that cannot work in a virtual machine, or NULL. */
+/* Return the Compose key of the first option in @options that cannot work in a virtual machine, or NULL. */
 const char *vm_refused_option(const struct container_options *options);
 
-/* True when a mount with @propagation passes later mounts on, which a guest would not see. */
+/* Return true if the mount @propagation mode is shared or slave. These modes cannot work, because a guest does not see the host's later mounts. */
 bool vm_refuses_propagation(const char *propagation);
 
-/* Set @err to ERR_UNSUPPORTED, saying why @key cannot work. Returns the code. */
+/* Set @err to ERR_UNSUPPORTED, saying why the Compose key @key cannot work in a virtual machine. Returns ERR_UNSUPPORTED. */
 int vm_refuse(const char *key, struct err *err);
 
 #endif

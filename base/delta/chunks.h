@@ -2,10 +2,10 @@
 /*
  * chunks - find what two large files share, when they are on different machines.
  *
- *     one side     chunks_list() of each window of the new file
- *     the other    the same of the old file ─► chunk_index_add();  chunk_index_match() ─► runs
+ *     old file    chunks_list() of each window ─► chunk_index_add()
+ *     new file    chunks_list() of each window ─► chunk_index_match() ─► runs
  *
- * A file is cut where its content says (a gear hash, as in FastCDC), so an insertion changes only
+ * A window is a fixed-size part of a file. Each window is cut into chunks at boundaries that depend on the content (a gear hash, as in FastCDC), so an insertion changes only
  * the chunks around it. A tar header is a chunk of its own, since a new build changes every time
  * stamp. A list has 4 bytes of size (little-endian) and 16 of SHA-256 for each chunk. Versions that
  * cut differently still interoperate, but find fewer matches. Any thread.
@@ -24,35 +24,34 @@ enum {
     CHUNKS_WORTH = 1 << 20,  /* a smaller file is sent whole */
 };
 
-/* The chunks of an old file. Begin with a zeroed one; free() @chunks. */
+/* The chunks of an old file. Start with a zeroed struct, and free() @chunks afterwards. */
 struct chunk_index {
     struct chunk *chunks;
     size_t n;
-    int64_t size; /* of the windows so far */
+    int64_t size; /* the total size of the windows added so far */
     bool sorted;
 };
 
-/* A new file as stretches of the old one and of new bytes. Begin zeroed; free() @runs. */
+/* A new file as a sequence of runs: byte ranges that either occur in the old file or are new. Start with a zeroed struct, and free() @runs afterwards. */
 struct chunk_runs {
     struct chunk_run {
-        int64_t from; /* in the old file; -1: it is not there */
+        int64_t from; /* the offset in the old file, or -1 for new bytes */
         int64_t size;
     } * runs;
     size_t n;
-    int64_t found; /* bytes that the old file has */
+    int64_t found; /* how many bytes were found in the old file */
 };
 
-/* Append the list of the window @data to @out. */
+/* Cut the window @data into chunks, and append the list of the chunks to @out. */
 void chunks_list(const void *data, size_t len, struct buf *out);
 
-/* The same with chunks of 1 KiB instead of 8, for data in which changes are scattered. */
+/* Like chunks_list(), but with chunks of about 1 KiB instead of 8 KiB, for data in which changes are scattered. */
 void chunks_list_fine(const void *data, size_t len, struct buf *out);
 
-/* Add the @list of the next window. False: it is empty or malformed, or the index is full, which
- * is at 32 MiB. What was added before stays usable. */
+/* Add the chunk @list of the old file's next window to @index. Returns false if the list is empty or malformed, or if the index would exceed 32 MiB of memory. Chunks that were added earlier stay usable. */
 bool chunk_index_add(struct chunk_index *index, const void *list, size_t len);
 
-/* Append the runs of the window with this @list. False: it is not a list of @size bytes. */
+/* Look up the chunk @list of a window of the new file in @index, and append the resulting runs to @out. Returns false if the list is malformed or its chunks do not add up to @size bytes. */
 bool chunk_index_match(struct chunk_index *index, const void *list, size_t len, int64_t size,
                        struct chunk_runs *out);
 

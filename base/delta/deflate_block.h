@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * deflate_block - the header and the Huffman codes of a block of deflate (RFC 1951), for
- * gzip_tokens. zlib does not show them. Any thread.
+ * deflate_block - read the header and the Huffman codes of a deflate block (RFC 1951). gzip_tokens.h needs them, and zlib does not expose them. Any thread.
  */
 #ifndef WHERRY_BASE_DELTA_DEFLATE_BLOCK_H
 #define WHERRY_BASE_DELTA_DEFLATE_BLOCK_H
@@ -13,7 +12,7 @@
 #include <string.h>
 
 enum {
-    DEFLATE_END = 256, /* the symbol that ends a block; those above it are lengths */
+    DEFLATE_END = 256, /* the symbol that ends a block; higher symbols are match lengths */
     DEFLATE_LENGTHS = 29,
     DEFLATE_DISTANCES = 30,
     HUFFMAN_SYMBOLS = 288,
@@ -21,29 +20,30 @@ enum {
     HUFFMAN_FAST_BITS = 10,
 };
 
-/* Bits, the lowest of each byte first. Beyond the end they are zeros. */
+/* Reads bits, starting with the lowest bit of each byte. Reading past the end gives zeros. */
 struct bit_reader {
     const unsigned char *data;
-    size_t len; /* bytes */
-    size_t at;  /* bits */
+    size_t len; /* the size of @data in bytes */
+    size_t at;  /* the read position in bits */
 };
 
 struct huffman {
     uint8_t lengths[HUFFMAN_SYMBOLS];      /* 0: the symbol has no code */
-    uint16_t codes[HUFFMAN_SYMBOLS];       /* in the order in which their bits are written */
-    uint16_t fast[1 << HUFFMAN_FAST_BITS]; /* by the next bits: symbol * 16 + length, or 0 */
-    uint16_t counts[HUFFMAN_BITS + 1];     /* of codes, by length */
-    uint16_t sorted[HUFFMAN_SYMBOLS];      /* symbols, by code */
+    uint16_t codes[HUFFMAN_SYMBOLS];       /* each symbol's code, in the stream's bit order */
+    /* Maps the next input bits to symbol * 16 + code length, or to 0 if no short code matches. */
+    uint16_t fast[1 << HUFFMAN_FAST_BITS];
+    uint16_t counts[HUFFMAN_BITS + 1];     /* the number of codes of each length */
+    uint16_t sorted[HUFFMAN_SYMBOLS];      /* the symbols, sorted by code */
 };
 
 struct deflate_block {
-    bool last;
-    bool stored;
+    bool last; /* it is the last block of the stream */
+    bool stored; /* its data is not compressed */
     unsigned stored_bytes;
-    struct huffman literals, distances; /* unless stored */
+    struct huffman literals, distances; /* not used for a stored block */
 };
 
-/* The next 57 bits at least. */
+/* Return at least the next 57 bits, without consuming them. */
 static inline uint64_t bits_peek(const struct bit_reader *r)
 {
     uint64_t word = 0;
@@ -55,7 +55,7 @@ static inline uint64_t bits_peek(const struct bit_reader *r)
     return le64toh(word) >> r->at % 8;
 }
 
-/* Take @n bits, at most 16. */
+/* Consume and return @n bits, at most 16. */
 static inline unsigned bits_take(struct bit_reader *r, unsigned n)
 {
     unsigned value = (unsigned)bits_peek(r) & ((1U << n) - 1);
@@ -63,16 +63,16 @@ static inline unsigned bits_take(struct bit_reader *r, unsigned n)
     return value;
 }
 
-/* True when more was taken than there is. */
+/* Return true if @r has read past the end of its data. */
 static inline bool bits_overrun(const struct bit_reader *r)
 {
     return r->at > r->len * 8;
 }
 
-/* Take a symbol whose code has more than HUFFMAN_FAST_BITS. -1: these bits are no code. */
+/* Decode a symbol whose code is longer than HUFFMAN_FAST_BITS. Returns -1 for an invalid code. */
 int huffman_take_long(const struct huffman *h, struct bit_reader *r);
 
-/* Take a symbol. -1: these bits are no code. */
+/* Decode the next symbol. Returns -1 for an invalid code. */
 static inline int huffman_take(const struct huffman *h, struct bit_reader *r)
 {
     unsigned entry = h->fast[bits_peek(r) & ((1U << HUFFMAN_FAST_BITS) - 1)];
@@ -80,7 +80,7 @@ static inline int huffman_take(const struct huffman *h, struct bit_reader *r)
     return entry ? (int)(entry / 16) : huffman_take_long(h, r);
 }
 
-/* Take a block's header. False: it is malformed or cut off. */
+/* Read a block's header into *@ret. Returns false if the header is malformed or truncated. */
 bool deflate_block_take(struct bit_reader *r, struct deflate_block *ret);
 
 #endif

@@ -5,21 +5,19 @@
  *
  * After a change, all later bytes of a gzip file differ, because its blocks get different
  * boundaries and Huffman codes. But the literals and matches that they encode soon become the same
- * as before. So a file is unfolded to these tokens, with the blocks' headers set apart, and
- * compared in that form (base/delta/chunks.h). Unlike recompressing, folding gives the same digest
+ * as before. So a file is converted ("unfolded") to these tokens, with the blocks' headers ("heads") stored apart, and compared in that form (base/delta/chunks.h). Unlike recompressing, converting back ("folding") restores the exact bytes,
  * whichever program wrote the file. The idea is that of Chromium's Puffin, which no distribution
  * has as a library.
  *
- * Any file unfolds: gzip streams are found wherever they are, and other bytes stay as they are. A
- * file is processed in windows. Each starts at a "place": 0 for the first, and then the one that
- * the previous window names.
+ * Any file can be unfolded: gzip streams are found wherever they are, and other bytes stay as they are. A
+ * file is processed in windows. Each window starts at a "place", an encoded position in the file. The first window starts at place 0, and each window ends with the place of the next.
  *
  *     window   tokens, heads, u32 bytes of tokens, u64 the next place            (little-endian)
  *     head     u8 kind, u16 bits, u32 bytes of tokens, the bits that come before those tokens
  *     token    a literal; FF 80 for the literal FF; FF, distance - 1 (big-endian), length - 3
  *     place    twice the position in bits, plus 1 if a deflate block begins there
  *
- * Bundles store windows, so the form must stay. Any thread.
+ * Windows are stored in offline bundles (cli/machine/offline_bundle_delta.c), so this format must not change. Any thread.
  */
 #ifndef WHERRY_BASE_DELTA_GZIP_TOKENS_H
 #define WHERRY_BASE_DELTA_GZIP_TOKENS_H
@@ -32,37 +30,35 @@ struct buf;
 
 enum {
     GZIP_TOKENS_INPUT = 2 << 20, /* bytes of a file that one window is made from, at most */
-    GZIP_TOKENS_MAX = 4 << 20,   /* bytes of a window */
-    GZIP_HEAD_BYTES = 7,         /* without its bits */
-    GZIP_TAIL_BYTES = 12,        /* of a window, after its heads */
+    GZIP_TOKENS_MAX = 4 << 20,   /* the largest size of a window, in bytes */
+    GZIP_HEAD_BYTES = 7,         /* the size of a head without its bits */
+    GZIP_TAIL_BYTES = 12,        /* the size of the fields after a window's heads */
     GZIP_ESCAPE = 0xff,
     GZIP_ESCAPED = 0x80,
 };
 
 enum gzip_head {
-    GZIP_OUTSIDE, /* no deflate: its tokens are the bytes themselves */
-    GZIP_STORED,  /* a block of literals without codes */
-    GZIP_CODED,   /* a block with the codes that its bits describe */
+    GZIP_OUTSIDE, /* data outside a deflate stream; its tokens are the bytes themselves */
+    GZIP_STORED,  /* an uncompressed deflate block */
+    GZIP_CODED,   /* a compressed deflate block; the head's bits describe its Huffman codes */
 };
 
-/* The byte of the file at which the window at @place begins. */
+/* Return the byte offset in the file at which the window at @place begins. */
 static inline int64_t gzip_place_offset(int64_t place)
 {
     return place / 16;
 }
 
-/* Make @out the window at @place. @data is the file from that place's offset on: all that is left,
- * or GZIP_TOKENS_INPUT bytes. Unless @len is 0, the next place has a greater offset. */
+/* Unfold the window that starts at @place into @out, replacing its content. @data holds the file from gzip_place_offset(@place) on: GZIP_TOKENS_INPUT bytes, or the rest of the file. Unless @len is 0, the next place has a greater offset. */
 void gzip_unfold(const void *data, size_t len, int64_t place, struct buf *out);
 
-/* The same for the file @fd. False: it cannot be read, or ends before @place. */
+/* Like gzip_unfold(), but read the data from the file @fd. Returns false if the file cannot be read, or ends before @place. */
 bool gzip_unfold_file(int fd, int64_t place, struct buf *out);
 
-/* The place after this window; negative if it is too short or too long to be one. */
+/* Return the place at which the next window starts, or a negative number if @len is not a valid size for a window. */
 int64_t gzip_next_place(const void *window, size_t len);
 
-/* Make @out the file's bytes from the offset of this window's place to that of the next. False:
- * the window is malformed. Hostile input is safe, but only a digest shows that @out is right. */
+/* Fold @window back into the original bytes, from the offset of its place to the offset of the next place, and replace the content of @out with them. Returns false if the window is malformed. Hostile input is safe, but only a digest shows that @out is right. */
 bool gzip_fold(const void *window, size_t len, struct buf *out);
 
 #endif

@@ -11,8 +11,8 @@
 
 /* Everything that decides what is in the image. Lists of pairs are sorted by key. */
 struct recipe {
-    char *dockerfile; /* its text */
-    char *context;    /* the digest of a file set */
+    char *dockerfile; /* the text of the Dockerfile */
+    char *context;    /* the digest of the build context, a file set (base/fs/fileset.h) */
     /* If false, the context has only the files that the Dockerfile names. Then a base image with
      * ONBUILD steps ends the build with ERR_CONFLICT. */
     bool whole_context;
@@ -23,14 +23,15 @@ struct recipe {
     size_t labels_n;
     struct pair *folders; /* additional contexts: a name, and the digest of a file set */
     size_t folders_n;
-    struct pair *images; /* a name in the Dockerfile, and the image that stands in for it */
+    struct pair *images; /* a name in the Dockerfile, and the image to use instead */
     size_t images_n;
-    char **platforms; /* any one of these will do; none: the builder's own */
+    char **platforms; /* build for any one of these; if empty, for the building node's platform */
     size_t platforms_n;
     char **extra_hosts; /* "NAME:ADDRESS" */
     size_t extra_hosts_n;
     bool no_network;
-    char *network FIELD(.since = 10); /* whose containers the build can reach; "": none */
+    /* The network whose containers the build can reach, or "" for none. */
+    char *network FIELD(.since = 10);
 } RECORD(recipe);
 
 struct build_secret {
@@ -38,7 +39,7 @@ struct build_secret {
     struct bytes data FIELD(.secret = true);
 } RECORD(build_secret);
 
-/* 0 is the builder's default. */
+/* Resource limits of a build. A value of 0 selects the building node's default. */
 struct build_limits {
     int64_t memory_bytes;
     int64_t disk_bytes;
@@ -47,7 +48,7 @@ struct build_limits {
 
 /* A request to build one image: its recipe, and the settings for running the build. */
 struct build_order {
-    char *stack; /* each has a cache of its own */
+    char *stack; /* the stack (Compose project); each stack has its own build cache */
     char *image; /* the name of the result */
     char **tags; /* further names */
     size_t tags_n;
@@ -55,33 +56,32 @@ struct build_order {
     char *dockerfile_name; /* for messages */
     struct build_secret *secrets;
     size_t secrets_n;
-    struct build_secret *ssh; /* private keys; one without data stands for the caller's agent */
+    struct build_secret *ssh; /* private keys; an entry without data means the caller's agent */
     size_t ssh_n;
-    char **cache_from; /* images */
+    char **cache_from; /* images to use as a cache, as with --cache-from */
     size_t cache_from_n;
     bool no_cache;
     bool pull; /* ask registries for the base images, even if a node has them */
     int64_t shm_bytes;
     struct build_limits limits;
-    /* An upload to the builder: a tar archive with the context, and the Dockerfile at
-     * dockerfile_name. It stands in for both in the recipe. */
+    /* A tar archive that was uploaded to the building node. It holds the context, and the Dockerfile at dockerfile_name, and is used instead of recipe.context and recipe.dockerfile. */
     char *archive;
     struct registry_login *logins; /* for the base images */
     size_t logins_n;
 } RECORD(build_order);
 
 struct build_result {
-    char *source;   /* recipe_digest() */
+    char *source;   /* the recipe_digest() of the recipe that was built */
     char *image;    /* "docker.io/library/shop-web@sha256:…" */
     char *platform; /* "linux/amd64" */
     int64_t at_ms;
-    bool whole_context; /* as in its recipe */
+    bool whole_context; /* a copy of recipe.whole_context */
 } RECORD(build_result);
 
-/* Write the identity of @recipe, in hexadecimal, to @out. */
+/* Write the digest that identifies @recipe, in hexadecimal, to @out. */
 void recipe_digest(const struct recipe *recipe, char out[DIGEST_HEX + 1]);
 
-/* Set @key to @value in the list *@pairs, which has *@n pairs and stays sorted. Both are copied,
+/* Set @key to @value in the list *@pairs, which has *@n pairs and stays sorted. The key and the value are copied,
  * and an earlier value is freed. */
 void recipe_set(struct pair **pairs, size_t *n, const char *key, const char *value);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * copy_staging - select the files of one COPY, in a directory of their own.
+ * copy_staging - collect the source files of one Dockerfile COPY in a staging directory.
  *
  * Afterwards, copying the wildcard STAGING_SOURCES below that directory has the effect of the COPY.
  * The source tree is untrusted, so its links are resolved inside it. Nothing else may write to
@@ -19,22 +19,20 @@ struct err;
 
 struct staging {
     int top;          /* the directory of the source tree */
-    const char *path; /* where the files go */
+    const char *path; /* the staging directory */
     const struct dockerignore *excluded;
     const char *mode; /* a valid mode for dockerfile_chmod(), or NULL */
-    bool parents;     /* keep each source's path, from a "/./" in it on */
-    /* Files of a stage or an image are copied with their owners and extended attributes. Those of
-     * a build context are hard links, unless their mode changes. */
+    bool parents;     /* COPY --parents: keep each source's path, or its part after "/./" */
+    /* True if the source tree is a stage or an image, whose files are copied with their owners and extended attributes. The files of a build context are hard-linked instead, unless their mode changes. */
     bool of_stage;
     /* Called before each file or directory, with the bytes it will take. An error stops the work.
      * May be NULL. */
     int (*on_file)(void *arg, int64_t bytes, struct err *err);
     void *arg;
-    size_t count; /* of the files and directories that the sources have matched so far */
+    size_t count; /* how many files and directories the sources have matched so far */
 };
 
-/* Put the files that @source, one source argument of the COPY, matches below staging->path. Fails
- * with ERR_NOTFOUND if it has no wildcard and does not exist, and with ERR_TOOBIG if it matches too
+/* Put the files that match @source below staging->path. @source is one source argument of the COPY. Fails with ERR_NOTFOUND if @source has no wildcard and does not exist, and with ERR_TOOBIG if it matches too
  * many files. */
 int staging_add(struct staging *staging, const char *source, struct err *err);
 

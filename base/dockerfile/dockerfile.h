@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * dockerfile - the instructions and stages of a Dockerfile (Dockerfile reference, syntax 1.4).
+ * dockerfile - parse the instructions and stages of a Dockerfile (Dockerfile reference, syntax 1.4).
  *
  * buildah runs the instructions. We read them to learn which images a build needs, and on which
  * line each step is.
@@ -20,7 +20,7 @@ enum {
     DOCKERFILE_STEPS_MAX = 2000,
     DOCKERFILE_STAGES_MAX = 128,
     DOCKERFILE_PARTS_MAX = 64,        /* flags, or here-documents, of one instruction */
-    DOCKERFILE_VARIABLES_MAX = 1000,  /* of a stage */
+    DOCKERFILE_VARIABLES_MAX = 1000,  /* variables per stage */
     DOCKERFILE_VALUE_MAX = 256 << 10, /* bytes that variables may add to a text */
 };
 
@@ -36,21 +36,21 @@ struct instruction {
     char *keyword; /* in upper case */
     char **flags;  /* "--from=build" */
     size_t flags_n;
-    char *rest; /* continuation lines joined */
+    char *rest; /* the text after the keyword and flags, with continuation lines joined */
     struct heredoc *heredocs;
     size_t heredocs_n;
 } RECORD(instruction);
 
 struct build_stage {
-    char *name; /* in lower case; NULL: it has none */
-    char *base;
+    char *name; /* in lower case; NULL if the stage has no name */
+    char *base; /* the image or stage that its FROM names */
     char *platform;
-    int64_t first; /* its FROM among the steps */
-    int64_t end;
-    bool needed; /* by the target */
+    int64_t first; /* the index of its FROM in dockerfile.steps */
+    int64_t end; /* the index after its last step */
+    bool needed; /* the build's target needs this stage */
 } RECORD(build_stage);
 
-/* A name that is not a stage: an image, or an additional context. */
+/* An image or an additional build context that the Dockerfile refers to. */
 struct build_input {
     char *name;
     int64_t line;
@@ -69,18 +69,18 @@ struct build_arguments {
 
 struct dockerfile {
     char *name;
-    bool backtick; /* is its escape character */
+    bool backtick; /* the escape character is a backtick instead of a backslash */
     struct instruction *steps;
     size_t steps_n;
     /* The rest is filled in by dockerfile_resolve(). */
     struct build_scope globals;
     struct build_stage *stages;
     size_t stages_n;
-    struct build_input *inputs; /* of the needed stages, each once */
+    struct build_input *inputs; /* what the needed stages refer to, without duplicates */
     size_t inputs_n;
 } RECORD(dockerfile);
 
-/* Split @text into instructions. ERR_INVALID begins with "NAME:LINE". */
+/* Split @text into instructions. Fails with ERR_INVALID and a message that begins with "NAME:LINE". */
 int dockerfile_parse(const char *name, const char *text, struct dockerfile *ret, struct err *err);
 
 /* Set @err to ERR_INVALID with "NAME:LINE: " before the message, and return that code. */
@@ -95,48 +95,45 @@ int dockerfile_resolve(struct dockerfile *file, const struct recipe *recipe, con
                        struct err *err);
 
 /* Insert the NULL-terminated ONBUILD steps @triggers of the image @base into the stages of the
- * resolved @file that start from it. They may make more stages needed, and append inputs. */
+ * resolved @file that start from it. This may mark more stages as needed, and add to file->inputs. */
 int dockerfile_add_triggers(struct dockerfile *file, const char *base, const char *const *triggers,
                             struct err *err);
 
-/* The index of the stage before stage @before that is called or numbered @name, or -1. */
+/* Return the index of the stage whose name or number is @name, or -1. Only the stages with an index below @before are searched. */
 int dockerfile_stage(const struct dockerfile *file, const char *name, size_t before);
 
-/* The value of option @key in a "--mount=type=bind,from=x", or NULL. The caller frees it. */
+/* Return the value of the option @key in a @flag such as "--mount=type=bind,from=x", or NULL. The caller frees it. */
 char *dockerfile_mount_option(const char *flag, const char *key);
 
 /* --- dockerfile_words.c --- */
 
-/* The next word of *@text with its quotes, or NULL at the end. The caller frees it. */
+/* Return the next word of *@text, including its quotes, and advance *@text past it. Returns NULL at the end. The caller frees the word. */
 char *dockerfile_word(const char **text);
 
-/* @text with $NAME, ${NAME}, ${NAME:-word}, ${NAME:+word}, ${NAME:?message} (also without the
- * colon), ${NAME#glob}, ${NAME%glob} and ${NAME/glob/word} replaced. With @unquote quotes work as
- * in a shell, else as in a here-document. The caller frees it. */
+/* Return a copy of @text with the variables of @scope expanded. The supported forms are $NAME, ${NAME}, ${NAME:-word}, ${NAME:+word}, ${NAME:?message} (also without the
+ * colon), ${NAME#glob}, ${NAME%glob} and ${NAME/glob/word}. If @unquote is set, quotes work as in a shell, otherwise as in a here-document. The caller frees the result. */
 char *dockerfile_expand(const char *text, const struct build_scope *scope, bool unquote);
 
-/* ERR_INVALID if dockerfile_expand() would not give the right result: ${NAME:?} fails, a
+/* Fail with ERR_INVALID if dockerfile_expand() would not give the right result: ${NAME:?} fails, a
  * substitution is invalid, or a limit is reached. */
 int dockerfile_check_variables(const char *text, const struct build_scope *scope, bool unquote,
                                struct err *err);
 
-/* Append @text to @out as it is, except for each ${…} that is or contains another form than
- * ${NAME}, ${NAME:-word} and ${NAME:+word}: @on_value gets its value, and appends a replacement. */
+/* Append @text to @out, replacing its advanced substitutions. A ${…} is advanced if it is or contains any form other than ${NAME}, ${NAME:-word} and ${NAME:+word}. For each of these, @on_value is called with the expanded value, and appends the replacement. */
 void dockerfile_simplify(const char *text, const struct build_scope *scope,
                          void (*on_value)(void *arg, const char *value, struct buf *out), void *arg,
                          struct buf *out);
 
-/* Add the variables of @step, an ARG, an ENV or a LABEL, to @scope. Fails as
- * dockerfile_check_variables(), and may have added some. */
+/* Add the variables of @step, an ARG, an ENV or a LABEL, to @scope. Fails like dockerfile_check_variables(); some variables may have been added by then. */
 int dockerfile_declare(const struct dockerfile *file, const struct recipe *recipe,
                        const struct instruction *step, struct build_scope *scope, struct err *err);
 
 /* --- dockerfile_arguments.c --- */
 
-/* The JSON array of strings that @text is, or NULL for the shell form. The caller owns it. */
+/* Parse @text as the exec form, a JSON array of strings. Returns NULL if @text is in shell form. The caller owns the array. */
 struct json_t *dockerfile_exec_form(const char *text);
 
-/* The arguments in @text, a JSON array or words, with their variables expanded. The caller frees
+/* Split @text, a JSON array or a list of words, into arguments, and expand their variables. The caller frees
  * the list with record_release(). */
 struct build_arguments dockerfile_arguments(const char *text, const struct build_scope *scope);
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* basename - the last name of a path. basename(3) differs between systems. Any thread. */
+/* basename - the last component of a path. basename(3) differs between systems. Any thread. */
 #ifndef WHERRY_BASE_FS_BASENAME_H
 #define WHERRY_BASE_FS_BASENAME_H
 
 #include <string.h>
 
-/* Return what follows the last slash of @path, or all of it if it has none. */
+/* Return what follows the last slash of @path, or the whole path if it has no slash. */
 static inline const char *path_name(const char *path)
 {
     const char *slash = strrchr(path, '/');

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * checkout_name - names for the working copies of a project that deploy files into a volume.
+ * checkout_name - the special name for "any checkout of the project".
+ *
+ * A deploy that copies project files into a volume names the checkout (working copy) that they come from, so that it does not delete files that were deployed from other checkouts.
  */
 #ifndef WHERRY_BASE_FS_CHECKOUT_NAME_H
 #define WHERRY_BASE_FS_CHECKOUT_NAME_H
 
-/* A deploy sends this in place of the name of its working copy when it mirrors a directory. It may
- * then also delete the files that other working copies have deployed. */
+/* A deploy that mirrors a directory sends this instead of its checkout's name. The deploy may then also delete files that came from other checkouts. */
 #define FILES_ANY_CHECKOUT "any"
 
 #endif

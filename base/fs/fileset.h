@@ -6,7 +6,7 @@
  *     list        its first layer: every entry, sorted by path
  *     packs       its other layers: the contents of files, end to end, in the order of the list
  *
- * A file's path chooses its pack, so a changed file changes one pack and the rest need not be sent
+ * A hash of a file's path decides which pack holds the file, so a changed file changes one pack and the rest need not be sent
  * again. Times are not recorded: two checkouts of one project have the same digest.
  *
  * The list is FILESET_MAGIC, then three strings for each entry, each ended by a 0 byte:
@@ -24,7 +24,7 @@ struct buf;
 #define FILESET_MAGIC     "wherry files 1\n"
 #define FILESET_CONFIG    "{\"wherry.files\":1}"
 #define FILESET_BLOB_TYPE "application/vnd.wherry.files.v1"
-#define FILESET_NAME      "wherry.invalid/files" /* in the list of images; no registry has it */
+#define FILESET_NAME      "wherry.invalid/files" /* image name of sets; in no registry */
 #define FILESET_BYTES_MAX (64LL << 30)
 
 enum {
@@ -49,7 +49,7 @@ struct fileset_entry {
     int64_t size;
     int pack;       /* counted from 0; only files that are not empty have one */
     int64_t offset; /* in the pack; set by fileset_parse() */
-    bool mounted;   /* a container mounts this very file, so it must keep its inode */
+    bool mounted;   /* a container bind-mounts this single file, so it must keep its inode */
 };
 
 struct fileset {
@@ -63,37 +63,36 @@ void fileset_add(struct fileset *set, const struct fileset_entry *entry);
 /* Sort the entries by path, which puts every folder before its content. */
 void fileset_sort(struct fileset *set);
 
-/* The entry of a sorted set at @path, or NULL. */
+/* Return the entry at @path in the sorted @set, or NULL. */
 struct fileset_entry *fileset_find(const struct fileset *set, const char *path);
 
-/* The folder that holds @entry, or NULL. */
+/* Return the folder that holds @entry, or NULL. */
 const struct fileset_entry *fileset_parent(const struct fileset *set,
                                            const struct fileset_entry *entry);
 
-/* Append the list of a sorted set to @out. */
+/* Encode the sorted @set in the list format described above, and append it to @out. */
 void fileset_format(const struct fileset *set, struct buf *out);
 
-/* Read a list that may be hostile. ERR_CORRUPT unless every path stays inside the tree, lies in a
- * listed folder, and the limits hold. */
+/* Parse an untrusted list. Fails with ERR_CORRUPT if a path leaves the tree or is not in a listed folder, or if a limit is exceeded. */
 int fileset_parse(const char *data, size_t len, struct fileset *ret, struct err *err);
 
 /* Free what @set holds and zero it. */
 void fileset_release(struct fileset *set);
 #define cleanup_fileset __attribute__((cleanup(fileset_release)))
 
-/* What is left of @path below @folder ("" if they are equal), or NULL if it is not in there. Every
+/* Return @path relative to @folder ("" if they are equal), or NULL if @path is outside @folder. Every
  * path is below "". */
 const char *fileset_below(const char *path, const char *folder);
 
-/* Write the hash of @len bytes, or end the running @hash, as "sha256:…". */
+/* Write the digest of the @len bytes at @data to @out, as "sha256:…". */
 void fileset_digest(const void *data, size_t len, char out[DIGEST_TEXT]);
+/* Finish the running @hash, and write its digest to @out, as "sha256:…". */
 void fileset_digest_end(struct digest *hash, char out[DIGEST_TEXT]);
 
-/* True for "sha256:" and 64 lower-case digits. NULL is fine. */
+/* Return true if @text is "sha256:" followed by 64 lower-case hex digits. @text may be NULL. */
 bool fileset_is_digest(const char *text);
 
-/* Hash @len bytes of the file @from, starting at @offset, and append them to @to unless that is -1.
- * ERR_CORRUPT if they are not all there or do not have @digest (NULL: any). Blocks. */
+/* Hash @len bytes of the file @from, starting at @offset, and append them to the file @to unless @to is -1. Fails with ERR_CORRUPT if the file is too short or the bytes do not match @digest. If @digest is NULL, any content is accepted. Blocking. */
 int fileset_copy(int from, int64_t offset, int64_t len, int to, const char *digest,
                  struct err *err);
 

@@ -8,9 +8,9 @@
 enum files_choice {
     FILES_TAKE,
     FILES_SKIP,
-    FILES_EMPTY,     /* a folder without its content */
-    FILES_IF_NEEDED, /* a folder only if something in it is taken */
-    FILES_MOUNTED,   /* a file that is taken, and that a container mounts by itself */
+    FILES_EMPTY,     /* take the folder, but not its content */
+    FILES_IF_NEEDED, /* take the folder only if something in it is taken */
+    FILES_MOUNTED,   /* take the file, and note that a container bind-mounts this single file */
 };
 
 #endif

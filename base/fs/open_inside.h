@@ -9,10 +9,10 @@ struct open_how;
 
 /* Call openat2(2), and return the descriptor or -1 with errno set. Use it wherever RESOLVE_BENEATH
  * or RESOLVE_IN_ROOT may meet "..", also in a link: a rename or mount anywhere on the machine makes
- * such a call fail with EAGAIN, and this repeats it. */
+ * such a call fail with EAGAIN, and this function then retries. */
 int open_resolved(int top, const char *path, const struct open_how *how);
 
-/* Open @path with @flags as if the directory @top were the root. -1 with errno on failure. */
+/* Open @path with @flags as if the directory @top were the root. Returns the descriptor, or -1 with errno set. */
 int open_inside(int top, const char *path, int flags);
 
 #endif

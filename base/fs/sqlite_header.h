@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sqlite_header - what the first bytes of a file say, by SQLite's "Database File Format".
+ * sqlite_header - recognize an SQLite database by its first bytes (see SQLite's "Database File Format").
  */
 #ifndef WHERRY_BASE_FS_SQLITE_HEADER_H
 #define WHERRY_BASE_FS_SQLITE_HEADER_H
@@ -11,7 +11,7 @@
 #define SQLITE_HEADER_MAGIC "SQLite format 3"
 
 enum {
-    SQLITE_HEADER_BYTES = 20, /* as many as these functions read */
+    SQLITE_HEADER_BYTES = 20, /* how many bytes these functions read */
 };
 
 /* Return true if @head is the start of an SQLite database. */

@@ -17,8 +17,8 @@
 struct err;
 
 enum {
-    EGRESS_ENTRIES_MAX = 128, /* of one rule */
-    EGRESS_NAME_SIZE = 254,   /* of a host name, with the terminating NUL */
+    EGRESS_ENTRIES_MAX = 128, /* entries per rule */
+    EGRESS_NAME_SIZE = 254,   /* bytes of a host name, including the terminating NUL */
 };
 
 #define EGRESS_NONE "none" /* the only entry of a rule that allows nothing */
@@ -46,8 +46,7 @@ struct egress_rule {
     char *text; /* the entries as they were written, joined by ", " */
 };
 
-/* Parse the @n @entries. No entries, or a plain "any" among them, restrict nothing. After an error
- * *@ret allows nothing, and must be released too. */
+/* Parse the @n @entries. The rule restricts nothing if there are no entries, or if one of them is a plain "any". After an error *@ret allows nothing, and must still be released. */
 int egress_rule_parse(char *const *entries, size_t n, struct egress_rule *ret, struct err *err);
 
 /* Fill *@to with a copy of @from. */
@@ -57,7 +56,7 @@ void egress_rule_copy(const struct egress_rule *from, struct egress_rule *to);
 void egress_rule_release(struct egress_rule *rule);
 #define cleanup_egress_rule __attribute__((cleanup(egress_rule_release)))
 
-/* ERR_INVALID or ERR_TOOBIG unless the @n @entries are a rule. */
+/* Fail with ERR_INVALID or ERR_TOOBIG unless the @n @entries form a valid rule. */
 int egress_rule_check(char *const *entries, size_t n, struct err *err);
 
 /* True if @entry is a name that matches @name, which is in lower case and has no final dot.
@@ -67,25 +66,23 @@ bool egress_entry_matches(const struct egress_entry *entry, const char *name);
 /* True if an entry of @rule matches @name. */
 bool egress_rule_lists(const struct egress_rule *rule, const char *name);
 
-/* True if a lookup of @name may leave the node: it is listed, or @rule allows hosts at large. */
+/* True if a DNS lookup of @name may leave the node: @rule restricts nothing, lists @name, or has an entry for "any", "internet" or a /0 subnet. */
 bool egress_rule_resolves(const struct egress_rule *rule, const char *name);
 
-/* True if one entry of @rule allows all that @entry does, as far as that shows without a lookup:
- * "internet" is taken to cover every name. */
+/* True if one entry of @rule allows everything that @entry allows. No DNS lookup is made, so "internet" is assumed to cover every name. */
 bool egress_rule_covers(const struct egress_rule *rule, const struct egress_entry *entry);
 
-/* The ranges of one family that are not the internet on any network; *@ret_n of them. The caller
+/* Return the address ranges that are never part of the public internet: the IPv6 ranges if @six is set, otherwise the IPv4 ranges. *@ret_n gets their number. The caller
  * frees the array. */
 struct network_prefix *egress_private_ranges(bool six, size_t *ret_n);
 
-/* True if @address is in one of those. */
+/* True if @address is in one of the egress_private_ranges(). */
 bool egress_is_private(const struct in6_addr *address);
 
-/* True if @address is link-local, or another of a cloud's metadata service. A rule that lists a
- * host name never allows those, because a domain's owner can point its names anywhere. */
+/* True if @address is link-local, or is another address of a cloud's metadata service. An entry with a host name never allows these addresses, because a domain's owner can point its names anywhere. */
 bool egress_is_metadata(const struct in6_addr *address);
 
-/* The entry that allows @host, a name or an address, at @port of @protocol. The caller frees it. */
+/* Return the text of an entry that allows @host, a name or an address, at @port of @protocol. The caller frees it. */
 char *egress_entry_format(const char *host, uint8_t protocol, uint16_t port);
 
 #endif

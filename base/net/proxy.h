@@ -12,14 +12,14 @@ struct proxy {
 };
 
 /* Read http_proxy, https_proxy, all_proxy and no_proxy, each in lower case or else in upper case.
- * Release *@ret. */
+ * The caller frees *@ret with proxy_release(). */
 void proxy_read(struct proxy *ret);
 
 /* Wipe and free the fields of @proxy, since an address can hold a password. */
 void proxy_release(struct proxy *proxy);
 
 /* Call @set for each variable that a program needs to use the same proxies, whichever spelling it
- * reads. Without a proxy there is none. */
+ * reads. If no proxy is set, @set is not called. */
 void proxy_export(const struct proxy *proxy,
                   void (*set)(void *arg, const char *name, const char *value), void *arg);
 

@@ -66,7 +66,7 @@ static int check_sftp(const struct offsite_access *a, struct err *err)
     if (has_passphrase(a->ssh_key))
         return err_set(
             err, ERR_INVALID,
-            "the SSH key has a passphrase; create one for backups with ssh-keygen -N ''");
+            "cannot use an SSH key that has a passphrase; create a key for backups with ssh-keygen -N ''");
     if (!is_set(a->ssh_known_hosts))
         return err_set(err, ERR_INVALID, "an SFTP target requires the server's host key");
     return 0;

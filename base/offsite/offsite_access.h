@@ -18,17 +18,18 @@ enum {
 };
 
 struct offsite_access {
-    /* As restic writes it, without secrets: "s3:https://HOST/BUCKET[/PREFIX]",
+    /* The repository's URL in restic's syntax, without secrets: "s3:https://HOST/BUCKET[/PREFIX]",
      * "rest:https://HOST[/PATH]", "sftp:USER@HOST:PATH", "sftp://USER@HOST[:PORT]//PATH" or
      * "/PATH". */
     char *url;
     char *recovery_key FIELD(.secret = true);
-    char *access_key_id; /* of S3; for a REST server, these two are the user and password */
+    /* The next two fields are the S3 credentials, or the user and password of a REST server. */
+    char *access_key_id;
     char *secret_access_key FIELD(.secret = true);
     char *region;
     char *ca;                            /* PEM of certificates to trust for HTTPS */
     char *ssh_key FIELD(.secret = true); /* SFTP: a private key without a passphrase */
-    char *ssh_known_hosts;               /* … and the server's public keys */
+    char *ssh_known_hosts;               /* SFTP: the server's public host keys */
 } RECORD(offsite_access);
 
 enum offsite_protocol {
@@ -43,8 +44,8 @@ struct offsite_url {
     enum offsite_protocol protocol;
     char *user;
     char *host;
-    int64_t port; /* 0: the protocol's */
-    char *path;   /* of S3: the bucket and prefix */
+    int64_t port; /* 0 means the protocol's default port */
+    char *path;   /* for S3, the bucket and prefix */
     bool plain_http;
 } RECORD(offsite_url);
 
@@ -52,12 +53,11 @@ struct offsite_url {
  * ERR_INVALID, whose message gives the expected form and never repeats a password. */
 int offsite_url_parse(const char *text, struct offsite_url *ret, struct err *err);
 
-/* ERR_INVALID or ERR_TOOBIG unless @access has a valid URL, a recovery key and the credentials that
+/* Fail with ERR_INVALID or ERR_TOOBIG unless @access has a valid URL, a recovery key and the credentials that
  * its protocol needs. */
 int offsite_access_check(const struct offsite_access *access, struct err *err);
 
-/* Return the URL of @access, which must be valid, as restic takes it. That of a REST server has the
- * password in it. The caller wipes and frees it. */
+/* Return the URL of @access, which must be valid, in the form to pass to restic. The URL of a REST server includes the password. The caller wipes and frees the result. */
 char *offsite_access_location(const struct offsite_access *access);
 
 /* Overwrite the secrets with zeros, and release the record. */

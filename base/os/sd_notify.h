@@ -21,10 +21,10 @@ void sd_notify_give_back(void);
 /* True if a service manager expects notifications. */
 bool sd_notify_listens(void);
 
-/* How long the daemon may be silent before the watchdog kills it; 0: no limit. */
+/* Return how long the daemon may be silent before the watchdog kills it, or 0 for no limit. */
 int64_t sd_notify_watchdog_ms(void);
 
-/* Send @lines of the form "NAME=VALUE\n". False if that would block, or if no service manager
+/* Send @lines of the form "NAME=VALUE\n". Returns false if sending would block, or if no service manager
  * listens. */
 bool sd_notify_send(const char *lines);
 

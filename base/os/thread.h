@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-/* Call @run(@arg) on a new, detached thread that takes no signals. False if the thread cannot be
+/* Call @run(@arg) on a new, detached thread that has all signals blocked. Returns false if the thread cannot be
  * created. */
 bool thread_start(void *(*run)(void *arg), void *arg);
 

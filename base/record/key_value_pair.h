@@ -12,7 +12,7 @@ struct pair {
     char *value;
 } RECORD(pair);
 
-/* The value of @key in @n sorted or unsorted pairs, or NULL. Borrowed. */
+/* Return the value of @key among the @n @pairs, which need not be sorted, or NULL. The result is borrowed. */
 const char *pair_get(const struct pair *pairs, size_t n, const char *key);
 
 #endif

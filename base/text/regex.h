@@ -4,8 +4,7 @@
  *
  * A pattern becomes an NFA that is run on all its paths at once (Russ Cox, "Regular Expression
  * Matching Can Be Simple And Fast"), so a search takes time proportional to pattern times text.
- * regcomp() gives no such bound. Only ASCII: Unicode classes and other bytes in a pattern are
- * refused. Pure; any thread.
+ * regcomp() gives no such bound. Patterns must be ASCII: Unicode classes and non-ASCII bytes are refused. Pure; any thread.
  */
 #ifndef WHERRY_BASE_TEXT_REGEX_H
 #define WHERRY_BASE_TEXT_REGEX_H
@@ -17,21 +16,22 @@ struct err;
 struct regex;
 
 enum {
-    REGEX_SIZE_MAX =
-        4096, /* instructions; about one for each character, with repeats spelled out */
+    /* The most instructions in a compiled pattern. A pattern needs about one for each character,
+     * after its repeats are written out. */
+    REGEX_SIZE_MAX = 4096,
 };
 
 /* Compile @pattern into *@ret, which the caller frees with regex_free(). Fails with ERR_INVALID,
  * saying what is wrong or not supported. */
 int regex_compile(const char *pattern, struct regex **ret, struct err *err);
 
-/* The number of its instructions, at most REGEX_SIZE_MAX. */
+/* Return the number of instructions in @regex, at most REGEX_SIZE_MAX. */
 size_t regex_size(const struct regex *regex);
 
-/* True when it matches anywhere in @text. */
+/* Return true if @regex matches anywhere in @text. */
 bool regex_search(const struct regex *regex, const char *text);
 
-/* Free it. NULL is fine. */
+/* Free @regex, which may be NULL. */
 void regex_free(struct regex *regex);
 
 #endif

@@ -10,11 +10,10 @@
 
 struct buf;
 
-/* Return true if the first two of the @len bytes at @text are those of UTF-16. */
+/* Return true if the @len bytes at @text look like UTF-16, judging by the first two bytes. */
 bool text_is_utf16(const char *text, size_t len);
 
-/* Append @len bytes to @out: UTF-16 as UTF-8, without a byte order mark, with CR LF and a lone CR
- * as LF. Invalid bytes stay invalid, so that the parser can report their position. */
+/* Append the @len bytes at @text to @out. UTF-16 is converted to UTF-8, a byte order mark is removed, and CR LF and a lone CR become LF. Invalid bytes stay invalid, so that the parser can report their position. */
 void text_decode(const char *text, size_t len, struct buf *out);
 
 #endif

@@ -12,17 +12,16 @@
 #include <stdint.h>
 
 enum {
-    TREE_PASSES_REST_MS = 3000, /* between the passes of a copy that has caught up, and waits */
+    TREE_PASSES_REST_MS = 3000, /* the pause between passes once the copy has caught up */
 };
 
-/* Zeroed, there has been no pass. */
+/* The passes so far. Start with a zeroed struct. */
 struct tree_passes {
     int n;
-    int64_t last_ms;
+    int64_t last_ms; /* how long the latest pass took */
 };
 
-/* Count a pass that has copied @bytes in @took_ms. Returns true if another one would not leave much
- * less for the last pass. The count then begins again. */
+/* Count a pass that has copied @bytes in @took_ms. Returns true if the copy has caught up, which means that more passes would not shorten the last pass much. In that case the count is reset. */
 bool tree_passes_have_caught_up(struct tree_passes *passes, int64_t took_ms, int64_t bytes);
 
 #endif

@@ -10,15 +10,16 @@
 struct backup_list_reply;
 struct cli;
 
-/* One object of --json. It begins with the fields of struct backup_entry. */
+/* One object of the --json output. It describes either a local backup (a file with the cluster's state on a node's disk) or an off-site backup job. The first fields match struct backup_entry. */
 struct backup_row {
     char *node;
     char *path;
     char *cluster;
-    int64_t at_ms; /* off site: of the last good run; 0: there was none */
-    int64_t index;
+    int64_t at_ms; /* when the file was made or the job last succeeded; 0 if it never did */
+    int64_t index; /* for a local backup, the log index of the saved state */
     int64_t size;
-    char *kind; /* "local", or as in enum offsite_kind */
+    char *kind; /* "local", or a name from enum offsite_kind */
+    /* The remaining fields are only for off-site jobs; see struct offsite_job_info. */
     char *target;
     char *name;
     char *stack;
@@ -33,18 +34,15 @@ struct backup_row {
     char *waits_for;
 } RECORD(backup_row);
 
-/* Fetch the off-site jobs of @target, or with NULL of all. Without @target, a node that is too old
- * or cannot tell gives an empty list. */
+/* Fetch the off-site jobs of @target. If @target is NULL, fetch the jobs of all targets, and return an empty list instead of an error if the node is too old or the call fails. */
 int backup_list_fetch(struct cli *cli, const char *target, struct offsite_list_reply *ret,
                       struct err *err);
 
-/* Print the sorted @local backups and the @offsite jobs, as the options of @cli say. With @node,
- * only its jobs. */
+/* Print the sorted @local backups and the @offsite jobs, in the format that @cli selects. If @node is set, only that node's jobs are printed. */
 int backup_list_print(struct cli *cli, const struct backup_list_reply *local,
                       const struct offsite_list_reply *offsite, const char *node, struct err *err);
 
-/* Print the snapshots of the stack or volume @name at @target, or with NULL at all targets. With
- * @node, only those that it saved. */
+/* Print the snapshots of the stack or volume @name at @target, or at all targets if @target is NULL. If @node is set, print only the snapshots that this node saved. */
 int backup_list_snapshots(struct cli *cli, const char *target, const char *name, const char *node,
                           struct err *err);
 

@@ -122,7 +122,7 @@ int cluster_restore_request_receive(struct cluster_restore_request *ret, struct 
                  : ERR_INVALID;
     wipe(&line);
     wipe(&packed);
-    return rv < 0 ? err_set(err, ERR_INVALID, "invalid request; use the same release on both ends")
+    return rv < 0 ? err_set(err, ERR_INVALID, "cannot decode the restore request; use the same Wherry release on both machines")
                   : 0;
 }
 

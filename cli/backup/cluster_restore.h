@@ -11,7 +11,7 @@
 #include "cluster/api/api_cluster_restore.h"
 
 enum {
-    CLUSTER_RESTORE_CALL_MS = 1800000, /* the node gives up earlier if the target stalls */
+    CLUSTER_RESTORE_CALL_MS = 1800000, /* RPC timeout; a stalled target fails the call sooner */
 };
 
 struct cluster_restore_options {
@@ -22,7 +22,7 @@ struct cluster_restore_options {
 };
 
 /* Rows of an option table, for a struct @s with a member "struct cluster_restore_options restore"
- * and one "struct access_options access". The command names the option for the URL itself. */
+ * and a member "struct access_options access". Each command adds its own option for the URL. */
 #define CLUSTER_RESTORE_OPTIONS(s)                                                                 \
     ARG_OPTION(s, ARG_TEXT, restore.at, 0, "at", "TIME",                                           \
                "restore the last backups before TIME, or the state with this ID"),                 \
@@ -32,8 +32,7 @@ struct cluster_restore_options {
                    "keep the old cluster's client tokens and its CA"),                             \
         ACCESS_OPTIONS(s)
 
-/* Without a URL, fail with ERR_INVALID if any other of these options is given, because they require
- * @url_option. A file in place of the URL counts as no URL. */
+/* Fail with ERR_INVALID if a restore or access option is given without a URL, or if the URL is the path of a regular file. @url_option is the name of the URL's option, for the message. */
 int cluster_restore_check_unused(const struct cluster_restore_options *options,
                                  const struct access_options *access, const char *url_option,
                                  struct err *err);
@@ -47,10 +46,10 @@ int cluster_restore_read(const struct cluster_restore_options *options,
 void cluster_restore_request_wipe(struct cluster_restore_request *request);
 #define cleanup_restore_request __attribute__((cleanup(cluster_restore_request_wipe)))
 
-/* @request as one line, for another Wherry's standard input. Free it with secret_free(). */
+/* Encode @request as one line, to send to the standard input of another wherry process. Free the line with secret_free(). */
 char *cluster_restore_request_format(const struct cluster_restore_request *request);
 
-/* Read such a line from standard input. */
+/* Read a line made by cluster_restore_request_format() from standard input, and decode it into *@ret. */
 int cluster_restore_request_receive(struct cluster_restore_request *ret, struct err *err);
 
 /* Print what was or would be restored, and the notes. */
@@ -58,7 +57,7 @@ void cluster_restore_print(const struct cluster_restore_info *info);
 
 /* Start the restores and show their progress, until all services run or nothing has changed for
  * @timeout_ms (0: the default). Then print the summary, unless --json is given, and set the exit
- * status if something is missing. *@ret_info may be NULL; else the caller releases it. */
+ * status if something is missing. @ret_info may be NULL; otherwise the caller releases *@ret_info. */
 int cluster_restore_start(struct cli *cli, int64_t timeout_ms,
                           struct cluster_restore_info *ret_info, struct err *err);
 

@@ -21,7 +21,7 @@ static int suggest_volume(struct cli *cli, const char *name, struct err *err)
     if (!volume.known.name)
         return was.code;
     return err_set_from(err, &was, was.code,
-                        "that is a volume, not a stack: run 'wherry volume restore %.100s --at "
+                        "cannot restore a volume as a stack: run 'wherry volume restore %.100s --at "
                         "latest', and add --path for a single file",
                         name);
 }

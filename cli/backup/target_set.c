@@ -53,7 +53,7 @@ static int read_settings(const struct set_options *o, struct offsite_set_request
         return err_set(err, ERR_INVALID, "--key-file and --key-out cannot be used together");
     if (str_equal(o->key_out, "-"))
         return err_set(err, ERR_INVALID,
-                       "--key-out requires a file; without it, the key is printed");
+                       "--key-out requires a file name, not '-'; omit the option to print the key");
     request->limit_bytes.given = o->limit != NULL;
     if (o->limit && (!compose_size(o->limit, &request->limit_bytes.value) ||
                      (request->limit_bytes.value > 0 && request->limit_bytes.value < 1024)))
@@ -93,7 +93,7 @@ static int check_url(const struct offsite_list_reply *list, const struct offsite
                      const struct set_options *o, const char *url, struct err *err)
 {
     if (!url && !old && list->targets_n > 0 && !o->name)
-        return err_set(err, ERR_INVALID, "there are several targets: choose one with --name");
+        return err_set(err, ERR_INVALID, "cannot tell which of several backup targets to change: choose one with --name");
     if (!url && !old)
         return err_set(err, ERR_INVALID,
                        "a new target requires a URL: s3:https://HOST/BUCKET, sftp:USER@HOST:PATH "

@@ -8,14 +8,13 @@
 
 #include "cluster/api/api_offsite.h"
 
-/* For --json. */
+/* The result that --json prints. */
 struct target_set_result {
     struct offsite_set_reply target;
-    char *recovery_key; /* "" if it is in a file, or only settings were changed */
+    char *recovery_key; /* "" if the key is in a file, or if only settings were changed */
 } RECORD(target_set_result);
 
-/* Write @key durably to a new file that only its owner can read. A file that has this key already
- * is fine; any other is never overwritten. That case fails with ERR_EXISTS. */
+/* Write @key durably to a new file that only its owner can read. If @path already holds this key, the call succeeds. If it holds anything else, the file is left alone and the call fails with ERR_EXISTS. */
 int target_key_write(const char *path, const char *key, struct err *err);
 
 #endif

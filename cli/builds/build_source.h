@@ -20,22 +20,22 @@ struct cli;
 struct build_source {
     struct compose_build *build;
     struct dockerfile file;
-    char *folder;    /* of the context */
-    char *path;      /* of the Dockerfile; NULL: it is in the Compose file */
+    char *folder;    /* the directory of the build context */
+    char *path;      /* the Dockerfile's path; NULL if its text is inline in the Compose file */
     char *checkouts; /* a temporary folder for Git repositories, or NULL */
     size_t checkouts_n;
-    struct files_scan *scans; /* the context first */
+    struct files_scan *scans; /* the main build context, then the additional contexts */
     size_t scans_n;
     const char *agent; /* the socket of the SSH agent that the build may use, or NULL */
 };
 
-/* True when there is a Dockerfile to build @build from, as far as this machine can tell. */
+/* Return true if the Dockerfile of @build exists, as far as this machine can tell. */
 bool build_source_exists(const struct compose_build *build);
 
-/* Find the context, and read the Dockerfile as a node of @platform will. */
+/* Find the context, and parse the Dockerfile as it will be built on a node of @platform. */
 int build_source_open(struct build_source *source, const char *platform, struct err *err);
 
-/* Put the digests of the contexts into the recipe. May be called again. */
+/* Scan the build contexts, and store their digests in build->order.recipe. May be called again. */
 int build_source_scan(struct build_source *source, struct err *err);
 
 /* Add the secrets and SSH keys to build->order, and upload the parts of the contexts that the
@@ -43,7 +43,7 @@ int build_source_scan(struct build_source *source, struct err *err);
 int build_source_send(struct cli *cli, struct build_source *source, const char *label,
                       struct err *err);
 
-/* Free what @source owns, and remove its checkouts. */
+/* Free what @source owns, and remove its temporary Git checkouts. */
 void build_source_release(struct build_source *source);
 
 #endif

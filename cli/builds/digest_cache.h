@@ -18,7 +18,7 @@
  * and return true. @scan has only the names of its files so far. */
 bool digest_cache_get(const char *image, struct files_scan *scan);
 
-/* Note the digest of the finished @scan for @image. */
+/* Cache the digest of the finished @scan for @image. */
 void digest_cache_put(const char *image, const struct files_scan *scan);
 
 #endif

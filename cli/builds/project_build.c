@@ -139,7 +139,7 @@ static int build_if_changed(struct run *run, struct unit *u, struct build_source
         return 0;
     }
     if (!u->found->node)
-        return err_set(err, ERR_UNAVAILABLE, "no node can build it: %s",
+        return err_set(err, ERR_UNAVAILABLE, "no node can build the image: %s",
                        u->found->problem ? u->found->problem
                                          : "the requested node is unknown or down");
     for (size_t i = 0; i < u->build->warnings_n; i++)
@@ -264,7 +264,7 @@ static void add_unit(struct run *run, struct compose_build *build)
              (!str_equal(first->build->context, build->context) ||
               !str_equal(first->build->dockerfile, build->dockerfile) ||
               !record_equal(&recipe_type, &first->build->order.recipe, &build->order.recipe)))
-        cli_warn("%s and %s build %s differently; using the first", first->service->name,
+        cli_warn("services %s and %s have different build settings for image %s; using those of the first service", first->service->name,
                  service->name, build->order.image);
 }
 

@@ -2,12 +2,12 @@
 /*
  * project_build - decide which images of a project have to be built, and build them.
  *
- *     build: alone          built unless a node has an image of the same recipe
- *     build: and image:     as with Docker Compose, an image of that name that the stack runs, or
- *                           that a node or its registry has, is used. Once the cluster has built
- *                           it, it is treated like the first kind
+ *     build: alone          the image is built unless a node has one built from the same inputs
+ *     build: and image:     as in Docker Compose, an existing image of that name is used if the
+ *                           stack runs it, or if a node or the registry has it. Once the cluster
+ *                           has built the image, the rule for "build: alone" applies
  *
- * An image that starts from another one of the project is built after it.
+ * If one image of the project is the base of another, the base is built first.
  */
 #ifndef WHERRY_CLI_BUILDS_PROJECT_BUILD_H
 #define WHERRY_CLI_BUILDS_PROJECT_BUILD_H
@@ -16,15 +16,16 @@
 #include "cli/compose/compose.h"
 
 struct build_options {
-    bool build;    /* also images that could be pulled */
+    bool build;    /* build even the images that could be pulled */
     bool no_build; /* use the last build, whatever has changed */
     bool pull;
     bool no_cache;
     bool dry_run; /* only report what would be built */
     const char *node;
-    const char *commit;    /* of a deploy from git, whose user expects the commit's code to run */
+    /* The commit of a deploy from Git. If set, a warning is printed when an existing image is used instead of building this commit. */
+    const char *commit;
     struct arg_texts args; /* NAME=VALUE */
-    char *const *services; /* only these, and what they start from; none: all */
+    char *const *services; /* build only these services and their base images; if empty, all */
     size_t services_n;
 };
 
@@ -37,9 +38,8 @@ struct build_options {
         ARG_OPTION(type, ARG_TEXTS, builds.args, 0, "build-arg", "NAME=VALUE",                     \
                    "set a build argument (repeatable)")
 
-/* Build what @project needs, and bind its services to the images. @report, if not NULL, gets an
- * item for each image that is built ("build") or that needs no build ("reuse"). A project without a
- * build: costs no call. */
+/* Build the images that @project needs, and set its services to use them. @report, if not NULL, gets an
+ * item for each image that is built ("build") or that needs no build ("reuse"). If the project has no "build:" section, no request is sent to the cluster. */
 int project_build(struct cli *cli, struct compose_project *project,
                   const struct build_options *options, struct plan_reply *report, struct err *err);
 

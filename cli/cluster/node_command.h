@@ -9,7 +9,7 @@
 struct err;
 
 /* Fail with ERR_INVALID if 'wherry node run' would refuse @text, split at blanks, as its options.
- * What only the daemon itself checks, such as an address, is not looked at. */
+ * Values that only the daemon itself validates, such as addresses, are not checked. */
 int node_command_check_options(const char *text, struct err *err);
 
 #endif

@@ -13,8 +13,7 @@ struct cli;
  * there are any. */
 void quota_disk_warn_listed(const struct quota_list_reply *reply);
 
-/* The same for @quota, which has just been given a disk limit. The nodes have not reported yet, so
- * they are asked. */
+/* Print a warning that names the nodes whose kernels cannot enforce the disk limit that was just set on @quota. This queries the nodes, because they have not reported on the new limit yet. */
 void quota_disk_warn_set(struct cli *cli, const struct quota_info *quota);
 
 #endif
