@@ -10,7 +10,7 @@
 
 struct daemon;
 
-/* Start reporting. Readiness is sent in the loop's first iteration. Does nothing if no service
+/* Start sending these notifications to the service manager. Readiness is sent in the loop's first iteration. Does nothing if no service
  * manager listens. */
 void watchdog_start(struct daemon *d);
 

@@ -33,18 +33,17 @@ enum {
     SECRET_LINE_MAX = 4096,
 };
 
-/* The mask for a container of @spec. If @spec is NULL, or one of its secrets cannot be opened, the
+/* Create the mask for a container of @spec. If @spec is NULL, or one of its secrets cannot be decrypted, the
  * mask makes every text empty. */
 struct secret_mask *secret_mask_new(struct daemon *d, const struct spec *spec);
 
-/* The mask for the secret that is the @len bytes at @value. */
+/* Create a mask for a single secret, which is the @len bytes at @value. */
 struct secret_mask *secret_mask_of(const char *value, size_t len);
 
 /* Wipe and free @mask. NULL is fine. */
 void secret_mask_free(struct secret_mask *mask);
 
-/* Mask @text in place. Lines of a secret that are shorter than four bytes stay. If @is_cut, the end
- * of the text is lost, so the beginning of a secret is masked there too. */
+/* Mask @text in place. Lines of a secret that are shorter than four bytes are not masked. Set @is_cut if @text was truncated. The beginning of a secret at the end of @text is then masked too. */
 void secret_mask_text(const struct secret_mask *mask, char *text, bool is_cut);
 
 /* Mask the message of @err, which may quote the container's variables or arguments. */
@@ -52,31 +51,30 @@ void secret_mask_error(const struct secret_mask *mask, struct err *err);
 
 /* --- commands and processes ------------------------------------------------------------------- */
 
-/* As container_exec(), or container_exec_as_user() if @as_user. @output must be empty, and gets the
- * masked output. Blocks. */
+/* Run a command in container @id with container_exec(), or with container_exec_as_user() if @as_user is set. @output must be empty, and gets the masked output. Blocks. */
 int secret_mask_exec(const struct secret_mask *mask, struct runtime *rt, const char *id,
                      const char *const *argv, bool as_user, int64_t timeout_ms, struct buf *output,
                      int *ret_exit_code, struct err *err);
 
-/* As container_processes(), with commands that may be shown. Blocks. */
+/* List the processes of container @id as container_processes() does, but with the secrets in their command lines masked. Blocks. */
 int secret_mask_processes(const struct secret_mask *mask, struct runtime *rt, const char *id,
                           struct container_process **ret, size_t *ret_n, struct err *err);
 
 /* --- streams ---------------------------------------------------------------------------------- */
 
-/* Collects the lines of one stream, whose pieces may end within a secret. Start with zeros. */
+/* Collects a stream into whole lines, because a piece of the stream may end in the middle of a secret. It starts zeroed. */
 struct secret_line {
-    char text[SECRET_LINE_MAX + 1]; /* not masked: to decide by, and never to show */
+    char text[SECRET_LINE_MAX + 1]; /* not masked: code may test it, but must never show it */
     size_t len;
     bool is_cut;
     bool is_complete;
 };
 
 /* Consume the *@len bytes at *@piece up to the end of a line that is not blank. Returns true if
- * @line is then complete. It stays as it is until the next such line begins. */
+ * @line is then complete. @line keeps its text until the next line that is not blank begins. */
 bool secret_line_take(struct secret_line *line, const unsigned char **piece, size_t *len);
 
-/* The masked text of @line, complete or not, in printable ASCII. The caller frees it. */
+/* Return the masked text of @line, complete or not, in printable ASCII. The caller frees it. */
 char *secret_mask_line(const struct secret_mask *mask, const struct secret_line *line);
 
 #endif

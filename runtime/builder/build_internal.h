@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * build_internal - the state of a running build, shared by the files of runtime/builder.
+ *
+ * Images are built by buildah, in a sandbox (sandbox.h). Paths such as /work and /secrets are inside the sandbox. A "step" is one instruction of the Dockerfile. The "order" is the request for the build.
  */
 #ifndef WHERRY_RUNTIME_BUILDER_BUILD_INTERNAL_H
 #define WHERRY_RUNTIME_BUILDER_BUILD_INTERNAL_H
@@ -11,11 +13,11 @@
 #include "runtime/builder/sandbox.h"
 #include "runtime/image/image.h"
 
-/* The additional context with the files that we prepare, and an empty directory in it. */
+/* The name of the additional build context with the files that Wherry prepares, and the name of an empty directory in that context. */
 #define BUILD_FILES "wherry-files"
 #define BUILD_EMPTY "empty"
 
-/* In the sandbox: the OCI runtime for steps that wherry-image adjusts. */
+/* The path in the sandbox of a wrapper around the OCI runtime. It runs the helper wherry-image before and after a RUN step, to provide the features that buildah lacks. */
 #define BUILD_RUNTIME "/etc/step-runtime"
 
 /* With cache_from, these labels enclose the last stage; see build_inputs.c. */
@@ -29,19 +31,19 @@ struct build_words {
 
 /* The image or additional context that one of the Dockerfile's inputs refers to. */
 struct build_base {
-    char id[DIGEST_TEXT]; /* what buildah calls it */
-    struct image image;   /* zeroed for a folder */
+    char id[DIGEST_TEXT]; /* the name by which buildah knows it */
+    struct image image; /* zeroed for an additional context */
     const char *folder;   /* the digest of an additional context, or NULL */
     char *shell;          /* the image's SHELL as JSON, or NULL */
 };
 
-/* A step as buildah counts them. */
+/* One step of the generated Dockerfile that buildah runs. */
 struct build_step {
-    size_t stage;                    /* from 1 */
-    const struct instruction *shown; /* NULL: we added it */
+    size_t stage; /* counted from 1 */
+    const struct instruction *shown; /* the user's instruction; NULL if Wherry added the step */
 };
 
-/* A file of ADD --checksum. */
+/* A file that an ADD --checksum downloads. */
 struct build_download {
     const struct instruction *step;
     char directory[24]; /* in BUILD_FILES; DIRECTORY.Dockerfile downloads the file */
@@ -55,25 +57,26 @@ struct build {
     struct build_limits limits;
     struct dockerfile file;
     char *platform;
-    char *root, *cache, *layers, *run, *secrets, *netns, *group; /* see build_init() */
-    char *unpacked; /* the order's archive, until the sandbox is there */
+    /* The build's directories, network namespace and cgroup; see build_init(). */
+    char *root, *cache, *layers, *run, *secrets, *netns, *group;
+    char *unpacked; /* the directory of the unpacked context archive, until the sandbox exists */
     char archive_digest[DIGEST_TEXT];
     struct build_sandbox box;
-    bool new_cache;
+    bool new_cache; /* the stack had no build cache before this build */
     struct build_base *bases;   /* one for each of file.inputs */
-    struct build_words imports; /* ids of the images in /work/images, for buildah to take */
+    struct build_words imports; /* the IDs of the images in /work/images that buildah must import */
     struct build_step *steps;
     size_t steps_n;
     struct build_download *downloads;
     size_t downloads_n;
     bool adjusts_steps;  /* a step needs BUILD_RUNTIME */
-    bool last_step_seen; /* buildah has read the whole script */
-    const struct instruction *current;
-    char complaint[512]; /* buildah's last */
+    bool last_step_seen; /* buildah has reached the last step of the generated Dockerfile */
+    const struct instruction *current; /* the instruction that is running, or NULL */
+    char complaint[512]; /* buildah's last error message */
     int64_t deadline_ms;
     int64_t told_ms;    /* when the progress of a transfer was last shown */
-    int64_t room_alarm; /* with less free space than this, the build's files are measured */
-    int agent_fds[2];   /* listening, and connected; -1: none */
+    int64_t room_alarm; /* when the free space falls below this, the build's files are measured */
+    int agent_fds[2]; /* the listening and the connected socket for the SSH agent, or -1 */
     struct buf agent_input;
     struct sandbox_dns *dns; /* NULL while the build has no network */
 };
@@ -84,26 +87,25 @@ struct build {
 void build_word(struct build_words *words, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Make the control group with the build's limits, and start its clock. */
+/* Create the cgroup with the build's limits, and set the build's deadline. */
 int build_limit(struct build *b, struct err *err);
 
-/* Run buildah with the NULL-terminated @arguments in the sandbox, within the limits. With @cleanup
- * it runs even after a cancel or a timeout. ERR_FAILED: it ended by itself, or for lack of memory.
+/* Run buildah with the NULL-terminated @arguments in the sandbox, within the limits. If @cleanup is set, buildah runs even after the build was canceled or has timed out. Returns ERR_FAILED if buildah itself failed or ran out of memory.
  */
 int build_command(struct build *b, char *const *arguments, bool cleanup, struct err *err);
 
 /* --- build_output.c --- */
 
-/* Show a line. */
+/* Send a line of the build's output to the user. */
 void build_say(struct build *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
-/* An image_progress_cb for the build @arg. */
+/* Show the progress @text of a transfer in the output of the build @arg, at a limited rate. Returns false if the build was canceled. This is an image_progress_cb. */
 bool build_on_progress(void *arg, const char *text);
 
-/* Show a @line of buildah's, which may be changed, in the terms of the user's Dockerfile. */
+/* Translate a @line of buildah's output so that it refers to the user's Dockerfile, and show it. This may modify @line. */
 void build_hear(struct build *b, char *line);
 
-/* Put the place of the current step, if any, before the message of @err. Returns its code. */
+/* Prefix the message of @err with the file, line and text of the current step, if there is one. Returns err->code. */
 int build_blame(const struct build *b, struct err *err);
 
 /* --- build_inputs.c --- */
@@ -111,12 +113,12 @@ int build_blame(const struct build *b, struct err *err);
 /* Put contexts and images below /work, and fill in b->bases and b->imports. */
 int build_gather(struct build *b, struct err *err);
 
-/* Have buildah take b->imports into the cache. */
+/* Have buildah import the images of b->imports into the build cache. */
 int build_import(struct build *b, struct err *err);
 
 /* --- build_archive.c --- */
 
-/* Open the regular file @path for reading, as if the directory @top were the root. -1 on failure.
+/* Open the regular file @path for reading, as if the directory @top were the root. Returns the descriptor, or -1 on failure.
  */
 int build_open_file(int top, const char *path);
 
@@ -124,7 +126,7 @@ int build_open_file(int top, const char *path);
  */
 int build_unpack(struct build *b, struct buf *dockerfile, struct err *err);
 
-/* Make b->unpacked the sandbox's context. */
+/* Move the directory b->unpacked into the sandbox, as the build context. */
 int build_place_unpacked(const struct build *b, struct err *err);
 
 /* --- generate_dockerfile.c --- */
@@ -134,36 +136,36 @@ int build_script(struct build *b, struct err *err);
 
 /* --- build_downloads.c --- */
 
-/* Download and check b->downloads. */
+/* Download the files of b->downloads, and verify their checksums. */
 int build_download(struct build *b, struct err *err);
 
 /* --- build_secrets.c --- */
 
-/* Fill /secrets, and append the options that tell buildah. */
+/* Write the build's secrets and SSH keys to /secrets, and append buildah's options for them to @options. */
 int build_secrets(struct build *b, struct build_words *options, struct err *err);
 
-/* Serve what waits at b->agent_fds. */
+/* Accept a connection on b->agent_fds, or relay a waiting request to the user's SSH agent. */
 void build_serve_agent(struct build *b);
 
 /* --- build_cache.c --- */
 
-/* Wait for other builds, then set the paths of @b for @stack. */
+/* Wait until no other build runs, then set the paths of @b for @stack. */
 void build_init(struct build *b, struct runtime *rt, const char *stack);
 
-/* Remove all of the build but its cache, free what @b owns, and let the next one begin. */
+/* Remove the build's files except its cache, free what @b owns, and let the next build begin. */
 void build_release(struct build *b);
 
-/* Make the cache ready. Unless build_cache_close() follows with @sound, it is never used again. */
+/* Open the stack's build cache, and create it if necessary. The cache is discarded after the build, unless build_cache_close() is called with @sound set, which says that the cache is intact. */
 int build_cache_open(struct build *b, struct err *err);
 void build_cache_close(struct build *b, bool sound);
 
-/* Append the time of the image's last build without the cache, which may be this one, if any. */
+/* Append to @out the time at which this image was last built with --no-cache, which may be the current build. Nothing is appended if there was no such build. */
 int build_generation(const struct build *b, struct buf *out, struct err *err);
 
-/* Bytes that @path and all below it take on the disk. */
+/* Return the number of bytes that @path and all below it take on the disk. */
 int64_t build_measure(const char *path);
 
-/* Note @result for builder_last(), durably. */
+/* Store @result durably, so that builder_last() can return it. */
 int build_remember(const struct build *b, const struct build_result *result, struct err *err);
 
 #endif

@@ -6,7 +6,7 @@
  * The result is loaded like any untrusted archive. One build runs at a time. Blocking; any thread.
  *
  * Files below data_dir/builds:
- *     work/                the sandbox of the build that runs
+ *     work/                the sandbox of the running build
  *     caches/STACK/        buildah's layers; a build cannot see or spoil those of another stack
  *     results/HEX          the last result for a stack and an image's name
  */
@@ -20,56 +20,57 @@ struct egress_rule;
 struct runtime;
 
 enum {
-    BUILD_AGENT_MAX = 256 << 10, /* bytes of a message to or from an SSH agent */
+    BUILD_AGENT_MAX = 256 << 10, /* the most bytes in a message to or from an SSH agent */
 };
 
-/* What a build needs from whoever runs it. The callbacks come on the build's thread. */
+/* What a build needs from whoever runs it. The callbacks are called on the build's thread. */
 struct build_host {
-    const char *name;                    /* under which the image is listed */
+    const char *name; /* the name that the built image gets */
     const struct network_prefix *closed; /* addresses that the build must not reach */
     size_t closed_n;
-    const struct network_prefix *joined; /* those that it reaches all the same; NULL: none */
-    const struct egress_rule *egress;    /* narrows that further, if it restricts anything */
-    const struct network_prefix *nodes;  /* that the rule's "internet" excludes */
+    /* A range that the build may reach even if it is in @closed, or NULL. */
+    const struct network_prefix *joined;
+    const struct egress_rule *egress; /* further limits on outgoing connections, or NULL */
+    /* The addresses of the cluster's nodes, which the entry "internet" of @egress does not cover. */
+    const struct network_prefix *nodes;
     size_t nodes_n;
     int64_t now_ms;
-    void (*on_line)(void *arg, const char *line);
-    bool (*is_wanted)(void *arg);
-    /* Fail if the build may not start from @image. NULL allows all. */
+    void (*on_line)(void *arg, const char *line); /* gets each line of the build's output */
+    bool (*is_wanted)(void *arg); /* returns false to cancel the build */
+    /* Fail if the build may not start from @image. If this is NULL, all images are allowed. */
     int (*check_image)(void *arg, const char *image, struct err *err);
-    /* Replace @message, for the caller's SSH agent, by its answer. False: there is none. */
+    /* Send @message to the caller's SSH agent, and replace it with the answer. Returns false if there is no answer. */
     bool (*ask_agent)(void *arg, struct buf *message);
     void *arg;
 };
 
-/* A program that builds need and this machine lacks, or NULL. Static. */
+/* Return the name of a program that builds need and this machine lacks, or NULL. The string is static. */
 const char *builder_lacks(void);
 
-/* The limits of a build that names none. */
+/* Return the default limits of a build. */
 struct build_limits builder_defaults(void);
 
-/* This machine's platform if it is one of the @n @platforms, or if there are none; else NULL. The
- * caller frees it. */
+/* Return this machine's platform if it is one of the @n @platforms, or if @n is 0. Otherwise return NULL. The caller frees the result. */
 char *builder_platform(char *const *platforms, size_t n);
 
-/* Build @order, whose stack is a valid name, and list the image durably. The error of a failed step
+/* Build the image that @order describes, and add it durably to this machine's image store. order->stack must be a valid stack name. The error of a failed step
  * begins with the Dockerfile's name and line. */
 int builder_run(struct runtime *rt, const struct build_order *order, const struct build_host *host,
                 struct build_result *ret, struct err *err);
 
 /* --- build_cache.c --- */
 
-/* What @stack built last under the name @image on this machine. False: nothing. */
+/* Read the result of the last build of @image by @stack on this machine into @ret. Returns false if there was no such build. */
 bool builder_last(const struct runtime *rt, const char *stack, const char *image,
                   struct build_result *ret);
 
-/* Bytes of the disk that builds may still take; 0 or less: none. */
+/* Return how many bytes of disk space builds may still use. The result is 0 or less if none is left. */
 int64_t builder_room(const struct runtime *rt);
 
-/* Remove what a daemon that was killed during a build left. Does nothing while a build runs. */
+/* Remove the leftovers of a build whose daemon was killed. Does nothing while a build runs. */
 void builder_sweep(struct runtime *rt);
 
-/* Delete all cached layers, unless @dry_run or a build runs, and return their size in bytes. */
+/* Delete all cached layers, and return their size in bytes. With @dry_run, only return the size. While a build runs, do nothing and return 0. */
 int64_t builder_prune(struct runtime *rt, bool dry_run);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * generated_dockerfile - the Dockerfile that buildah gets, while build_script() writes it.
+ * generated_dockerfile - the state and helpers with which build_script() rewrites the user's Dockerfile into the one that buildah runs (the "script").
  *
  * Errors of these functions do not name the Dockerfile's line: generate_dockerfile.c adds it.
  *
@@ -12,29 +12,30 @@
 
 #include "runtime/builder/build_internal.h"
 
-/* The working directory is kept among the variables, under a name that none can have. */
+/* The working directory is stored with the variables, under this name, which no variable can have. */
 #define SCRIPT_WORKDIR "."
 
 /* What a stage passes on to the stages that start from it. */
 struct script_stage {
     struct build_scope scope; /* all variables */
-    struct build_scope args;  /* those that ARG declared */
+    struct build_scope args; /* the variables that ARG declared */
     struct build_scope ports, volumes;
-    char *shell; /* a JSON array; NULL: the default */
-    bool has_user;
-    bool has_layer;
+    char *shell; /* the SHELL as a JSON array; NULL for the default */
+    bool has_user; /* the stage or its base image sets USER */
+    bool has_layer; /* the stage has at least one file system layer */
 };
 
 struct script {
     struct build *build;
     struct buf text;
-    struct buf generation;
-    size_t index;   /* of the current stage in the Dockerfile */
-    size_t written; /* stages */
-    size_t offset;  /* of the current stage in @text */
-    size_t salts;   /* of this stage: buildah sees them as a set, so they are numbered */
-    size_t values;  /* of this stage: see script_simplify() */
-    size_t files;   /* staged so far, for the limit */
+    struct buf generation; /* the time of the last build with --no-cache, which is used as a salt */
+    size_t index; /* the index of the current stage in the user's Dockerfile */
+    size_t written; /* the number of stages written so far */
+    size_t offset; /* where the current stage begins in @text */
+    /* The number of salts in this stage. Each salt gets a number, because buildah ignores their order. */
+    size_t salts;
+    size_t values; /* the number of ARG steps that script_simplify() has added to this stage */
+    size_t files; /* the number of files prepared for COPY and ADD so far, which is limited */
     struct script_stage *stages;
     struct script_stage *stage; /* the current one */
 };
@@ -52,19 +53,19 @@ void script_add_layer(struct script *s, const struct instruction *shown);
 void script_add_stage(struct script *s, const struct instruction *shown, const char *name,
                       const char *command);
 
-/* The image or context that the input @name refers to. NULL for a stage, and for scratch. */
+/* Return the image or additional context that @name refers to. Returns NULL if @name is a stage or "scratch". */
 const struct build_base *script_base(const struct script *s, const char *name);
 
-/* Append what buildah calls the stage, image or context @name. */
+/* Append to @out the name by which buildah knows the stage, image or context @name. */
 void script_put_name(const struct script *s, const char *name, struct buf *out);
 
 /* Append @text in double quotes, so that buildah expands nothing in it. */
 void script_put_quoted(const char *text, struct buf *out);
 
-/* Append @text with only the variable forms that buildah knows. May add ARG steps. */
+/* Append @text to @out, and replace each form of ${...} that buildah does not know with a plain variable. This may add ARG steps that define those variables. */
 void script_simplify(struct script *s, const char *text, struct buf *out);
 
-/* @path below the working directory, unless it is absolute. The caller frees it. */
+/* Return @path as an absolute path, resolved against the working directory. The caller frees it. */
 char *script_absolute(const struct script *s, const char *path);
 
 /* --- generate_settings.c --- */
@@ -76,7 +77,7 @@ void script_inherit(struct script *s, const char *base);
 void script_put_args(const struct instruction *step, const struct build_scope *scope,
                      struct buf *out);
 
-/* Note the effect of @step on the current stage. */
+/* Record the effect of @step on the variables and settings of the current stage. */
 int script_note(struct script *s, const struct instruction *step, struct err *err);
 
 /* Append the arguments of @step, a CMD or an ENTRYPOINT. */
@@ -88,7 +89,7 @@ void script_add_settings(struct script *s);
 /* --- generate_run.c --- */
 
 /* Append to @salt what the files at @source depend on. @from names their stage, image or context;
- * NULL: the main context. */
+ * if it is NULL, they are in the main context. */
 void script_salt_source(const struct script *s, const char *source, const char *from,
                         struct buf *salt);
 
@@ -98,8 +99,7 @@ int script_put_run(struct script *s, const struct instruction *step, struct buf 
 
 /* --- generate_copy.c --- */
 
-/* Append the keyword, options and arguments of @step, a COPY or an ADD, to @out: nothing if its
- * wildcards match no file. */
+/* Append the keyword, options and arguments of @step, a COPY or an ADD, to @out. Nothing is appended if its wildcards match no file. */
 int script_put_copy(struct script *s, const struct instruction *step, struct buf *out,
                     struct err *err);
 

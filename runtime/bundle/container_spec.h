@@ -13,9 +13,8 @@ struct container_mount {
     char *target; /* absolute path in the container */
     bool read_only;
     char *propagation; /* "rprivate", "rshared", "rslave"...; "": rprivate */
-    bool fill;         /* a volume: if it is empty, it gets the image's files at @target */
-    /* The owner and mode to give @source (runtime/container/mounts/mount_owner.h); "" and 0: leave
-     * them unchanged. */
+    bool fill; /* if @source is an empty volume, copy the image's files at @target into it */
+    /* The owner and mode to give @source (runtime/container/mounts/mount_owner.h); the values "" and 0 leave them unchanged. */
     char *uid;
     char *gid;
     int64_t mode;
@@ -24,30 +23,31 @@ struct container_mount {
     bool base_mounted;   /* @base must be a mount point */
 } RECORD(container_mount);
 
-/* What to run: a record, that container_create() borrows. An empty string means the default. */
+/* The settings of one container. container_create() borrows this struct. An empty string means the default. */
 struct container_spec {
     char *id;          /* [a-z0-9-], at most 32 bytes; unique on this machine */
     char *image;       /* name or manifest digest; must be on this machine */
-    char **entrypoint; /* with entrypoint_set: instead of the image's, whose cmd it clears */
+    /* If entrypoint_set is true, this replaces the image's ENTRYPOINT and clears its CMD. */
+    char **entrypoint;
     size_t entrypoint_n;
     bool entrypoint_set;
-    char **command; /* with command_set: instead of the image's cmd */
+    char **command; /* if command_set is true, this replaces the image's CMD */
     size_t command_n;
     bool command_set;
-    char **env; /* "K=V", over the image's */
+    char **env; /* "K=V" entries, which override the image's variables */
     size_t env_n;
-    /* Files that hold one "K=V" each, under @env. They are read at each start, so that the values
+    /* Files that hold one "K=V" each. @env overrides them. They are read at each start, so that the values
      * are not stored with this spec. */
     char **env_files;
     size_t env_files_n;
     /* Expand $(NAME) in @env, @entrypoint and @command at each start (variable_expansion.h). */
     bool expand;
-    struct pair *facts; /* more names for that, which are not variables of the container */
+    struct pair *facts; /* more names for @expand, which are not put into the environment */
     size_t facts_n;
     char *hostname;
-    char *user;        /* "": the image's; "1000:1000", or names of its passwd */
+    char *user; /* "1000:1000", or names from the image's passwd; "" for the image's user */
     char *working_dir; /* "": the image's */
-    char *stop_signal; /* "": the image's, else SIGTERM; as in signals.h */
+    char *stop_signal; /* a signal name as in signals.h; "" for the image's, or else SIGTERM */
     struct container_mount *mounts;
     size_t mounts_n;
     char *netns;          /* path of its network namespace; "": the host's */
@@ -55,15 +55,17 @@ struct container_spec {
     char *hosts;          /* content of /etc/hosts; "": just localhost and hostname */
     int64_t cpu_milli;    /* limit in thousandths of a CPU, 0: none */
     int64_t memory_bytes; /* limit, 0: none */
-    int64_t pids_max;     /* 0: 4096 */
+    int64_t pids_max; /* the process limit; 0 means 4096 */
     bool read_only;       /* read-only root */
-    bool reaper;          /* has SHIM_INIT_PATH, for the commands of container_exec() */
-    struct pair *labels;  /* kept and shown, without effect */
+    /* Mount Wherry's init program at SHIM_INIT_PATH, to supervise the commands of container_exec(). */
+    bool reaper;
+    struct pair *labels; /* stored and shown, but without any effect */
     size_t labels_n;
-    struct container_options options; /* except names and networks, which are set above */
+    /* Its host name and network options are ignored, because the fields above set them. */
+    struct container_options options;
     char *pid_of;                     /* ID of the container whose PID namespace it joins */
-    char *ipc_of;                     /* the same for its IPC namespace and /dev/shm */
-    struct pod_options pod;
+    char *ipc_of; /* ID of the container whose IPC namespace and /dev/shm it joins */
+    struct pod_options pod; /* the settings of a container in a Kubernetes pod */
 } RECORD(container_spec);
 
 #endif

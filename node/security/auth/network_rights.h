@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * network_rights - which networks a deployer may join or take over. An admin may join any.
+ * network_rights - checks which networks a deployer (a token with the role that may deploy stacks) may join or take over. An admin may join any network.
  *
  * Reads the store; loop thread.
  */
@@ -12,9 +12,7 @@ struct change_stack_deploy;
 struct err;
 struct store;
 
-/* ERR_DENIED if @change joins the network of a stack that @caller cannot see, unless the network is
- * attachable or the service is in it already; or if it defines a network that outlived such a
- * stack. ERR_INVALID if it joins one that does not exist. */
+/* Check the networks of the deploy @change. Returns ERR_DENIED if a service joins the network of a stack that @caller cannot see, unless the network is attachable or the service is already in it. Also returns ERR_DENIED if @change defines a network that such a stack left behind when it was removed. Returns ERR_INVALID if a service joins a network that does not exist. */
 int network_rights_check(struct store *store, const struct caller *caller,
                          const struct change_stack_deploy *change, struct err *err);
 

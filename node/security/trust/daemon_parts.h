@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * daemon_parts - the daemon's state for keys, certificates and registry passwords.
+ *
+ * A "witness" is a node that votes in the cluster but runs no containers.
  */
 #ifndef WHERRY_NODE_SECURITY_TRUST_DAEMON_PARTS_H
 #define WHERRY_NODE_SECURITY_TRUST_DAEMON_PARTS_H
 
 struct trust_parts {
     struct keys *keys;
-    struct keychange *keychange; /* NULL: none is under way */
+    struct keychange *keychange; /* the change of keys that is under way, or NULL */
     struct certs *certs;
-    struct issuing *issuing; /* of the certificates of sites; NULL on a witness */
-    struct acme_zone *zone;  /* likewise */
+    struct issuing *issuing; /* obtains HTTPS certificates; NULL on a witness */
+    struct acme_zone *zone; /* serves DNS records for ACME challenges; NULL on a witness */
     struct registries *registries;
 };
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * git_credentials - the token, deploy key and webhook secret of a git source, sealed by the cluster
- * key. Loop thread.
+ * git_credentials - encrypts and decrypts the token, deploy key and webhook secret of a git source (a repository that stacks are deployed from) with the cluster key. Loop thread.
  *
  * To "seal" is to encrypt for storage in the cluster's state, and to "open" is to decrypt.
  */
@@ -13,11 +12,11 @@
 struct daemon;
 struct seal_key;
 
-/* Seal @credentials into @source, and set its has_ fields. Fails while this node lacks the key. */
+/* Encrypt @credentials into @source, and set its has_token, has_key and has_webhook. Fails while this node lacks the cluster key. */
 int git_credentials_seal(struct daemon *d, const struct git_credentials *credentials,
                          struct git_source *source, struct err *err);
 
-/* Open those of @source, which may have none, into the zeroed *@ret. */
+/* Decrypt the credentials of @source into the zeroed *@ret. If there are none, *@ret stays empty. */
 int git_credentials_open(struct daemon *d, const struct git_source *source,
                          struct git_credentials *ret, struct err *err);
 

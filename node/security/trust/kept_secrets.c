@@ -330,14 +330,13 @@ int kept_secrets_merge(struct kept_secret *secrets, size_t n, struct err *err)
         }
     if (m.replacements_n > KEPT_VALUES_MAX || m.words_n > WORDS_MAX)
         return err_set(err, ERR_TOOBIG,
-                       "too many values in changed secrets may have to be kept (limits: %d values, "
-                       "%d random words); use --replace-secret for the largest",
+                       "cannot keep the stored values of the changed secrets: too many differ (limits: %d values, %d random words); use --replace-secret for the largest secrets",
                        KEPT_VALUES_MAX, WORDS_MAX);
     for (size_t i = 0; i < n; i++) {
         fill_result(&m, &secrets[i]);
         if (secrets[i].result.len > CONTENT_BYTES_MAX)
             return err_set(err, ERR_TOOBIG,
-                           "with the values that are kept, a secret is too large (limit %d bytes)",
+                           "a secret is too large once its stored passwords are put back into it (limit %d bytes)",
                            CONTENT_BYTES_MAX);
     }
     return 0;

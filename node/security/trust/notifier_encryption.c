@@ -21,7 +21,7 @@ int notifier_check_address(const struct notifier *notifier, struct err *err)
         return 0;
     return err_set(
         err, ERR_UNAVAILABLE,
-        "its URL was not restored from the backup: run 'wherry cluster notify add --name %s URL'",
+        "the notifier's URL was not restored from the backup: run 'wherry cluster notify add --name %s URL'",
         notifier->name);
 }
 

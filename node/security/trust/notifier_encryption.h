@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * notifier_encryption - encrypts and decrypts the addresses of notifiers with the cluster key,
- * because a webhook's URL is a password. Loop thread.
+ * because a webhook's URL works like a password. A notifier is a destination for the cluster's alerts. Loop thread.
  */
 #ifndef WHERRY_NODE_SECURITY_TRUST_NOTIFIER_ENCRYPTION_H
 #define WHERRY_NODE_SECURITY_TRUST_NOTIFIER_ENCRYPTION_H
@@ -11,7 +11,7 @@
 struct daemon;
 struct seal_key;
 
-/* Encrypt @address, that of the notifier @name, with @key into @ret, which the caller releases. */
+/* Encrypt the @address of the notifier @name with @key into @ret, which the caller releases. */
 void notifier_seal(const struct seal_key *key, const char *name,
                    const struct notify_address *address, struct sealed *ret);
 

@@ -47,12 +47,12 @@ int stored_projects_open(struct daemon *d, const struct stack *stack, struct buf
     const struct seal_key *key;
     struct seal_key own;
     if (stack->stored.key.data.len == 0)
-        return err_set(err, ERR_NOTFOUND, "its files are not stored in the cluster");
+        return err_set(err, ERR_NOTFOUND, "the stack's files are not stored in the cluster");
     if (keys_current(d->trust->keys, &key, err) < 0)
         return err->code;
     if (!open_key(key, stack, &own))
         return err_set(err, ERR_UNAVAILABLE,
-                       "its files were encrypted with another cluster key, as after a restore");
+                       "cannot decrypt the stack's files: they were encrypted with another cluster key, as happens after a restore");
     int rv = seal_open(&own, "project", stack->name, &stack->stored.data, out, err);
     seal_key_wipe(&own);
     return rv < 0

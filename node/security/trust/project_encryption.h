@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * project_encryption - encrypt and decrypt the stored project of a stack (stored_project.h).
+ * project_encryption - encrypts and decrypts the "project" of a stack: the copy of its Compose files that the cluster stores (stored_project.h).
  *
- * Like a secret, it is encrypted with a key of its own, which is encrypted with the cluster key.
- * Both are bound to the stack's name. Loop thread.
+ * Like a secret, a project is encrypted with its own key, and that key is encrypted with the cluster key. Both ciphertexts are bound to the stack's name. Loop thread.
  */
 #ifndef WHERRY_NODE_SECURITY_TRUST_PROJECT_ENCRYPTION_H
 #define WHERRY_NODE_SECURITY_TRUST_PROJECT_ENCRYPTION_H
@@ -13,12 +12,11 @@
 
 struct daemon;
 
-/* Seal @plain for @stack into the empty @ret. That stays empty if there is nothing to seal, or if
- * this node has no cluster key or the cluster cannot store it yet: a deploy works without it. */
+/* Encrypt @plain, the project of @stack, into the empty @ret. @ret stays empty if @plain is empty, if this node has no cluster key, or if the cluster cannot store projects yet. A deploy works without a stored project. */
 void stored_projects_seal(struct daemon *d, const char *stack, const struct bytes *plain,
                           struct sealed_project *ret);
 
-/* Append the project of @stack to @out, which the caller wipes. The error says why not. */
+/* Decrypt the project of @stack and append it to @out, which the caller wipes. On failure, @err says why the project is not available. */
 int stored_projects_open(struct daemon *d, const struct stack *stack, struct buf *out,
                          struct err *err);
 

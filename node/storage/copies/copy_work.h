@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * copy_work - the blocking part of a step (copy_steps.h). It runs as a job, and owns its data.
+ * copy_work - the blocking part of a step (copy_steps.h). It runs on a worker thread, and uses only the data in its struct copy_work.
  *
  * A "step" is one action on this node's copy of a replicated volume, such as attaching or mounting
  * it.
@@ -18,23 +18,23 @@ struct copy_work {
     struct runtime *runtime;
     struct drbd_copy drbd;
     enum copy_step step;
-    struct replication row; /* without its strings */
+    struct replication row; /* the volume's record in the cluster's state, without its strings */
     struct copy_facts facts;
     struct drbd_peer peer;
-    struct copy_bounds bounds;
-    struct conversion *conversion; /* of a step on the file system, which may create or free it */
+    struct copy_bounds bounds; /* the least and the greatest size of the copy */
+    /* The conversion to or from an ordinary volume, which a step on the file system may create or free. */
+    struct conversion *conversion;
     /* Results. */
     struct err err;
-    int64_t needed_bytes; /* of MEASURE and SURVEY */
+    int64_t needed_bytes; /* the size that MEASURE or SURVEY asks for */
     struct drbd_copy_info info;
     struct drbd_stamp stamp;
     bool mounted;
-    bool has_target;
-    int percent; /* of COPY_AHEAD */
+    bool has_target; /* the directory or mount that receives a conversion's files exists */
+    int percent; /* the progress of COPY_AHEAD */
 };
 
-/* Do @work->step, and look at the copy afterwards. COPY_STEP_NONE only looks. Nothing is done
- * if @work->err is set already. */
+/* Perform @work->step, and then inspect the copy to fill in the results. COPY_STEP_NONE only inspects. The step is skipped if @work->err is already set. */
 void copy_work_run(struct copy_work *work);
 
 #endif

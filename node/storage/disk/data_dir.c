@@ -155,8 +155,7 @@ int data_dir_check(const char *path, struct err *err)
     if (names.len == 0)
         return 0;
     return err_set(err, ERR_INVALID,
-                   "%s has other data under names that Wherry uses and deletes (%s): move that "
-                   "away, or set the daemon's --data to an empty directory",
+                   "cannot use %s as the data directory: Wherry could delete files that are already there (%s); move them, or set the daemon's --data to an empty directory",
                    path, names.data);
 }
 

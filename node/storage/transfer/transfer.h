@@ -2,9 +2,7 @@
 /*
  * transfer - copy a volume from another node, in passes (base/tree/tree_reader.h).
  *
- * The node that gets the volume asks for numbered pieces over the bus, a few at a time. The source
- * keeps the last ones, so a transfer survives a lost connection, but not a restart of either
- * daemon.
+ * The receiving node requests numbered pieces, a few at a time, over the connection between the nodes. The source node keeps the most recent pieces, so a transfer survives a lost connection, but not a restart of either daemon. Each pass after the first copies only what has changed.
  *
  *     transfer_new() → transfer_catch_up() ... → (the writers stop) → transfer_finish()
  *
@@ -22,10 +20,10 @@ struct runtime;
 struct transfer;
 
 enum {
-    TRANSFER_LEVEL = 11, /* the feature level from which all nodes answer */
+    TRANSFER_LEVEL = 11, /* the lowest feature level (cluster version) that supports transfers */
 };
 
-/* What is told how far a transfer is, several times a second. It cancels by returning false. */
+/* A callback that gets the progress several times a second. It returns false to cancel. */
 struct transfer_watch {
     bool (*on_progress)(void *arg, int64_t percent);
     void *arg;
@@ -35,22 +33,20 @@ struct transfer_watch {
 int transfer_new(struct runtime *rt, struct exchanges *exchanges, int64_t node_id,
                  const char *volume, const char *path, struct transfer **ret, struct err *err);
 
-/* Say that the volume is old data, which may be the image of a replicated volume. */
+/* Declare that the source volume is a leftover copy that its node has kept. Such a copy may be the disk image of a replicated volume instead of a directory. */
 void transfer_expect_old_data(struct transfer *transfer);
 
-/* Copy while tasks write, until another pass would not leave much less for the last one. Fails at
+/* Copy the volume while tasks still write to it. Passes are repeated until another one would hardly reduce what is left for transfer_finish(). Fails at
  * once if there is no room, the volume has lost its data, or a standalone container uses it. After
  * any failure, the transfer can only be freed. */
 int transfer_catch_up(struct transfer *transfer, const struct transfer_watch *watch,
                       struct err *err);
 
-/* Copy the rest, durably. Fails if a container runs on the volume. With the @operation_id of a move
- * (store/offsite/offsite.h), the source first waits until that has stopped its tasks. */
+/* Copy the rest, durably. Fails if a container runs on the volume. If @operation_id names a move of the volume (store/offsite/offsite.h), the source first waits until that move has stopped the volume's tasks. */
 int transfer_finish(struct transfer *transfer, int64_t operation_id,
                     const struct transfer_watch *watch, struct err *err);
 
-/* Free @transfer, which may be NULL, without blocking. Pass @tells_source unless the daemon is
- * stopping. */
+/* Free @transfer, which may be NULL, without blocking. If @tells_source is set, the source node is told that the transfer is over. Set it unless the daemon is stopping. */
 void transfer_free(struct transfer *transfer, bool tells_source);
 
 #endif

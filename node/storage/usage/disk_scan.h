@@ -2,10 +2,7 @@
 /*
  * disk_scan - measure what one stack has on this node's disk, and set the kernel's limit for it.
  *
- * A stack's data is a set of parts: its volumes, and each container's writable layer, logs and
- * project files. Where the file system has project quotas, volumes and layers
- * join the stack's project just before a task starts on them, and the kernel counts them. All other
- * parts are walked. The project's limit is what those others leave of the allowance.
+ * A stack's data is a set of "parts": its volumes, and each container's writable layer, logs and files from the Compose directory. If the file system has project quotas (as XFS and ext4 do), volumes and layers "join" the stack's quota project just before a task starts on them, and the kernel counts them. All other parts are measured by walking their directories. The project's limit is the stack's allowance minus the size of those other parts.
  *
  * Blocking; any thread.
  */
@@ -20,18 +17,18 @@ struct runtime;
 struct scanned_task {
     int64_t id;
     bool runs;
-    bool waits; /* for this scan, before it starts */
+    bool waits; /* the task waits for this scan before it starts */
 };
 
 struct disk_part {
     char *path;
-    struct tree_size size; /* zero if it is joined */
-    int64_t *writers;      /* tasks */
+    struct tree_size size; /* zero if the part has joined the project */
+    int64_t *writers; /* the IDs of the tasks that can write to it */
     size_t writers_n;
     bool may_join; /* it is the stack's own volume, or a layer */
     bool is_layer;
-    bool in_use, awaited; /* by a task that runs, and by one that waits */
-    bool joined;
+    bool in_use, awaited; /* a running task uses it; a waiting task will write to it */
+    bool joined; /* it is in the stack's quota project */
 };
 
 struct disk_parts {
@@ -46,17 +43,18 @@ struct disk_scan {
     char *stack;
     struct scanned_task *tasks;
     size_t tasks_n;
-    char **volumes; /* names of its named volumes, wherever they are */
+    char **volumes; /* the names of the stack's named volumes, on any node */
     size_t volumes_n;
-    uint32_t project;             /* its project ID; 0: the stack has no quota */
-    struct disk_amount allowance; /* on this node */
-    struct disk_amount margin;
-    /* In: skip the scan if the tasks' CPU time is still this; -1: never. Out: what it is. */
+    uint32_t project; /* the ID of the stack's quota project; 0 if the stack has no quota */
+    struct disk_amount allowance; /* how much the stack may use on this node */
+    struct disk_amount margin; /* no part joins unless this much of the allowance is free */
+    /* The scan is skipped if the total CPU time of the tasks still equals this value. Set it to -1 to force a scan. The scan stores the current CPU time here. */
     int64_t cpu_ns;
 
-    bool skipped; /* then the rest is not set */
-    bool project_quotas;
-    bool watched; /* a running task can write where the kernel does not limit it, logs aside */
+    bool skipped; /* the scan was skipped, so the fields below are not set */
+    bool project_quotas; /* the file system has project quotas */
+    /* A running task can write to a part, other than its logs, that the kernel does not limit. */
+    bool watched;
     struct disk_amount used;
     struct disk_parts parts;
 };
@@ -64,13 +62,13 @@ struct disk_scan {
 /* True when the kernel can limit the containers and volumes in @data_dir together. */
 bool disk_scan_has_project_quotas(const char *data_dir);
 
-/* Fill in the results. */
+/* Measure the stack of @scan, update the kernel's limit, and store the results in @scan. */
 void disk_scan_run(struct disk_scan *scan);
 
 /* Free @scan and what it owns. */
 void disk_scan_free(struct disk_scan *scan);
 
-/* The part at @path, or NULL. Borrowed. */
+/* Return the part at @path, or NULL. The result is borrowed. */
 struct disk_part *disk_parts_find(const struct disk_parts *parts, const char *path);
 
 /* Free what @parts owns and zero it. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * node_usage - what each stack uses on this node, read when somebody asks.
+ * node_usage - measures on request the CPU, memory, disk and network usage of each stack on this node.
  *
- * It reads the kernel's counters from outside, so it does not wake a sleeping task. Loop thread.
+ * It reads the kernel's counters from outside the containers, so it does not wake a task that was put to sleep while idle. Loop thread.
  */
 #ifndef WHERRY_NODE_STORAGE_USAGE_NODE_USAGE_H
 #define WHERRY_NODE_STORAGE_USAGE_NODE_USAGE_H
@@ -12,16 +12,17 @@
 struct daemon;
 
 enum {
-    NODE_USAGE_DISK_MS = 2000, /* the wait for disk scans; after it, the last figures are used */
+    /* How long to wait for disk scans before the previous figures are used. */
+    NODE_USAGE_DISK_MS = 2000,
 };
 
 /* @usage is borrowed, and NULL if the daemon is stopping. */
 typedef void (*node_usage_cb)(void *arg, const struct stack_usage_reply *usage);
 
-/* Measure @stack (copied), or all if it is "", and call @cb later. @d must not be a witness. */
+/* Measure @stack, or all stacks if it is "", and call @cb later with the result. @stack is copied. @d must not be a witness (a node that only votes, and runs no containers). */
 void node_usage_read(struct daemon *d, const char *stack, node_usage_cb cb, void *arg);
 
-/* The row of @name in @reply, which is added if necessary. Borrowed until the next call. */
+/* Return the entry of the stack @name in @reply, and add it if it is missing. The pointer is valid until the next call. */
 struct stack_usage *stack_usage_of(struct stack_usage_reply *reply, const char *name);
 
 /* Add the figures of @part to @sum. */

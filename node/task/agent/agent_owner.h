@@ -17,8 +17,9 @@ struct gate;
 struct task_observation;
 
 struct agent_owner {
-    bool creates_container; /* the owner has done that, so the agent skips FETCH and CREATE */
-    /* Return the gates of its agents in their order, followed by NULL. A gate is a check that can
+    /* The owner creates the container, so the agent skips its phases FETCH and CREATE. */
+    bool creates_container;
+    /* Return the gates that this owner's agents must pass, in order, followed by NULL. A gate is a check that can
      * delay a task or stop its run (gate.h). */
     const struct gate *const *(*gates)(void);
     /* Each of these three begins a job on a worker thread, as agent_run_start(), agent_run_look()
@@ -28,15 +29,15 @@ struct agent_owner {
     void (*start)(struct agent *a);
     void (*look)(struct agent *a);
     void (*remove)(struct agent *a);
-    /* Pass on what has changed about the task. This callback may be NULL. */
+    /* Record a change of the task's status, for example in the cluster's state. This callback may be NULL. */
     void (*report)(struct agent *a, const struct task_observation *observation);
-    /* Have the task ended, because its container has --rm and is done. The agent repeats this call
+    /* Ask the owner to end the task, because its container has --rm and has finished. The agent repeats this call
      * until the task has ended. */
     void (*request_end)(struct agent *a);
-    /* The agent has taken a step, and needs the next at agent_due_ms(). Do not free the agent
+    /* Called after each step of the agent. The next step is due at agent_due_ms(). Do not free the agent
      * here. */
     void (*on_stepped)(struct agent *a);
-    /* The agent's container has been removed. Do not free the agent here. */
+    /* Called when the agent's container has been removed. Do not free the agent here. */
     void (*on_removed)(struct agent *a);
 };
 

@@ -3,7 +3,7 @@
  * task_variables - computes variables such as $(task.address), which a task with spec.expand can
  * use in its command and environment.
  *
- * The runtime puts the values in, with those of its secrets (runtime/container/expand_variables.h).
+ * The runtime substitutes these values, together with the values of the task's secrets (runtime/container/expand_variables.h).
  * Pure; any thread.
  */
 #ifndef WHERRY_NODE_TASK_AGENT_TASK_VARIABLES_H
@@ -20,7 +20,8 @@ struct task_facts {
 /* A task and where it runs. All fields are borrowed. */
 struct task_place {
     const struct task *task;
-    const struct task *owner; /* whose network it is in: @task, unless that is a companion */
+    /* The task that owns the network namespace: @task itself, unless it has joined another task's. */
+    const struct task *owner;
     const struct spec *owner_spec;
     const char *node_name;
     const char *node_address;

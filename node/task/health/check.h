@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * check - run one check of a task: a command in its container, or a probe from outside.
+ * check - runs one health or liveness check of a task: a command in its container, or a probe from outside.
  *
- * An agent runs one at a time, and agent.checking is set meanwhile. health.c and liveness.h decide
- * when, and what follows. Loop thread.
+ * A task's agent (agent.h) runs one check at a time, and agent.checking is set meanwhile. health.c and liveness.h decide when to check, and what to do with the result. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_HEALTH_CHECK_H
 #define WHERRY_NODE_TASK_HEALTH_CHECK_H
@@ -18,26 +17,26 @@ enum check_verdict {
     CHECK_SKIPPED, /* the container is paused, which says nothing of its health */
 };
 
-/* Borrowed for the call. */
+/* The result of a check. It is valid only during the callback. */
 struct check_result {
     enum check_verdict verdict;
-    bool is_missing;     /* its program is not in the image, or cannot be run */
-    const char *message; /* why it failed: one line without secrets, that begins with its name */
+    bool is_missing; /* the check's program is not in the image, or cannot be run */
+    /* Why the check failed, as one line that begins with the check's name and has no secrets. */
+    const char *message;
     int64_t started_ms;  /* wall time */
-    int exit_code;       /* -1: it has none */
+    int exit_code; /* -1 if there is no exit code */
     const char *output;  /* without secrets */
 };
 
 typedef void (*check_cb)(struct agent *a, const struct check_result *result);
 
-/* Run @health (copied), which messages call @name ("health check"; borrowed until the end). @done
- * is called only if the same run is still under way. */
+/* Start the check @health in the background. @health is copied. @name is what messages call the check, such as "health check", and must stay valid until the check ends. @done is called only if the container has not stopped or restarted meanwhile. */
 void check_run(struct agent *a, const struct health_spec *health, const char *name, check_cb done);
 
-/* The interval of @health, or its default. */
+/* Return the interval of @health, or the default if it sets none. */
 int64_t check_interval_ms(const struct health_spec *health);
 
-/* The retries of @health, or their default. */
+/* Return the number of retries of @health, or the default if it sets none. */
 int64_t check_retries(const struct health_spec *health);
 
 #endif

@@ -14,10 +14,10 @@ struct health_log;
 struct health_result;
 
 /* Add the result of a check that began at wall time @started_ms and ends now. *@log is created if
- * it is NULL. Of a long @output the end is kept. */
+ * it is NULL. If @output is too long, only its end is kept. */
 void health_log_add(struct health_log **log, int64_t started_ms, int exit_code, const char *output);
 
-/* The results, oldest first, as a list that the caller owns. @log may be NULL. */
+/* Return the results in *@ret, oldest first, as a list that the caller owns. @log may be NULL. */
 void health_log_read(const struct health_log *log, struct health_result **ret, size_t *ret_n);
 
 #endif

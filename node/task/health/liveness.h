@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * liveness - a periodic check (spec.liveness) whose failure restarts a task's container. It has no
- * say in whether the task gets traffic, and waits until the startup check has passed.
+ * liveness - a periodic check (spec.liveness) whose failure restarts a task's container. The check does not affect whether the task gets traffic, and does not begin until the startup check has passed.
  *
  * Only health.c calls these functions. @a is the agent, the state machine that runs the task. Loop
  * thread.
@@ -18,7 +17,7 @@ void liveness_begin(struct agent *a);
 /* Start a check in the background. Call this once a->liveness_due_ms has come. */
 void liveness_check(struct agent *a);
 
-/* Report the task as unhealthy with @message, and have its container restarted. */
+/* Report the task to the cluster as unhealthy with @message, and have its container restarted. */
 void liveness_restart(struct agent *a, const char *message);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * port_check - whether a task listens on the TCP ports that its service publishes or routes to.
+ * port_check - checks whether a task listens on the TCP ports that its service publishes or routes to.
  *
  * It reads the listening sockets of the task's network namespace and makes no connection, so the
  * task notices nothing.
@@ -14,38 +14,35 @@ struct listener;
 struct runtime;
 
 enum {
-    PORT_CHECK_MAX = 16, /* ports of one task; more are not checked */
+    PORT_CHECK_MAX = 16, /* the most ports that are checked for one task */
 };
 
 struct port_check {
     char *netns;
-    uint16_t ports[PORT_CHECK_MAX]; /* those of routes first */
+    uint16_t ports[PORT_CHECK_MAX]; /* the ports to check, with the ports of HTTP routes first */
     size_t ports_n;
     /* The result. */
     bool done;
-    size_t open_n; /* of @ports */
-    bool listens;  /* on any port */
+    size_t open_n; /* how many of @ports the task listens on */
+    bool listens; /* the task listens on some port, even one that is not in @ports */
     struct task_problem problem;
 };
 
-/* A check of a task of @spec in the namespace @netns, or NULL if there is nothing to check. Left
- * out are port ranges, which servers open on demand, and tasks that may forward ports in their own
- * firewall. Sites ask the task on @auth_ports for forward-auth. */
+/* Create a check for a task of @spec in the network namespace @netns. Returns NULL if there is nothing to check. Port ranges are not checked, because servers open them on demand. Neither are tasks that may forward ports in their own firewall. @auth_ports are further ports to check, on which the task answers forward-auth requests. */
 struct port_check *port_check_new(const struct spec *spec, const int64_t *auth_ports,
                                   size_t auth_ports_n, const char *netns);
 
-/* Free it. NULL is fine. */
+/* Free @ports, which may be NULL. */
 void port_check_free(struct port_check *ports);
 
-/* Check container @id. The result is not @done if this kernel does not see its sockets, as in a
- * virtual machine. Blocks briefly; any thread. */
+/* Check the ports of container @id, and store the result in @ports. ports->done stays false if this kernel cannot see the container's sockets, as with a virtual machine. Blocks briefly; any thread. */
 void port_check_run(struct port_check *ports, struct runtime *rt, const char *id);
 
 /* True when something in the namespace @netns listens on a TCP port, and not only on localhost.
  * Blocks briefly; any thread. */
 bool port_check_is_reachable(const char *netns);
 
-/* Fill in the result from the task's TCP @listeners. Pure. */
+/* Fill in the result fields of @ports from the task's TCP @listeners. Pure. */
 void port_check_evaluate(struct port_check *ports, const struct listener *listeners, size_t n);
 
 #endif

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * history_budget - decides which earlier tasks a node forgets.
+ * history_budget - decides which ended tasks a node forgets, so that their kept logs (the "history") do not take too much disk space.
  *
  * While the history is too large, the largest service of the largest stack loses its oldest task.
- * So a service that logs a lot or is replaced often only displaces itself. The last log of a
- * service loses its beginning before it is deleted. Pure.
+ * So a service that logs a lot or is replaced often only displaces its own logs. A service's last remaining log is first shortened from the beginning, and only then deleted. Pure.
  */
 #ifndef WHERRY_NODE_TASK_HISTORY_HISTORY_BUDGET_H
 #define WHERRY_NODE_TASK_HISTORY_HISTORY_BUDGET_H
@@ -13,8 +12,8 @@
 #include <stdint.h>
 
 enum {
-    HISTORY_SLOT_TASKS_MAX = 20,
-    HISTORY_TASKS_MAX = 1000,
+    HISTORY_SLOT_TASKS_MAX = 20, /* the most tasks that are kept for one replica */
+    HISTORY_TASKS_MAX = 1000, /* the most tasks that are kept on a node */
     HISTORY_MIN_BYTES = 1 << 20, /* deleting so little would not help a full disk */
 };
 
@@ -29,7 +28,7 @@ struct history_share {
 };
 
 /* Return how much a history of @held_bytes may keep on a disk with @free_bytes. That is a tenth of
- * what would be free without it, but at least HISTORY_MIN_BYTES. */
+ * the space that would be free without the history, but at least HISTORY_MIN_BYTES. */
 int64_t history_disk_limit(int64_t held_bytes, int64_t free_bytes);
 
 /* Lower the bytes of the @n @shares until they fit @budget_bytes and the limits above. This changes

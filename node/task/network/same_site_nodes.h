@@ -2,7 +2,7 @@
 /*
  * same_site_nodes - the nodes at the same site as this one, for services with "prefer: site".
  *
- * A node without the label "site" has no such nodes, and so prefers none. Loop thread.
+ * A site is a location, such as a data center, that the node label "site" names. A node without that label prefers no nodes. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_NETWORK_SAME_SITE_NODES_H
 #define WHERRY_NODE_TASK_NETWORK_SAME_SITE_NODES_H
@@ -15,11 +15,11 @@ struct store;
 struct task;
 
 struct own_site {
-    int64_t *nodes; /* IDs, with our own */
+    int64_t *nodes; /* the IDs of the nodes at the site, including this node */
     size_t nodes_n;
 };
 
-/* Read the site of node @self from @store. */
+/* Fill @site with the nodes that are at the same site as node @self, according to @store. */
 void own_site_init(struct own_site *site, struct store *store, int64_t self);
 
 /* Free what @site owns. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * quota_claim - works out how much of each quota this node must claim after a round
- * (quota_round.h). It claims nothing new while its tasks' usage stays about the same, so an idle
+ * quota_claim - works out how much of each quota this node must claim after a round, which is one pass that measures the tasks and sets their limits (quota_round.h). It claims nothing new while its tasks' usage stays about the same, so an idle
  * cluster writes nothing. Pure functions.
  *
  * A quota covers the whole cluster. A "grant" is one node's part of it in the cluster's state. A
@@ -16,7 +15,7 @@
 /* Add a claim to @change for each grant that is out of date after @round. */
 void quota_claims_make(const struct quota_round *round, struct change_quota_claim *change);
 
-/* @change is being proposed, so from now on the node stays within what it asks for. */
+/* Record in @round that @change is being proposed. From now on the node stays within the amounts that @change asks for. */
 void quota_claims_note(struct quota_round *round, const struct change_quota_claim *change);
 
 #endif

@@ -6,13 +6,12 @@
  *       └────idle───► STOPPING ──► STOPPED ──request──► STARTING ──it listens──► AWAKE
  *
  * The task keeps its address and stays running and healthy in the state, so every node goes on
- * sending to it, and neither sleeping nor waking needs a leader or writes to the log. The kernel
- * queues what comes for a frozen task, and packet_hold.h keeps what comes for a stopped one.
+ * sending to it, and neither sleeping nor waking needs a leader or writes to the log. The kernel queues the packets for a frozen task, and packet_hold.h keeps the packets for a stopped task.
  *
  * No request is missed, because the watch for traffic begins before the task is judged idle, and
  * lasts until it is awake again.
  *
- * Its gate (gate.h) suspends the task and holds its start. These are the agent's other calls. Loop
+ * sleep_gate (gate.h) stops the task and delays its next start. This header has the other functions that the task's agent @a calls. Loop
  * thread.
  *
  * A "sleeper" is a task that has spec.sleep. A gate is a check by which the agent, the task's state
@@ -30,47 +29,43 @@ struct sleeper;
 struct container_state;
 struct daemon;
 
-/* Adopt a container that an earlier daemon left. Returns true if it was stopped to sleep. */
+/* Restore the sleep state of @a from the @state of a container that an earlier daemon left. Returns true if the container was stopped to sleep. */
 bool sleep_adopt(struct agent *a, const struct container_state *state);
 
-/* Call this when a poll has found the container of @a running. @asleep says whether it is frozen as
- * a sleeper. */
+/* Reconcile the sleep state of @a with its container, which a poll has found running. @asleep says whether the container is frozen as a sleeper. If the agent did not expect it to be frozen, it is thawed. */
 void sleep_on_looked(struct agent *a, bool asleep);
 
-/* Call this when the container's file in container_exits_dir() was touched. It wakes a stopped
- * sleeper if container_use() waits for it. */
+/* Wake a stopped sleeper if container_use() is waiting for it, as for an exec. Call this when the container's file in container_exits_dir() was touched. */
 void sleep_on_touched(struct agent *a);
 
-/* Its run has ended or could not begin. True when it was stopped to sleep, to which the restart
- * policy does not apply. */
+/* Update the sleep state of @a after its container has exited or failed to start. Returns true if the container was stopped to sleep, in which case the restart policy does not apply. */
 bool sleep_on_run_ended(struct agent *a);
 
-/* Something has failed that must be reported: a stopped sleeper becomes an ordinary task. */
+/* Make a stopped or restarting sleeper an ordinary task again, whose status is reported to the cluster. Call this when something has failed that must be reported. */
 void sleep_give_up(struct agent *a);
 
-/* True from the stop of a sleeper until it serves again. What happens to it meanwhile is not
- * reported, and its start continues its run. */
+/* Return true from the stop of a sleeper until it serves again. During that time its status is not reported to the cluster, and its start does not count as a restart. */
 bool sleep_is_hidden(const struct agent *a);
 
-/* True while it is stopped, or about to be. container_use() starts it. */
+/* Return true while the task of @a is stopped to sleep, or is about to be. container_use() would start it. */
 bool sleep_is_stopped(const struct agent *a);
 
-/* True while it is frozen or stopped, and nobody has asked for it. */
+/* Return true while the task of @a is frozen or stopped, and nothing has asked it to wake. */
 bool sleep_is_resting(const struct agent *a);
 
-/* True while no health check or post_start hook may begin. */
+/* Return true while no health check or post_start hook of @a may begin, because the task is asleep or about to sleep. */
 bool sleep_pauses_checks(const struct agent *a);
 
-/* True while it must first answer the requests that have woken it, before it ends. */
+/* Return true while the task of @a may not end yet, because it must first answer the requests that have woken it. */
 bool sleep_delays_end(const struct agent *a);
 
-/* A task that depends on @s is starting or waking, which counts as a request. */
+/* Wake @s, or keep it awake, as a request would. Call this when a task that depends on @s is starting or waking. */
 void sleeper_on_needed(struct sleeper *s);
 
-/* Return what other nodes are told of @s. */
+/* Return the sleep state of @s as it is published to other nodes. */
 enum sleep_shown sleeper_shown(const struct sleeper *s);
 
-/* Free what @a has for sleeping. A sleeping task stays asleep. */
+/* Free the sleep state of @a. A sleeping task stays asleep. */
 void sleep_release(struct agent *a);
 
 #endif

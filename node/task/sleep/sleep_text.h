@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sleep_text - words the explanation that `wherry why` gives for a task that is frozen or stopped
+ * sleep_text - writes the explanation that `wherry why` gives for a task that is frozen or stopped
  * while idle (spec.sleep). Pure.
  */
 #ifndef WHERRY_NODE_TASK_SLEEP_SLEEP_TEXT_H
@@ -17,7 +17,7 @@ struct sleep_text {
 };
 
 /* Describe a task whose service has the sleep settings @spec. @entry is the status that its node
- * has reported (sleep_status.h). NULL means that it is awake because it has traffic. */
+ * has reported (sleep_status.h). If @entry is NULL, the task is awake because it has traffic. */
 struct sleep_text sleep_describe(const struct sleep_spec *spec, const struct sleep_entry *entry);
 
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * wake_order - which tasks may wake when more want to than fit into the node's memory.
+ * wake_order - decides which sleeping tasks may wake when the node's memory is not enough for all that want to. A task sleeps by being frozen or stopped while it is idle.
  *
- * Those that fit wake at once. With swap, the others follow one at a time, since the kernel can
+ * The tasks that fit into memory wake at once. With swap, the others follow one at a time, since the kernel can
  * make room for them. Without swap they wait, since the kernel could only free memory by killing.
  * Pure.
  */
@@ -16,8 +16,8 @@
 struct memory_room;
 
 enum {
-    WAKE_RESERVE_PART = 20, /* of the node's memory, which no wake-up may take */
-    WAKE_SHORT_PART = 10,   /* with less than this left, idle tasks sleep early */
+    WAKE_RESERVE_PART = 20, /* waking tasks must leave 1/20 of the node's memory free */
+    WAKE_SHORT_PART = 10, /* if less than 1/10 of the memory is free, idle tasks sleep early */
 };
 
 /* A sleeping task that wants to wake. */
@@ -31,7 +31,7 @@ struct wake_request {
     bool forced;   /* it was admitted though it does not fit */
 };
 
-/* Sort @requests by priority, and admit some. @room must exclude the memory that tasks admitted
+/* Sort @requests by priority, and set `admitted` in those that may wake now. @room must exclude the memory that tasks admitted
  * earlier have yet to take. With @may_force, one request that does not fit may be admitted. Returns
  * true if memory is short afterwards. */
 bool wake_order_admit(struct wake_request *requests, size_t n, const struct memory_room *room,

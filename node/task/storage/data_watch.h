@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * data_watch - the one watcher of this node's storage. What it reports feeds
- * store/storage/dataset.h.
+ * data_watch - the one watcher of this node's storage. It reports its findings to the cluster's state, where store/storage/dataset.h uses them.
  *
- * It has a set of items, each of a kind that says what to look at and what to report:
+ * The watcher has a set of items. Each item has a kind, which says what to check and report:
  *
  *     watch_paths.h     what is at the host paths that services mount
  *     watch_files.h     whether a program has changed a project file
@@ -11,11 +10,11 @@
  *     watch_mounts.h    whether storage was replaced under a running task
  *     watch_file_servers.h   whether the file servers below containers respond
  *
- * The watcher decides when: after a change of the state, an event of inotify, or a period.
+ * The watcher decides when an item is checked: after a change of the cluster's state, after an inotify event, or periodically. To "touch" an item is to make it due soon, with a rate limit.
  *
  *     due ──prepare()──► work(), as a job ──report()──► idle, until it is due again
  *
- * Each item has its own job, so one that hangs delays no other. While no item is due, no timer
+ * Each item has its own job, so a check that hangs delays no other item. While no item is due, no timer
  * runs. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_STORAGE_DATA_WATCH_H
@@ -26,36 +25,36 @@
 
 struct daemon;
 
-/* One item. Its kind only reads these fields, unless a comment says otherwise. */
+/* One watched item. The callbacks of its kind only read these fields, unless a comment says otherwise. */
 struct watched {
     struct daemon *daemon;
     char *key;
-    void *data;       /* the kind's; zeroed at first */
+    void *data; /* data_bytes of memory that the kind may write; zeroed at first */
     int inotify_fd;   /* for work(); -1 if there is none */
     uint64_t changed; /* the tables that have changed since the last prepare() */
-    bool has_event;   /* inotify has reported an event since then */
+    bool has_event; /* inotify has reported an event since the last prepare() */
     bool is_checking;
-    bool is_proposing;
+    bool is_proposing; /* a change from watched_propose() awaits the cluster's answer */
     bool is_reported; /* its last proposal was accepted; the kind may clear this */
 };
 
 /* All functions but prepare() are optional. */
 struct watch_kind {
-    size_t data_bytes;
-    uint64_t tables; /* a change of one of these touches its items */
+    size_t data_bytes; /* the size of each item's data */
+    uint64_t tables; /* a change of one of these tables of the state touches the items */
     int64_t gap_ms;  /* the least time between two checks that touches cause */
-    enum job_pool pool;
+    enum job_pool pool; /* the thread pool that runs work() */
     /* Read what the check needs from the state, and return false if none is needed now. */
     bool (*prepare)(struct watched *item);
     /* Look at the disk. This runs on a worker thread. */
     void (*work)(struct watched *item);
     /* Act on the result. It is not called once the daemon stops. */
     void (*report)(struct watched *item);
-    /* The check has been running for another few seconds. */
+    /* Called every few seconds while work() has not returned. */
     void (*on_hung)(struct watched *item);
     /* Return true if the last check added the inotify watch @descriptor. */
     bool (*has_descriptor)(const struct watched *item, int descriptor);
-    bool gets_other_events; /* those whose descriptor no item has */
+    bool gets_other_events; /* its items get the inotify events whose descriptor no item has */
     /* Free what @data owns. */
     void (*release)(void *data);
 };
@@ -66,17 +65,17 @@ void data_watch_start(struct daemon *d);
 /* Return the item with @key, which is unique among all kinds, or NULL. */
 struct watched *watched_find(const struct daemon *d, const char *key);
 
-/* As watched_find(), but a missing item is added as one of @kind, and is due at once. */
+/* Return the item with @key. If it does not exist, add it with @kind, and make it due at once. */
 struct watched *watched_add(struct daemon *d, const struct watch_kind *kind, const char *key);
 
-/* Return the item of @kind that follows @after, the first for NULL, or NULL if there is none. */
+/* Return the item of @kind that follows @after, or NULL if there is none. If @after is NULL, return the first item of @kind. */
 struct watched *watched_next(const struct daemon *d, const struct watch_kind *kind,
                              const struct watched *after);
 
-/* Make @item due within @ms. If it is being checked then, that waits for the end of the check. */
+/* Make @item due within @ms. If a check of @item is running at that time, the next check waits for it to end. */
 void watched_check_in(struct watched *item, int64_t ms);
 
-/* Prepare @item inside this call, or as soon as its check has ended. */
+/* Begin a check of @item within this call, or as soon as its running check has ended. */
 void watched_check_now(struct watched *item);
 
 /* Make @item due as soon as the gap_ms of its kind allows. */
@@ -88,11 +87,10 @@ void watched_tick(struct watched *item, int64_t period_ms);
 /* Return true if a check of @item has been asked for. */
 bool watched_is_due(const struct watched *item);
 
-/* Propose a change, unless one of @item is under way. The item is due again once it has an answer,
- * and after a pause if that is a failure. */
+/* Propose a change of the cluster's state, unless @item already has a proposal under way. The item is due again when the answer arrives, or after a pause if the proposal has failed. */
 void watched_propose(struct watched *item, enum change_kind kind, const void *body);
 
-/* Free @item once it is idle, unless it becomes due before. It stays valid during this callback. */
+/* Free @item once it is idle, unless it becomes due first. If this is called from a callback, @item stays valid until that callback returns. */
 void watched_forget(struct watched *item);
 
 #endif

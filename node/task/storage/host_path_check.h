@@ -2,7 +2,7 @@
 /*
  * host_path_check - inspects a path on this machine that a service wants to bind-mount.
  *
- * It blocks, for long if a file server is gone: call it from a job.
+ * path_check() blocks, and can take a long time if a file server is down, so call it on a worker thread.
  */
 #ifndef WHERRY_NODE_TASK_STORAGE_HOST_PATH_CHECK_H
 #define WHERRY_NODE_TASK_STORAGE_HOST_PATH_CHECK_H
@@ -14,8 +14,7 @@
  * that identifies the file or directory, or to 0 if there is none or it is a system path. */
 void path_check(struct path_observation *seen);
 
-/* True when @mountinfo, the text of /proc/self/mountinfo, has a network file system as the mount
- * with @mount_id. Pure. */
+/* Return true if the mount with @mount_id is a network file system, according to @mountinfo, the text of /proc/self/mountinfo. Pure. */
 bool path_check_is_network_mount(const char *mountinfo, uint64_t mount_id);
 
 #endif

@@ -321,7 +321,7 @@ int slot_mounts_check_alone(struct runtime *rt, const struct slot_owner *owner,
     for (char **other = ids; rv == 0 && *other; other++)
         if (!str_equal(*other, id) && is_in_the_way(rt, owner, volumes, *other))
             rv = err_set_reason(err, ERR_BUSY, REASON_IN_USE, *other,
-                                "its volumes are still in use by container %s", *other);
+                                "the task's volumes are still in use by container %s", *other);
     image_strings_free(ids);
     return rv;
 }
@@ -332,7 +332,7 @@ int slot_mounts_prepare(struct runtime *rt, const struct slot_owner *owner, cons
     cleanup_record struct container_record record = {0};
     const struct container_spec *spec = &record.spec;
     if (container_record_load(rt, id, &record, err) < 0)
-        return err_set(err, ERR_IO, "cannot read the record of container %s", id);
+        return err_set(err, ERR_IO, "cannot read the stored settings of container %s", id);
     int rv = owner->kept ? slot_mounts_check_alone(rt, owner, NULL, id, err) : 0;
     for (size_t i = 0; i < spec->mounts_n && rv == 0; i++) {
         const struct container_mount *mount = &spec->mounts[i];

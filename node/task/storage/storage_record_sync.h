@@ -19,20 +19,19 @@
 
 struct daemon;
 
-/* What is to be done to the records. */
+/* The changes to make to the records on disk. */
 struct record_work {
-    char **expect; /* keys for storage_identity_expect() */
+    char **expect; /* keys of marks that need a record, for storage_identity_expect() */
     size_t expect_n;
-    char **purge; /* keys for storage_identity_purge() */
+    char **purge; /* keys of records to delete, for storage_identity_purge() */
     size_t purge_n;
 };
 
-/* Compare all @n @records with the state, and add what follows to @change and @work. The state must
- * be current. */
+/* Compare all @n @records with the marks in the cluster's state. Add the marks to set or clear to @change, and the records to create or delete to @work. This node's copy of the state must be current. */
 void storage_sync(struct daemon *d, const struct identity_record *records, size_t n,
                   struct change_storage_mark *change, struct record_work *work);
 
-/* Do @work and empty it. Blocking; any thread. */
+/* Create and delete the records that @work lists, and empty @work. Blocking; any thread. */
 void record_work_run(const struct runtime *rt, struct record_work *work);
 
 /* Empty @work without doing it. */

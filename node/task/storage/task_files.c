@@ -35,7 +35,7 @@ static int check_changes_kept(const struct task_files *task, const struct files_
         return 0;
     cleanup_free char *name = written_file_name(copy->stack, copy->source);
     return err_set_reason(err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, name,
-                          "its changes to %.70s are gone; to start without them, run "
+                          "the task's changes to %.70s are gone; to start without them, run "
                           "'wherry volume abandon %.100s'",
                           copy->source, name);
 }
@@ -64,10 +64,10 @@ static int make_folder(const struct task_files *task, const struct mount_spec *m
 {
     if (!m->in_place)
         return err_set(err, ERR_DENIED,
-                       "volume %.100s is the host directory %.100s: mount it by its path", v->name,
+                       "cannot mount volume %.100s by name: mount its host directory %.100s instead", v->name,
                        v->folder);
     if (v->home_node_id != task->node_id)
-        return err_set(err, ERR_UNAVAILABLE, "volume %.100s is a host directory on another node",
+        return err_set(err, ERR_UNAVAILABLE, "cannot mount volume %.100s: it is a host directory on another node",
                        v->name);
     if (file_exists(v->folder))
         return 0;

@@ -4,7 +4,7 @@
  * responding.
  *
  * The mounts of all containers are probed (runtime/container/mounts/mount_probe.h) once after the
- * daemon has started, and then every ten seconds as long as any of them depends on a server. Loop
+ * daemon has started, and then every ten seconds as long as any of them is on a file server, such as NFS. Loop
  * thread.
  */
 #ifndef WHERRY_NODE_TASK_STORAGE_WATCH_FILE_SERVERS_H
@@ -12,7 +12,7 @@
 
 struct daemon;
 
-/* Add the file servers to the watcher (data_watch.h). */
+/* Start these probes, as an item of the node's storage watcher (data_watch.h). */
 void watch_servers_start(struct daemon *d);
 
 #endif

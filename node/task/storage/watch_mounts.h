@@ -3,7 +3,7 @@
  * watch_mounts - notice directories that were replaced, deleted or mounted over under this node's
  * running tasks.
  *
- * Such a task reports REASON_STORAGE_REPLACED, and the next deploy replaces it. The check runs
+ * Such a task gets REASON_STORAGE_REPLACED in its status, and the next deploy replaces the task. The check runs
  * every ten seconds while a task has storage, and whenever a caller needs a current answer. Loop
  * thread.
  */
@@ -16,14 +16,14 @@ enum {
     STORAGE_REFRESH_MS = 1000,
 };
 
-/* Add the mounts to the watcher (data_watch.h). @d must have the state. */
+/* Start these checks, as an item of the node's storage watcher (data_watch.h). @d must have a copy of the cluster's state. */
 void watch_mounts_start(struct daemon *d);
 
-/* The tasks of this node have changed. */
+/* Schedule a check soon, unless one is already scheduled. Call this when the tasks of this node have changed. */
 void watch_mounts_wake(struct daemon *d);
 
 /* Check now, and call @done once the cluster's state has the result, or after STORAGE_REFRESH_MS.
- * With nothing to check, it is called before this returns. */
+ * If there is nothing to check, @done is called before this function returns. */
 void watch_mounts_refresh(struct daemon *d, void (*done)(void *arg), void *arg);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * watch_paths - keep the state up to date with what this node has at the host paths that services
+ * watch_paths - keeps the cluster's state up to date with what this node has at the host paths that services
  * mount (store/storage/host_path.h).
  *
  * A path is checked when services change, and then every few seconds while it is missing or empty,
@@ -13,7 +13,7 @@
 
 struct daemon;
 
-/* Add the paths to the watcher (data_watch.h). @d must be in a cluster, and not be a witness. */
+/* Start these checks in the node's storage watcher (data_watch.h). @d must be in a cluster, and must not be a witness (a node that only votes, and runs no containers). */
 void watch_paths_start(struct daemon *d);
 
 #endif
