@@ -2,7 +2,7 @@
 /*
  * listen_set - the TCP sockets of a server that listens on several addresses, which come and go.
  *
- * One thread: the loop's.
+ * Use it only on the event loop's thread.
  */
 #ifndef WHERRY_CLUSTER_LISTEN_SET_H
 #define WHERRY_CLUSTER_LISTEN_SET_H
@@ -21,14 +21,13 @@ struct listen_set {
     struct listen_socket *first;
 };
 
-/* Listen on @address, "IP:PORT", unless that is done already. With @absent_ok no interface need
- * have the address yet. ERR_BUSY: another socket listens there. */
+/* Listen on @address, "IP:PORT", unless the set already does. With @absent_ok, no interface needs to have the address yet. Returns ERR_BUSY if another socket listens there. */
 int listen_set_add(struct listen_set *all, const char *address, bool absent_ok, struct err *err);
 
-/* Stop listening on @address, as it was added; NULL: on all. Connections stay open. */
+/* Stop listening on @address, which must be spelled as it was added. If @address is NULL, stop listening on all addresses. Connections stay open. */
 void listen_set_remove(struct listen_set *all, const char *address);
 
-/* The port of the oldest socket, which must exist. */
+/* Return the port of the oldest socket. The set must not be empty. */
 int listen_set_port(const struct listen_set *all);
 
 #endif

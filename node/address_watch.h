@@ -2,7 +2,7 @@
 /*
  * address_watch - follows this machine's addresses while the daemon runs.
  *
- * A node that finds its IPv6 address moves to a new one and tells the others. A machine that waits
+ * If a node detects its IPv6 address automatically and that address changes, the node switches to the new address and tells the other nodes. A machine that waits
  * to join a cluster announces the addresses that it has now. The kernel reports changes, so nothing
  * is polled. Loop thread.
  */
@@ -11,7 +11,7 @@
 
 struct daemon;
 
-/* Begin, if there is anything to follow. Call it again when the machine has become a node. */
+/* Start watching the addresses. Does nothing on a node that does not detect its IPv6 address, or on a waiting machine with discovery turned off. Call it again when the machine has become a node. */
 void address_watch_start(struct daemon *d);
 
 #endif

@@ -10,14 +10,13 @@
 
 #include "cli/common/cli.h"
 
-/* Return true if @name is STACK.SERVICE[.SLOT] of a service that exists. SLOT is not checked. */
+/* Return true if @name has the form STACK.SERVICE[.SLOT] and that service exists. SLOT is not checked. */
 bool volume_slots_is_service(struct cli *cli, const char *name);
 
-/* Call the API method slot.act for the service or task @name. @action is "recover", "dismiss" or
- * "renew". */
+/* Call the API method slot.act for the service or task @name. @action is "recover" (restart with the old volumes), "dismiss" (keep the current data, and stop reporting the old data as lost) or "renew" (restart with new volumes). */
 int volume_slots_act(struct cli *cli, const char *action, const char *name, struct err *err);
 
-/* Give the service or task @name its old volumes back, and say so. */
+/* Restart the service or task @name with its previous anonymous volumes, and print a confirmation. */
 int volume_slots_restore(struct cli *cli, const char *name, struct err *err);
 
 extern const struct command command_volume_recover;

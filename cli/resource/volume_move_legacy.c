@@ -56,7 +56,7 @@ int volume_move_legacy(struct cli *cli, char *name, char *to, bool force, int64_
                        volume.slot, to);
     if (str_equal(volume.node, to))
         return err_set(err, ERR_INVALID, "volume %s is already on %s", name, to);
-    cli_warn("until all nodes are upgraded, this command does the copying; if it is interrupted, "
+    cli_warn("until all nodes are upgraded, this command copies the volume itself; if it is interrupted, "
              "run 'wherry start' for the volume's services");
     for (size_t i = 0; rv == 0 && i < volume.services_n; i++)
         rv = note_running(cli, volume.services[i], &stopped, err);

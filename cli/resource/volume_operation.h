@@ -8,13 +8,11 @@
 #include "cli/common/cli.h"
 #include "cluster/api/api_offsite_restore.h"
 
-/* Have the cluster restore a volume, and put the result into *@ret_code once that has ended.
- * Returns false if the caller has to ask the node itself: for a volume that the cluster does not
- * use there, outside a cluster, without a leader, or in a cluster of an older release. */
+/* Ask the cluster to restore a volume, wait for the restore to end, store 0 or an error code in *@ret_code, and return true. Returns false if the caller must send the restore directly to the volume's node instead. That happens if the cluster does not use the volume on that node, has no leader or runs an older release, or if the machine is in no cluster. */
 bool volume_replace_by_cluster(struct cli *cli, const struct volume_replace_request *request,
                                int *ret_code, struct err *err);
 
-/* Wait until the restores that have @started are done, and their services run again. */
+/* Wait until the restores listed in @started are done, and their services run again. */
 int volume_await_replacement(struct cli *cli, struct restore_list_reply *started, struct err *err);
 
 extern const struct command command_volume_old, command_volume_move, command_volume_cancel;

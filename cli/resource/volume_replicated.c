@@ -68,7 +68,7 @@ int volume_switch(struct cli *cli, const struct volume_info *volume, char *node,
             return 0;
         }
         if (!arrived && !now.copies.moving && *str_or_empty(now.copies.error))
-            return err_set(err, ERR_BUSY, "volume %.60s stays on %.40s: %.140s", volume->name,
+            return err_set(err, ERR_BUSY, "cannot move volume %.60s off %.40s: %.140s", volume->name,
                            volume->node, now.copies.error);
         now.copies.behind_ms = 0; /* a growing age is no progress */
         volume_put_copies(&now.copies, &state);
@@ -127,8 +127,7 @@ static int run_promote(struct cli *cli, const void *options, int words_n, char *
     if (!reply.done)
         return err_set(
             err, ERR_CONFLICT,
-            "on %.40s, volume %.60s has %s; add --accept-loss to go on without any later "
-            "writes",
+            "not promoted: on %.40s, volume %.60s has only %s; add --accept-loss to give up any later writes",
             words[1], words[0], data);
     printf("Volume %s is now on %s, with %s.\n"
            "If another node returns with a copy, that is kept there as %s.old-NUMBER.\n",

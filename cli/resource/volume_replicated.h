@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * volume_replicated - the commands for volumes that have two copies.
+ * volume_replicated - the commands for replicated volumes. Such a volume has a primary copy, which tasks use, and a second copy on another node.
  */
 #ifndef WHERRY_CLI_RESOURCE_VOLUME_REPLICATED_H
 #define WHERRY_CLI_RESOURCE_VOLUME_REPLICATED_H
@@ -9,17 +9,15 @@
 
 extern const struct command command_volume_promote;
 
-/* Append the state of the second copy: "n2 current", "n2 catching up, 60%". "-" for none. */
+/* Append the node and state of the second copy to @out, such as "n2 current" or "n2 catching up, 60%". Appends "-" if the volume is not replicated. */
 void volume_put_copies(const struct copies_info *copies, struct buf *out);
 
-/* Make @node the primary of the replicated @volume, and wait up to @timeout_ms (0: 5 minutes)
- * without progress for that, and then a while for the old primary to catch up. ERR_BUSY if its node
- * could not release it. */
+/* Make the copy on @node the primary of the replicated @volume, and wait for the switch. The wait fails after @timeout_ms (0: 5 minutes) without progress. Afterwards, wait up to 30 seconds for the old primary to catch up. Returns ERR_BUSY if the old node could not release the volume. */
 int volume_switch(struct cli *cli, const struct volume_info *volume, char *node, int64_t timeout_ms,
                   struct err *err);
 
-/* Wait a while until the copies of the removed volume @name are deleted, so that a deploy can use
- * its name again. Warns if they are not. */
+/* Wait up to 30 seconds until the copies of the removed volume @name are deleted, so that a deploy can use
+ * its name again. Prints a warning if the copies still exist after that time. */
 void volume_await_removal(struct cli *cli, const char *name);
 
 #endif

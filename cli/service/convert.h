@@ -10,7 +10,7 @@
 struct conversion {
     char *stack;
     char *compose; /* the text of the Compose file */
-    char **files;  /* the paths of secrets and configs that it names */
+    char **files;  /* the paths of the secret and config files that @compose refers to */
     size_t files_n;
 } RECORD(conversion);
 

@@ -47,7 +47,7 @@ int replace_secrets_check(const struct arg_texts *replaced, const struct compose
                      is_called(&project->contents[i], project->name, replaced->items[k]);
         if (!found)
             return err_set(err, ERR_INVALID,
-                           "--replace-secret: the file has no secret '%.100s' whose value is kept; "
+                           "cannot replace secret '%.100s': the file has no such secret with a value; "
                            "see 'wherry secret ls'",
                            replaced->items[k]);
     }

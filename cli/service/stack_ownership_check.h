@@ -7,12 +7,10 @@ struct cli;
 struct compose_project;
 struct err;
 
-/* Fail if another project has the stack, and @project would build images or send files before its
- * deploy is refused. Both would change what that other project uses. */
+/* Fail if the stack belongs to another project, and @project has images to build or files to upload. Those steps run before the deploy would be refused, and would change the images and files that the other project uses. */
 int stack_claim_check(struct cli *cli, const struct compose_project *project, struct err *err);
 
-/* After a deploy or a plan of @project has failed with @code: if the token has no access to the
- * stack, and that got its name from the directory, say so. */
+/* Print a hint on how to choose another stack name, if the token has no access to the stack and the stack is named after its directory. @code is the error with which the deploy or plan of @project has failed. */
 void stack_claim_explain(struct cli *cli, const struct compose_project *project, int code);
 
 #endif

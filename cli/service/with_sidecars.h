@@ -9,7 +9,7 @@
 /* True when @service is a sidecar of one of the @n services @names ("app.web"). Pure. */
 bool is_sidecar_of_any(const struct service_info *service, const char *const *names, size_t n);
 
-/* As rollout_wait(), also for the sidecars of the services that @request names. */
+/* Call rollout_wait() for the services that @request names and for their sidecars. */
 int rollout_wait_with_sidecars(struct cli *cli, const struct rollout_request *request,
                                struct err *err);
 

@@ -50,8 +50,7 @@ int catalog_open(const char *location, struct catalog *ret, struct err *err)
         }
     }
     return err_set(err, ERR_INVALID,
-                   "this is not a catalog: expected the directory blueprints (Dokploy) or "
-                   "templates/compose (Coolify) in it");
+                   "not a template catalog: it has no directory 'blueprints' (Dokploy) or 'templates/compose' (Coolify)");
 }
 
 void catalog_close(struct catalog *catalog)

@@ -2,7 +2,7 @@
 /*
  * catalog - a directory or git repository of templates, in Dokploy's or Coolify's format.
  *
- * A catalog is hostile: no link in it is followed, and only regular files of limited size are read.
+ * A catalog is untrusted: no symbolic link in it is followed, and only regular files of limited size are read.
  * Blocking; one thread.
  */
 #ifndef WHERRY_CLI_TEMPLATE_CATALOG_H
@@ -26,16 +26,16 @@ struct catalog_entry {
 struct catalog {
     const struct catalog_format *format;
     int fd;   /* the format's directory */
-    int lock; /* of the cached clone, or -1 */
+    int lock; /* the descriptor that locks the cached git clone, or -1 */
 };
 
-/* Each format has one reader. @file is a name in the format's directory. */
+/* How to read one catalog format. @file is the name of a template's entry in @directory. */
 struct catalog_format {
-    const char *directory;   /* a catalog that has it is of this format */
-    const char *suffixes[3]; /* a template's name is its file's without one of these */
-    /* Fill in @entry, except for its name. Returns false if it should not be listed. */
+    const char *directory;   /* a catalog that contains this directory has this format */
+    const char *suffixes[3]; /* removed from a file's name to get the template's name */
+    /* Fill in @entry, except for its name. Returns false if the template should not be listed. */
     bool (*describe)(const struct catalog *catalog, const char *file, struct catalog_entry *entry);
-    /* Give @app its Compose file, variables, sites and files, or make it fail. */
+    /* Give @app its Compose file, variables, sites and files, or set app->failure. */
     void (*read)(const struct catalog *catalog, const char *file, struct app_template *app);
 };
 
@@ -47,16 +47,15 @@ int catalog_open(const char *location, struct catalog *ret, struct err *err);
 /* Close the directory of @catalog, and release the lock on its cached clone. */
 void catalog_close(struct catalog *catalog);
 
-/* List the templates whose name, description or tags contain each of the @n @words, in any case.
- * Those with the first word in their name come first. Free them with record_free_list(). */
+/* List the templates whose name, description or tags contain each of the @n @words, ignoring case. Templates with the first word in their name come first. Free the list with record_free_list(). */
 void catalog_search(const struct catalog *catalog, char *const *words, size_t n,
                     struct catalog_entry **ret, size_t *ret_n);
 
-/* Read the template @name into @app. ERR_NOTFOUND if there is none. */
+/* Read the template @name into @app. Returns ERR_NOTFOUND if there is no such template. */
 int catalog_read(const struct catalog *catalog, const char *name, struct app_template *app,
                  struct err *err);
 
-/* For the readers: append the text at @path, below the format's directory, to @out as plain UTF-8.
+/* Append the file @path, which is relative to the format's directory, to @out as plain UTF-8. This is a helper for the callbacks of struct catalog_format.
  * @out->data is not NULL afterwards. */
 int catalog_read_file(const struct catalog *catalog, const char *path, struct buf *out,
                       struct err *err);

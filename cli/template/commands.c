@@ -223,7 +223,7 @@ static int run_new(struct cli *cli, const void *options, int words_n, char **wor
     if (!name_is_valid(stack))
         return err_set(
             err, ERR_INVALID,
-            "the stack is named after the directory, so '%.100s' must have a letter or digit",
+            "cannot name the stack after directory '%.100s': the name must have a letter or digit",
             directory);
     const int rv = create_project(options, words[0], directory, &app, err);
     if (rv == 0 && cli->json)

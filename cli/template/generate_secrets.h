@@ -9,7 +9,7 @@
 #include <stddef.h>
 
 enum {
-    GENERATED_LENGTH_MAX = 1024, /* no length may be greater */
+    GENERATED_LENGTH_MAX = 1024, /* the largest length that a caller may ask for */
 };
 
 /* Return @len lower-case letters and digits. The first is a letter, so it also serves as a name. */
@@ -18,14 +18,13 @@ char *generate_word(size_t len);
 /* Return @len hexadecimal digits. */
 char *generate_hex(size_t len);
 
-/* Return so many random @bytes in base64. */
+/* Return @bytes random bytes, encoded in base64. */
 char *generate_base64(size_t bytes);
 
 /* Return a UUID of version 4 (RFC 9562). */
 char *generate_uuid(void);
 
-/* Return a JSON Web Token (RFC 7519) that is signed with @key by HS256. It has the @claims, if they
- * are a JSON object. Unless they say otherwise, it is issued now and lasts a hundred years. */
+/* Return a JSON Web Token (RFC 7519) that is signed with @key by HS256. If @claims is a JSON object, the token contains those claims. By default the token is issued now and expires in a hundred years. */
 char *generate_token(const char *key, const char *claims);
 
 #endif

@@ -2,7 +2,7 @@
 /*
  * risk_review - read a template's project as a deploy would, and report what its user should know.
  *
- * It judges what the Compose reader makes of the files, so that no spelling hides anything.
+ * The review looks at the parsed project and not at the text, so unusual YAML cannot hide a risk.
  * Blocking.
  */
 #ifndef WHERRY_CLI_TEMPLATE_RISK_REVIEW_H
@@ -10,11 +10,10 @@
 
 struct app_template;
 
-/* List the required variables of @app in its report, and add them to its variables as "". */
+/* Find the variables that the user must set. List them in app->report, and add them to app->variables with empty values. */
 void template_find_required(struct app_template *app);
 
-/* Read the project in @directory, which has the files of the adapted @app. Report its risks and
- * published ports, and add dump commands to app->compose. @app fails if it is invalid. */
+/* Read the project in @directory, which holds the files of @app after template_adapt(). Add its risks and published ports to app->report, and add commands that dump its databases for backups to app->compose. Sets app->failure if the project is invalid. */
 void template_review(struct app_template *app, const char *directory);
 
 #endif

@@ -8,7 +8,7 @@
 #include <stddef.h>
 
 /* Return how many letters must be changed, added, removed (Levenshtein 1966) or transposed with
- * their neighbor to turn @a into @b. Returns SIZE_MAX if one is longer than 64 bytes. */
+ * their neighbor to turn @a into @b. Returns SIZE_MAX if either word is longer than 64 bytes. */
 size_t edit_distance(const char *a, const char *b);
 
 #endif

@@ -10,8 +10,7 @@
 
 struct buf;
 
-/* Append the @n ports, each of which is like "8080->80/tcp". Those that follow each other become a
- * range, and what looks otherwise stays as it is. */
+/* Append the @n @ports, which have the form "8080->80/tcp", to @out. Consecutive ports are merged into a range. An entry in any other form is appended unchanged. */
 void port_ranges(char *const *ports, size_t n, struct buf *out);
 
 #endif

@@ -2,9 +2,8 @@
 /*
  * api_build - the API methods that build images.
  *
- * A caller asks build.find which images exist already. For each of the others it sends the context
- * as a file set, calls build.start, and then build.read until the build is done. A build that
- * nobody reads for BUILD_SILENT_MS is canceled.
+ * A caller asks build.find which images exist already. For each missing image it uploads the build context as a file set (base/fs/fileset.h), calls build.start, and then build.read until the build is done. A build that
+ * nobody reads for BUILD_SILENT_MS is canceled. Fields marked "between nodes" are used only when one node asks another.
  *
  * The methods, as request -> reply:
  *
@@ -19,18 +18,19 @@
 
 enum {
     BUILD_SILENT_MS = 60000,
-    BUILD_FIND_MS = 180000, /* a registry may be silent for long */
+    BUILD_FIND_MS = 180000, /* the timeout of build.find, which may wait for a slow registry */
     BUILD_WAIT_MS = 500,    /* build.read waits this long for output */
 };
 
 /* An image that the caller needs. */
 struct build_wish {
     char *image;
-    char *service;    /* one that runs it */
-    char **platforms; /* as in its recipe */
+    char *service;    /* a service that runs the image */
+    char **platforms; /* the platforms that its build settings ask for */
     size_t platforms_n;
-    bool may_pull;    /* the file names the image: one that we did not build will do */
-    bool no_registry; /* … but only if a node has it */
+    /* The Compose file names the image, so an image that the cluster did not build is acceptable. */
+    bool may_pull;
+    bool no_registry; /* with @may_pull: look only on the nodes, and ask no registry */
     char *deployed;   /* between nodes: the image that the service runs */
 } RECORD(build_wish);
 
@@ -43,14 +43,14 @@ struct build_find_request {
 } RECORD(build_find_request);
 
 struct build_found {
-    struct build_result *results; /* that a node still has */
+    struct build_result *results; /* earlier builds whose images a node still has */
     size_t results_n;
-    bool foreign;      /* with may_pull: we never built it, but it is available */
-    char *node;        /* the node that should build it; "": none can */
-    char *platform;    /* … and its platform */
-    char *problem;     /* why none can */
-    int64_t rank;      /* between nodes: how suitable the node is */
-    bool has_deployed; /* between nodes */
+    bool foreign;      /* with may_pull: the image is available, but the cluster never built it */
+    char *node;        /* the node that should build the image; "": no node can */
+    char *platform;    /* the platform that @node would build for */
+    char *problem;     /* why no node can build the image */
+    int64_t rank;      /* between nodes: how suitable @node is; the highest rank wins */
+    bool has_deployed; /* between nodes: the node has the image build_wish.deployed */
 } RECORD(build_found);
 
 struct build_find_reply {
@@ -72,7 +72,7 @@ struct build_read_request {
     char *id;             /* as build.start returned it */
     int64_t offset;       /* as the last reply returned it */
     bool cancel;          /* stop the build */
-    int64_t agent_number; /* of the request that this answers */
+    int64_t agent_number; /* identifies the SSH agent request that @agent_answer answers */
     struct bytes agent_answer FIELD(.secret = true);
 } RECORD(build_read_request);
 
@@ -80,12 +80,12 @@ struct build_read_reply {
     char *lines;                /* the build's output since the request's offset */
     int64_t offset;             /* to send in the next request */
     int64_t agent_number;       /* identifies @agent_request; 0: there is none */
-    struct bytes agent_request; /* for the caller's SSH agent */
+    struct bytes agent_request; /* a request from the build to the caller's SSH agent */
     bool done;
-    int64_t code; /* wire number, 0: it was built */
+    int64_t code; /* the error code, as numbered in the protocol; 0: the build succeeded */
     char *message;
     struct build_result result;
-    char *reason; /* with a code: as in struct err */
+    char *reason; /* if the build failed, @reason and @object are as in struct err */
     char *object;
 } RECORD(build_read_reply);
 

@@ -3,11 +3,11 @@
  * api_cluster_restore - records of the API methods that bring a whole cluster back from an off-site
  * backup (store/offsite/restored_cluster.h).
  *
- *     offsite.cluster_restore   on a machine that is in no cluster: it becomes the first node
+ *     offsite.cluster_restore   make this machine, which is in no cluster, the first node
  *                               cluster_restore_request -> cluster_restore_info
  *     offsite.cluster_start     once the other nodes have joined: restore the data, start the tasks
  *                               empty -> empty
- *     offsite.cluster_status    how far that is
+ *     offsite.cluster_status    return the progress of the restore
  *                               empty -> cluster_restore_info
  */
 #ifndef WHERRY_CLUSTER_API_API_CLUSTER_RESTORE_H
@@ -17,30 +17,31 @@
 
 struct cluster_restore_request {
     struct offsite_access access;
-    int64_t at_ms;  /* use the newest backups that are not later; 0: the newest */
-    char *snapshot; /* the start of the ID of the state's backup; "": by time */
-    char *cluster;  /* the start of a UUID; "": the cluster that was backed up last */
-    char **nodes;   /* the names of all new nodes but witnesses; none: they are not known yet */
+    int64_t at_ms;  /* use the newest backups up to this time; 0: no limit */
+    char *snapshot; /* an ID prefix of the backup of the cluster's state; "": choose by @at_ms */
+    char *cluster;  /* a prefix of the old cluster's UUID; "": the cluster that was backed up last */
+    /* The names of all new nodes, except witnesses (nodes that only vote). Empty if the names are not known yet. */
+    char **nodes;
     size_t nodes_n;
     bool alone; /* no other node will join, whatever @nodes says */
     bool dry_run;
-    bool keep_tokens; /* the clients' tokens go on working, so the cluster keeps its CA too */
+    bool keep_tokens; /* keep the old client tokens valid, and therefore keep the old CA too */
 } RECORD(cluster_restore_request);
 
 struct cluster_restore_item {
     char *kind; /* "volume", "file" or "image" */
     char *name;
     int64_t backup_ms;
-    char *method; /* of the backup */
+    char *method; /* how the backup was made: "snapshot", "dump", "stop" or "live" */
     int64_t bytes;
-    char *phase;
-    char *node; /* that restores it; "": none yet */
+    char *phase; /* as in struct restore_info */
+    char *node; /* the node that restores the item; "": none yet */
     int64_t percent;
-    bool waits;   /* until a user starts a service or adds a node */
-    char *status; /* what it is doing, for people */
+    bool waits;   /* the restore waits until a user starts a service or adds a node */
+    char *status; /* what the restore is doing, as text for the user */
     char *note;
-    char *error;   /* of the last try */
-    bool survived; /* @node still had it, so the backup was not used */
+    char *error;   /* the error of the last attempt */
+    bool survived; /* @node still had the data, so the backup was not used */
     char *kept;    /* the volume on @node that has the files which the backup replaced */
 } RECORD(cluster_restore_item);
 
@@ -48,7 +49,7 @@ struct cluster_restore_info {
     char *cluster; /* the new UUID; "" after a dry run */
     char *from;    /* the UUID of the cluster that was backed up */
     char *url;
-    int64_t backup_ms; /* of the state */
+    int64_t backup_ms; /* when the cluster's state was backed up */
     bool held;         /* nothing starts until offsite.cluster_start */
     int64_t stacks;
     int64_t services;
@@ -56,7 +57,7 @@ struct cluster_restore_info {
     size_t items_n;
     char **notes; /* sentences for the user */
     size_t notes_n;
-    /* Only from offsite.cluster_restore: where other nodes join, and a token for a day. */
+    /* The address at which other nodes join, and a join token that is valid for a day. Only offsite.cluster_restore returns these two. */
     char *address;
     char *join_token;
     char *awaited; /* the nodes that have yet to report what data they still have: "b, c" */

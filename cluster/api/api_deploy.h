@@ -17,7 +17,7 @@ struct deploy_finding {
     char *reason; /* base/reason.h */
     char *object; /* the stack, or "STACK.SERVICE" */
     char *message;
-    bool is_confirmed; /* the client has asked its user already */
+    bool is_confirmed; /* the client has already had its user confirm this finding */
 } RECORD(deploy_finding);
 
 /* What a dangerous finding does to a deploy. It depends only on who deploys. */
@@ -27,25 +27,24 @@ enum on_danger {
     DANGER_ACCEPT, /* a person has seen the findings */
 } WORDS(on_danger);
 
-/* When a deploy from git goes ahead. Otherwise it fails with REASON_NOTHING_NEW. */
+/* The condition under which a deploy from git goes ahead. If the condition is not met, the deploy fails with REASON_NOTHING_NEW. */
 enum deploy_when {
     DEPLOY_ALWAYS,
-    DEPLOY_UNLESS_UNDONE, /* unless all that it would change is to undo a rollback */
-    DEPLOY_IF_NEW_IMAGE,
+    DEPLOY_UNLESS_UNDONE, /* unless the deploy's only effect would be to undo a rollback */
+    DEPLOY_IF_NEW_IMAGE, /* only if a service would get a new image */
 } WORDS(deploy_when);
 
-/* What only the reader of a stack's files knows. */
+/* Facts about a stack's Compose files that only the client knows, because it has read them. */
 struct deploy_files {
-    /* The files have no services but those of the request and @unselected. If this is false, the
-     * request is about single services, and nothing else here counts. */
+    /* True if every service in the files is either in the request or in @unselected. If false, the request changes single services, and the other fields are ignored. */
     bool is_whole;
-    char **unselected;
+    char **unselected; /* the services that a profile or --service leaves out */
     size_t unselected_n;
     bool is_unnamed; /* the stack is named after its directory */
-    struct stack_inputs inputs;
-    char **unset; /* like @inputs.names, but empty or missing */
+    struct stack_inputs inputs; /* the variables and env files that the Compose files used */
+    char **unset; /* the variables and env files that were referenced, but empty or missing */
     size_t unset_n;
-    struct deploy_finding *findings; /* which the reader has shown */
+    struct deploy_finding *findings; /* the client's own findings, which it has already printed */
     size_t findings_n;
 } RECORD(deploy_files);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * api_discover - the reply of node.discover, which lists the machines that wait to join on the
- * nodes' local networks. Anybody on such a network can pose as one, under any name.
+ * nodes' local networks. Anybody on such a network can pose as a waiting machine, under any name.
  */
 #ifndef WHERRY_CLUSTER_API_API_DISCOVER_H
 #define WHERRY_CLUSTER_API_API_DISCOVER_H
@@ -14,7 +14,7 @@ struct waiting_machine {
     char *address6; /* its IPv6 address, if it has both families */
     char *version;
     char *arch;
-    char **seen_by; /* names of nodes */
+    char **seen_by; /* the names of the nodes that found the machine */
     size_t seen_by_n;
 } RECORD(waiting_machine);
 

@@ -13,12 +13,13 @@
 #include "base/record/record.h"
 
 struct docker_link_request {
-    char *path; /* of a link to the socket, made again at each start; "": none */
+    /* The path of a link to the Docker API socket. The daemon creates the link again at each start. "" means no link. */
+    char *path;
 } RECORD(docker_link_request);
 
 struct docker_access {
-    char *address; /* of the TLS port, "10.0.0.1:2376"; "": there is none */
-    char *ca;      /* PEM */
+    char *address; /* the Docker API's TLS address, such as "10.0.0.1:2376"; "": none */
+    char *ca;      /* the cluster's CA certificate, in PEM */
 } RECORD(docker_access);
 
 #endif

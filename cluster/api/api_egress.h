@@ -21,18 +21,18 @@
 struct egress_request {
     char *stack;
     char *role;
-    char **allow; /* empty: nothing */
+    char **allow; /* if the list is empty, no destination is allowed */
     size_t allow_n;
 } RECORD(egress_request);
 
-/* One of @stack, @role and @service says whose rule it is. */
+/* An existing rule. One of @stack, @role and @service is set, and says what the rule applies to. */
 struct egress_info {
     char *stack;
     char *role;
-    char *service; /* "shop.web": the rule is from its Compose file */
+    char *service; /* such as "shop.web"; set if the rule comes from a Compose file */
     char **allow;
     size_t allow_n;
-    char **stacks; /* that an admin's rule applies to now */
+    char **stacks; /* the stacks that an admin's rule currently applies to */
     size_t stacks_n;
 } RECORD(egress_info);
 
@@ -41,7 +41,7 @@ struct egress_list_reply {
     size_t rules_n;
 } RECORD(egress_list_reply);
 
-/* Between nodes: what did the node block for these services? */
+/* One node sends this to ask which connections of these services another node has blocked. */
 struct egress_blocked_request {
     char **services; /* "shop.web" */
     size_t services_n;

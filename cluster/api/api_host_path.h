@@ -23,30 +23,29 @@ struct path_node_info {
 
 struct path_info {
     char *path;
-    char **homes; /* names of nodes; none if it is shared */
+    char **homes; /* node names; empty if the path is shared */
     size_t homes_n;
-    bool held_data; /* on one of its homes */
+    bool held_data; /* the path has held data on one of its homes */
     bool shared;    /* the nodes see the same files, as on a network file system */
     struct path_node_info *nodes;
     size_t nodes_n;
-    char **services; /* that mount it */
+    char **services; /* the services that mount the path */
     size_t services_n;
 } RECORD(path_info);
 
-/* path.list. ERR_UNSUPPORTED until all nodes report their paths. */
+/* The reply of path.list. The method fails with ERR_UNSUPPORTED until all nodes report their paths. */
 struct path_list_reply {
     struct path_info *paths;
     size_t paths_n;
 } RECORD(path_list_reply);
 
-/* path.home: make @node the only home of @path and of the paths inside it. With "", they have none.
- * It fails with ERR_CONFLICT while a task mounts one of them on another node that is up. */
+/* path.home: make @node the only home of @path and of the paths inside it. If @node is "", the paths are left without a home. The method fails with ERR_CONFLICT while a task mounts one of the paths on another node that is up. */
 struct path_home_request {
     char *path;
     char *node;
 } RECORD(path_home_request);
 
-/* path.check: what the node that is called has at these paths now. */
+/* path.check: ask the called node what it currently has at these paths. */
 struct path_check_request {
     char **paths;
     size_t paths_n;

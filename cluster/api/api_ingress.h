@@ -16,21 +16,21 @@
 
 #include "store/model.h"
 
-/* One service at one address. */
+/* A route, which sends the requests for one host and path to one service. */
 struct route_info {
     char *url;
     char *host;
     char *path;
     char *service; /* "shop.web" */
     int64_t port;
-    char *redirect; /* the host that clients are sent to; "": tasks answer */
+    char *redirect; /* the host that clients are redirected to; "": no redirect */
     int64_t weight; /* percent of the address's requests */
-    int64_t tasks;  /* that are healthy */
+    int64_t tasks;  /* the number of healthy tasks */
     bool paused;
     enum route_tls certificate;
     int64_t certificate_until_ms;
     char *certificate_state; /* "until 2027-03-01", or what is missing */
-    char *problem;           /* why the called node does not serve it as asked; "": it does */
+    char *problem;           /* why the called node cannot serve the route as configured; "": no problem */
     bool dns_unchecked;      /* a certificate is to be ordered, and the host was not resolved yet */
 } RECORD(route_info);
 
@@ -49,6 +49,7 @@ struct ingress_set_request {
     struct ingress_settings settings;
 } RECORD(ingress_set_request);
 
+/* Pause @host, so that the proxy answers its requests with @message, or resume it. */
 struct ingress_pause_request {
     char *host;
     char *message;
@@ -67,11 +68,11 @@ struct ingress_weight_request {
 
 struct ingress_log_request {
     char *node;  /* "": the called node */
-    char *host;  /* "": all that the caller may see */
-    char *after; /* the cursor of an earlier reply; "": from the oldest */
+    char *host;  /* "": all hosts that the caller may see */
+    char *after; /* the cursor of an earlier reply; "": start at the oldest request */
 } RECORD(ingress_log_request);
 
-/* A request that was answered. */
+/* An entry of the access log: one HTTP request that was answered. */
 struct access_info {
     int64_t at_ms;
     char *node;
@@ -80,11 +81,11 @@ struct access_info {
     char *host;
     char *path; /* without the query */
     int64_t status;
-    int64_t bytes; /* of the answer */
+    int64_t bytes; /* the size of the response */
     int64_t duration_ms;
     char *task;  /* "shop.web.2"; "": the proxy answered itself */
     char *site;  /* the declared host that matched; "": none */
-    char *error; /* why the proxy answered with 400 or 502, where it knows */
+    char *error; /* why the proxy answered with 400 or 502, if known */
 } RECORD(access_info);
 
 struct ingress_log_reply {

@@ -12,13 +12,13 @@
 #include "base/record/record.h"
 
 enum {
-    NETWORK_CHECK_BYTES = 32 << 20,
+    NETWORK_CHECK_BYTES = 32 << 20, /* the amount of data for measuring the throughput */
 };
 
 struct network_check_request {
-    char *node; /* the one that measures; "": the one that is called */
+    char *node; /* the node that measures; "": the called node */
     char *to;
-    bool quick; /* leave the throughput out */
+    bool quick; /* do not measure the throughput */
 } RECORD(network_check_request);
 
 struct network_check {
@@ -29,11 +29,11 @@ struct network_check {
     char *result;   /* "ok", "weak" or "broken"; the command line adds "skipped" */
     int64_t rtt_us; /* the round-trip time, in microseconds */
     int64_t rtt_max_us;
-    int64_t sent;            /* pings */
+    int64_t sent;            /* the number of pings sent */
     int64_t lost;            /* pings without an answer */
     int64_t bits_per_second; /* 0: not measured */
-    int64_t mtu;             /* the largest packet of a container that came back */
-    int64_t mtu_expected;    /* what the path should carry */
+    int64_t mtu;             /* the largest packet on the container network that got a reply */
+    int64_t mtu_expected;    /* the MTU that the path should have */
     char **advice;
     size_t advice_n;
 } RECORD(network_check);

@@ -21,16 +21,17 @@ struct notify_address {
     char *secret FIELD(.secret = true); /* that user's password, or else a token */
     char **to;                          /* mail addresses, a Matrix room or a Telegram chat */
     size_t to_n;
-    char *from; /* of mail; "": the user if that is an address, else the first recipient */
-    char *ca;   /* PEM to trust besides the system's */
+    /* The sender of mail. If it is "", @username is used if that is a mail address, and otherwise the first recipient. */
+    char *from;
+    char *ca;   /* CA certificates in PEM, trusted in addition to the system's */
 } RECORD(notify_address);
 
 struct notify_add_request {
-    char *name; /* "": the name of its kind */
+    char *name; /* "": name the notifier after its kind */
     enum notifier_kind kind;
     struct notify_address address;
-    struct notifier_rules rules; /* after_ms 0: a minute */
-    bool replace;
+    struct notifier_rules rules; /* if rules.after_ms is 0, one minute is used */
+    bool replace; /* replace an existing notifier of the same name */
 } RECORD(notify_add_request);
 
 struct notifier_info {
@@ -38,10 +39,10 @@ struct notifier_info {
     enum notifier_kind kind;
     char *host;
     struct notifier_rules rules;
-    enum delivery_state state; /* of the last message */
+    enum delivery_state state; /* the delivery state of the last message */
     char *problem;
-    int64_t at_ms;        /* 0: there was none */
-    struct alert *alerts; /* sent, and not over */
+    int64_t at_ms;        /* the time of the last message; 0: there was none */
+    struct alert *alerts; /* the alerts that were sent and are not resolved yet */
     size_t alerts_n;
 } RECORD(notifier_info);
 

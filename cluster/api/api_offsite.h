@@ -6,17 +6,17 @@
  *                        offsite_set_request -> offsite_set_reply
  *     offsite.probe      open a repository from one node, for offsite.set
  *                        offsite_probe_request -> offsite_probe_reply
- *     offsite.key        the recovery key
+ *     offsite.key        return the recovery key, which decrypts the backups
  *                        offsite_key_request -> offsite_key_reply
  *     offsite.remove     forget a target
  *                        name_request -> empty
- *     offsite.list       targets, and the last run of each job
+ *     offsite.list       list the targets, and the last run of each job
  *                        empty -> offsite_list_reply
- *     offsite.request    have jobs run now
+ *     offsite.request    run jobs now
  *                        offsite_run_request -> offsite_run_reply
- *     offsite.progress   what one node is doing
+ *     offsite.progress   return the progress of the jobs that run on one node
  *                        offsite_progress_request -> offsite_progress_reply
- *     offsite.snapshots  the backups that a repository has of a stack or volume
+ *     offsite.snapshots  list a repository's backups of a stack or volume
  *                        offsite_snapshots_request -> offsite_snapshots_reply
  *
  * A "target" is a restic repository. A job backs up one "item" (such as a volume, an image or the
@@ -30,31 +30,33 @@
 #include "store/offsite/offsite.h"
 
 #define OFFSITE_DEFAULT_NAME "default"
-#define OFFSITE_STATE_NAME   "state" /* what users call the item that has no name */
+#define OFFSITE_STATE_NAME   "state" /* the item name that users see for the cluster's state */
 
 enum {
-    OFFSITE_CALL_MS = 600000, /* for a method that runs restic */
+    OFFSITE_CALL_MS = 600000, /* the timeout of a method that runs restic */
 };
 
+/* An optional number. */
 struct offsite_number {
     bool given;
     int64_t value;
 } RECORD(offsite_number);
 
-/* Whatever is empty or not given stays as it is, or gets its default. */
+/* A field that is empty or not given keeps its current value, or gets its default in a new target. */
 struct offsite_set_request {
     char *name;
     struct offsite_access access;
     char *schedule;
-    char *zone;
+    char *zone; /* the time zone of @schedule */
+    /* How many hourly, daily, weekly and monthly backups to keep. */
     struct offsite_number hourly;
     struct offsite_number daily;
     struct offsite_number weekly;
     struct offsite_number monthly;
-    struct offsite_number limit_bytes;
-    struct offsite_number host_paths; /* 0 or 1 */
-    bool replace;                     /* the target may get another URL or repository */
-    bool force;                       /* also if some nodes cannot use it */
+    struct offsite_number limit_bytes; /* bytes per second for each node; 0: no limit */
+    struct offsite_number host_paths; /* 1: back up mounted host paths too; 0: do not */
+    bool replace;                     /* allow changing the target's URL or repository */
+    bool force;                       /* set the target even if some nodes cannot use it */
 } RECORD(offsite_set_request);
 
 struct offsite_set_reply {
@@ -62,15 +64,15 @@ struct offsite_set_reply {
     char *url;
     struct offsite_settings settings;
     bool added;     /* the target is new, or has another repository now */
-    bool created;   /* so is the repository */
+    bool created;   /* a new repository was created */
     char *host_key; /* fingerprint of an SFTP server that was trusted just now */
-    /* What will be backed up besides the state. Only if the repository was opened. */
+    /* The fields from here to @excluded say what will be backed up besides the cluster's state. They are valid only if @measured is true, which requires that the repository was opened. */
     bool measured;
     int64_t volumes;
     int64_t images;
-    int64_t bytes;   /* of the volumes */
-    bool bytes_cut;  /* there is more */
-    char **excluded; /* "host path /srv/media of shop.web" */
+    int64_t bytes;   /* the total size of the volumes */
+    bool bytes_cut;  /* the count is incomplete, so @bytes is a lower bound */
+    char **excluded; /* what is not backed up, such as "host path /srv/media of shop.web" */
     size_t excluded_n;
     char **warnings;
     size_t warnings_n;
@@ -82,46 +84,48 @@ struct offsite_probe_request {
 
 struct offsite_probe_reply {
     char *repository_id;
-    bool same_disk; /* it is on the file system of the node's data directory */
-    int64_t bytes;  /* of the node's volumes that are backed up */
-    bool bytes_cut;
+    bool same_disk; /* the repository is on the same file system as the node's data directory */
+    int64_t bytes;  /* the total size of the node's volumes that are backed up */
+    bool bytes_cut; /* the count is incomplete, so @bytes is a lower bound */
 } RECORD(offsite_probe_reply);
 
 struct offsite_key_request {
-    char *name;   /* "": the key that all targets share */
-    bool or_next; /* if there is none, the key that a new target gets */
+    char *name;   /* the target; "": return the key that all targets share */
+    bool or_next; /* if that target has no key, return the key that a new target would get */
 } RECORD(offsite_key_request);
 
 struct offsite_key_reply {
     char *recovery_key;
-    char *ssh_public_key; /* that a new SFTP target uses unless it is given a key */
+    char *ssh_public_key; /* the key that a new SFTP target uses by default */
 } RECORD(offsite_key_reply);
 
 enum offsite_job_state {
-    BACKUP_PENDING, /* it has never run */
+    BACKUP_PENDING, /* the job has never run */
     BACKUP_OK,
     BACKUP_RUNNING,
     BACKUP_FAILED,
     BACKUP_OVERDUE,
-    BACKUP_OFF,   /* "backup: false"; or its target has no schedule, and it has never run */
+    /* The item has "backup: false", or the target has no schedule and the job has never run. */
+    BACKUP_OFF,
     BACKUP_EMPTY, /* there is no data yet */
 } WORDS(offsite_job_state);
 
 struct offsite_job_info {
     char *target;
     enum offsite_kind kind;
-    char *name;    /* of its item; of the state, a prune and a drill, their kind */
-    char *storage; /* of a volume: its name on its node */
+    /* The item's name. For the cluster's state, a prune or a drill, it is the name of @kind. */
+    char *name;
+    char *storage; /* for a volume, the name under which its node stores it */
     char *stack;
-    char *node;     /* where it runs, or will */
-    char *schedule; /* that applies */
+    char *node;     /* the node on which the job runs, or will run */
+    char *schedule; /* the schedule that applies to this job */
     enum offsite_job_state state;
     bool running;
-    bool requested;
-    char *blocked;     /* why it cannot run now; "": it can */
-    int64_t due_ms;    /* of the next run; 0: now or never */
-    int64_t run_index; /* at which the last run that has ended began */
-    /* Of the last good run. */
+    bool requested; /* a run was requested with offsite.request */
+    char *blocked;     /* why the job cannot run now; "": it can */
+    int64_t due_ms;    /* when the next run is due; 0: now, or never */
+    int64_t run_index; /* the Raft log index at which the last finished run began */
+    /* The fields from here to @live_advice describe the last successful run. */
     int64_t at_ms; /* 0: there was none */
     char *snapshot;
     enum offsite_method method;
@@ -129,14 +133,16 @@ struct offsite_job_info {
     int64_t bytes;
     int64_t added_bytes;
     char *note;
-    int64_t paused_ms;   /* for which its writers were frozen */
-    char *untested;      /* why a drill could not test its database; "": it could */
-    char *live_database; /* "postgres", if that run copied one while it was being written */
-    char *live_advice;   /* what to add to the Compose file; "": it was added since */
-    /* Of the last run, if it failed. */
+    int64_t paused_ms;   /* how long the containers that write to the item were frozen */
+    char *untested;      /* why a drill could not test the item's database; "": it could */
+    /* The kind of database, such as "postgres", if the run copied its files while it was running. */
+    char *live_database;
+    /* What to add to the Compose file to back up that database safely; "" if it has been added. */
+    char *live_advice;
+    /* @error and @reason are set if the last run failed. */
     char *error;
     char *reason;
-    int64_t failures; /* in a row */
+    int64_t failures; /* the number of consecutive failed runs */
     /* What a job that is due or requested is waiting for, as a phrase; "": nothing. */
     char *waits_for;
 } RECORD(offsite_job_info);
@@ -148,9 +154,11 @@ struct offsite_target_info {
     char *repository_id;
     bool has_credentials;
     bool damaged;
-    struct offsite_damage damage; /* with only the backups that the caller may see */
-    char *rescue_of;              /* the target whose rescue target this is; "": none */
-    char **expired; /* for admins: the short IDs that an append-only target need not keep */
+    struct offsite_damage damage; /* lists only the backups that the caller may see */
+    /* When a repository is damaged, a replacement ("rescue") target is added automatically. In such a target, this is the name of the damaged target. Otherwise it is "". */
+    char *rescue_of;
+    /* The short IDs of expired backups that an append-only target still holds. Only for admins. */
+    char **expired;
     size_t expired_n;
     int64_t created_ms;
     struct offsite_summary summary;
@@ -173,18 +181,19 @@ enum offsite_action {
 struct offsite_run_request {
     char *target;
     enum offsite_action action;
-    char **names; /* stacks and volumes to back up; none: everything */
+    char **names; /* stacks and volumes to back up; empty: everything */
     size_t names_n;
-    bool read_all;
+    bool read_all; /* for verify: download and check all data */
+    /* For a backup, go on without a disk that used to be mounted inside a volume. For verify, give up missing backups, so that a prune may delete their data. */
     bool accept_loss;
 } RECORD(offsite_run_request);
 
-/* A job has run once its run_index is greater than @index. */
+/* The jobs that were requested. A job has finished the requested run when its offsite_job_info.run_index is greater than @index. */
 struct offsite_run_reply {
     int64_t index;
     struct offsite_job_key *jobs;
     size_t jobs_n;
-    char **skipped; /* sentences about what was named and is not backed up */
+    char **skipped; /* a sentence for each requested item that is not backed up */
     size_t skipped_n;
 } RECORD(offsite_run_reply);
 
@@ -213,7 +222,7 @@ struct offsite_snapshots_request {
 struct offsite_snapshot_info {
     char *target;
     char *id;
-    char *name; /* of its item */
+    char *name; /* the name of the item that was backed up */
     char *stack;
     char *node;
     int64_t at_ms;

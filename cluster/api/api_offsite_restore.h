@@ -20,11 +20,11 @@
 
 #include "base/record/record.h"
 
-/* Which backup. If it is empty, the newest. */
+/* Selects a backup. If all fields are empty, the newest backup is selected. */
 struct backup_selector {
-    char *target;   /* "": any */
-    char *snapshot; /* an ID, or its start */
-    int64_t at_ms;  /* the newest one that is not later */
+    char *target;   /* the name of a backup target; "": any target */
+    char *snapshot; /* a backup's ID, or a prefix of the ID */
+    int64_t at_ms;  /* select the newest backup up to this time */
 } RECORD(backup_selector);
 
 struct chosen_backup {
@@ -34,21 +34,23 @@ struct chosen_backup {
     char *method; /* "snapshot", "dump", "stop", "live" or "" */
 } RECORD(chosen_backup);
 
+/* The state of one restore or move. */
 struct restore_info {
     int64_t id;
     char *kind; /* "volume", "file" or "image" */
-    char *name;
+    char *name; /* the destination */
     char *source;
-    char *path;  /* the only one that is restored; "": all */
-    char *stack; /* that it is restored with */
+    char *path;  /* the only path that is restored; "": everything */
+    char *stack; /* the stack whose restore this is part of; "": none */
     struct chosen_backup backup;
     int64_t size_bytes;
-    char *phase;  /* "held", "fetching", "swapping", "loading", "done" or "failed" */
-    char *status; /* for people */
+    /* "held" (until the nodes of a restored cluster have joined), "fetching", "swapping" (new files for old), "loading" (a database dump), "done" or "failed". */
+    char *phase;
+    char *status; /* the progress, as text for the user */
     int64_t percent;
-    bool waits_for_user; /* to start a service, or to add a node */
+    bool waits_for_user; /* nothing happens until a user starts a service or adds a node */
     char *node;
-    char *service; /* that loads the dump */
+    char *service; /* the service that loads the database dump */
     char *kept;    /* the volume on @node with the old files */
     char *note;
     char *reason;
@@ -57,21 +59,21 @@ struct restore_info {
     int64_t created_ms;
     int64_t updated_ms;
     char *origin;       /* "backup", "move", "archive", "snapshot", "old-data" or "conversion" */
-    char *from_node;    /* that has the source, unless that is a backup */
-    int64_t code;       /* the wire number of @error; 0 for a backup */
-    bool no_other_data; /* if it is canceled, tasks start without any */
+    char *from_node;    /* the node that has the source data, unless the source is a backup */
+    int64_t code;       /* the code of @error, as numbered in the protocol; 0 if @origin is "backup" */
+    /* The destination has no usable earlier data, so tasks start empty if the restore is canceled. */
+    bool no_other_data;
 } RECORD(restore_info);
 
 /* volume.move */
 struct volume_move_request {
-    char **names; /* of volumes, or else of services or stacks, which stand for their volumes */
+    char **names; /* volume names; a service or stack name stands for its volumes */
     size_t names_n;
     char *to;
-    bool force; /* replace files that are there under the same name */
+    bool force; /* replace the files of a volume of the same name on node @to */
 } RECORD(volume_move_request);
 
-/* volume.replace: restore @volume from exactly one of @upload, @snapshot and @old_data, which is on
- * @node. The reply lists no restore if the cluster does not use that node's @volume: then use
+/* volume.replace: restore @volume from a source on @node. Set exactly one of @upload, @snapshot and @old_data (a volume that holds replaced data). If the cluster does not use that node's @volume, the reply lists no restore, and the caller should use
  * volume.unpack or snapshot.restore. */
 struct volume_replace_request {
     char *node;
@@ -80,18 +82,18 @@ struct volume_replace_request {
     char *digest; /* of the upload; "": not known */
     char *snapshot;
     char *old_data;
-    bool force;  /* even if it has files */
-    char *entry; /* of @old_data, as in struct old_data_info */
+    bool force;  /* restore even if @volume is not empty */
+    char *entry; /* the only path of the volume that @old_data holds; "": it holds everything */
 } RECORD(volume_replace_request);
 
 /* offsite.restore */
 struct volume_restore_request {
     struct backup_selector backup;
     char *volume;
-    char *from; /* the volume that was backed up; "": the same */
-    char *path; /* in the volume; "": all */
-    char *node; /* for a volume without a home that is up */
-    bool files_only;
+    char *from; /* the volume that was backed up; "": @volume itself */
+    char *path; /* the path in the volume to restore; "": everything */
+    char *node; /* the node to restore to, unless the volume is already on a node that is up */
+    bool files_only; /* restore a database's files instead of its dump */
     bool dry_run;
 } RECORD(volume_restore_request);
 
@@ -99,10 +101,11 @@ struct volume_restore_request {
 struct stack_restore_request {
     struct backup_selector backup;
     char *stack;
-    char *as;             /* "": the same name */
-    bool replace_volumes; /* also those that still exist under the stack's own name */
-    bool with_jobs;       /* a copy gets the scheduled jobs */
-    bool files_only;
+    char *as;             /* the name of the restored stack; "": its original name */
+    /* When restoring under the original name, also replace volumes that still exist. */
+    bool replace_volumes;
+    bool with_jobs;       /* include the scheduled jobs when restoring under another name */
+    bool files_only; /* restore a database's files instead of its dump */
     bool dry_run;
 } RECORD(stack_restore_request);
 
@@ -110,18 +113,19 @@ struct stack_restore_request {
 struct restore_list_reply {
     struct restore_info *restores;
     size_t restores_n;
-    struct chosen_backup backup; /* of the volume, or of the state */
-    char **services;             /* of the stack, or those that an operation interrupts */
+    struct chosen_backup backup; /* the backup of the volume, or of the cluster's state */
+    char **services;             /* the stack's services, or the services that an operation interrupts */
     size_t services_n;
     char **notes; /* what was left out */
     size_t notes_n;
 } RECORD(restore_list_reply);
 
-/* offsite.cancel: the operation on a volume, or all restores or conversions of a stack. */
+/* offsite.cancel: cancel the operation on the volume @name, or all restores or conversions of the stack @name. */
 struct restore_cancel_request {
     char *name;
-    bool start_empty;
-    bool backups; /* if no such operation is active, cancel its running backups and drills */
+    bool start_empty; /* cancel even if tasks then start with an empty volume */
+    /* If no such operation is active, cancel the running backups and restore tests of @name. */
+    bool backups;
 } RECORD(restore_cancel_request);
 
 struct restore_cancel_reply {
@@ -135,7 +139,7 @@ struct backup_files_request {
     struct backup_selector backup;
     char *volume;
     char *path; /* "": the whole volume */
-    bool dump;  /* instead of a path */
+    bool dump;  /* get the database dump instead of @path */
 } RECORD(backup_files_request);
 
 struct backup_file_info {
@@ -154,16 +158,16 @@ struct backup_files_reply {
 struct backup_download_reply {
     struct chosen_backup backup;
     char *id;
-    bool is_directory;  /* it comes as a tar archive */
-    int64_t size_bytes; /* of a file */
+    bool is_directory;  /* a directory is sent as a tar archive */
+    int64_t size_bytes; /* set only for a file */
 } RECORD(backup_download_reply);
 
-/* offsite.read, on the node that was asked for the download. Only the last piece can be read again.
+/* offsite.read: read the next piece of a download. Call it on the node that answered offsite.download. Only the last piece can be read again.
  */
 struct backup_piece_request {
     char *id;
     int64_t offset;
-    bool close; /* give it up */
+    bool close; /* abandon the download */
 } RECORD(backup_piece_request);
 
 struct backup_piece_reply {

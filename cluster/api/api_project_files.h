@@ -3,20 +3,22 @@
  * api_project_files - the API methods that upload the files beside a Compose file into the cluster;
  * part of api.h.
  *
- *     files.look       what did earlier deploys make of the stack's mounts?
+ *     files.look       return how earlier deploys set up the stack's mounts
  *                      files_look_request -> files_look_reply
- *     files.path       does a node lack this absolute path?
+ *     files.path       check whether an absolute path is missing on a node
  *                      files_path_request -> files_path_reply
- *     files.offer      which blobs of this file set (base/fs/fileset.h) does the node lack?
+ *     files.offer      return the blobs of a file set that the node lacks
  *                      files_request -> files_offer_reply
- *     files.upload     those blobs, end to end, in pieces as with image.upload
+ *     files.upload     upload the missing blobs, concatenated, in pieces as with image.upload
  *                      upload_request -> upload_reply
- *     files.put        verify them and list the set
+ *     files.put        verify the uploaded blobs, and register the file set on the node
  *                      files_request -> empty
- *     files.fetch      have another node get it too
+ *     files.fetch      make another node fetch the file set
  *                      files_request -> empty
- *     files.compare    what would the set change in a volume, and did a program write there?
+ *     files.compare    return what the file set would change in a volume, and any conflicts
  *                      files_compare_request -> files_compare_reply
+ *
+ * A "file set" is a tree of files that is named by one digest and stored as blobs (base/fs/fileset.h). A "checkout" is the user's working copy from which a set is sent. A "witness" is a node that only votes, and runs no tasks.
  */
 #ifndef WHERRY_CLUSTER_API_API_PROJECT_FILES_H
 #define WHERRY_CLUSTER_API_API_PROJECT_FILES_H
@@ -25,30 +27,30 @@
 
 enum {
     FILES_KEEPERS = 3,    /* this many nodes keep every set, whether they run its tasks or not */
-    FILES_NAMED_MAX = 10, /* paths in a reply; the rest is counted */
-    FILES_PARTS_MAX = 1024,
-    FILES_CHECKOUT_LEVEL =
-        10,                /* from this feature level on, nodes know checkouts and follow links */
-    FILES_CALL_MS = 60000, /* for a call about a small set */
-    FILES_BYTES_PER_MS = 500, /* the slowest link or disk that a call waits for */
+    FILES_NAMED_MAX = 10, /* a reply names at most this many paths, and counts the rest */
+    FILES_PARTS_MAX = 1024, /* the limit of files_compare_request.parts_n */
+    /* From this feature level (the version of the cluster's feature set) on, nodes tell checkouts apart and follow links. */
+    FILES_CHECKOUT_LEVEL = 10,
+    FILES_CALL_MS = 60000, /* the timeout of a call about a small set */
+    FILES_BYTES_PER_MS = 500, /* timeouts assume that links and disks are at least this fast */
 };
 
 struct files_look_request {
     char *stack;
     char *folder; /* the directory of the Compose file on the caller's machine */
-    /* with @inode and @born_ms, tells if the node sees the same @folder */
+    /* @device, @inode and @born_ms let the node check whether it sees the same @folder. */
     int64_t device;
     int64_t inode;
     int64_t born_ms;    /* when @folder was created */
-    bool sends;         /* files will follow, which a witness does not take */
-    struct spec *specs; /* to find suitable nodes for */
+    bool sends;         /* the caller is going to upload files, which a witness does not accept */
+    struct spec *specs; /* the service specs for which to find suitable nodes */
     size_t specs_n;
 } RECORD(files_look_request);
 
 struct files_volume {
     char *name;
     char *home;   /* the node that has its data; "": none yet */
-    char *folder; /* the user's directory on @home that is its content, if any */
+    char *folder; /* the user's directory on @home that serves as the volume, if any */
     char *files;  /* the digest of the file set that the last deploy sent for it */
 } RECORD(files_volume);
 
@@ -61,11 +63,12 @@ struct files_service {
 /* A directory or file that a service of any stack mounts. */
 struct files_use {
     char *service; /* "stack.service" */
-    char *node;    /* that has @path; "": the service has a copy, or a volume that was filled */
-    char *host;    /* without @node: the machine that has @path, and that deployed it */
+    /* The node that has @path. It is "" if the service mounts a copy of @path, or a volume that was filled from @path. */
+    char *node;
+    char *host;    /* if @node is "": the machine that has @path and ran the deploy */
     char *path;    /* absolute */
-    char *project; /* of a copy: the directory of its Compose file on @host */
-    bool writes;   /* false: it has a read-only copy */
+    char *project; /* for a copy: the directory of its Compose file on @host */
+    bool writes;   /* false: the service has a read-only copy */
 } RECORD(files_use);
 
 /* The nodes that have what a spec requires, other than host paths, whether they are up or not. */
@@ -76,18 +79,18 @@ struct files_suitable {
 
 struct files_look_reply {
     char *node;     /* the node that answers */
-    bool here;      /* the caller is on its machine, and both see the same folder */
+    bool here;      /* the caller is on the machine of @node, and both see the same folder */
     char **members; /* nodes that are up, except witnesses; the FILES_KEEPERS come first */
     size_t members_n;
-    int64_t members_all;          /* with those that are down */
-    struct files_volume *volumes; /* of the stack */
+    int64_t members_all;          /* the number of nodes, including nodes that are down */
+    struct files_volume *volumes; /* the stack's volumes */
     size_t volumes_n;
     struct files_service *services;
     size_t services_n;
     int64_t level; /* the cluster's feature level; 0: below 10 */
     struct files_use *uses;
     size_t uses_n;
-    struct files_suitable *suitable; /* for each spec of the request; none from an older node */
+    struct files_suitable *suitable; /* one for each spec of the request; older nodes send none */
     size_t suitable_n;
 } RECORD(files_look_reply);
 
@@ -108,8 +111,9 @@ struct files_blob {
 struct files_request {
     char *node;               /* the node that files.fetch asks to get the set */
     char *digest;             /* of the file set */
-    int64_t bytes;            /* of the set: says how long to wait for another node */
-    struct files_blob *blobs; /* offer: all of the set; put: those in the upload */
+    int64_t bytes;            /* the set's size, which sets how long to wait for another node */
+    /* For files.offer, all blobs of the set. For files.put, the blobs in the upload. */
+    struct files_blob *blobs;
     size_t blobs_n;
     char *upload; /* for files.put: the upload made with files.upload */
 } RECORD(files_request);
@@ -129,7 +133,7 @@ struct files_compare_request {
     char *source;
     char *digest;      /* of the new file set */
     int64_t bytes;     /* its size, which sets how long to wait for another node */
-    struct bytes list; /* of the set; without it the node fetches the set */
+    struct bytes list; /* the set's list of files; if it is empty, the node fetches the set */
     char **parts;      /* paths in the volume that services mount */
     size_t parts_n;
     char *checkout; /* identifies the working copy that sends the set */
@@ -137,16 +141,17 @@ struct files_compare_request {
 
 struct files_paths {
     int64_t count;
-    char **first; /* at most FILES_NAMED_MAX */
+    char **first; /* the first FILES_NAMED_MAX of the @count paths */
     size_t first_n;
 } RECORD(files_paths);
 
 struct files_compare_reply {
     struct files_paths written;
     struct files_paths deleted;
-    struct files_paths conflicts;
-    struct files_paths kept; /* the set lacks them, but its checkout never sent them */
-    char **parts;            /* in which something changes */
+    struct files_paths conflicts; /* changed both in the file set and in the volume */
+    /* Files that the new set lacks, but that are not deleted, because its checkout never sent them. */
+    struct files_paths kept;
+    char **parts;            /* the request's parts in which something changes */
     size_t parts_n;
 } RECORD(files_compare_reply);
 

@@ -16,23 +16,23 @@
 
 struct quota_node_info {
     char *node;
-    struct quota_grant grant;
+    struct quota_grant grant; /* this node's share of the quota */
 } RECORD(quota_node_info);
 
 struct quota_info {
     enum quota_kind kind;
     char *name;
-    char **stacks; /* that it covers, and the caller may see */
+    char **stacks; /* the stacks that the quota covers and the caller may see */
     size_t stacks_n;
     struct quota_amounts limits;
-    struct quota_amounts declared; /* store/quota/quota_demand.h */
-    char *excess;                  /* what is declared beyond the limits, in words; or "" */
+    struct quota_amounts declared; /* what the services claim (store/quota/quota_demand.h) */
+    char *excess;                  /* how @declared exceeds @limits, as text; "": it does not */
     struct quota_node_info *nodes;
     size_t nodes_n;
-    int64_t disk_used_bytes; /* by the nodes' reports; 0 without a disk limit */
-    char **disk_watched_on;  /* the nodes whose kernels cannot enforce that limit */
+    int64_t disk_used_bytes; /* as the nodes report it; 0 if there is no disk limit */
+    char **disk_watched_on;  /* the nodes whose kernels cannot enforce the disk limit */
     size_t disk_watched_on_n;
-    char **previews; /* of @stacks, which count too */
+    char **previews; /* the git preview stacks of @stacks, which count against the quota too */
     size_t previews_n;
 } RECORD(quota_info);
 

@@ -26,13 +26,14 @@ struct issuer_request {
 } RECORD(issuer_request);
 
 struct issuer_reply {
-    struct acme_settings acme; /* its url is never empty */
-    char *site_ca;             /* PEM; "": there is none yet */
-    char **addresses;
+    struct acme_settings acme; /* acme.url is never empty */
+    char *site_ca;             /* the cluster's own CA certificate for sites, in PEM; "": none yet */
+    char **addresses; /* the floating IP addresses */
     size_t addresses_n;
-    char *holder; /* the node that has them; "": none */
+    char *holder; /* the node that currently has the floating addresses; "": none */
 } RECORD(issuer_reply);
 
+/* The "site key", which encrypts the private keys of all sites. issuer.rotate replaces it. */
 struct site_key_reply {
     char *key;
 } RECORD(site_key_reply);
@@ -44,15 +45,15 @@ struct addresses_request {
 
 /* How the cluster serves one host. */
 struct site_reply {
-    char *host; /* of its routes, which may be a wildcard */
+    char *host; /* the host as its routes declare it, which may be a wildcard */
     char *service;
-    char *path;    /* of that service's route */
+    char *path;    /* the path of the route to @service */
     char *cluster; /* what nodes answer at /.well-known/wherry */
     bool https;
     enum certificate_origin origin;
     char *chain; /* the certificate chain, in PEM */
-    char *state; /* of the certificate, in words */
-    bool well;   /* the certificate is the wanted one, and is valid */
+    char *state; /* the state of the certificate, as text */
+    bool well;   /* the certificate is valid, and is not a temporary substitute */
     char *site_ca;
 } RECORD(site_reply);
 

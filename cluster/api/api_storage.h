@@ -2,13 +2,14 @@
 /*
  * api_storage - the API methods about volumes and directories of the whole cluster.
  *
- *     volume.locate        the volumes in the state, with their homes; no node is asked
+ *     volume.locate        list the volumes in the cluster's state, and their homes; asks no node
  *                          volume_request -> volume_locate_reply
  *     volume.start_empty   let tasks start without the data that a volume or host path has held
  *                          start_empty_request -> start_empty_reply
- *     storage.check        have nodes look now for directories replaced under a stack's tasks
+ *     storage.check        make the nodes check now whether a directory that a stack's tasks mount
+ *                          has been replaced
  *                          name_request -> empty
- *     storage.survey       what a plan needs to know of one node's disk
+ *     storage.survey       return what `wherry plan` needs to know about one node's disk
  *                          survey_request -> survey_reply
  *
  * The "home" of a volume is the node that holds its data.
@@ -19,66 +20,64 @@
 #include "cluster/api/api_standalone.h"
 
 struct volume_locate_reply {
-    struct volume_info *volumes; /* without sizes and users; no status while the home is up */
+    /* Sizes and users are not filled in. The status is set only if the volume's home is not up. */
+    struct volume_info *volumes;
     size_t volumes_n;
-    char **nodes; /* that are up and can have volumes */
+    char **nodes; /* the nodes that are up and can have volumes */
     size_t nodes_n;
-    /* The current volume of a slot, if the request's name means one (store/storage/dataset.h). It
-     * is not among @volumes, because a client may delete those in place of a copy that it did not
-     * find. */
+    /* If the request names a volume that belongs to one replica (store/storage/dataset.h), this is that replica's current volume. It is kept out of @volumes for safety: a client that does not find the copy that it wants to delete may delete an entry of @volumes instead. */
     struct volume_info *slot_volumes;
     size_t slot_volumes_n;
 } RECORD(volume_locate_reply);
 
 struct start_empty_request {
-    char *node; /* "": where tasks wait for it, or its home */
-    char *name; /* of a volume, or an absolute path */
+    char *node; /* "": the node on which tasks wait for the data, or else the data's home */
+    char *name; /* a volume's name, or an absolute host path */
 } RECORD(start_empty_request);
 
 struct start_empty_reply {
     char *name;
     char *node;
-    char *path; /* "": its node has left the cluster */
+    char *path; /* "" if the data's node has left the cluster */
 } RECORD(start_empty_reply);
 
-/* Actions of a stack's plan that say whether it survives the loss of any one node. It has one of
- * the first three, and may have advice. The detail is a whole sentence. */
+/* Values of plan_item.action that say whether a stack survives the loss of any one node. A plan has one of the first three, and may also have PLAN_ADVICE items. The item's detail is a whole sentence. */
 #define PLAN_SURVIVES  "survives"
 #define PLAN_AT_RISK   "at-risk"
 #define PLAN_UNCHECKED "unchecked"
 #define PLAN_ADVICE    "advice"
 
-/* What off-site backups do with some storage; and a sentence about one that may not restore. */
+/* More values of plan_item.action. A PLAN_BACKUP item says how a volume or path is backed up off-site. A PLAN_BACKUP_RISK item warns, in a whole sentence, that a backup may not restore. */
 #define PLAN_BACKUP      "backup"
 #define PLAN_BACKUP_RISK "backup-risk"
 
 struct survey_request {
     char **images; /* names, or "NAME@DIGEST" */
     size_t images_n;
-    char **volumes; /* ordinary ones, to be measured */
+    char **volumes; /* the names of ordinary volumes whose sizes are to be measured */
     size_t volumes_n;
 } RECORD(survey_request);
 
 struct surveyed_image {
-    char *name;     /* as it was asked for */
+    char *name;     /* the name as given in the request */
     char **volumes; /* its VOLUMEs */
     size_t volumes_n;
 } RECORD(surveyed_image);
 
 struct surveyed_volume {
     char *name;
-    int64_t used_bytes; /* too little if it has very many files */
+    int64_t used_bytes; /* an underestimate if the volume has very many files */
 } RECORD(surveyed_volume);
 
 /* Images and volumes that the node does not have are left out. */
 struct survey_reply {
-    int64_t free_bytes; /* where volumes are kept */
-    char *no_copies;    /* why it cannot hold copies of replicated volumes; "": it can */
+    int64_t free_bytes; /* the free space on the file system that holds volumes */
+    char *no_copies;    /* why the node cannot hold copies of replicated volumes; "": it can */
     struct surveyed_image *images;
     size_t images_n;
     struct surveyed_volume *volumes;
     size_t volumes_n;
-    bool reflinks; /* its volumes can have snapshots */
+    bool reflinks; /* the file system has reflinks, so volumes can have snapshots */
 } RECORD(survey_reply);
 
 #endif

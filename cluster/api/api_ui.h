@@ -17,20 +17,21 @@
 #include "base/record/record.h"
 
 struct link_request {
-    char *token FIELD(.secret = true); /* that the link logs in with; "": the caller's own */
+    /* The token that the link logs in with; "": the caller's own. */
+    char *token FIELD(.secret = true);
 } RECORD(link_request);
 
 struct link_reply {
-    char *url;  /* of the web UI on the called node */
-    char *link; /* logs in once; "": there was no token to log in with */
+    char *url;  /* the URL of the web UI on the called node */
+    char *link; /* a one-time login link; "": there was no token to log in with */
     int64_t expires_ms;
     char *node;
-    bool loopback; /* only that machine reaches it */
-    bool local;    /* the caller is on that machine */
+    bool loopback; /* the web UI is reachable only from the machine of @node */
+    bool local;    /* the caller is on the machine of @node */
 } RECORD(link_reply);
 
 struct rights_reply {
-    char **verbs; /* that the caller may call */
+    char **verbs; /* the API methods that the caller may call */
     size_t verbs_n;
 } RECORD(rights_reply);
 
@@ -38,19 +39,20 @@ struct rights_reply {
 
 struct usage_request {
     char *node;       /* "": the called node */
-    char *name;       /* a stack or a service, its tasks there added up; "": the whole machine */
+    /* A stack or service, whose tasks on @node are added up. "" selects the whole machine. */
+    char *name;
     bool day;         /* the last day instead of the last hour */
-    int64_t since_ms; /* no points before this; -1: none at all */
+    int64_t since_ms; /* return no points before this time; -1: return no points at all */
 } RECORD(usage_request);
 
-/* Averages over one step. */
+/* Averages over one interval of usage_reply.step_ms. */
 struct usage_point {
     int64_t at_ms;
     int64_t cpu_micro; /* millionths of a core */
     int64_t memory_bytes;
-    int64_t rx_bytes; /* a second, of tasks */
+    int64_t rx_bytes; /* bytes per second that tasks received; @tx_bytes is what they sent */
     int64_t tx_bytes;
-    int64_t disk_bytes; /* of a machine: used where its data folder is */
+    int64_t disk_bytes; /* for a machine: the space used on the disk of its data directory */
 } RECORD(usage_point);
 
 struct usage_service {
@@ -62,9 +64,10 @@ struct usage_reply {
     int64_t step_ms;
     struct usage_point *points; /* the oldest first; a step without a sample is left out */
     size_t points_n;
-    struct usage_point now; /* of the machine; at_ms is 0 before the first sample */
+    struct usage_point now; /* the machine's current usage; at_ms is 0 before the first sample */
     int64_t disk_total_bytes;
-    struct usage_service *services; /* that match the name; only in a reply with points */
+    /* The services that match the request's name. Only a reply with points has them. */
+    struct usage_service *services;
     size_t services_n;
 } RECORD(usage_reply);
 
@@ -75,73 +78,72 @@ struct pasted_file {
     struct bytes data;
 } RECORD(pasted_file);
 
-/* What a stack was last deployed from. If the command line did that, @revision is set, @files are
- * the other Compose files, and whatever else it read is only named (stored_project.h). */
+/* The files that a stack was last deployed from. If it was deployed from the command line, @revision is set and @files are the additional Compose files. All other inputs are then listed only by name, in @kept_files and @kept_variables (stored_project.h). */
 struct pasted_source {
-    char *project; /* "host:/folder" */
-    char *text;
+    char *project; /* where the stack was deployed from, as "host:/folder" */
+    char *text; /* the content of the main Compose file */
     struct pasted_file *files;
     size_t files_n;
-    char **missing; /* files that were sent along but not kept */
+    char **missing; /* the names of files that were sent with the deploy, but not stored */
     size_t missing_n;
-    int64_t revision; /* of the stack, for pasted_request.revision */
-    char *file;       /* the name of @text */
+    int64_t revision; /* the stack's revision, to pass as pasted_request.revision */
+    char *file;       /* the name of the main Compose file */
     char **kept_files;
     size_t kept_files_n;
     char **kept_variables;
     size_t kept_variables_n;
-    char **options; /* that chose its services: "--profile debug" */
+    char **options; /* the options that selected the services, such as "--profile debug" */
     size_t options_n;
-    char *problem; /* why the command line's files cannot be edited here */
+    char *problem; /* why the command line's files cannot be edited in the web UI */
 } RECORD(pasted_source);
 
 /* Run `wherry plan` or `wherry deploy --detach` with the caller's token. */
 struct pasted_request {
-    char *text; /* of compose.yaml */
+    char *text; /* the content of compose.yaml */
     struct pasted_file *files;
     size_t files_n;
-    char *stack; /* "": as the file says */
-    bool deploy; /* else only plan */
+    char *stack; /* "": use the name in the Compose file */
+    bool deploy; /* false: only plan */
+    /* The next five fields set the options of the same names, such as --prune and --keep-data. */
     bool prune;
     bool adopt;
     bool pull;
     bool yes;
     bool keep_data;
     bool store_files; /* keep @files with the stack too, unencrypted; else only their names */
-    /* Not 0: update what the command line deployed, if the stack still has this revision. @text and
-     * @files then replace stored files, and all others stay. */
+    /* If this is not 0, update a stack that the command line deployed, provided that the stack still has this revision. @text and @files then replace the stored files of the same names, and the other stored files are kept. */
     int64_t revision;
     char *variables FIELD(.secret = true); /* with @revision: new values, as in a .env file */
 } RECORD(pasted_request);
 
 struct pasted_progress_request {
     char *job;
-    int64_t wait_ms; /* for its end, at most 30000 */
+    int64_t wait_ms; /* how long to wait for the job to end; at most 30000 */
 } RECORD(pasted_progress_request);
 
 /* A job is forgotten once it was reported as done. */
 struct pasted_progress {
     bool done;
     int64_t status; /* the command's exit status */
-    char *text;     /* the end of what it has printed for people */
+    char *text;     /* the end of the command's human-readable output */
     char *project;  /* JSON: the stack's name and services as they were read; "": unreadable */
     char *plan;     /* JSON: as `wherry plan --json` */
 } RECORD(pasted_progress);
 
-/* Not an API method: the daemon's request to the child process that runs the job, and the
- * descriptors that they use. */
+/* The daemon's request to the child process that runs the job. It is not part of the API. */
 struct pasted_order {
     char *host;
     char *token FIELD(.secret = true);
     struct pasted_request request;
     struct bytes stored FIELD(.secret = true); /* with request.revision: a struct stored_project */
-    char *project;                             /* and the stack's identity */
+    char *project;                             /* with request.revision: the project that owns the stack */
 } RECORD(pasted_order);
 
+/* The file descriptors of that child process. */
 enum {
-    PASTED_ORDER_FD = 3,
-    PASTED_PROJECT_FD,
-    PASTED_PLAN_FD,
+    PASTED_ORDER_FD = 3, /* the child reads its struct pasted_order here */
+    PASTED_PROJECT_FD, /* the child writes pasted_progress.project here */
+    PASTED_PLAN_FD, /* the child writes pasted_progress.plan here */
 };
 
 #endif

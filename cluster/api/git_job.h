@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * git_job - the request that the daemon writes to the standard input of its child `wherry git-job`,
- * and the reply on the child's standard output. Both are the same binary, so these records can
- * change freely.
+ * and the reply on the child's standard output. Both are the same binary, so these records can change freely.
+ *
+ * A "source" is a repository that the cluster polls and deploys. A "preview" is a stack that is deployed from another branch of a source.
  */
 #ifndef WHERRY_CLUSTER_API_GIT_JOB_H
 #define WHERRY_CLUSTER_API_GIT_JOB_H
@@ -10,10 +11,10 @@
 #include "store/git/git_source.h"
 
 enum {
-    GIT_LISTING_MAX = 8 << 20, /* bytes of `git ls-remote` */
+    GIT_LISTING_MAX = 8 << 20, /* the limit of the output of `git ls-remote`, in bytes */
 };
 
-/* Sealed in git_source.credentials. */
+/* This record is stored encrypted in git_source.credentials. */
 struct git_credentials {
     char *token FIELD(.secret = true);
     char *ssh_key FIELD(.secret = true);
@@ -31,13 +32,14 @@ struct git_order {
     struct git_settings settings;
     struct git_credentials credentials;
     struct git_stack stack;
-    char *host; /* of the node to call */
-    char *token FIELD(.secret = true);
-    char **volumes; /* to remove */
+    char *host; /* the address of the node that the child calls */
+    char *token FIELD(.secret = true); /* the API token for those calls */
+    char **volumes; /* the volumes that GIT_JOB_CLEAN removes */
     size_t volumes_n;
-    bool safe_defaults; /* of the source */
-    bool may_skip;      /* all nodes know "unchanged", "awaits_image" and "rewritten" */
-    /* What the sources of a poll need to know: branches, tags, and which branch is the default. */
+    bool safe_defaults; /* as in struct git_source_info */
+    /* The job may skip a deploy that changes nothing, because all nodes understand the outcomes "unchanged", "awaits_image" and "rewritten". */
+    bool may_skip;
+    /* What a poll must list for its sources: branches, tags, and the default branch. */
     bool lists_branches;
     bool lists_tags;
     bool lists_default;
@@ -45,8 +47,8 @@ struct git_order {
 
 struct git_answer {
     struct git_outcome outcome;
-    char *listing;     /* of a poll: the output of `git ls-remote --symref` */
-    char *known_hosts; /* after the poll */
+    char *listing;     /* for a poll: the output of `git ls-remote --symref` */
+    char *known_hosts; /* the SSH known_hosts content after the poll */
 } RECORD(git_answer);
 
 #endif

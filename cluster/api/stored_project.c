@@ -22,7 +22,7 @@ int stored_project_decode(const void *data, size_t len, struct stored_project *r
         return err_wrap(err, "the stored files are damaged: deploy the stack again");
     if (project.too_large)
         return err_set(err, ERR_TOOBIG,
-                       "its Compose files, env files, configs and secrets are too large to store "
+                       "the stack's Compose files, env files, configs and secrets are too large to store "
                        "(limit %d KiB in total)",
                        STORED_PROJECT_MAX >> 10);
     bool valid = project.files_n > 0 && project.files[0].kind == STORED_NAMED;

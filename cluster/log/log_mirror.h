@@ -18,8 +18,8 @@
 #include <stddef.h>
 
 struct log_mirror {
-    raft_index offset; /* the first entry is the one after it */
-    raft_index last;   /* equals @offset if the log is empty */
+    raft_index offset; /* the index just before the log's first entry */
+    raft_index last;   /* the last entry's index; equals @offset if the log is empty */
     raft_index snapshot_index;
     raft_term snapshot_term;
     struct log_span {
@@ -32,35 +32,33 @@ struct log_mirror {
         struct raft_configuration configuration;
     } * changes; /* the entries that have a configuration, in order */
     size_t changes_n;
-    struct log_change snapshot_change; /* the one that held at the snapshot; index 0: none */
+    struct log_change snapshot_change; /* the configuration at the snapshot; index 0: none */
 };
 
-/* Free what it holds. */
+/* Free the contents of @mirror. */
 void log_mirror_release(struct log_mirror *mirror);
 
-/* Forget all entries, and record that the log begins at index @start, after @snapshot unless that
- * is NULL. @snapshot is not kept. */
+/* Forget all entries, and record that the log begins at index @start, after @snapshot, which may be NULL. No pointer to @snapshot is kept. */
 void log_mirror_load(struct log_mirror *mirror, const struct raft_snapshot *snapshot,
                      raft_index start);
 
 /* Append @entries. An entry with a damaged configuration counts as having none. */
 void log_mirror_append(struct log_mirror *mirror, const struct raft_entry *entries, size_t n);
 
-/* Entries from @index on are gone. */
+/* Remove the entries from @index on. */
 void log_mirror_truncate(struct log_mirror *mirror, raft_index index);
 
 /* Record a local @snapshot, and drop the entries that it covers except the last @trailing. */
 void log_mirror_compact(struct log_mirror *mirror, const struct raft_snapshot *snapshot,
                         unsigned trailing);
 
-/* The leader's snapshot takes the place of everything. */
+/* Forget all entries, and record that the log begins after the leader's @snapshot. */
 void log_mirror_replace(struct log_mirror *mirror, const struct raft_snapshot *snapshot);
 
-/* The term of @index, 0 when it is not known. */
+/* Return the term of entry @index, or 0 if it is not known. */
 raft_term log_mirror_term(const struct log_mirror *mirror, raft_index index);
 
-/* The configuration that held at @index, from the log or the last snapshot. Borrowed until the log
- * changes; NULL: not known. */
+/* Return the configuration that was in effect at @index, from the log or the last snapshot, or NULL if it is not known. The pointer is valid until the log changes. */
 const struct log_change *log_mirror_change(const struct log_mirror *mirror, raft_index index);
 
 #endif

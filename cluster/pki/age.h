@@ -13,14 +13,14 @@ struct err;
 
 enum {
     AGE_KEY_BYTES = 32,     /* a private key is that many random bytes */
-    AGE_ARMORED_MAX = 4096, /* bytes */
+    AGE_ARMORED_MAX = 4096, /* the size limit of an armored file, in bytes */
 };
 
-/* The public half of @private_key, "age1...". The caller frees it. */
+/* Return the public key of @private_key, in the form "age1...". The caller frees it. */
 char *age_recipient(const unsigned char private_key[AGE_KEY_BYTES]);
 
 /* Append the plain content of the ASCII-armored file @armored to @out, which the caller wipes.
- * ERR_DENIED: it is not for this key. ERR_CORRUPT: it is damaged, or too large. */
+ * Returns ERR_DENIED if the file is not encrypted for this key, or ERR_CORRUPT if it is damaged or too large. */
 int age_decrypt(const unsigned char private_key[AGE_KEY_BYTES], const char *armored,
                 struct buf *out, struct err *err);
 

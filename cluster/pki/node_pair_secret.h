@@ -16,7 +16,7 @@ enum {
 };
 
 /* Write the secret for @purpose to @ret, from our private @key_pem and the other node's public
- * @peer_key. Fails if a key cannot be read, or with ERR_INVALID if the two give no secret. */
+ * @peer_key. Fails if a key cannot be read, or with ERR_INVALID if ECDH with the two keys fails. */
 int pair_secret(const char *key_pem, const struct bytes *peer_key, const char *purpose,
                 char ret[PAIR_SECRET_TEXT], struct err *err);
 

@@ -2,13 +2,13 @@
 /*
  * slow_link_timeouts - Raft's timeouts on slow links.
  *
- * libraft has one election timeout, which stays that of a LAN. Each node waits longer only for the
+ * libraft has one election timeout, which keeps its value for a LAN. Each node waits longer only for the
  * peers that are far from it, so one far node does not slow down a failover among the others:
  *
- *  - A follower campaigns only after its leader's slack has also passed. After half of it, it votes
- *    for another candidate that has given up on the leader.
- *  - Elections are spread over the round trip to the nearest majority.
- *  - A leader steps down only when its majority is silent for longer than its slack.
+ *  - A follower campaigns only after its leader's slack has also passed. After half of that slack,
+ *    the follower is willing to vote for another candidate that has given up on the leader.
+ *  - The random delay before an election grows with the round trip to the nearest majority.
+ *  - A leader steps down only when it has not heard from a majority, even allowing for their slack.
  *
  * Nothing that makes Raft safe depends on these times.
  *
@@ -29,13 +29,13 @@ struct pace_link {
     int64_t slack_ms; /* how long a message may be held up; 0 on a LAN */
 };
 
-/* Tells about the link to node @id. Must not call into consensus. */
+/* Return the state of the link to node @id. The callback must not call any consensus function. */
 typedef struct pace_link (*pace_link_cb)(void *arg, int64_t id);
 
-/* Ask @cb from now on. Until then every link is a LAN. */
+/* Set the callback that describes links. Until it is set, every link is treated as a LAN. */
 void consensus_set_links(struct consensus *consensus, pace_link_cb cb, void *arg);
 
-/* The round trip to the farthest voter of the nearest majority that includes us; -1 if no majority
+/* Return the round-trip time to the farthest voter of the nearest majority that includes this node, or -1 if no majority
  * is connected. */
 int64_t consensus_majority_rtt_ms(const struct consensus *consensus);
 

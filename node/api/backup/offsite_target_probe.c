@@ -109,7 +109,7 @@ static int learn_rights(struct probe *p, const struct restic *restic)
         return 0;
     return err_set_reason(&p->err, ERR_DENIED, REASON_TARGET_DENIED, NULL,
                           "these credentials cannot remove restic's locks: allow them to delete "
-                          "the repository's locks/*, which has no backups");
+                          "the repository's locks/*, where no backup data is stored");
 }
 
 static void work_probe(void *arg)

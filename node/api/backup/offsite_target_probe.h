@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offsite_target_probe - open a repository from a node, and measure what that node would back up.
+ * offsite_target_probe - open an off-site backup repository from a node, and measure what that node would back up.
  *
  * The callback comes exactly once, perhaps before the function returns. Loop thread.
  */
@@ -17,7 +17,7 @@ struct offsite_probed {
     bool created; /* the probe has created the repository */
     /* the credentials cannot delete backups; set only by a local probe */
     bool append_only;
-    char *known_hosts; /* that an SFTP server has shown, if the access had none */
+    char *known_hosts; /* the host keys that an SFTP server presented, if @access had none */
 };
 
 typedef void (*offsite_probe_cb)(void *arg, const struct err *err,
@@ -27,7 +27,7 @@ typedef void (*offsite_probe_cb)(void *arg, const struct err *err,
 void offsite_probe_here(struct daemon *d, const struct offsite_access *access, bool create,
                         offsite_probe_cb cb, void *arg);
 
-/* Probe from the node @node_id, which creates nothing. */
+/* Probe from the node @node_id. A missing repository is not created. */
 void offsite_probe_there(struct daemon *d, int64_t node_id, const struct offsite_access *access,
                          offsite_probe_cb cb, void *arg);
 
