@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * daemon_parts_table - the ordered table of a daemon's parts.
+ * daemon_parts_table - starts, notifies and stops the daemon's subsystems ("parts") in order.
  *
  * A new part is one row in daemon_parts_table.c. Most parts are controllers (common/controller.h),
  * so their row only starts them. Loop thread.
@@ -15,8 +15,8 @@
 struct daemon;
 
 enum part_stage {
-    STAGE_MACHINE, /* with the daemon, also on a machine that is not in a cluster */
-    STAGE_NODE,    /* once the store and the consensus exist */
+    STAGE_MACHINE, /* when the daemon starts, even if the machine is not in a cluster */
+    STAGE_NODE,    /* once the cluster's state store and Raft consensus exist */
 };
 
 /* Start the parts of @stage that this kind of node has, in the order of the table. */

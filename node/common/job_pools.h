@@ -14,26 +14,26 @@
 
 struct daemon;
 
-/* Pools stop in this order, so the end of a job may start another only in a later pool. */
+/* Pools stop in this order, so a job's completion callback may start a new job only in a later pool. */
 enum job_pool {
-    POOL_OFFSITE,     /* restic, restores and moves */
+    POOL_OFFSITE,     /* off-site backups with restic, restores, and moves of data */
     POOL_NOTIFY,      /* notifications */
     POOL_UPDATES,     /* searches for newer images */
     POOL_GIT,         /* polls of git sources, and their deploys */
     POOL_ACME,        /* orders of certificates */
-    POOL_GENERAL,     /* what containers and the local index need; seconds at most */
+    POOL_GENERAL,     /* short work for containers and the local index (a few seconds) */
     POOL_BOOTS,       /* starts of virtual machines */
-    POOL_SLEEP,       /* freezes and thaws */
-    POOL_SWAP,        /* moves of sleeping tasks to swap */
-    POOL_CALLS,       /* what callers ask for, as often as they like */
-    POOL_IMAGES,      /* pulls and loads */
+    POOL_SLEEP,       /* freezing idle containers, and thawing them */
+    POOL_SWAP,        /* moving the memory of frozen containers to swap */
+    POOL_CALLS,       /* work for API calls, which clients may repeat without limit */
+    POOL_IMAGES,      /* pulls and loads of images */
     POOL_BUILDS,      /* builds, one at a time */
     POOL_COPIES,      /* copies and commits of containers */
     POOL_CHECKS,      /* health checks and checks of storage */
     POOL_POLLS,       /* polls of containers, one at a time */
-    POOL_REGISTRIES,  /* questions to registries */
+    POOL_REGISTRIES,  /* queries to image registries */
     POOL_PUSHES,      /* requests of the clients of our registry */
-    POOL_BLOBS,       /* what other nodes read of our images */
+    POOL_BLOBS,       /* reading this node's image blobs for other nodes */
     POOL_NETWORK,     /* changes of the network, one at a time */
     POOL_INGRESS,     /* changes of HAProxy, one at a time */
     POOL_FLOATING_IP, /* changes of the floating IP, one at a time */

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * volume_files - a volume that stands for a directory beside a Compose file, on this machine.
+ * volume_files - copies deployed files into a volume on this machine. Such a volume replaces the bind mount of a directory next to a Compose file.
  *
- * A user's own directory (volume.folder) is never mounted or linked below the data directory, where
- * the volume is only an empty placeholder. So nothing that deletes volumes can reach it. Blocking;
+ * A volume may keep its content in the user's own directory (volume.folder). That directory is never mounted or linked below the data directory, which has only an empty placeholder for the volume. So code that deletes volumes cannot reach the user's files. Blocking;
  * any thread.
  */
 #ifndef WHERRY_NODE_COMMON_VOLUME_FILES_H
@@ -12,7 +11,7 @@
 #include "runtime/image/image.h"
 #include "store/model.h"
 
-/* The directory that has the content of @volume, which the caller frees. It may not exist yet. */
+/* Return the path of the directory with the content of @volume. The caller frees the path. The directory may not exist yet. */
 char *volume_files_folder(struct runtime *rt, const struct volume *volume);
 
 /* Merge the files that the last deploy sent into @volume. Does nothing if there are none, or if the

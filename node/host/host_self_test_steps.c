@@ -80,7 +80,7 @@ int host_trial_connect(const char *netns, struct err *err)
     cleanup_close int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (fd < 0 || ioctl(fd, SIOCSIFFLAGS, &up) < 0 || ioctl(fd, SIOCSIFADDR, &given) < 0 ||
         ioctl(fd, SIOCSIFNETMASK, &mask) < 0)
-        return err_set(err, ERR_IO, "set up the loopback device");
+        return err_set(err, ERR_IO, "cannot set up the loopback device");
     check(netprefix_parse(HOSTCHECK_POOL, &state.pool) &&
           netprefix_parse(SUBNET, &inner->network) &&
           netip_parse(CONTAINER_ADDRESS, &inner->address));

@@ -9,25 +9,24 @@
 struct err;
 struct runtime;
 
-/* An optional part of a node. */
+/* The test of one optional feature of a node. */
 struct host_trial_part {
-    const char *what;    /* NULL ends the list */
-    const char *success; /* what was done; NULL: hostcheck.c has a line for it */
-    const char *advice;  /* for a failure */
+    const char *what;    /* the name of the check; NULL ends the list */
+    const char *success; /* the text shown on success; NULL if hostcheck.c reports the feature */
+    const char *advice;  /* the advice shown on failure */
     bool (*is_installed)(void);
     int (*run)(struct runtime *rt, struct err *err);
 };
 
 extern const struct host_trial_part host_trial_parts[];
 
-/* Move this process to a new network namespace, and set up a node's network there. With the path
- * @netns, the container of that namespace is connected to it. */
+/* Move this process to a new network namespace, and set up a node's network there. If @netns is not NULL, also connect the container whose network namespace is at that path. */
 int host_trial_connect(const char *netns, struct err *err);
 
-/* Fail if the TUN device cannot be opened. The parts that need it are then not tried. */
+/* Fail if the TUN device cannot be opened. The features that need the device are then not tested. */
 int host_trial_tun(struct err *err);
 
-/* Import an image and run a container of it. This comes before the optional parts. */
+/* Import an image and run a container of it. Call this before testing the optional features. */
 int host_trial_container(struct runtime *rt, struct err *err);
 
 #endif

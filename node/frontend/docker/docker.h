@@ -2,11 +2,10 @@
 /*
  * docker - Docker's Engine API for the whole cluster, at docker.sock in the run directory.
  *
- * It only translates: it reads the state and calls the API methods with its caller's rights. Each
+ * This server only translates: it reads the cluster's state and calls Wherry's own API methods with the client's rights. Each
  * kind of object has a file with a table of routes (request.h).
  *
- * Over TLS, a client's certificate carries a cluster token, which decides its role, its expiry and
- * whether it is revoked. That requires TLS 1.3, where certificates are encrypted. Loop thread.
+ * Over TLS, a client's certificate carries a cluster token, which decides the client's role and when its access expires or is revoked. That requires TLS 1.3, where certificates are encrypted. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_DOCKER_H
 #define WHERRY_NODE_FRONTEND_DOCKER_DOCKER_H
@@ -17,13 +16,13 @@ struct daemon;
 struct docker;
 struct err;
 
-/* Listen, and set d->docker. If the socket cannot be made, that is only logged. */
+/* Start the server, and set d->docker. A failure to create a Unix socket is only logged, but a failure to open the TLS port is returned. */
 int docker_start(struct daemon *d, struct err *err);
 
-/* @tables (a set of TABLE_BIT()) of the state changed. NULL is fine. */
+/* Wake the requests that wait for a change of @tables (a set of TABLE_BIT()) in the cluster's state. @docker may be NULL. */
 void docker_on_change(struct docker *docker, uint64_t tables);
 
-/* End all requests. Its memory is gone some turns of the loop later. NULL is fine. */
+/* End all requests and close the server. Its memory is freed a few iterations of the event loop later. @docker may be NULL. */
 void docker_free(struct docker *docker);
 
 #endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * daemon_parts - the daemon's state for clients that are connected to containers. A witness has
- * none of it.
+ * daemon_parts - the daemon's state for clients that are connected to containers. A witness (a node that only votes and runs no containers) does not have this state.
  */
 #ifndef WHERRY_NODE_FRONTEND_SESSION_DAEMON_PARTS_H
 #define WHERRY_NODE_FRONTEND_SESSION_DAEMON_PARTS_H
@@ -9,7 +8,7 @@
 struct session_parts {
     struct sessions *sessions; /* commands in containers */
     struct tunnels *tunnels;   /* TCP connections into containers */
-    struct waiters *asking;    /* callers who wait for containers */
+    struct waiters *asking;    /* pending API calls that wait for a container */
 };
 
 #endif

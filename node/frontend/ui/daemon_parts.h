@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * daemon_parts - what the daemon keeps for the web UI. Each is NULL until it is first used.
+ * daemon_parts - what the daemon keeps for the web UI. Each pointer is NULL until it is first used.
  */
 #ifndef WHERRY_NODE_FRONTEND_UI_DAEMON_PARTS_H
 #define WHERRY_NODE_FRONTEND_UI_DAEMON_PARTS_H
@@ -13,7 +13,7 @@ struct page_parts {
     struct compose_upload *pasted; /* linked list of jobs for uploaded Compose files */
     const char *listen;            /* the HTTP server's address, while it listens */
     bool tls;                      /* that server uses TLS */
-    bool loopback;                 /* only this machine can reach it */
+    bool loopback;                 /* only this machine can reach that server */
 };
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * usage_reading - the kernel's counters of this machine and its tasks at one moment.
+ * usage_reading - reads the kernel's CPU, memory, network and disk counters for this machine and its tasks.
  */
 #ifndef WHERRY_NODE_FRONTEND_UI_USAGE_READING_H
 #define WHERRY_NODE_FRONTEND_UI_USAGE_READING_H
@@ -30,19 +30,17 @@ struct reading {
     size_t tasks_n;
 };
 
-/* Initialize @reading with the tasks that run here. @before is the previous reading, or a zeroed
- * one. Its tasks are copied if the state has not changed since, so that an idle node keeps SQLite
- * out of memory. Loop thread. */
+/* Initialize @reading with the tasks that run here. @before is the previous reading, or a zeroed struct. If the cluster's state has not changed since @before, the task list is copied from @before, so that an idle node does not have to load SQLite's pages into memory. Loop thread. */
 void usage_reading_init(struct reading *reading, const struct reading *before, struct daemon *d);
 
 /* Fill in the counters. Blocking. */
 void usage_reading_take(struct reading *reading, const struct daemon *d);
 
-/* Free what it owns and zero it. */
+/* Free what @reading owns and zero it. */
 void usage_reading_release(struct reading *reading);
 
 /* Add the memory of @now to @sum, and the CPU and network use per second since @before. Those rates
- * are left out if @before is NULL or from another run. */
+ * are left out if @before is NULL or the container has restarted since. */
 void counters_sum(const struct counters *before, const struct counters *now,
                   struct usage_point *sum);
 

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * usage_samples - what one service or machine has used: an hour in fine steps, a day in coarse
- * ones.
+ * usage_samples - stores the history of one service's or machine's resource use: the last hour in fine time steps, and the last day in coarse steps.
  *
- * Two rings of fixed size, 20 kB together. Steps count from the epoch, so those of different nodes
- * line up. A step without a sample is a gap, not a zero. Pure; a zeroed struct is empty.
+ * The history is two ring buffers of fixed size, 20 kB together. Steps count from the Unix epoch, so the steps of different nodes line up. A step without a sample is a gap, not a zero. Pure; a zeroed struct is empty.
  */
 #ifndef WHERRY_NODE_FRONTEND_UI_USAGE_SAMPLES_H
 #define WHERRY_NODE_FRONTEND_UI_USAGE_SAMPLES_H

@@ -7,7 +7,7 @@
  * Origin  Changes and websockets must come from our own page. Another port of this host is another
  *         site: applications are published there.
  *
- * Programs may send any Host, as they could in release 0.8.0. Loop thread.
+ * Clients that are not browsers may send any Host, as they could in release 0.8.0. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_WEB_CSRF_H
 #define WHERRY_NODE_FRONTEND_WEB_CSRF_H
@@ -16,7 +16,7 @@ struct err;
 struct http_request;
 struct site;
 
-/* ERR_DENIED when @r breaks one of the rules. */
+/* Return ERR_DENIED if the request @r breaks one of the rules above, and otherwise 0. @site has this server's names. */
 int csrf_check(const struct site *site, const struct http_request *r, struct err *err);
 
 #endif

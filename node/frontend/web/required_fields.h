@@ -3,7 +3,7 @@
  * required_fields - rejects HTTP requests that omit a number for which the default of 0 would stop
  * a service or its traffic.
  *
- * After decoding into a struct, a missing number looks like 0. So the check comes before that.
+ * After decoding into a struct, a missing number looks like 0. So the check runs before decoding.
  */
 #ifndef WHERRY_NODE_FRONTEND_WEB_REQUIRED_FIELDS_H
 #define WHERRY_NODE_FRONTEND_WEB_REQUIRED_FIELDS_H

@@ -2,10 +2,7 @@
 /*
  * server_name - the host names and the TLS certificate of this node's HTTP server.
  *
- * The certificate is the user's own (--http-cert), which is read again when its files change. Else
- * it is the node's, signed again with the names and addresses added, and kept in DATA/http.crt so
- * that a browser's exception outlives a restart. A node without the CA's key (a witness, a locked
- * one) shows its plain certificate instead. Loop thread.
+ * If the user gives a certificate (--http-cert), the server uses it, and reloads it when its files change. Otherwise the node's certificate is signed again with the server's names and addresses added. The result is kept in DATA/http.crt, so that a browser's security exception survives a restart. A node without the CA's key (a voting-only witness, or a node whose keys are still locked) presents its node certificate unchanged. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_WEB_SERVER_NAME_H
 #define WHERRY_NODE_FRONTEND_WEB_SERVER_NAME_H
@@ -22,10 +19,10 @@ struct ssl_st;
  * cannot be used. */
 int server_name_new(struct daemon *d, const char *listen, struct site **ret_site, struct err *err);
 
-/* Free it; its TLS sessions live on. */
+/* Free @site. The TLS sessions that were created from it stay valid. */
 void server_name_free(struct site *site);
 
-/* True when @name is one of ours, in any case. */
+/* Return true if @name is one of the server's host names, ignoring case. */
 bool server_name_has_name(const struct site *site, const char *name);
 
 /* Present the node's own certificate to clients, even if the user gave one with --http-cert. */
@@ -35,7 +32,7 @@ void server_name_use_members(struct site *site);
  * its address. */
 bool server_name_has_tls(const struct site *site);
 
-/* False while it needs a certificate and has none, as before the machine joins a cluster. */
+/* Return false while the server needs a certificate and has none, for example before the machine joins a cluster. */
 bool server_name_is_ready(struct site *site);
 
 /* Return a new OpenSSL session with the newest certificate, which the caller owns. Call it only if

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * build_network - a build that reaches the containers of one network: docker build --network NAME.
+ * build_network - lets a build reach the containers of one network: docker build --network NAME.
  *
- * The build's connections are the node's own (runtime/builder/sandbox_net.h), so it gets no address
- * there. Its filter lets the network's subnet through, and its /etc/hosts has the names that the
- * network has when the build is ordered. Loop thread.
+ * The node makes a build's connections on its behalf (runtime/builder/sandbox_net.h), so the build gets no address in the network. Instead, the build's connection filter allows the network's subnet, and its /etc/hosts lists the names that exist in the network when the build is requested. Loop thread.
  */
 #ifndef WHERRY_NODE_IMAGE_BUILDS_BUILD_NETWORK_H
 #define WHERRY_NODE_IMAGE_BUILDS_BUILD_NETWORK_H

@@ -3,7 +3,7 @@
  * builds - handles the API calls that build images. Each @request is the method's request struct
  * from cluster/api/api_build.h, and each handler answers its call @c, now or later.
  *
- * Builds run one after the other, on a thread that starts with the first. Loop thread.
+ * Builds run one after the other, on a thread that is created for the first build. Loop thread.
  */
 #ifndef WHERRY_NODE_IMAGE_BUILDS_BUILDS_H
 #define WHERRY_NODE_IMAGE_BUILDS_BUILDS_H
@@ -22,7 +22,7 @@ void builds_start(struct api_call *c, const void *request);
 /* Answer build.read, once the build has new output or has ended. */
 void builds_read(struct api_call *c, const void *request);
 
-/* At the daemon's start: remove what a build of the previous daemon left, in the background. */
+/* Remove, in the background, what builds left behind when the daemon last ran. Call this when the daemon starts. */
 void builds_sweep(struct daemon *d);
 
 /* Return true if the caller of @c may build for @stack on this node now. Otherwise answer @c with

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * blob_patch_internal - what the two ways of blob_patch() share: by the blob's bytes
- * (blob_patch.c), and by the tokens of a gzip layer (blob_patch_gzip.c). On the thread of a pull.
- * Functions return false at any fault.
+ * blob_patch_internal - helpers for the two methods of blob_patch(), which compare either the blob's bytes (blob_patch.c) or the tokens of a gzip layer (blob_patch_gzip.c). The functions run on the thread of a pull, and return false on any error.
  *
- * blob_patch() rebuilds a blob from an older local one, and downloads only the differences from the
+ * blob_patch() rebuilds a blob from an older local blob, and downloads only the differences from the
  * "holder", a node that has it. It works on one "window" of the blob at a time. "Tokens" are a
  * decoded form of gzip data, in which a small change stays small (base/delta/gzip_tokens.h).
  */
@@ -21,35 +19,34 @@ struct patch {
     const struct blob_holder *holder;
     struct blob_traffic *traffic;
     struct exchange *exchange;
-    unsigned char *window; /* of CHUNKS_WINDOW bytes */
+    unsigned char *window; /* a buffer of CHUNKS_WINDOW bytes */
     int64_t done;          /* bytes of the blob that are written */
-    int64_t received;
-    int ask_ms;
+    int64_t received; /* bytes that were downloaded from the holder */
+    int ask_ms; /* the timeout of a request to the holder */
 };
 
 /* Where the bytes of a window come from. */
 struct patch_source {
-    int old_fd;       /* what was found */
-    const char *verb; /* gives the rest */
-    int64_t place;    /* the requests' offset */
-    int64_t start;    /* of the window, as ranges count */
+    int old_fd;       /* the old data, from which matching ranges are read */
+    const char *verb; /* the holder's method that returns the other ranges */
+    int64_t place;    /* the offset field of the requests to that method */
+    int64_t start;    /* the offset at which the window starts, in the requested ranges */
 };
 
-/* Report progress. Returns false if the pull was canceled. */
+/* Call the pull's progress callback. Returns false if the pull was canceled. */
 bool patch_goes_on(const struct patch *p);
 
-/* Ask the holder about the blob, and wait. The caller releases @ret. */
+/* Call the method @verb on the holder with @request for this blob, and wait for the reply. The caller releases @ret. */
 bool patch_ask(struct patch *p, const char *verb, struct blob_read_request request,
                struct blob_read_reply *ret);
 
-/* Fill the window with @runs, which must fit into it. Each run is read from the old blob, or else
- * downloaded from the holder. */
+/* Fill the window with the byte ranges @runs, which must fit into it. Each range is read from the old blob if it was found there, and is otherwise downloaded from the holder. */
 bool patch_fill(struct patch *p, const struct patch_source *source, const struct chunk_runs *runs);
 
 /* Write the blob's next @len bytes. */
 bool patch_write(struct patch *p, const void *data, int64_t len);
 
-/* Write the blob from its start by tokens, for as long as that saves bytes. Does nothing unless the
+/* Rebuild the blob from its start by comparing tokens, for as long as this reduces the download. Does nothing unless the
  * old blob is gzip. */
 void patch_gzip(struct patch *p, const struct runtime *rt);
 

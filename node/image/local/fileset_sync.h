@@ -2,9 +2,7 @@
 /*
  * fileset_sync - fetches and keeps the file sets (base/fs/fileset.h) that this node must have.
  *
- * The first FILES_KEEPERS nodes that are up fetch every set that a service, an earlier revision or
- * a volume names; when one of them is lost, the next steps in. The home of a volume also merges the
- * newest set into it. imagecare.c says when.
+ * A file set is a tree of files that a deploy has sent, identified by a digest. The first FILES_KEEPERS nodes that are up fetch every set that a service, an earlier revision or a volume refers to. When one of those nodes is lost, the next node replaces it. The node that stores a volume also merges the volume's newest set into the volume. imagecare.c decides when this work runs.
  */
 #ifndef WHERRY_NODE_IMAGE_LOCAL_FILESET_SYNC_H
 #define WHERRY_NODE_IMAGE_LOCAL_FILESET_SYNC_H
@@ -14,19 +12,19 @@
 struct daemon;
 struct store;
 
-/* One round of work. Begin with a zeroed one. */
+/* One round of work. Zero the struct before use. */
 struct fileset_sync {
-    char **digests; /* of the sets that the state names */
+    char **digests; /* the digests of the sets that the cluster's state refers to */
     size_t digests_n;
-    bool keeper;
-    struct volume *volumes; /* that have their home here and get files */
+    bool keeper; /* this node is one of the FILES_KEEPERS that fetch every set */
+    struct volume *volumes; /* the volumes on this node that a set is merged into */
     size_t volumes_n;
 };
 
-/* Note the sets that @spec mounts. */
+/* Add the sets that @spec mounts to care->digests. */
 void fileset_sync_add_spec(struct fileset_sync *care, const struct spec *spec);
 
-/* Note the sets of volumes, and what this node has to do. Loop thread. */
+/* Add the sets of all volumes to care->digests, and fill in care->keeper and care->volumes. Loop thread. */
 void fileset_sync_plan(struct fileset_sync *care, struct daemon *d);
 
 /* Do the planned work. Returns false if something failed and should be tried again. Blocks. */
@@ -35,8 +33,7 @@ bool fileset_sync_work(const struct fileset_sync *care, struct daemon *d);
 /* Free what @care holds and zero it. */
 void fileset_sync_release(struct fileset_sync *care);
 
-/* The names of the nodes that are up and are not witnesses, oldest first; the caller frees them.
- * Returns how many there would be if all were up. Loop thread. */
+/* Set *@ret_names to the names of the nodes that are up, oldest first, without witnesses (nodes that only vote). The caller frees the names. Returns the number of all nodes that are not witnesses, including nodes that are down. Loop thread. */
 size_t fileset_sync_members(struct store *store, char ***ret_names, size_t *ret_n);
 
 #endif

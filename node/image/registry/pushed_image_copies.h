@@ -2,10 +2,9 @@
 /*
  * pushed_image_copies - keeps the catalog of pushed images and the nodes' disks in step.
  *
- * The catalog is the cluster's table of the images that were pushed to its registry. Every node
- * passes it on to its own image store. The first two nodes that are up also count the copies, once
+ * The catalog is the cluster's table of the images that were pushed to its registry. Every node passes the catalog on to its own image store. The first two nodes that are up also count the copies, once
  * a minute and when nodes change. They fetch an image that a service needs if only one copy is
- * left, and unlist a manifest when every node says that it has none. Nothing runs while the catalog
+ * left, and remove a manifest from the catalog when no node has it any more. Nothing runs while the catalog
  * is empty. Loop thread.
  */
 #ifndef WHERRY_NODE_IMAGE_REGISTRY_PUSHED_IMAGE_COPIES_H
@@ -15,8 +14,7 @@
 
 struct daemon;
 
-/* Call this when @tables (a set of TABLE_BIT()) of the cluster's state have changed. It starts,
- * wakes or ends the background work described above. It does nothing on a witness. */
+/* Start, wake or end the background work described above. Call this when @tables (a set of TABLE_BIT()) of the cluster's state have changed. Does nothing on a witness (a node that only votes). */
 void replication_on_change(struct daemon *d, uint64_t tables);
 
 #endif

@@ -15,13 +15,13 @@
 
 struct zone;
 
-/* One message. A webhook gets exactly this. */
+/* One message to a notifier. A webhook receives this struct as JSON. */
 struct notice {
     char *id;      /* random */
-    char *cluster; /* its uuid */
-    char *member;  /* that sends it */
+    char *cluster; /* the cluster's UUID */
+    char *member;  /* the name of the node that sends the message */
     int64_t at_ms;
-    char *level; /* the worst of @problems, or "well" */
+    char *level; /* the highest severity among @problems, or "well" if there are none */
     char *title;
     char *text;
     struct alert *problems;
@@ -32,23 +32,21 @@ struct notice {
 
 /* One finding that this node has seen, with the first and the last time that it saw it. */
 struct sighting {
-    char *key;
-    char *legacy_key;
+    char *key; /* identifies the problem by its severity, object and reason */
+    char *legacy_key; /* matches alerts that older releases stored without a reason */
     int64_t first_ms;
     int64_t last_ms;
 } RECORD(sighting);
 
-/* What this node has seen lately. Zeroed when it begins to watch. */
+/* The findings that this node has seen lately. Zero the struct when the node begins to watch. */
 struct sightings {
-    int64_t since_ms; /* when it began to watch */
+    int64_t since_ms; /* when the node began to watch */
     struct sighting *seen;
     size_t seen_n;
 } RECORD(sightings);
 
 /* Record the findings of @health in @sightings. Append to the zeroed @notice the new and the
- * resolved problems that @notifier must be sent now, and to the zeroed @open those that stay
- * unresolved. The caller releases both. With @quiet (quiet hours), only broken things are sent, and
- * only if rules.wake is set. */
+ * resolved problems that @notifier must be sent now, and to the zeroed @open the problems that stay unresolved. The caller releases both. If @quiet is set (during quiet hours), only findings of the severity FINDING_BROKEN are sent, and only if the notifier's rules.wake is set. */
 void alerts_judge(const struct notifier *notifier, const struct health_reply *health,
                   int64_t now_ms, bool quiet, struct sightings *sightings, struct notice *notice,
                   struct delivery *open);

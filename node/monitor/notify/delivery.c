@@ -92,7 +92,7 @@ static void on_sent(void *arg)
     struct courier *c = arg;
     struct delivery *delivery = &c->mark.delivery;
     if (c->err.code == ERR_UNKNOWN)
-        err_wrap(&c->err, "it may not have been delivered");
+        err_wrap(&c->err, "the notification may not have been delivered");
     if (c->outcome.partial)
         c->err.code = ERR_UNKNOWN;
     log_write(c->err.code ? LOG_LEVEL_WARN : LOG_LEVEL_INFO, "notify", "'%s' to %s: %s",

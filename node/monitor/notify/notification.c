@@ -157,7 +157,7 @@ int notification_check_address(enum notifier_kind kind, const struct notify_addr
                        "'wherry help cluster notify add' for examples)",
                        scheme, scheme);
     if (*str_or_empty(a->ca) && !strstr(a->ca, "-----BEGIN CERTIFICATE-----"))
-        return err_set(err, ERR_INVALID, "--ca: the file contains no PEM certificate");
+        return err_set(err, ERR_INVALID, "the file given with --ca contains no PEM certificate");
     cleanup_buf struct buf all = BUF_INIT;
     record_encode(&notify_address_type, a, &all);
     if (all.len > NOTIFIER_ADDRESS_MAX)

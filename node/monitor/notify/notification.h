@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * notification - writes the text of a notice, and sends it in the format that each kind of notifier
- * expects.
+ * notification - writes the text of a notice (an alert message), and sends it in the format that each kind of notifier (webhook, chat service or mail) expects.
  *
- * Findings may quote what a container wrote. That stays text: it cannot add a header, mention
+ * A notice may quote a container's output. Such output is treated as plain text, so it cannot add a header, mention
  * people or hide a link. Any thread.
  */
 #ifndef WHERRY_NODE_MONITOR_NOTIFY_NOTIFICATION_H
@@ -21,23 +20,21 @@ enum {
     NOTICE_RETRY_AFTER_MAX_MS = 3600000,
 };
 
-/* What an error of notification_send() cannot tell. */
+/* Further details of a failed notification_send(). */
 struct notification_outcome {
-    bool partial;           /* some recipients have it: the error names the others */
-    int64_t retry_after_ms; /* the server asked for this pause; 0: it did not */
+    bool partial;           /* some recipients got the notice; the error names the others */
+    int64_t retry_after_ms; /* the pause that the server asked for, or 0 */
 };
 
-/* Fill in the rest of @notice from its problems and resolved ones. With neither it is a test. */
+/* Fill in the title, text and other fields of @notice from its lists of new and resolved problems. If both lists are empty, write a test message. */
 void notification_write(struct notice *notice, const char *cluster, const char *member,
                         int64_t now_ms);
 
-/* ERR_INVALID says what @address lacks for @kind. The caller frees *@ret_host. */
+/* Check that @address is valid for a notifier of @kind, and set *@ret_host to its host, which the caller frees. Returns ERR_INVALID, with a message that says what is missing, if it is not valid. */
 int notification_check_address(enum notifier_kind kind, const struct notify_address *address,
                                char **ret_host, struct err *err);
 
-/* Send it; blocks. ERR_UNKNOWN: it may have arrived. After any other error it has not, unless
- * the zeroed @outcome says otherwise. With @retry_until, mail waits as long as a server may take to
- * greet, but stops once that is true; else it is NULL. */
+/* Send @notice to @address. Blocks. @outcome must be zeroed. Returns ERR_UNKNOWN if the notice may have arrived. After any other error it has not arrived, unless outcome->partial is set. If @retry_until is not NULL, wait up to NOTICE_MAIL_RETRY_TIMEOUT_MS for a slow mail server, but give up once *@retry_until is true. */
 int notification_send(const struct notice *notice, enum notifier_kind kind,
                       const struct notify_address *address, const atomic_bool *retry_until,
                       struct notification_outcome *outcome, struct err *err);

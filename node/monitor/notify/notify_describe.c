@@ -31,7 +31,7 @@ void notify_describe(const struct notifier *n, int64_t now_ms, struct notifier_i
         llabs(now_ms - info.at_ms) >
             SENDING_MAX_MS + (delivery_waits_long(n) ? NOTICE_MAIL_RETRY_TIMEOUT_MS : 0))
         err_set(&err, ERR_UNKNOWN,
-                "it may not have been delivered: the node that was sending it was lost");
+                "the notification may not have been delivered: the node that was sending it was lost");
     if (err.code != 0) {
         info.state = DELIVERY_FAILED;
         info.problem = err.msg;

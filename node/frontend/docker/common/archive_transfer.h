@@ -14,7 +14,7 @@ struct docker_transfer {
     char node[64];            /* the node that has the upload and runs the job */
     char upload[40];          /* the upload's id; "" while there is none */
     char job[40];             /* the job's id */
-    char digest[DIGEST_TEXT]; /* of the image that the job has made, if any */
+    char digest[DIGEST_TEXT]; /* the digest of the image that the job created, if any */
 
     /* Private. */
     int64_t offset;
@@ -23,7 +23,7 @@ struct docker_transfer {
     docker_step_cb then;
 };
 
-/* Make the body of @q an upload on the transfer's node, then call @then. @q is watched from now on.
+/* Store the body of @q as an upload on the transfer's node, then call @then. This calls docker_watch(), so @q ends if its client disconnects.
  */
 void docker_receive(struct docker_request *q, docker_step_cb then);
 
@@ -32,7 +32,7 @@ void docker_receive(struct docker_request *q, docker_step_cb then);
 void docker_container_job(struct docker_request *q, const char *verb, const void *request,
                           docker_step_cb then);
 
-/* Answer with the archive that the job wrote. */
+/* Answer @q with the archive that the job wrote. */
 void docker_send_upload(struct docker_request *q);
 
 /* Delete the upload and free the buffer. Call this from the release function of @q. */

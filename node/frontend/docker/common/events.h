@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * events - Docker's events, and the journal that `docker events` reads.
+ * events - records Docker events in the journal that `docker events` reads.
  *
- * Most events are found by comparing the state with its previous version, so every node reports
+ * Most events are found by comparing the cluster's state with its previous version, so every node reports
  * events of the whole cluster. Events that leave no trace in the state (kill, exec, images) are
  * reported only by the node that was called. The journal starts at a node's first request and ends
  * an hour after its last. Loop thread.
@@ -12,7 +12,7 @@
 
 #include "node/frontend/docker/common/request.h"
 
-/* Begin the journal, or keep it going. The daemon must be in a cluster. */
+/* Start the journal, or postpone its end if it is running. The daemon must be in a cluster. */
 void docker_events_keep(const struct docker_request *q);
 
 /* Record an event. @actor has Docker's ID and Attributes; only callers who may see @stack get the
@@ -26,21 +26,19 @@ void docker_event(const struct docker_request *q, const char *type, const char *
     (TABLE_BIT(TABLE_TASK) | TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_NODE) |                    \
      TABLE_BIT(TABLE_NETWORK) | TABLE_BIT(TABLE_VOLUME))
 
-/* Record what has changed since @before, which is taken, and return the value to pass as @before
- * next time. With NULL nothing is recorded. Lowers *@again_ms if it must be called again sooner,
- * even if nothing changes. */
+/* Record an event for each change of the state since the snapshot @before, and return a new snapshot to pass next time. Takes ownership of @before. If @before is NULL, nothing is recorded. Lowers *@again_ms if this function must be called again sooner, even without a change. */
 json_t *docker_events_compare(const struct docker_request *q, json_t *before, int64_t *again_ms);
 
-/* The actor of the events of q->container, as a new object. */
+/* Return a new JSON object with the Actor (ID and Attributes) for events of q->container. */
 json_t *docker_container_actor(const struct docker_request *q);
 
-/* Record that q->container is sent the signal @name. NULL: its stop signal. */
+/* Record that q->container is sent the signal @name. If @name is NULL, the container's stop signal is recorded. */
 void docker_kill_event(const struct docker_request *q, const char *name);
 
-/* @q has succeeded on q->container: record that, if it is an event. */
+/* Record the event for the successful request @q on q->container. Does nothing unless the request is a stop, restart, pause, unpause, update or resize. */
 void docker_container_event(const struct docker_request *q);
 
-/* Record an event of the image @id with the full @name. */
+/* Record the event @action for the image @id, whose full name is @name. */
 void docker_image_event(const struct docker_request *q, const char *action, const char *id,
                         const char *name);
 

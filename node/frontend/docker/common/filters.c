@@ -54,7 +54,7 @@ static int check_patterns(const json_t *values, struct err *err)
         size += MAX(regex_size(regex), strlen(pattern) + 1);
         regex_free(regex);
         if (size > PATTERNS_SIZE_MAX)
-            return err_set(err, ERR_INVALID, "its regular expressions are too large");
+            return err_set(err, ERR_INVALID, "the regular expressions are too large");
     }
     return 0;
 }

@@ -11,29 +11,26 @@
 enum docker_match {
     DOCKER_EXACT,
     DOCKER_PREFIX,
-    DOCKER_ID,      /* a prefix that is too long to be a name by chance, as "db" would be */
+    DOCKER_ID,      /* a prefix of 6 or more characters, so that a name like "db" matches no id */
     DOCKER_PATTERN, /* a regular expression (base/text/regex.h), found anywhere */
 };
 
-/* Read "", {"label": ["a"]} or {"label": {"a": true}} as an object of lists of strings. */
+/* Parse @text, which looks like "", {"label": ["a"]} or {"label": {"a": true}}, into a new JSON object that maps each key to a list of strings. */
 int docker_filters_parse(const char *text, json_t **ret_filters, struct err *err);
 
-/* ERR_INVALID names a key that is not among @known, or a value that is not understood. @known is
- * "label name=REGEX type=custom|builtin". The other forms of values are NUMBER, PORTS, BOOL (one
- * value) and ONE (one value that is not empty). */
+/* Check @filters, and return ERR_INVALID if a key is unknown or a value is invalid. @known lists the allowed keys, each with an optional format, as in "label name=REGEX type=custom|builtin". The other formats are NUMBER, PORTS, BOOL (a single boolean) and ONE (a single non-empty value). */
 int docker_filters_check(const json_t *filters, const char *known, struct err *err);
 
-/* Read "80", "8000-8080" or "53/udp". *@ret_protocol is borrowed. False if @text is invalid. */
+/* Parse a port range such as "80", "8000-8080" or "53/udp". *@ret_protocol is borrowed. Returns false if @text is invalid. */
 bool docker_port_range(const char *text, int *ret_first, int *ret_last, const char **ret_protocol);
 
-/* True when one of the values of @key matches @text. */
+/* Return true if one of the values of the filter @key matches @text, or if there is no such filter. */
 bool docker_filter(const json_t *filters, const char *key, enum docker_match how, const char *text);
 
-/* True when the object @labels has every "label", and not every "label!". */
+/* Return true if the object @labels has all labels of the filter "label", and lacks at least one label of the filter "label!", if that filter is given. */
 bool docker_filter_labels(const json_t *filters, const json_t *labels);
 
-/* The wall time that "until" names: "1h30m" before @now_ms, seconds since 1970, or RFC 3339.
- * INT64_MAX when it is not given. */
+/* Set *@ret_ms to the wall time of the filter "until", or to INT64_MAX if there is no such filter. The value is a duration before @now_ms ("1h30m"), seconds since 1970, or an RFC 3339 time. */
 int docker_filter_until(const json_t *filters, int64_t now_ms, int64_t *ret_ms, struct err *err);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * json - Docker's JSON, read as Go reads it: keys in any case, and null like a missing value.
+ * json - reads and builds the JSON of Docker's API. As in Go, keys match in any case, and null counts as a missing value.
  *
  * A path is keys joined by dots, "HostConfig.Memory". A value that is missing or of another type
  * reads as "", 0 or false; to refuse wrong types in a request, use swarm_json.h. Functions that
@@ -32,14 +32,14 @@ void docker_read_strings(const json_t *list, char ***ret_strings, size_t *ret_n)
  * the keys, the values and the array. */
 void docker_read_pairs(const json_t *object, struct pair **ret_pairs, size_t *ret_n);
 
-/* A string of any @text: NULL is "", and bytes that are not UTF-8 are replaced. */
+/* Return @text as a JSON string. NULL becomes "", and bytes that are not UTF-8 are replaced. */
 json_t *docker_text(const char *text);
 
 /* Return the @n @strings as a JSON array, or the @n @pairs as a JSON object. */
 json_t *docker_strings(char *const *strings, size_t n);
 json_t *docker_pairs(const struct pair *pairs, size_t n);
 
-/* Wall time @ms in RFC 3339; 0 is Go's zero time. */
+/* Return the wall time @ms as a JSON string in RFC 3339 format. 0 becomes Go's zero time. */
 json_t *docker_time(int64_t ms);
 
 #endif

@@ -5,9 +5,8 @@
  *     handler ─► docker_call ─► callback ─► … ─┬─► docker_answer, docker_refuse, docker_fail
  *                                              └─► docker_watch ─► http_stream … ─► docker_end
  *
- * A request is over when it is answered or ended, when the client of a watched one leaves, or when
- * the daemon stops. Then @release is called and the request is freed. Its calls and timers that are
- * still under way make no callback. Loop thread.
+ * A request is over when it is answered or ended, when its client disconnects after docker_watch(), or when
+ * the daemon stops. Then @release is called and the request is freed. The callbacks of its pending calls and timers are never run. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_COMMON_REQUEST_H
 #define WHERRY_NODE_FRONTEND_DOCKER_COMMON_REQUEST_H
@@ -32,16 +31,16 @@ typedef void (*docker_step_cb)(struct docker_request *q);
 
 enum docker_route_flags {
     DOCKER_CONTAINER = 1, /* the path names a container: q->container is set, or 404 answered */
-    DOCKER_UPLOAD = 2,    /* the body is not JSON: it comes to on_data of docker_watch() */
-    DOCKER_ANYTIME = 4,   /* also outside a cluster, where there is no store */
+    DOCKER_UPLOAD = 2,    /* the body is not JSON, and is streamed to on_data of docker_watch() */
+    DOCKER_ANYTIME = 4,   /* the route also works outside a cluster, where there is no store */
 };
 
-/* A table of routes ends with an empty one. The first that matches is taken. */
+/* A table of routes ends with an empty entry. The first route that matches is used. */
 struct docker_route {
     const char *method;
     const char *path; /* "/containers/{}/json"; {} may span slashes, as names of images do */
     docker_step_cb handler;
-    const char *verb; /* the caller must be allowed to call this one */
+    const char *verb; /* the API method that the client must be allowed to call */
     unsigned flags;
 };
 
@@ -52,12 +51,12 @@ struct docker_request {
     struct caller caller;
     bool viewer;     /* it came through the read-only socket (read_only_socket.h) */
     int version;     /* 41 for /v1.41/ */
-    char *name;      /* what stood for {} */
+    char *name;      /* the part of the path that matched {} */
     json_t *body;    /* an object, empty if none was sent */
     json_t *filters; /* {"label": ["a=b"]}: see filters.h */
     struct docker_container *container; /* find_container.h */
 
-    void *state; /* the handler's */
+    void *state; /* the handler's own data; see docker_state() */
     docker_step_cb release;
 
     /* Private. */
@@ -68,50 +67,48 @@ struct docker_request {
     struct http_events events;
 };
 
-/* Give @q a zeroed state of @size bytes, which is freed after @release. That may be NULL. */
+/* Allocate @size zeroed bytes as q->state, and return them. When @q ends, @release is called, unless it is NULL, and then the state is freed. */
 void *docker_state(struct docker_request *q, size_t size, docker_step_cb release);
 
-/* A parameter behind the '?', or "". */
+/* Return the query parameter @name, or "" if it is missing. */
 const char *docker_query(const struct docker_request *q, const char *name);
 
-/* True unless it is missing, empty, 0, no, false or none, in any case. */
+/* Return true unless the query parameter @name is missing, empty, 0, no, false or none, in any case. */
 bool docker_flag(const struct docker_request *q, const char *name);
 
-/* Answer with @json, which is taken; NULL: no body. */
+/* Answer @q with @json, or without a body if @json is NULL. Takes ownership of @json. */
 void docker_answer(struct docker_request *q, int status, json_t *json);
 
-/* Answer with @body, which is taken, of media type @type. */
+/* Answer @q with @body, whose media type is @type. Takes ownership of the content of @body. */
 void docker_answer_bytes(struct docker_request *q, int status, const char *type, struct buf *body);
 
-/* Answer {"message": …}. */
+/* Answer @q with @status and the formatted error text as {"message": …}. */
 void docker_refuse(struct docker_request *q, int status, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* The same, with the status that fits the code of @err. */
+/* Answer @q with the message of @err, and the HTTP status that fits its code. */
 void docker_fail(struct docker_request *q, const struct err *err);
 
-/* As http_watch(). @events are copied, may be NULL, and get @q as their argument; q->release takes
- * the place of on_close. False: the client has left, and @q is over. */
+/* Register callbacks for the connection of @q, as http_watch() does. @events is copied and may be NULL. The callbacks get @q as their argument, and q->release is called instead of on_close. Returns false if the client has already left; @q has then been freed. */
 bool docker_watch(struct docker_request *q, const struct http_events *events);
 
-/* Send @json, which is taken, as one line of a stream. Returns as http_write(). */
+/* Send @json as one line of a streamed response. Takes ownership of @json. Returns the result of http_write(). */
 bool docker_write(struct docker_request *q, json_t *json);
 
-/* End a stream, an upgrade or a fork. */
+/* End and free @q, which is a streamed response, an upgraded connection, or from docker_fork(). */
 void docker_end(struct docker_request *q);
 
-/* Cut the connection. */
+/* Close the client's connection without completing the response, and free @q. */
 void docker_abort(struct docker_request *q);
 
-/* A request without a client and with the rights of @q, for work that outlives @q. */
+/* Return a new request that has the rights of @q but no client, for work that outlives @q. */
 struct docker_request *docker_fork(const struct docker_request *q);
 
-/* Either @err is set, or @reply is, a record of the API method's reply type. Both are borrowed. */
+/* Receives the result of docker_call(): @err on failure, or else @reply, which points to the API method's reply struct. Both are borrowed. */
 typedef void (*docker_reply_cb)(struct docker_request *q, const struct err *err, const void *reply,
                                 void *arg);
 
-/* Call @verb with the rights of @q. @request is borrowed; NULL is an empty one. @cb comes later,
- * never from inside. It may be NULL, and then this also works in q->release. */
+/* Call the API method @verb with the rights of @q. @request is borrowed, and NULL means an empty request. @cb is never called before this function returns. If @cb is NULL, this function may also be used in q->release. */
 void docker_call(struct docker_request *q, const char *verb, const void *request,
                  docker_reply_cb cb, void *arg);
 

@@ -29,7 +29,7 @@ static json_t *typed(const json_t *json, const char *path, json_type type, struc
     json_t *value = json_path_expect(json, path, JSON_PATH_ANY_CASE, type, err);
     if (json_array_size(value) + json_object_size(value) <= SWARM_LIST_MAX)
         return value;
-    swarm_refuse(err, "%s has too many items (limit %d)", *path ? path : "it", SWARM_LIST_MAX);
+    swarm_refuse(err, "%s has too many items (limit %d)", *path ? path : "the value", SWARM_LIST_MAX);
     return NULL;
 }
 
@@ -90,7 +90,7 @@ int64_t swarm_ms(const json_t *json, const char *path, struct err *err)
 {
     int64_t ns = swarm_number(json, path, err);
     if (ns < 0)
-        swarm_refuse(err, "%s must not be negative", *path ? path : "it");
+        swarm_refuse(err, "%s must not be negative", *path ? path : "the value");
     return ns / 1000000 + (ns % 1000000 > 0);
 }
 

@@ -121,7 +121,7 @@ static void on_created(struct docker_request *q, const struct err *err, const vo
     if (err)
         docker_fail(q, err);
     else if (docker_run_find(q->daemon->store, str_or_empty(made->name), &s) < 0)
-        docker_refuse(q, 409, "the container was removed in the meantime");
+        docker_refuse(q, 409, "the container was created, but was removed in the meantime");
     else
         docker_answer(q, 201, json_pack("{ss sO}", "Id", s.spec.solo.id, "Warnings", w->warnings));
 }
@@ -278,7 +278,7 @@ static void create(struct docker_request *q)
     if (json_object_get(docker_get(q->body, "Labels"), "com.docker.swarm.task.id"))
         docker_refuse(
             q, 400,
-            "this would be a copy of a service's task (label com.docker.swarm.task.id); to "
+            "cannot create a copy of a service's task (label com.docker.swarm.task.id); to "
             "update the service's image automatically, add 'x-wherry: {update: true}' to it");
     else if (*docker_string(q->body, "Image"))
         ask(q, NULL);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * container_devices - Devices and DeviceRequests of Docker's HostConfig. Pure.
+ * container_devices - reads and shows Devices and DeviceRequests of Docker's HostConfig. Pure.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_CONTAINER_DEVICES_H
 #define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_CONTAINER_DEVICES_H
@@ -9,9 +9,7 @@
 
 #include <jansson.h>
 
-/* Add the device requests of @host to @options. A CDI name among the devices of @options becomes a
- * request too: that is how older clients send it. ERR_INVALID for a request that no node could
- * satisfy; what has no effect is added to @warnings. */
+/* Add the DeviceRequests of the HostConfig @host to @options. A CDI (Container Device Interface) name among the devices of @options also becomes a request, because older clients send such names as devices. Returns ERR_INVALID for a request that no node could satisfy. Appends a warning to @warnings for each setting that has no effect. */
 int docker_device_requests_read(const json_t *host, struct container_options *options,
                                 json_t *warnings, struct err *err);
 

@@ -202,8 +202,7 @@ int docker_place_with(struct daemon *d, const struct docker_container *other, st
     if (local && !str_equal(other->node, d->name))
         return err_set(
             err, ERR_INVALID,
-            "container %.30s is on node %.20s, so %.50s would be a path of that node, not of "
-            "%.20s; connect to that node, or add --label " SOLO_NODE_LABEL "=%.20s",
+            "cannot share with %.30s on node %.20s: %.50s would be a path there, not on %.20s; connect to that node, or add --label " SOLO_NODE_LABEL "=%.20s",
             other->name, other->node, local, d->name, other->node);
     LIST_ADD(spec->constraints) =
         (struct constraint){.key = str_copy("node.hostname"), .value = str_copy(other->node)};

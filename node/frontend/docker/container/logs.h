@@ -7,7 +7,7 @@
 
 #include "node/frontend/docker/common/request.h"
 
-/* "key=value,key=value" for the lines of @task, which the caller frees. */
+/* Returns the attributes for the log lines of @task, as "key=value,key=value". The caller frees the string. */
 typedef char *(*docker_details_cb)(struct daemon *d, const struct task *task);
 
 /* Answer @q with the logs of the tasks of @service_id, including tasks that start later, or only of

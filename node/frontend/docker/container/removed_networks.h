@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * removed_networks - networks that were removed while stopped containers were in them.
+ * removed_networks - handles the removal of a network that stopped containers are connected to.
  *
  * Docker allows that, and such a container starts only once the network exists again. Here the
  * container is disconnected, and remembers its settings for that network in spec.solo.given until
@@ -13,8 +13,7 @@
 #include "node/api/container/docker_run_reconnect.h"
 #include "node/frontend/docker/common/request.h"
 
-/* Prepare the removal of network @name by disconnecting its stopped containers, unless something
- * else uses it too. If this returns true, the handler must return: @q has been refused, or the
+/* Prepare the removal of network @name by disconnecting its stopped containers, unless something else uses the network too. If this returns true, the handler must return: @q has been refused, or the
  * handler will be called again. */
 bool docker_network_vacate(struct docker_request *q, const char *name);
 

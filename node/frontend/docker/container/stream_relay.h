@@ -4,8 +4,7 @@
  *
  *     client's request ◄──► fork, whose state begins with a struct docker_relay ◄──► session
  *
- * The session belongs to the fork, because a command may outlive its client. Each side waits for
- * the other when that is slow. Loop thread.
+ * The session belongs to the fork, because a command may outlive its client. If one side reads slowly, the relay stops reading from the other side. Loop thread.
  *
  * A session is an exec or an attach on any node. The "fork" is a request without a client, from
  * docker_fork(). Fill in the public fields of its state, and call docker_relay_connect() if there
@@ -21,20 +20,20 @@
 struct docker_relay {
     bool tty;
     bool input, output, errors; /* the streams that the client wants */
-    bool closes_input;          /* the end of the client's input is the end of the process's */
-    bool ends_with_input;       /* … or of the session */
-    bool outlives_client;
-    struct docker_detach detach; /* zeroed: there are no such keys */
-    docker_step_cb on_end;       /* gets the fork, and may end it */
+    bool closes_input;          /* when the client's input ends, close the process's stdin */
+    bool ends_with_input;       /* when the client's input ends, end the session */
+    bool outlives_client; /* keep the session running after the client has left */
+    struct docker_detach detach; /* the detach keys; zeroed if there are none */
+    docker_step_cb on_end;       /* called with the fork when the relay ends; may end the fork */
     bool ended;
-    int code; /* then; -1: not known */
+    int code; /* the exit status once @ended is set, or -1 if it is unknown */
 
     /* Private. */
     struct docker_request *client;
     struct session_request session;
     struct shim_frames frames;
     int64_t read_place, write_place;
-    struct buf pending; /* input */
+    struct buf pending; /* input that the session has not accepted yet */
     int64_t rows, columns;
     bool input_ended;
     bool owes_write, reading, writing, full;
@@ -59,7 +58,7 @@ void docker_relay_resize(struct docker_request *fork, int64_t rows, int64_t colu
  * of @fork. */
 void docker_relay_release(struct docker_request *fork);
 
-/* Read the terminal's size from the query parameters h and w. Returns false if @q was refused. */
+/* Read the terminal's size from the query parameters h and w. If they are invalid, answer @q with an error and return false. */
 bool docker_read_size(struct docker_request *q, int64_t *ret_rows, int64_t *ret_columns);
 
 #endif

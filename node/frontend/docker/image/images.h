@@ -12,7 +12,7 @@
  * error and return NULL. */
 json_t *docker_images_of(struct docker_request *q);
 
-/* Config.Healthcheck of @image, or NULL if it has none. The caller owns it. */
+/* Return the Config.Healthcheck of @image as a new JSON object, or NULL if the image has none. */
 json_t *docker_image_healthcheck(const struct image_record *image);
 
 #endif

@@ -8,17 +8,16 @@
 
 #include "node/frontend/docker/common/request.h"
 
-/* Labels of networks and volumes that hold settings from a client for which the row has no field.
- * Compose compares these with its file. Docker's clients do not see them as labels. */
+/* Labels with this prefix store a client's settings for which the network's or volume's row has no field. They are kept because Docker Compose compares the settings with its file. Clients do not see them as labels. */
 #define NOTE_PREFIX          "wherry.docker."
 #define NOTE_NO_IPAM_OPTIONS NOTE_PREFIX "no-ipam-options" /* Docker then shows null, not {} */
 #define NOTE_CREATED         NOTE_PREFIX "created"         /* wall time in milliseconds */
 
-/* The labels of a network or volume of @stack (NULL: none) as a new object. */
+/* Return the @n @labels of a network or volume as a new JSON object. @stack is the stack that the network or volume belongs to, or NULL. */
 json_t *docker_row_labels(const struct pair *labels, size_t n, const char *stack);
 
 /* Return the wall time at which the network or volume with these @labels was created. Without a
- * valid NOTE_CREATED, return that of the stack @stack_id, or else of the cluster. */
+ * valid NOTE_CREATED, return the creation time of the stack @stack_id, or else of the cluster. */
 int64_t docker_row_created_ms(struct daemon *d, const struct pair *labels, size_t n,
                               int64_t stack_id);
 
@@ -27,17 +26,17 @@ int64_t docker_row_created_ms(struct daemon *d, const struct pair *labels, size_
 void docker_row_read_labels(struct docker_request *q, json_t *notes, struct pair **labels,
                             size_t *n, struct err *err);
 
-/* The driver that clients are shown. Borrowed. */
+/* Return the driver name (borrowed) that clients are shown for @network. */
 const char *docker_network_driver(const struct network *network);
 
-/* "bridge", "host" or "none" if @text is that name, or 12 or more digits of its id; else NULL. */
+/* If @text is the name of a built-in network or at least 12 digits of its id, return the network's name: "bridge", "host" or "none". Otherwise return NULL. */
 const char *docker_network_builtin(struct daemon *d, const char *text);
 
-/* @network as a new object, without its containers. */
+/* Return @network as a new JSON object, without its containers. */
 json_t *docker_network_json(struct daemon *d, const struct network *network);
 
 /* Return @address with the prefix length of the subnet @prefix, such as "10.0.0.5/24", as a JSON
- * string. It is "" if either is missing. */
+ * string. The string is "" if @address or @prefix is missing. */
 json_t *docker_address_json(const char *address, const char *prefix);
 
 /* True for "bridge", "host" and "none". */

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * swarm_spec - a service's spec as Docker's ServiceSpec, and back.
+ * swarm_spec - converts a service's spec to and from Docker's ServiceSpec.
  *
  * Clients change a service by reading all of it and writing all of it back, and each side has
  * settings that the other lacks. So the document is handled part by part:
- *
- *  - A part that comes back as it was shown leaves the spec alone, and so do the settings that
- *    Docker has no word for: routes, probes, hooks, schedules.
- *  - A plain part that would read back differently from how it was written is kept in spec.swarm:
- *    the service's own labels, "node.role==manager", "CAP_" before a capability.
+ *  - If a client sends a part back unchanged, the spec is not changed. Settings that Docker lacks
+ *    (routes, probes, hooks, schedules) are also kept.
+ *  - If a simple part would be shown differently from how it was written, the client's JSON is
+ *    kept in spec.swarm. Examples are the service's own labels, "node.role==manager", and "CAP_"
+ *    before a capability.
  *
  * Reads the store, changes nothing. Loop thread.
  */
@@ -22,31 +22,29 @@
 struct daemon;
 struct deploy_request;
 
-/* Whose spec it is, and for which client. */
+/* The service whose spec is converted, and the API version of the client. */
 struct swarm_scope {
     struct daemon *daemon;
     const char *stack;
     const char *service;
-    int version; /* of the API: 41 for 1.41. A client drops the fields of later ones. */
+    int version; /* 41 for API 1.41; a client drops the fields that later versions added */
 };
 
-/* @spec as a new ServiceSpec. */
+/* Return @spec as a new ServiceSpec in JSON. */
 json_t *swarm_spec_show(const struct swarm_scope *scope, const struct spec *spec);
 
-/* Fill the zeroed @deploy with the service that @given makes of @stored (NULL: a new one), and with
- * the volumes and the network that it still needs. Settings without effect are appended to the
- * array @warnings. The caller releases @deploy, also after a failure. */
+/* Apply the client's ServiceSpec @given to a copy of @stored, which is NULL for a new service. Fill the zeroed @deploy with the resulting service, and with the volumes and the network that the service still needs. For each setting without effect, append a warning to the array @warnings. The caller releases @deploy, also after a failure. */
 int swarm_spec_take(const struct swarm_scope *scope, json_t *given, const struct spec *stored,
                     struct deploy_request *deploy, json_t *warnings, struct err *err);
 
-/* The ports of @spec as a new array; with @picked also the numbers that the cluster picked. */
+/* Return the ports of @spec as a new JSON array. Published port numbers that the cluster chose automatically are included only if @picked is set. */
 json_t *swarm_ports(const struct spec *spec, bool picked);
 
-/* Read a volume's options from the path @options of @json, and check them and the path @driver. */
+/* Replace *@list by the volume options at the JSON path @options in @json. Sets @err if an option is invalid, or if the driver at the JSON path @driver is not "local". */
 void swarm_volume_options(json_t *json, const char *driver, const char *options, struct pair **list,
                           size_t *n, struct err *err);
 
-/* Generic resources as a new array. */
+/* Return the @n @resources as a new JSON array of Swarm's generic resources. */
 json_t *swarm_resources(const struct resource *resources, size_t n);
 
 #endif

@@ -74,7 +74,7 @@ static void take_hostname(struct swarm_reading *r, json_t *value)
         swarm_warn(r, "Swarm templates are not expanded; each task's host name is SERVICE-SLOT");
         free(steal(&r->spec->hostname));
     } else if (strlen(name) > 63 || name[strspn(name, letters)]) {
-        swarm_refuse(r->err, "use at most 63 letters, digits, '.', '_' and '-'");
+        swarm_refuse(r->err, "invalid host name: use at most 63 letters, digits, '.', '_' and '-'");
     }
 }
 
@@ -246,7 +246,7 @@ static void take_seccomp(struct swarm_reading *r, json_t *value)
         buf_puts(&profile, mode);
     else if (str_equal(mode, "custom") &&
              (!base64_decode(swarm_text(value, "Profile", r->err), &profile) || !profile.len))
-        swarm_refuse(r->err, "Profile must be a base64-encoded profile");
+        swarm_refuse(r->err, "invalid seccomp Profile: expected a base64-encoded profile");
     free(r->spec->options.seccomp);
     r->spec->options.seccomp = buf_take(&profile);
 }

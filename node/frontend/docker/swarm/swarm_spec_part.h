@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * swarm_spec_part - one part of a ServiceSpec: where it stands, how it is shown and how it is read.
- * Only for the files behind swarm_spec.h.
+ * swarm_spec_part - describes one setting ("part") of Docker's ServiceSpec: its JSON path, and how it is converted to and from struct spec. Only the files that implement swarm_spec.h use this.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_SWARM_SWARM_SPEC_PART_H
 #define WHERRY_NODE_FRONTEND_DOCKER_SWARM_SWARM_SPEC_PART_H
@@ -19,45 +18,46 @@ struct swarm_reading {
 };
 
 enum part_kind {
-    PART_OWN, /* has no field: @show and @take do everything */
+    PART_OWN, /* has no field in struct spec; the callbacks @show and @take convert it */
     PART_TEXT,
     PART_FLAG,
     PART_NUMBER,
     PART_NANO,  /* durations and CPUs: billionths in Docker, thousandths in the spec */
-    PART_RATIO, /* thousandths here */
+    PART_RATIO, /* a number from 0 to 1 in Docker, thousandths in the spec */
     PART_CHOICE,
     PART_STRINGS,
     PART_PAIRS,
 };
 
 struct swarm_part {
-    const char *path; /* NULL ends a table */
+    const char *path; /* the JSON path in the ServiceSpec; NULL ends a table */
     enum part_kind kind;
-    size_t offset;            /* of its field in struct spec */
-    size_t count_offset;      /* of a list's length */
-    const char *const *words; /* of a choice */
-    int64_t usual;            /* what 0 in the field stands for */
-    int64_t zero;             /* what the field has for Docker's 0 */
-    int since;                /* the API version that added it */
-    bool with_zero;           /* a number that Docker shows when it is 0 too */
-    bool unordered;           /* a list that clients sort */
-    bool always;              /* empty objects and zeros count in it, so it is always read */
-    bool noted;               /* may be kept in spec.swarm: reading checks all of its types */
+    size_t offset;            /* the offset of the part's field in struct spec */
+    size_t count_offset;      /* for a list, the offset of its length field */
+    const char *const *words; /* for PART_CHOICE, the allowed strings */
+    int64_t usual;            /* the default that clients are shown if the field is 0 */
+    int64_t zero;             /* the value that is stored if a client sends 0 */
+    int since;                /* the API version that added the part */
+    bool with_zero;           /* show the number even if it is 0 */
+    bool unordered;           /* clients reorder this list, so compare it ignoring order */
+    bool always;              /* read it even if it looks unchanged, as empty values matter */
+    /* The client's JSON may be kept in spec.swarm. Set this only if reading the part checks the types of all its values. */
+    bool noted;
     bool ignored;             /* has no effect, and gets a warning */
     bool templated;           /* a list in which Swarm fills in templates */
-    /* Instead of what @kind shows. A new value, or NULL. */
+    /* If set, this replaces the default conversion to JSON for @kind. Returns a new value, or NULL. */
     json_t *(*show)(const struct swarm_scope *scope, const struct spec *spec);
-    /* After @kind has filled the field. @value is NULL when the part is absent. */
+    /* If set, this is called after the default conversion for @kind has filled the field. @value is NULL when the part is absent. */
     void (*take)(struct swarm_reading *r, json_t *value);
 };
 
 #define PART(of, field)      .kind = PART_##of, .offset = offsetof(struct spec, field)
 #define PART_LIST(of, field) PART(of, field), .count_offset = offsetof(struct spec, field##_n)
 
-/* A row of cluster/api/swarm_fields.h as a part. */
+/* Turn a row of cluster/api/swarm_fields.h into the initializer of a struct swarm_part. */
 #define SWARM_PART(path, compose, ...) {path, __VA_ARGS__},
 
-/* Make @list of records of @type empty, with room for @room of them. */
+/* Free the records of @type in @list, and replace @list by an empty list with space for @room. */
 #define PART_RENEW(type, list, room)                                                               \
     (record_free_list(&type##_type, list, list##_n), list##_n = 0,                                 \
      (list) = mem_alloc(room, sizeof(struct type)))
@@ -67,7 +67,7 @@ extern const struct swarm_part swarm_network_parts[];
 extern const struct swarm_part swarm_file_parts[];
 extern const struct swarm_part swarm_cluster_parts[];
 
-/* Tell the client of something that has no effect. */
+/* Add a warning for the client, about a setting that has no effect. */
 #define swarm_warn(r, ...) json_array_append_new((r)->warnings, json_sprintf(__VA_ARGS__))
 
 #endif

@@ -8,7 +8,7 @@
 #include "node/frontend/docker/common/request.h"
 
 /* Return the volumes that the client of @q may see and that pass q->filters, as a JSON array that
- * the caller owns. Status.Node of each is the node that stores its data. */
+ * the caller owns. Each volume's Status.Node is the node that stores its data. */
 json_t *docker_volumes(struct docker_request *q);
 
 #endif
