@@ -4,6 +4,7 @@
  *
  * Clients change a service by reading all of it and writing all of it back, and each side has
  * settings that the other lacks. So the document is handled part by part:
+ *
  *  - If a client sends a part back unchanged, the spec is not changed. Settings that Docker lacks
  *    (routes, probes, hooks, schedules) are also kept.
  *  - If a simple part would be shown differently from how it was written, the client's JSON is
