@@ -3,7 +3,7 @@
  * await_address - delays the start of a node until its machine has an IP address, which can take a
  * while with DHCP or Wi-Fi.
  *
- * Meanwhile, calls are answered with what the node is waiting for (repair_text()), and containers
+ * Meanwhile, API calls are answered with a message that says what the node is waiting for (repair_text()), and containers
  * keep running. Loop thread.
  */
 #ifndef WHERRY_NODE_AWAIT_ADDRESS_H

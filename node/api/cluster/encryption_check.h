@@ -9,8 +9,7 @@
 struct api_call;
 struct change_cluster_set;
 
-/* Propose @change (copied) and answer @c. A strict setting is refused with ERR_UNSUPPORTED if a
- * node has no WireGuard, even after that node has checked again. */
+/* Propose @change, which is copied, and answer @c. A setting that makes encryption mandatory is refused with ERR_UNSUPPORTED if some node still has no WireGuard after all nodes have been asked to look for it again. */
 void encryption_check_and_propose(struct api_call *c, const struct change_cluster_set *change);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_docker_run - calls about standalone containers of the cluster (store/spec/docker_run.h). Loop
+ * api_docker_run - the API calls for standalone containers, which `docker run` creates in the cluster (store/spec/docker_run.h). Loop
  * thread.
  */
 #ifndef WHERRY_NODE_API_CONTAINER_API_DOCKER_RUN_H
@@ -12,12 +12,10 @@
  * out. */
 void docker_run_act(struct api_call *c, const struct change_solo_act *change);
 
-/* Complete the @spec of a new container: its id, name and host name, and its node if the scheduler
- * may not choose one. Fails with ERR_EXISTS if this node has a container of that name, and with
- * ERR_INVALID if its label names an unknown node. */
+/* Complete the @spec of a new container: set its id, name and host name, and pin it to a node if the scheduler must not choose freely. Fails with ERR_EXISTS if this node already has a container with the same name, and with ERR_INVALID if the label SOLO_NODE_LABEL names an unknown node. */
 int docker_run_prepare(struct daemon *d, struct spec *spec, struct err *err);
 
-/* Serve container.create by creating such a container. */
+/* Handle the API method container.create: create a standalone container from @r, and answer @c. */
 void docker_run_create(struct api_call *c, const struct container_create_request *r);
 
 /* Fill *@ret from Docker's policy @name: "no" (also NULL or ""), "on-failure", "always" or

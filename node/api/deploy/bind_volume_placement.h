@@ -3,7 +3,7 @@
  * bind_volume_placement - chooses the home node of a new volume that binds a host directory through
  * driver_opts.
  *
- * The scheduler does not look at a volume's device, so the deploy chooses a node that has it. The
+ * The scheduler does not look at a volume's device, so the deploy chooses a node on which the directory exists. The
  * scheduler still places volumes that are the same on all nodes, and the volumes of services that
  * are global or have constraints.
  *
@@ -18,15 +18,14 @@
 
 struct store;
 
-/* The directory that @volume of @request binds, as a new string, if it needs a home; else NULL. */
+/* If the deploy has to choose a home for @volume of @request, return the host directory that the volume binds, as a new string. Otherwise return NULL. */
 char *bind_homes_directory(struct store *store, const struct deploy_request *request,
                            const struct deploy_volume *volume);
 
-/* True when a volume of @request needs a home. */
+/* Return true if the deploy has to choose a home for any volume of @request. */
 bool bind_homes_are_needed(struct store *store, const struct deploy_request *request);
 
-/* Set the home of each such volume of @request by what @survey found: a node with data there, or
- * else one where the directory exists. */
+/* Choose a home for each volume of @request that needs one, using the nodes' reports in @survey. A node that has data in the bound directory is preferred to a node where the directory is empty. */
 void bind_homes_choose(struct store *store, const struct path_survey *survey,
                        struct deploy_request *request);
 

@@ -2,7 +2,7 @@
 /*
  * deploy_checks - the one list of checks that every deploy and every plan goes through.
  *
- * A check may complete the request, add findings, or refuse it. The command line, git, the web UI
+ * A plan is a dry run of a deploy. A check may complete the request, refuse the request, or add findings (structured warnings for the user). The command line, git, the web UI
  * and Docker's API all come through here, and a plan differs only in what it does afterwards.
  * Loop thread.
  */
@@ -19,28 +19,28 @@ struct deploying {
     struct api_call *call;
     struct deploy_request request; /* as the checks have completed it */
     bool is_plan;
-    int64_t expected_revision; /* of the stack, when the request came */
+    int64_t expected_revision; /* the stack's revision when the request arrived */
     struct deploy_reply reply; /* holds the warnings, even for a plan */
     struct plan_reply plan;    /* holds the findings, even for a deploy */
-    struct content_adds adds;  /* versions of configs and secrets that it brings */
-    size_t added;              /* of them, so far */
-    /* For the checks: */
-    struct path_survey survey; /* what the nodes have at its host paths */
-    struct plan_facts facts;   /* and on their disks */
-    size_t check;
+    /* The new versions of configs and secrets that the deploy must store. */
+    struct content_adds adds;
+    size_t added; /* how many of @adds have been stored so far */
+    /* The remaining fields are used only by the checks. */
+    struct path_survey survey; /* what the nodes have at the request's host paths */
+    struct plan_facts facts; /* the nodes' disk space, images and volumes */
+    size_t check; /* the index of the check that is running */
+    /* How many warnings have been copied to the findings, and vice versa. */
     size_t warnings_seen, findings_seen;
-    struct store *state; /* a copy, while a thread tries the deploy out */
+    struct store *state; /* a copy of the cluster state, while a thread simulates the deploy */
     struct err err;
     void (*on_passed)(struct deploying *w);
 };
 
-/* Check a copy of @request. If all checks pass, @on_passed gets the result, answers @c, and calls
- * deploying_free(). Otherwise @c fails. Either may happen before this returns. */
+/* Run all checks on a copy of @request. If they pass, @on_passed is called with the result, and must answer @c and call deploying_free(). Otherwise @c fails. Either may happen before this function returns. */
 void deploy_checks_run(struct api_call *c, const struct deploy_request *request, bool is_plan,
                        void (*on_passed)(struct deploying *w));
 
-/* Return the change that carries out @w in @store. It borrows everything from @w but the array of
- * services, which the caller frees. */
+/* Return the change that carries out @w in @store. The caller frees the change's array of services. Everything else in the change is borrowed from @w. */
 struct change_stack_deploy deploying_change(const struct deploying *w, struct store *store);
 
 /* Free @w. */

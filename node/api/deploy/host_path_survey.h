@@ -19,15 +19,14 @@ struct path_survey {
     size_t reports_n;
 };
 
-/* Fill @survey, which must be zeroed, and call @cb. With nothing to ask, that happens before this
- * returns. A node that does not answer within a few seconds is left out. */
+/* Ask the nodes about the host paths of @request, put their reports into the zeroed @survey, and call @cb. If there is nothing to ask, @cb is called before this function returns. A node that does not answer within a few seconds is left out. */
 void path_survey_run(struct daemon *d, const struct deploy_request *request,
                      struct path_survey *survey, void (*cb)(void *arg), void *arg);
 
-/* Enter the reports in @copy, a copy of the state. */
+/* Apply the reports of @survey to @copy, which is a copy of the cluster state. */
 void path_survey_apply(const struct path_survey *survey, struct store *copy);
 
-/* Free the reports and zero it. */
+/* Free the reports, and zero @survey. */
 void path_survey_release(struct path_survey *survey);
 
 #endif

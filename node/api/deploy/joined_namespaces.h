@@ -3,7 +3,7 @@
  * joined_namespaces - removes 'pid: service:NAME' and 'ipc: service:NAME' from a deploy that cannot
  * use them.
  *
- * Release 0.9.0 deployed such files without the sharing, so they must not be refused now. Loop
+ * Release 0.9.0 deployed Compose files with these keys and ignored the keys, so such files must not be refused now. Loop
  * thread.
  */
 #ifndef WHERRY_NODE_API_DEPLOY_JOINED_NAMESPACES_H
@@ -13,9 +13,7 @@ struct caller;
 struct deploy_request;
 struct store;
 
-/* Take the sharing out of @request if the cluster's feature level is too low for it, or if @caller
- * is a deployer and the services have networks of their own. Returns a warning that the caller
- * frees, or NULL if nothing changed. */
+/* Remove the sharing of PID and IPC namespaces from @request in two cases: if some node is too old to support it (store/level.h), or if @caller has only the deployer role and the two services do not also share a network namespace. Returns a warning that the caller frees, or NULL if nothing changed. */
 char *joined_namespaces_leave_out(struct store *store, const struct caller *caller,
                                   struct deploy_request *request);
 

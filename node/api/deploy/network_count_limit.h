@@ -2,8 +2,7 @@
 /*
  * network_count_limit - refuses a container with more networks than a node can connect it to.
  *
- * The node that takes the call checks this, and apply does not: stored logs may hold such services,
- * and must replay as they did. Loop thread.
+ * The limit is checked by the node that receives the API call, not when the change is applied. Existing Raft logs may contain services over the limit, and must replay with the same result. Loop thread.
  */
 #ifndef WHERRY_NODE_API_DEPLOY_NETWORK_COUNT_LIMIT_H
 #define WHERRY_NODE_API_DEPLOY_NETWORK_COUNT_LIMIT_H
@@ -18,7 +17,7 @@ struct store;
 int address_limit_check_deploy(struct store *store, const struct deploy_request *request,
                                struct err *err);
 
-/* The same for a container of Docker's API with the networks of both @current and @added. */
+/* Check a standalone container that would be in the networks of both @current and @added. Fails with ERR_INVALID if it needs too many addresses or macvlan networks. */
 int address_limit_check_container(struct store *store, const struct spec *current,
                                   const struct spec *added, struct err *err);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * storage_survey - ask all nodes about their disk space, and a deploy's images and volumes.
+ * storage_survey - ask all nodes about their disk space, and about a deploy's images and volumes.
  *
  * Loop thread.
  */
@@ -12,7 +12,7 @@
 
 struct daemon;
 
-/* Fill @facts, which must be zeroed, and call @cb, perhaps before this returns. A node that does
+/* Ask the nodes, put their answers into the zeroed @facts, and call @cb, perhaps before this function returns. A node that does
  * not answer within a few seconds is left out. */
 void storage_survey_run(struct daemon *d, const struct deploy_request *deploy,
                         struct plan_facts *facts, void (*cb)(void *arg), void *arg);

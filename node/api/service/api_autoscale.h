@@ -10,12 +10,11 @@
 struct daemon;
 struct service;
 
-/* If @call is the leader's question for this node's counters, answer it and return true. @cb comes
- * exactly once then, and borrows the reply. */
+/* If @call is the leader's request for this node's load counters, read the counters and return true. @cb is then called exactly once, and borrows the reply. Return false for any other call. */
 bool api_autoscale_on_call(struct daemon *d, const struct call *call,
                            void (*cb)(void *arg, const struct reply *reply), void *arg);
 
-/* The last change of the count of the autoscaled service @s, as a new string. */
+/* Describe the last time that the autoscaler changed the number of tasks of @s, as a new string such as "scaled from 2 to 3 tasks 5m ago: ...". */
 char *api_autoscale_last_decision(const struct service *s, int64_t now_ms);
 
 #endif

@@ -270,7 +270,7 @@ static int64_t find_path_home(struct api_call *c, const char *key)
         home.status == NODE_UP)
         return home.id;
     api_fail_with(c, ERR_CONFLICT,
-                  "the path's data is on node %.50s, which %s: to go on without the data, run "
+                  "cannot reach the path's data: its node %.50s %s; to continue without it, run "
                   "'wherry volume abandon %s'",
                   row.homes[0].node, home.id ? "is down" : "was removed",
                   strlen(key) <= 90 ? key : "PATH");
@@ -288,7 +288,7 @@ static bool send_on(struct api_call *c, const struct start_empty_request *r,
     int64_t node_id = volume->home_node_id ? volume->home_node_id : find_waiting_node(d, key);
     if (node_id < 0) {
         api_fail_with(c, ERR_INVALID,
-                      "tasks on several nodes wait for %.150s: choose one with --node", r->name);
+                      "tasks on several nodes wait for the data of %.150s: choose a node with --node", r->name);
         return true;
     }
     if (node_id == 0 && (node_id = find_path_home(c, key)) < 0)

@@ -200,15 +200,15 @@ static int check_dump(struct claim *claim, struct err *err)
     cleanup_of(dump_loader) struct dump_loader loader = {0};
     struct stat st;
     if (!offsite_dump_loader(&drill->service.spec.backup, &loader))
-        return err_set(err, ERR_UNSUPPORTED, "its service has no 'restore' command for the dump");
+        return err_set(err, ERR_UNSUPPORTED, "the volume's service has no 'restore' command to load the dump");
     if (!drill->container)
-        return err_set(err, ERR_UNSUPPORTED, "its service is not running");
+        return err_set(err, ERR_UNSUPPORTED, "the volume's service is not running");
     if (check_room(claim, 2 * drill->backup.good.bytes, err) < 0 ||
         fetch_entry_to(claim, "data", data, err) < 0 ||
         fetch_entry_to(claim, "dump", dump, err) < 0)
         return err->code;
     if (lstat(data, &st) < 0 || !S_ISDIR(st.st_mode))
-        return err_set(err, ERR_UNSUPPORTED, "its data is not a directory in the backup");
+        return err_set(err, ERR_UNSUPPORTED, "the volume's data is not a directory in the backup");
     const bool is_known = dump_load_find_databases(data, &database) == 1;
     cleanup_free char *data_dir = is_known ? str_printf("%s/%s", data, database) : NULL;
     if (!is_known && !loader.is_given)

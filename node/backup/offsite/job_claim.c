@@ -205,11 +205,10 @@ static void watch(struct claim *claim)
             continue;
         if (row.running.index == claim->index)
             err_set_reason(&err, ERR_CANCELED, REASON_BACKUP_CANCELED, NULL,
-                           "an admin canceled it");
+                           "an admin canceled the backup job");
         else
             err_set_reason(&err, ERR_CANCELED, REASON_BACKUP_INTERRUPTED, NULL,
-                           "this run of the backup job no longer counts: the cluster gave up on it "
-                           "and went on without it");
+                           "the backup job was canceled, because the cluster no longer records it as running on this node");
         claim_cancel(claim, &err);
     }
     if (claim->data && claim->ops->watch)

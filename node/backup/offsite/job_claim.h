@@ -6,8 +6,7 @@
  *     BEGINNING ──► RUNNING ──all jobs ended──► CLEANING ──► REPORTING ──► done
  *         └──refused────────────────────────────────────────────────────────┘
  *
- * While it is RUNNING, the claim_ops of its kind do the work. Loop thread, but a claim_work_cb runs
- * on a worker. Meanwhile the loop changes only the atomic and the private fields.
+ * While a claim is RUNNING, the claim_ops of its kind do the work. Everything runs on the loop thread, except that a claim_work_cb runs on a worker. While the worker runs, the loop changes only the atomic and the private fields.
  *
  * No node assigns backup jobs. A node "claims" a job that is due by proposing BEGIN, which Raft
  * grants to one node at a time, and reports the result with END. The "kind" of a claim is its sort
@@ -26,17 +25,16 @@
 
 struct claim;
 
-/* Blocking work. It is called again if the repository had a stale lock, or one that vanished. */
+/* Does blocking work for a claim. It is called again if it failed because of a repository lock that was stale or has since disappeared. */
 typedef int (*claim_work_cb)(struct claim *claim, struct err *err);
 
+/* The functions that implement one kind of claim. */
 struct claim_ops {
-    /* Start a claim_run() or end jobs. It is called at first, after each work with its result, and
-     * at each poll while there is no work, with code 0. It must end all jobs once the claim is
-     * canceled. */
+    /* Start the next work with claim_run(), or end jobs with claim_end(). This is called after each work with the work's @result. While no work runs, it is also called at each poll, with code 0. It must end all jobs once the claim is canceled. */
     void (*step)(struct claim *claim, const struct err *result);
-    /* Optional. Called at each poll, also during work: cancel what must not go on. */
+    /* Optional. Cancel the claim if it must not continue. This is called at each poll, even while work runs. */
     void (*watch)(struct claim *claim);
-    /* Free claim->data, which is set. */
+    /* Free claim->data. This is called only if claim->data is not NULL. */
     void (*release)(struct claim *claim);
 };
 
@@ -45,9 +43,9 @@ extern const struct claim_ops save_volumes_ops, save_state_ops, prune_ops, drill
 
 struct claim_job {
     struct offsite_item item;
-    struct offsite_job row;        /* as the claim found it */
-    struct change_offsite_end end; /* the kind fills in what it has done */
-    _Atomic(const char *) step;    /* for people; static */
+    struct offsite_job row; /* the job's record in the cluster state when the claim began */
+    struct change_offsite_end end; /* the END report, in which the claim_ops record the result */
+    _Atomic(const char *) step; /* a static text for users, such as "uploading" */
     bool ended;
     /* Private. */
     struct claim *claim;
@@ -64,21 +62,21 @@ enum claim_phase {
 struct claim {
     struct daemon *daemon;
     struct offsite_target target;
-    int64_t index; /* of its runs; 0: it was refused */
+    /* The Raft index of BEGIN, which identifies the jobs' runs; 0: BEGIN was refused. */
+    int64_t index;
     struct offsite_repository *repository;
-    struct lock_holders holders;
+    struct lock_holders holders; /* used to tell which of the repository's locks are stale */
     struct claim_job *jobs;
     size_t jobs_n;
-    _Atomic(struct claim_job *) current; /* that the repository's progress is about */
-    char *dir;                           /* for temporary files; the first work creates it */
-    int64_t reserve_bytes;               /* that the Raft log needs */
+    /* The job that the repository's progress counters refer to. */
+    _Atomic(struct claim_job *) current;
+    char *dir; /* a directory for temporary files, created before the first work */
+    int64_t reserve_bytes; /* disk space that must stay free for the Raft log */
     void *data;                          /* owned by the claim_ops of its kind */
-    claim_work_cb work;                  /* that is under way, or NULL */
-    /* The kind sets this to the boot time since which it has waited for a service, as for its dump
-     * or its stop. The claim may then lose its turn at the target (offsite.h). Before it uploads,
-     * the kind sets it to 0 and waits until @is_aside is false. */
+    claim_work_cb work; /* the work that is running, or NULL */
+    /* While the claim_ops wait for a service, for example to dump its data or to stop, they set this to the clock_boot_ms() at which the wait began. After a long wait, other claims may use the target first (offsite.h). Before uploading, the claim_ops set this to 0 and wait until @is_aside is false. */
     _Atomic int64_t service_wait_ms;
-    bool is_aside;
+    bool is_aside; /* the claim has given up its turn at the target */
     /* Private. */
     const struct claim_ops *ops;
     enum claim_phase phase;
@@ -89,12 +87,11 @@ struct claim {
     void *arg;
 };
 
-/* Claim the jobs of @due for @target; both are copied. @on_change asks for a claim_poll(), and is
- * never called from within this call. */
+/* Claim the jobs of @due for @target; both are copied. @on_change is called whenever the claim needs a claim_poll(), but never from within this function. */
 struct claim *claim_begin(struct daemon *d, const struct offsite_target *target,
                           const struct due_jobs *due, void (*on_change)(void *arg), void *arg);
 
-/* A claim that only reports that the run of @job, which an earlier daemon began, has ended. */
+/* Return a claim that does no work, and only reports the run of @job as interrupted. This is for a run that an earlier process of the daemon began. */
 struct claim *claim_adopt(struct daemon *d, const struct offsite_target *target,
                           const struct offsite_job *job, void (*on_change)(void *arg), void *arg);
 
@@ -102,31 +99,30 @@ struct claim *claim_adopt(struct daemon *d, const struct offsite_target *target,
  * done. */
 int64_t claim_poll(struct claim *claim);
 
-/* Make its jobs fail soon with @why, unless it is canceled already. */
+/* Cancel @claim, so that its jobs soon fail with @why. If it is already canceled, the first reason is kept. */
 void claim_cancel(struct claim *claim, const struct err *why);
 
 /* Free a claim that is done. */
 void claim_free(struct claim *claim);
 
-/* What due_jobs.h needs to know about @d now. It borrows @target. */
+/* Return a query for due_jobs_find() that describes @d at this moment. The query borrows @target. */
 struct due_query claim_query(const struct daemon *d, const struct offsite_target *target);
 
-/* --- for the kinds ---------------------------------------------------------------------------- */
+/* --- for the claim_ops ------------------------------------------------------------------------ */
 
-/* Run @work on a worker. Only from step(), and not once the claim is canceled. */
+/* Run @work on a worker thread. Call this only from step(), and not once the claim is canceled. */
 void claim_run(struct claim *claim, claim_work_cb work);
 
-/* Report the end of @job, with code 0 for success. */
+/* Report the end of @job to the cluster. err->code is 0 if the job succeeded. */
 void claim_end(struct claim_job *job, const struct err *err);
 
-/* True once it is canceled; *@err then says why. */
+/* Return true if @claim is canceled, and then copy the reason to *@err. */
 bool claim_is_canceled(const struct claim *claim, struct err *err);
 
-/* The cluster's time. Any thread. */
+/* Return the current time on the cluster's clock. Any thread. */
 int64_t claim_now_ms(const struct claim *claim);
 
-/* Save @backup for @job, with the cluster and the node's tag added to it. A success is added to the
- * job's run, and after a failure its snapshot is rejected. From a claim_work_cb. */
+/* Upload @backup for @job, labeled with this cluster and node. On success, record the snapshot and its size in the job's report. On failure, report any snapshot that was created as rejected, so that restores ignore it. Call this from a claim_work_cb. */
 int claim_save(struct claim_job *job, const struct restic_backup *backup, struct err *err);
 
 #endif

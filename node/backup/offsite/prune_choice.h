@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * prune_choice - which snapshots a prune forgets beyond the retention. Pure functions; any thread.
+ * prune_choice - decides what a prune (the cleanup of a backup repository) removes in addition to the snapshots that the retention policy expires. Pure functions; any thread.
  */
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_PRUNE_CHOICE_H
 #define WHERRY_NODE_BACKUP_OFFSITE_PRUNE_CHOICE_H
@@ -8,18 +8,16 @@
 #include "runtime/restic/restic.h"
 #include "store/offsite/offsite_items.h"
 
-/* Everything is borrowed. */
+/* What the decisions are based on. All pointers are borrowed. */
 struct prune_view {
-    const char *cluster;
-    const struct offsite_item *items; /* that exist now */
+    const char *cluster; /* this cluster's UUID */
+    const struct offsite_item *items; /* the volumes, files and images that exist now */
     size_t items_n;
-    const struct restic_snapshot *snapshots; /* of all clusters, oldest first */
+    const struct restic_snapshot *snapshots; /* the snapshots of all clusters, oldest first */
     size_t snapshots_n;
 };
 
-/* True for this cluster's snapshot of an image that nothing needs. Each saved state, of any
- * cluster, needs the newest snapshot of the image that is not later than the state, or else the
- * newest of all. The same goes for a service. */
+/* Return true if @snapshot is this cluster's backup of an image, and nothing needs it any more. A backup of any cluster's state that uses the image needs the image's newest snapshot that is not later than the state. The newest snapshot of all is needed as long as any backed-up state or any current service uses the image. */
 bool prune_is_unused_image(const struct prune_view *view, const struct restic_snapshot *snapshot);
 
 /* True when the cluster should forget the backup job @job: what it backs up no longer exists, or

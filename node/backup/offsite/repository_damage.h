@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * repository_damage - checks a backup repository for damage and reports the result. Every drill (a
- * test restore) and every prune begins with this check.
+ * test restore) and every prune (the deletion of expired backups) begins with this check.
  *
  * A check changes nothing at the target. What looks like damage may be a disk that is offline for a
  * moment, or this node's bad memory, so only a person repairs a repository.
  *
  *     intact ──a job finds damage──► damaged ──a drill of the same depth passes──► intact
  *
- * At both transitions, everything is backed up again. In between no prune runs, the drill is
- * repeated on one node after the other, and the second one that fails adds a rescue target
- * (rescue_target.h).
+ * At both transitions, everything is backed up again. While the repository is damaged, no prune runs, and the drill is repeated on one node after another. The second drill that fails adds a second repository for new backups (rescue_target.h). A drill has the "same depth" if it reads the data in which the damage was found.
  *
  * A "claim" is the group of backup jobs that this node is running (job_claim.h). The "ledger" of a
  * target is the state's list of the snapshots that its repository should have.
@@ -21,12 +19,13 @@
 #include "node/backup/offsite/job_claim.h"
 
 enum {
-    DAMAGE_PARTS = 13, /* weekly drills read all data in a quarter of a year */
-    DAMAGE_READ_ALL = 0,
-    DAMAGE_READ_NONE = -1,
+    /* A weekly drill reads one of this many parts of the data, so all data is read every quarter of a year. */
+    DAMAGE_PARTS = 13,
+    DAMAGE_READ_ALL = 0, /* as the @part of damage_check(): read all data */
+    DAMAGE_READ_NONE = -1, /* as the @part of damage_check(): check only the structure */
 };
 
-/* Everything is borrowed. */
+/* What a check compares: the cluster state and the repository's snapshots. All pointers are borrowed. */
 struct damage_view {
     const char *cluster;
     const struct offsite_target *target; /* read before the snapshots were listed */
@@ -34,32 +33,29 @@ struct damage_view {
     size_t jobs_n;
     const struct restic_snapshot *snapshots; /* oldest first */
     size_t snapshots_n;
-    bool accept_loss; /* a user has said that missing snapshots are gone for good */
+    /* A user has confirmed that missing snapshots are gone for good, so they do not count as damage. */
+    bool accept_loss;
 };
 
-/* The snapshot of @view whose ID starts with @id, or NULL. Pure. */
+/* Return the snapshot of @view whose ID starts with @id, or NULL. Pure. */
 const struct restic_snapshot *damage_find_snapshot(const struct damage_view *view, const char *id);
 
-/* Overwrite *@ret with the backups that are missing, and those that restic has found @affected. A
- * backup is missing if the repository does not list it, although it is in the target's ledger or is
- * the last good one of a job. Pure. */
+/* Overwrite *@ret with the backups that are missing, and the backups that restic found damaged, which @affected lists. A
+ * backup is missing if the repository does not list it, although it is in the target's ledger or is the last successful backup of a job. Pure. */
 void damage_list(const struct damage_view *view, const struct restic_affected *affected,
                  struct offsite_damage *ret);
 
-/* Replace @ret with what makes the target's ledger agree with the snapshots of @view. Use it only
- * if none is missing. Pure. */
+/* Replace @ret with the additions and removals that make the target's ledger match the snapshots of @view. Call this only if no backup is missing. Pure. */
 void damage_ledger_update(const struct damage_view *view, struct offsite_ledger_update *ret);
 
 /* As damage_check(), but it only looks for missing backups, and does not run restic. */
 int damage_check_missing(struct claim *claim, const struct damage_view *view, struct err *err);
 
-/* Check the repository of @claim, and read @part (from 1) of its data, all of it or none. With
- * REASON_BACKUP_DAMAGED, the report of the claim's job has the details. From a claim_work_cb. */
+/* Check the repository of @claim, and read part number @part (1 to DAMAGE_PARTS) of its data. @part may also be DAMAGE_READ_ALL or DAMAGE_READ_NONE. If there is damage, fail with REASON_BACKUP_DAMAGED, and put the details into the report of the claim's job. Call this from a claim_work_cb. */
 int damage_check(struct claim *claim, const struct damage_view *view, int64_t part,
                  struct err *err);
 
-/* Put into the report of the claim's job that restoring the snapshot @id has met damage, which @why
- * describes. From a claim_work_cb. */
+/* Record in the report of the claim's job that a restore of the snapshot @id found damage, which @why describes. Call this from a claim_work_cb. */
 void damage_report_restore(struct claim *claim, const struct damage_view *view, const char *id,
                            const struct err *why);
 

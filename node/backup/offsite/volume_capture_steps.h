@@ -3,9 +3,7 @@
  * volume_capture_steps - the blocking steps of a backup of volumes. save_volumes.c says when each
  * runs.
  *
- * The method of each volume is the first that applies: a reflink snapshot, its service's dump, a
- * stop of its writers, or its live files. Among live files, copies take the place of SQLite
- * databases (saved_databases.h).
+ * Each volume is backed up by the first of these methods that applies: take a reflink snapshot, run the service's dump command, stop the services that write to the volume, or read the files while they are in use. With the last method, SQLite databases are replaced by consistent copies (saved_databases.h).
  *
  * A "claim" (job_claim.h) is a group of backup jobs that this node has taken on, and a "capture" is
  * the state of one of them. Call capture_wake() and capture_inspect() first. capture_dump() and
@@ -22,42 +20,42 @@
 struct capture {
     struct claim_job *job;
     struct item_source source;
-    bool is_idle; /* its dump's service is stopped, so its files need no dump */
+    bool is_idle; /* the service with the dump command is stopped, so no dump is needed */
     /* For the dump. */
     char container[24];
-    struct secret_mask *mask; /* owned */
+    struct secret_mask *mask; /* hides the container's secrets in error messages; owned */
     struct backup_spec backup;
     int64_t dump_max_bytes; /* 0: no limit */
     /* Set by the worker threads. */
-    struct err err; /* not 0: it has failed */
+    struct err err; /* the code is not 0 if this capture has failed */
     enum offsite_method method;
-    bool needs_hold;              /* its writers must be stopped ... */
-    bool in_place;                /* ... until it is uploaded, since there is no space for a copy */
-    int64_t bytes;                /* 0: not known */
-    int64_t time_ms;              /* of its content */
-    char *copy;                   /* the directory; NULL: it has none */
-    struct file_stamps originals; /* of the files in @copy */
-    char *dump;                   /* the file; NULL: it has none */
+    bool needs_hold; /* the services that write to the volume must be stopped */
+    /* No local copy can be made, usually for lack of space, so those services stay stopped until the upload ends. */
+    bool in_place;
+    int64_t bytes; /* the size of the files; 0: not known */
+    int64_t time_ms; /* the moment whose data the backup contains */
+    char *copy; /* the directory with a local copy of the volume, or NULL */
+    /* The inode numbers and change times of the files that @copy was made from. */
+    struct file_stamps originals;
+    char *dump; /* the path of the dump file, or NULL */
 };
 
-/* Wake the frozen containers @sleepers, and give them a few seconds. A program that saves by a
- * timer, as Redis does, has not saved since it fell asleep. */
+/* Wake the frozen containers @sleepers, and let them run for a few seconds. A program that saves on a timer, as Redis does, has not saved since it was frozen for being idle. */
 void capture_wake(struct claim *claim, char *const *sleepers, size_t n);
 
-/* Open the sources, and choose their methods. It fails if that would stop a service although the
- * target does not answer. Other failures are in the captures. */
+/* Open the source directory of each capture, and choose its method. Fails if a method would stop a service although the backup target cannot be reached. Any other failure is stored in the err field of its capture. */
 int capture_inspect(struct claim *claim, struct capture *captures, size_t n, struct err *err);
 
 /* Run the dump of @capture in its container. */
 int capture_dump(struct claim *claim, struct capture *capture, struct err *err);
 
-/* Make the snapshots and the copies of stopped volumes. Failures are in the captures. */
+/* Take the reflink snapshots, and copy the volumes whose services were stopped. A failure is stored in the err field of its capture. */
 void capture_copy(struct claim *claim, struct capture *captures, size_t n);
 
 /* Save @capture in the repository. */
 int capture_upload(struct claim *claim, struct capture *capture, struct err *err);
 
-/* Free what @capture holds. Its files stay. */
+/* Free what @capture holds. Files on disk are not deleted. */
 void capture_release(struct capture *capture);
 
 #endif

@@ -80,7 +80,7 @@ static void explain_two(const struct cluster_snapshots *c, const struct restic_s
 {
     char when_a[32], when_b[32];
     err_set(err, ERR_INVALID,
-            "several clusters were backed up here: %.8s (node %.24s, until %s) and %.8s (node "
+            "this repository has several clusters: %.8s (node %.24s, until %s) and %.8s (node "
             "%.24s, until %s); choose one with --cluster ID",
             a->cluster, restic_snapshot_tag(a, "node"),
             cluster_snapshots_time(life_of(c, a->cluster).last_ms, when_a), b->cluster,
@@ -102,8 +102,7 @@ static void explain_rehearsal(const struct cluster_snapshots *c, const char *new
 {
     char when_newer[32], when_older[32];
     err_set(err, ERR_INVALID,
-            "cluster %.8s (until %s) followed cluster %.8s (until %s), and may have been a "
-            "rehearsal; choose one with --cluster ID",
+            "cluster %.8s (until %s) followed cluster %.8s (until %s), and may have been only a trial restore; choose one with --cluster ID",
             newer, cluster_snapshots_time(life_of(c, newer).last_ms, when_newer), older,
             cluster_snapshots_time(life_of(c, older).last_ms, when_older));
 }

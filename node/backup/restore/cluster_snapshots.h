@@ -3,8 +3,7 @@
  * cluster_snapshots - chooses the snapshots from which a cluster is restored.
  *
  * A repository may have backups of several clusters. A cluster that was restored from another comes
- * after it in time, so the latest cluster is the default. The user has to choose if they ran side
- * by side, or if the last one backed up for less than a week, as a rehearsal would. Pure functions;
+ * after it in time, so the latest cluster is the default. The user has to choose if two clusters made backups during the same period, or if the latest cluster made backups for less than a week, which suggests that it was only a trial restore. Pure functions;
  * any thread.
  */
 #ifndef WHERRY_NODE_BACKUP_RESTORE_CLUSTER_SNAPSHOTS_H
@@ -13,31 +12,29 @@
 #include "runtime/restic/restic.h"
 #include "store/apply/refound/refound.h"
 
-/* All borrowed. */
+/* The repository's snapshots and the user's choice among them. All pointers are borrowed. */
 struct cluster_snapshots {
-    const struct restic_snapshot *snapshots; /* all of the repository, oldest first */
+    const struct restic_snapshot *snapshots; /* all snapshots in the repository, oldest first */
     size_t snapshots_n;
-    const char *cluster; /* the start of a UUID; NULL or "": none was chosen */
-    const char *state;   /* the start of the ID of the state's snapshot; NULL or "": by time */
-    int64_t at_ms;       /* later snapshots do not count; 0: all do */
+    const char *cluster; /* a prefix of the chosen cluster's UUID; NULL or "": none was chosen */
+    const char *state; /* a prefix of the ID of the state's snapshot; NULL or "": choose by time */
+    int64_t at_ms; /* snapshots after this time are ignored; 0: no limit */
 };
 
-/* The snapshot of the state to restore; borrowed. NULL with ERR_NOTFOUND if there is none, or with
- * ERR_INVALID if the user has to choose a cluster. */
+/* Return the snapshot of the cluster state to restore, which is borrowed. Returns NULL and sets @err to ERR_NOTFOUND if there is none, or to ERR_INVALID if the user has to choose a cluster. */
 const struct restic_snapshot *cluster_snapshots_state(const struct cluster_snapshots *choice,
                                                       struct err *err);
 
-/* The snapshot of the same cluster's state before @state, or NULL. */
+/* Return the same cluster's last snapshot of its state before @state, or NULL. */
 const struct restic_snapshot *cluster_snapshots_state_before(const struct cluster_snapshots *choice,
                                                              const struct restic_snapshot *state);
 
-/* Add to offsite->backups @state, and the snapshot to restore each other item from. Those of the
- * ancestors of offsite->target count too. */
+/* Add the snapshots to restore to offsite->backups: @state itself, and one snapshot for each volume, file and image. Snapshots of earlier clusters from which this cluster was restored (the ancestors in offsite->target) are considered too. */
 void cluster_snapshots_backups(const struct cluster_snapshots *choice,
                                const struct restic_snapshot *state,
                                struct refound_offsite *offsite);
 
-/* @ms in a form that --at takes: "2026-01-02T03:04:05Z". */
+/* Format the time @ms into @out as --at accepts it, such as "2026-01-02T03:04:05Z". Returns @out. */
 const char *cluster_snapshots_time(int64_t ms, char out[32]);
 
 #endif

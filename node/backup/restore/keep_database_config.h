@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * keep_database_config - the configuration files in a database's data directory, which a dump
- * lacks.
+ * keep_database_config - preserves the configuration files in a database's data directory when the database is restored from a dump, which does not contain them.
  *
- * They are set aside before the directory is emptied. Once the dump is loaded they are put back,
+ * The files are set aside before the directory is emptied. Once the dump is loaded they are put back,
  * unless the server might not start with them. Blocking; any thread.
  */
 #ifndef WHERRY_NODE_BACKUP_RESTORE_KEEP_DATABASE_CONFIG_H
@@ -15,9 +14,7 @@
  * new directory @kept, durably. */
 int dump_settings_keep(const char *top, const char *database, const char *kept, struct err *err);
 
-/* Put those in @kept that differ into the directory @database below @top, and make PostgreSQL in
- * the container of @load read them. Returns a sentence that names them, or NULL. The caller frees
- * it. */
+/* Copy the files in @kept that differ from the current ones back into the directory @database below @top, and make PostgreSQL in the container of @load reload them. Returns a sentence for the user that names the files and says whether they were put back, or NULL if no file differs. The caller frees the sentence. */
 char *dump_settings_restore(const struct dump_load *load, const char *top, const char *database,
                             const char *kept);
 

@@ -1,18 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restore_work - what one restore (store/offsite/offsite.h) does on this node's disk.
+ * restore_work - the steps that one restore (store/offsite/offsite.h) performs on this node's disk: fetch the files, exchange them with the old files, and load a database dump. Moving a volume to this node uses the same steps.
  *
- * It has a work directory, DATA_DIR/volumes/.restores/NAME, where NAME is that of the volume that
- * will keep the old files:
+ * Each restore has a work directory, DATA_DIR/volumes/.restores/NAME. NAME is also the name of the volume in which the old files are kept afterwards. The directory contains:
  *
- *     new/, old/   volume_exchange.h
- *     dump
- *     settings/    keep_database_config.h
+ *     new/, old/   the fetched files and the replaced files (volume_exchange.h)
+ *     dump         the database dump
+ *     settings/    the database's configuration files (keep_database_config.h)
  *     pristine/    a copy of new/, if the dump is loaded on top of the restored files
- *     started      a service may have changed those files
+ *     started      exists once a service may have changed the restored files
  *     entry        the name of the only file to replace, if the volume is a user's single file
- *     fetched      all is downloaded; contains the path of the database that gets the dump, if any
- *     finished     only the report is missing
+ *     fetched      exists after the download; has the path of the database for the dump, if any
+ *     finished     exists once all that remains is to report the result to the cluster
  *
  * Every step may be repeated after a crash. Blocking; any thread.
  */
@@ -26,17 +25,18 @@
 #include "store/offsite/offsite_images.h"
 #include "store/storage/changed_project_file.h"
 
-/* What the state says, copied for a worker. What a step does not need is empty. */
+/* What the cluster state says about the restore, copied for a worker thread. Fields that the step does not need are empty. */
 struct restore_input {
-    struct offsite_restore row;
-    struct volume volume; /* empty for a slot volume */
-    char *entry;          /* file_volume_entry() */
-    struct dump_loader loader;
-    char *container; /* that loads the dump */
-    char *netns;     /* dump_load.netns */
+    struct offsite_restore row; /* the restore's record in the cluster state */
+    struct volume volume; /* empty for an anonymous or per-replica volume */
+    char *entry; /* the file's name if the volume is a single file, or NULL */
+    struct dump_loader loader; /* the command that loads the dump */
+    char *container; /* the container in which the dump is loaded */
+    char *netns; /* the container's network namespace, as in struct dump_load */
     struct offsite_image image;
     struct change_file_written file;
-    struct spec *images; /* of the services that a move interrupts */
+    /* The specs of the services that a move interrupts, so that their images are fetched in advance. */
+    struct spec *images;
     size_t images_n;
 } RECORD(restore_input);
 
@@ -46,39 +46,37 @@ struct restore_work {
     const struct restic *restic; /* for restore_work_fetch() */
     struct secret_mask *mask;    /* for restore_work_load(); owned */
     struct exchanges *exchanges;
-    struct transfer **transfer; /* of a move, from its first step to its last */
+    struct transfer **transfer; /* the transfer of a move, kept from the first step to the last */
     atomic_bool *cancel;
-    _Atomic int64_t percent;          /* of a load or a transfer */
-    _Atomic enum dump_load_task task; /* that loads */
+    _Atomic int64_t percent; /* the progress of a load or a transfer */
+    _Atomic enum dump_load_task task; /* the condition of the task that loads the dump */
     /* The result of a step that succeeded. */
-    enum offsite_restore_phase next;
+    enum offsite_restore_phase next; /* the phase to go to next */
     bool loads;    /* after a fetch: the dump will be loaded */
     bool has_kept; /* at the end: there were old files */
-    char *note;
+    char *note; /* a remark for the user, or NULL */
 };
 
-/* The name of the work directory and of the volume with the old files, as a new string. Pure. */
+/* Return the name of the work directory, which is also the name of the volume for the old files, as a new string. Pure. */
 char *restore_work_name(const struct offsite_restore *row);
 
 /* Get the files from their origin, and check that the exchange can succeed. An image or a project
  * file is also put in place. For a move, each further call copies what has changed. */
 int restore_work_fetch(struct restore_work *work, struct err *err);
 
-/* Replace the files, or put the old ones back if the row says so. A database that will get the dump
- * is emptied again each time, and other files that will get it are reset. ERR_CONFLICT while a
- * container runs on the volume. */
+/* Replace the volume's files with the fetched files, or put the old files back if the restore is being undone. If a dump will be loaded, each call also empties the database's directory again or, for other services, resets the files to their restored contents. Fails with ERR_CONFLICT while a container uses the volume. */
 int restore_work_exchange(struct restore_work *work, struct err *err);
 
-/* Load the dump. */
+/* Load the dump into the service that runs on the restored volume, and finish the restore. */
 int restore_work_load(struct restore_work *work, struct err *err);
 
-/* True when there may be work directories. Cheap. */
+/* Return true if work directories may exist on this node. The check is cheap. */
 bool restore_work_is_left(const struct runtime *rt);
 
 /* True when a restore has begun to replace the files of the volume @name, and has not finished. */
 bool restore_work_is_partial(const struct runtime *rt, const char *name);
 
-/* Delete the work directories except those in @in_use. Old files in them are kept as volumes. */
+/* Delete the work directories except the @n that @in_use names. Replaced files that are still in a deleted directory are kept as a volume. */
 void restore_work_sweep(struct runtime *rt, char *const *in_use, size_t n);
 
 #endif

@@ -3,7 +3,7 @@
  * restores - takes on the restores (store/offsite/offsite.h) whose destination is on this node, and
  * runs them.
  *
- * It is level-triggered: the rows decide. Without an active restore it has no timer, thread or
+ * It is level-triggered: it reads from the cluster state what there is to do. Without an active restore it uses no timer, thread or
  * memory. Loop thread.
  */
 #ifndef WHERRY_NODE_BACKUP_RESTORE_RESTORES_H
@@ -13,8 +13,7 @@
 
 struct daemon;
 
-/* These tables changed (a set of TABLE_BIT()). Call it once with all bits at the start. Not for
- * a witness. */
+/* Start, advance or end restores, because the @tables (a set of TABLE_BIT()) of the cluster state have changed. Call this once with all bits set when the node starts. Do not call it on a witness (a node that only votes). */
 void restores_on_change(struct daemon *d, uint64_t tables);
 
 #endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stack_data_restores - the restores that go with the deploy of a stack from a backup
- * (stack_from_backup.h): its images, volumes and changed files. Loop thread.
+ * stack_data_restores - plans the restores of a stack's images, volumes and changed project files, when the stack is deployed from a backup (stack_from_backup.h). Loop thread.
  */
 #ifndef WHERRY_NODE_BACKUP_RESTORE_STACK_DATA_RESTORES_H
 #define WHERRY_NODE_BACKUP_RESTORE_STACK_DATA_RESTORES_H
@@ -9,15 +8,15 @@
 #include "node/backup/restore/backup_search.h"
 #include "node/backup/restore/stack_from_backup.h"
 
-/* Everything is borrowed. */
+/* The input of stack_data_plan(). All pointers are borrowed. */
 struct stack_data {
-    struct store *state;                /* that was backed up */
-    struct store *now;                  /* the cluster's */
-    const struct backup_search *search; /* that has found @state */
+    struct store *state; /* the cluster state from the backup */
+    struct store *now; /* the current cluster state */
+    const struct backup_search *search; /* the search that found the backup of @state */
     const struct stack_restore_request *request;
 };
 
-/* Add the restores to @change, and notes to @copy. They are held until the stack is deployed. */
+/* Add the stack's restores to @change, and notes for the user to @copy. The restores do not start until the stack is deployed. */
 void stack_data_plan(const struct stack_data *data, struct stack_copy *copy,
                      struct change_offsite_restore *change);
 

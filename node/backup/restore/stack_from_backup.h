@@ -3,8 +3,7 @@
  * stack_from_backup - builds the deploy request that restores one stack from a backup of the
  * cluster's state.
  *
- * Under another name the stack runs beside the original, so it gets nothing through which it could
- * take the original's traffic or change its data. Pure; the thread of the state.
+ * A stack that is restored under another name runs beside the original. The request then leaves out everything that could take over the original's traffic or change the original's data. Pure; call it on the thread that owns the backed-up state.
  */
 #ifndef WHERRY_NODE_BACKUP_RESTORE_STACK_FROM_BACKUP_H
 #define WHERRY_NODE_BACKUP_RESTORE_STACK_FROM_BACKUP_H
@@ -15,24 +14,23 @@
 struct store;
 
 struct stack_copy {
-    /* Its specs name configs and secrets by base, as contents_resolve() expects. */
+    /* The specs in this request refer to configs and secrets by name, without a version, as contents_resolve() expects. */
     struct deploy_request deploy;
-    /* The standalone configs and secrets that it uses, with their contents. */
+    /* The configs and secrets that the stack uses but that belong to no stack, with their contents. */
     struct content *shared;
     size_t shared_n;
-    char **stopped; /* services, by their short names */
+    char **stopped; /* the services that were stopped, named without the stack */
     size_t stopped_n;
-    char **notes; /* what was left out */
+    char **notes; /* messages that tell the user what was left out */
     size_t notes_n;
-    bool by_deployer; /* as in struct stack */
+    bool by_deployer; /* a user with the deployer role had deployed the original stack */
 } RECORD(stack_copy);
 
-/* Fill @ret, which is zeroed, from stack @name of @state, to be called @as. @key opens its secrets.
- * Release @ret also after a failure. */
+/* Fill the zeroed @ret from the stack @name in @state. The restored stack is named @as. @key decrypts the secrets. If the name changes, scheduled jobs are left out unless @with_jobs is true. Release @ret even after a failure. */
 int stack_copy_read(struct store *state, const struct seal_key *key, const char *name,
                     const char *as, bool with_jobs, struct stack_copy *ret, struct err *err);
 
-/* The name of the volume, network, config or secret @name of @stack in the stack @as. Free it. */
+/* Return the name that the volume, network, config or secret @name of @stack gets in the stack @as. The caller frees the result. */
 char *stack_copy_rename(const char *stack, const char *as, const char *name);
 
 /* Overwrite the secrets, and release @copy. */

@@ -6,10 +6,11 @@
 #define WHERRY_NODE_BACKUP_STATE_DAEMON_PARTS_H
 
 struct backup_parts {
+    /* Copies of the cluster state that clients are downloading (backup.h). */
     struct backups *backups;
-    struct backup_schedule *schedule;        /* writes scheduled backups; NULL on a witness */
-    struct offsite *offsite;                 /* NULL while there is no target */
-    struct offsite_repository *repositories; /* a list of the open ones */
+    struct backup_schedule *schedule; /* writes scheduled backups; NULL on a node that only votes */
+    struct offsite *offsite; /* runs off-site backups; NULL while there is no backup target */
+    struct offsite_repository *repositories; /* a linked list of the open backup repositories */
 };
 
 #endif

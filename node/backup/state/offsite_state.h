@@ -2,11 +2,11 @@
 /*
  * offsite_state - saves the cluster's state and key in an off-site snapshot, and reads them back.
  *
- *     offsite_state_copy()    loop thread: at one index, with the images that it needs
- *     offsite_state_write()   a job: two files in the run directory, for restic_backup()
+ *     offsite_state_copy()    loop thread: copies the state, and lists the images it needs
+ *     offsite_state_write()   worker: writes two temporary files for restic_backup()
  *     offsite_state_copy_release()
  *
- *     offsite_state_fetch()   a job: from a snapshot into memory
+ *     offsite_state_fetch()   worker: reads a snapshot into memory
  *     offsite_state_release()
  */
 #ifndef WHERRY_NODE_BACKUP_STATE_OFFSITE_STATE_H
@@ -21,13 +21,13 @@
 struct daemon;
 
 enum {
-    OFFSITE_STATE_FILES = 2,
+    OFFSITE_STATE_FILES = 2, /* one file for the state and one for the key */
 };
 
 struct offsite_state_copy {
-    struct offsite_image *images; /* that this state needs */
+    struct offsite_image *images; /* the images that must be backed up with this state */
     size_t images_n;
-    struct backup_header header; /* time_ms and index are set from the start */
+    struct backup_header header; /* offsite_state_copy() already sets time_ms and index */
     /* Set by offsite_state_write(). */
     struct restic_source sources[OFFSITE_STATE_FILES];
     int64_t bytes;
@@ -44,25 +44,24 @@ int offsite_state_copy(struct daemon *d, struct offsite_state_copy *ret, struct 
 /* Check that the copy can be restored, and write its files, which only root can read. Blocks. */
 int offsite_state_write(struct offsite_state_copy *copy, struct err *err);
 
-/* Delete the files, wipe the key, and zero @copy. A zeroed one is fine. Any thread. */
+/* Delete the files, wipe the key, and zero @copy. @copy may already be zeroed. Any thread. */
 void offsite_state_copy_release(struct offsite_state_copy *copy);
 
-/* Delete the files that a killed daemon left. Call it while no copy exists. Any thread. */
+/* Delete the files that a killed daemon left. Call this only while no struct offsite_state_copy is in use. Any thread. */
 void offsite_state_sweep(const struct daemon *d);
 
-/* A state from a snapshot. One thread at a time. */
+/* A cluster state that was read from a snapshot. Only one thread may use it at a time. */
 struct offsite_state {
     struct backup_header header;
     struct store *store;
-    struct seal_key key; /* opens what is sealed in @store */
+    struct seal_key key; /* decrypts the secrets in @store */
 };
 
-/* Read and check the state in @snapshot. Nothing is written to disk. ERR_CORRUPT when it is
- * damaged, ERR_UNSUPPORTED when a newer release made it. Blocks. */
+/* Read and check the state in @snapshot. Nothing is written to disk. Fails with ERR_CORRUPT if the backup is damaged, and with ERR_UNSUPPORTED if a newer release made it. Blocks. */
 int offsite_state_fetch(const struct restic *r, const struct restic_snapshot *snapshot,
                         struct offsite_state *ret, struct err *err);
 
-/* Free the store, wipe the key, and zero @state. A zeroed one is fine. */
+/* Free the store, wipe the key, and zero @state, which may already be zeroed. */
 void offsite_state_release(struct offsite_state *state);
 
 #endif

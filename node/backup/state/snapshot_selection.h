@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * snapshot_selection - which snapshot a restore uses. Pure functions; any thread.
+ * snapshot_selection - chooses which snapshot a restore uses. Pure functions; any thread.
  */
 #ifndef WHERRY_NODE_BACKUP_STATE_SNAPSHOT_SELECTION_H
 #define WHERRY_NODE_BACKUP_STATE_SNAPSHOT_SELECTION_H
@@ -8,22 +8,20 @@
 #include "runtime/restic/restic.h"
 #include "store/offsite/offsite.h"
 
-/* Everything is borrowed. */
+/* Describes the wanted snapshot. All pointers are borrowed. */
 struct snapshot_selection {
-    const struct offsite_target *target; /* with its ancestors and rejected snapshots */
+    /* The backup target. It lists the snapshots of failed backups, and the earlier clusters from which this cluster was restored. */
+    const struct offsite_target *target;
     const char *cluster;                 /* the uuid of the cluster whose snapshots count */
-    const char *path;                    /* offsite_path() */
-    const char *id;                      /* a snapshot's ID or its start; NULL or "": by time */
-    int64_t at_ms;                       /* the newest one that is not later; 0: the last made */
+    const char *path; /* the item's directory in the repository (offsite_path()) */
+    const char *id; /* a snapshot ID or a prefix of one; NULL or "": choose by time */
+    int64_t at_ms; /* choose the newest snapshot up to this time; 0: the one made last */
 };
 
-/* True when @a was made after @b, or at the same time. Both are of one item and one cluster. After
- * a clock was wrong, a backup has the tag "order", which then counts in place of its time. */
+/* True when @a was made after @b, or at the same time. Both must be backups of the same item by the same cluster. If a wrong clock has put the times out of order, a backup has the tag "order", which is compared instead of its time. */
 bool offsite_is_made_after(const struct restic_snapshot *a, const struct restic_snapshot *b);
 
-/* The snapshot among @snapshots that @choice means; borrowed. Only those count for which
- * offsite_snapshot_counts() holds. NULL with ERR_NOTFOUND and REASON_NO_SUCH_BACKUP if there is
- * none; the message names the oldest one if all are too new. */
+/* Return the snapshot among @snapshots that @choice describes, which is borrowed. Snapshots of unrelated clusters and of failed backups are ignored (offsite_snapshot_counts()). If none matches, return NULL and set @err to ERR_NOTFOUND with REASON_NO_SUCH_BACKUP. If all snapshots are too new, the message gives the time of the oldest. */
 const struct restic_snapshot *offsite_choose(const struct snapshot_selection *choice,
                                              const struct restic_snapshot *snapshots, size_t n,
                                              struct err *err);

@@ -22,31 +22,37 @@ struct web;
 /* A call that is being answered. */
 struct api_call {
     struct daemon *daemon;
-    void (*answer)(struct api_call *c, struct reply *reply); /* api.c: send it, and free @c */
-    struct server_call *server; /* where the reply goes; NULL: to @http, or to node @from */
+    /* Set by api.c: sends @reply and frees @c. */
+    void (*answer)(struct api_call *c, struct reply *reply);
+    /* The client call that gets the reply. If it is NULL, the reply goes to @http or to node @from. */
+    struct server_call *server;
     struct http_request *http;
+    /* Sends the reply to a call that came over HTTP. */
     void (*http_reply)(struct api_call *c, const struct reply *reply);
-    void (*http_end)(struct api_call *c);
-    const char *http_source; /* the address it came from */
-    int64_t from;            /* the node that forwarded it, 0: none */
-    int64_t id;
+    void (*http_end)(struct api_call *c); /* if set, it is called when the call ends */
+    const char *http_source; /* the address of the HTTP client */
+    int64_t from; /* the node that forwarded the call; 0: none */
+    int64_t id; /* the id from the request, which the reply repeats */
     bool has_request_id;
-    unsigned char request_id[16];
-    uint32_t number;  /* for logs (audit_log.h) */
-    int64_t begun_ms; /* … by clock_boot_ms() */
-    int64_t begin;    /* index of the state before the request's first try; 0: this is it */
-    const struct verb *verb;
+    unsigned char request_id[16]; /* stays the same when the client retries the request */
+    uint32_t number; /* identifies the call in the logs (audit_log.h) */
+    int64_t begun_ms; /* when the call arrived, by clock_boot_ms() */
+    /* The state's Raft index before the request's first try; 0 if this is the first try. */
+    int64_t begin;
+    const struct verb *verb; /* the API method */
     void *work;              /* the handler's state, until the call is answered */
-    struct caller caller;    /* who calls */
-    bool local;              /* over this machine's own socket */
-    bool parts;              /* the caller takes a long answer in parts */
-    bool brief;              /* … and wants only the fields of a list that its tables show */
-    bool counted;            /* it counts toward the limit on open calls of @from */
-    bool bulk;               /* its answer goes over the bulk connection to @from */
-    bool over;               /* it was aborted, so a later answer is dropped */
-    struct callers *watcher; /* callers.c: with the list it is in */
+    struct caller caller; /* the identity and role of the caller */
+    bool local; /* the call came over this machine's own socket */
+    bool parts; /* the caller accepts a long answer in several parts */
+    bool brief; /* the caller wants only the fields of a list that its tables show */
+    bool counted; /* the call counts toward the limit on open calls of node @from */
+    bool bulk; /* the answer goes to node @from over the connection for large transfers */
+    bool over; /* the call was aborted, so a later answer is dropped */
+    /* Set while the call is in the list of callers.c, linked by @next and @prev. */
+    struct callers *watcher;
     struct api_call *next, *prev;
-    struct web *web; /* web.c: with the list it is in */
+    /* Set while the call is in the list of web.c, linked by @web_next and @web_prev. */
+    struct web *web;
     struct api_call *web_next, *web_prev;
 };
 
@@ -56,11 +62,11 @@ void api_reply(struct api_call *c, const void *record);
 /* Answer with an error and free @c. */
 void api_fail(struct api_call *c, const struct err *err);
 
-/* As api_fail with err_set(). */
+/* Answer with the error @code and a printf-style message, and free @c. */
 void api_fail_with(struct api_call *c, int code, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* As api_fail_with, with a @reason (enum reason) and the name of the @object, which may be NULL. */
+/* Like api_fail_with(), but the error also has a @reason (enum reason) and the name of the @object, which may be NULL. */
 void api_fail_reason(struct api_call *c, int code, int reason, const char *object, const char *fmt,
                      ...) __attribute__((format(printf, 5, 6)));
 
@@ -71,7 +77,7 @@ struct object_name {
     char *service;
     int64_t slot;
 };
-/* Split @text into *@ret, which the caller releases. ERR_INVALID gives the expected form. */
+/* Split @text into *@ret, which the caller releases. Fails with ERR_INVALID and a message that shows the expected form. */
 int object_name_parse(const char *text, struct object_name *ret, struct err *err);
 /* Free the parts of @name, and zero it. */
 void object_name_release(struct object_name *name);

@@ -16,11 +16,11 @@ struct daemon;
 struct err;
 
 struct browse_config {
-    enum mdns_kind kind;
+    enum mdns_kind kind; /* which kind of daemon to search for */
     int64_t duration_ms;
-    /* An answer. The same one may come several times. It must not call browse_cancel(). */
+    /* Called for each answer, possibly several times for the same daemon. The callback must not call browse_cancel(). */
     void (*on_found)(void *arg, const struct mdns_service *service);
-    /* The time is over, or the daemon stops. The browse is gone by now. */
+    /* Called when the time is over or the daemon stops. The struct browse must no longer be used. */
     void (*on_end)(void *arg);
     void *arg;
 };
@@ -31,10 +31,10 @@ struct browse_config {
 int browse_start(struct daemon *d, const struct browse_config *config, struct browse **ret,
                  struct err *err);
 
-/* The name of the link that it asks on, or of the first one. Borrowed. */
+/* Return the name of the network interface that @b searches on, or of the first interface if there are several. The string is borrowed. */
 const char *browse_link(const struct browse *b);
 
-/* End without on_end. NULL is fine. */
+/* End the search and free @b, without calling on_end. @b may be NULL. */
 void browse_cancel(struct browse *b);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * mdns_message - the packets of discovery: DNS-SD (RFC 6763) over multicast DNS (RFC 6762).
+ * mdns_message - reads and writes the packets with which daemons find each other: DNS-SD (RFC 6763) over multicast DNS (RFC 6762).
  *
  *     _wherry._tcp.local                 PTR  wherry-ID._wherry._tcp.local
  *     wherry-ID._wherry._tcp.local       SRV  0 0 7400 wherry-ID.local
@@ -8,7 +8,7 @@
  *     wherry-ID.local                    A, AAAA
  *
  * A machine that waits to join uses _wherry-new._tcp, with "name", "version" and "arch" in its TXT
- * record. Nothing in a packet is secret, and nothing in it is proof. Pure; any thread.
+ * record. Nothing in a packet is secret, and nothing in it is authenticated. Pure; any thread.
  */
 #ifndef WHERRY_NODE_CLUSTER_DISCOVERY_MDNS_MESSAGE_H
 #define WHERRY_NODE_CLUSTER_DISCOVERY_MDNS_MESSAGE_H
@@ -19,8 +19,8 @@ struct buf;
 
 enum {
     MDNS_PACKET_MAX = 9000, /* RFC 6762, section 17 */
-    MDNS_WORD = 64,         /* a label or a value, with the terminating 0 */
-    MDNS_HINT_BYTES = 8,
+    MDNS_WORD = 64, /* the buffer size for a DNS label or TXT value, including the final 0 */
+    MDNS_HINT_BYTES = 8, /* a "hint" is this many leading bytes of the hash of a cluster's CA */
     MDNS_HINTS_MAX = 3,
 };
 
@@ -34,23 +34,22 @@ struct mdns_service {
     enum mdns_kind kind;
     char instance[MDNS_WORD]; /* "wherry-ID" */
     uint16_t port;
-    struct in6_addr four, six; /* as in base/net/netip.h; "::": none */
-    /* Of a node: the first bytes of the CA hashes in its cluster's join tokens. */
+    struct in6_addr four, six; /* the IPv4 and IPv6 addresses, as in base/net/netip.h; "::": none */
+    /* Only for MDNS_NODE: the first bytes of the CA hashes in the cluster's join tokens. */
     unsigned char hints[MDNS_HINTS_MAX][MDNS_HINT_BYTES];
     size_t hints_n;
-    /* Of a waiting machine. */
+    /* Only for MDNS_WAITING. */
     char name[MDNS_WORD], version[MDNS_WORD], arch[MDNS_WORD];
 };
 
 /* Append a query for all services of @kind to @out. */
 void mdns_write_query(enum mdns_kind kind, struct buf *out);
 
-/* Append the response of @own to the hostile @query to @out. With @legacy it is for a plain DNS
- * client (RFC 6762, section 6.7). False, and nothing is appended, if none is due. */
+/* Append to @out a response to the untrusted @query that announces @own. If @legacy is true, the response is for a plain DNS client (RFC 6762, section 6.7). Returns false, and appends nothing, if the query needs no response. */
 bool mdns_write_response(const struct mdns_service *own, const void *query, size_t len, bool legacy,
                          struct buf *out);
 
-/* Read up to @max complete services of @kind from a hostile response. Returns their number. */
+/* Read up to @max complete services of @kind from the untrusted response @packet into @ret. Returns how many were read. */
 size_t mdns_read_response(enum mdns_kind kind, const void *packet, size_t len,
                           struct mdns_service *ret, size_t max);
 

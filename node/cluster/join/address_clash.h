@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * address_clash - tells a mistaken --address from a node behind another router.
+ * address_clash - refuses a joining machine whose --address belongs to another node, unless the two may be behind different NAT routers.
  *
- * Two homes may both have a node at 192.168.1.10, so the state accepts that. Only the node that is
- * asked to admit a machine sees where it connects from. Loop thread.
+ * Two sites may both have a node at 192.168.1.10, so the cluster state allows duplicate addresses. The check runs on the node that receives the join request, because only that node sees where the machine connects from. Loop thread.
  */
 #ifndef WHERRY_NODE_CLUSTER_JOIN_ADDRESS_CLASH_H
 #define WHERRY_NODE_CLUSTER_JOIN_ADDRESS_CLASH_H
@@ -12,7 +11,7 @@ struct daemon;
 struct err;
 struct node;
 
-/* ERR_EXISTS if a node that is up has the address of @joiner, and no NAT can lie between the two.
+/* Fail with ERR_EXISTS if a node that is up has the address of @joiner, and no NAT can lie between the two.
  * @source is the IP address that @joiner connects from. */
 int address_clash_check(struct daemon *d, const struct node *joiner, const char *source,
                         struct err *err);

@@ -8,12 +8,12 @@
 #include <stdbool.h>
 
 struct join_parts {
-    struct repair *repair; /* set while this node waits for a new Raft log */
+    struct repair *repair; /* set while this node waits for a new Raft log to replace its own */
     const char *awaited;   /* the status text while the machine has no address yet */
     bool joining;          /* a join request was sent to a node of the cluster */
     bool log_damaged;      /* the Raft log was found damaged at the start, and left as it is */
     bool again;            /* this process restarts itself after it has stopped */
-    bool left;             /* after the stop: this machine left its cluster */
+    bool left; /* this machine has left its cluster; read after the daemon has stopped */
 };
 
 #endif

@@ -2,7 +2,7 @@
 /*
  * join_nearby - sends a join request to a node that multicast DNS finds on this machine's link.
  *
- * Answers that name the token's CA are tried in turn. The request, which has the token, is sent
+ * The nodes that announce the CA of the join token are tried in turn. The request, which has the token, is sent
  * only after TLS has shown that the CA certified the node, so a false answer costs only time.
  * Loop thread.
  */

@@ -4,9 +4,7 @@
  * DATA/spare.
  *
  * Space that is freed goes to whoever asks first, and that is usually the task that has filled the
- * disk. So it is handed out a step at a time, and the Raft log gets its steps inside the very call
- * that has failed for lack of them. libraft has no hook there, and does not survive the failure, so
- * this file defines the binary's posix_fallocate(). space.h decides about everything else.
+ * disk. So the reserve is freed in small steps, and space for the Raft log is freed inside the allocation call that has just failed with ENOSPC, which is then retried. libraft has no hook for this, and does not survive the failure, so this module overrides posix_fallocate() for the whole binary. space.h decides when the reserve is filled or freed for any other purpose.
  *
  * There is one reserve in a process. Blocking; any thread, after reserve_open().
  */
@@ -17,15 +15,15 @@
 #include <stdint.h>
 
 enum {
-    RESERVE_BYTES = 16 << 20,    /* of DATA/reserve, which is used before DATA/spare */
-    RESERVE_LOG_BYTES = 8 << 20, /* the last of both files, which only the log gets */
-    RESERVE_STEP_BYTES = 1 << 20,
+    RESERVE_BYTES = 16 << 20, /* the size of DATA/reserve, which is freed before DATA/spare */
+    RESERVE_LOG_BYTES = 8 << 20, /* this much of the two files is freed only for the Raft log */
+    RESERVE_STEP_BYTES = 1 << 20, /* how much is freed at a time */
 };
 
-/* Use the files in @data_dir. Call this before the process has a log. */
+/* Use the files in @data_dir. Call this before the process opens the Raft log. */
 void reserve_open(const char *data_dir);
 
-/* Return how much the two files hold. */
+/* Return the total size of the two files. */
 int64_t reserve_bytes(void);
 
 /* Grow DATA/reserve to RESERVE_BYTES, or as far as the disk allows. */
@@ -34,10 +32,10 @@ void reserve_fill(void);
 /* Grow DATA/spare to @bytes. A failure is only logged. */
 void reserve_fill_spare(int64_t bytes);
 
-/* Free one step for small writes, and return true, unless that would leave the log too little. */
+/* Free RESERVE_STEP_BYTES so that small writes can succeed, and return true. Returns false, and frees nothing, if less than RESERVE_LOG_BYTES would remain. */
 bool reserve_release_step(void);
 
-/* Free DATA/spare, except for what the log must keep. Returns false if nothing was freed. */
+/* Free DATA/spare, except for the part that must stay reserved for the Raft log. Returns false if nothing was freed. */
 bool reserve_release_spare(void);
 
 #endif

@@ -3,8 +3,7 @@
  * leader_placement - moves the leadership to a node with low latency to the majority, as
  * leader_latency.h decides.
  *
- * Followers report their distance in their heartbeats. Releases before 0.10.0 do not, so nobody
- * hands over to them for this reason. Loop thread.
+ * Followers report their "distance", which is their round-trip time to a majority, in their heartbeats. Nodes with a release before 0.10.0 do not report it, so this module never hands the leadership to them. Loop thread.
  */
 #ifndef WHERRY_NODE_CLUSTER_MEMBER_LEADER_PLACEMENT_H
 #define WHERRY_NODE_CLUSTER_MEMBER_LEADER_PLACEMENT_H
@@ -15,11 +14,10 @@
 struct daemon;
 struct nearness;
 
-/* This node's distance, or -1 if it should not be given the leadership. */
+/* Return the distance that this node reports, or -1 if this node should not be given the leadership. */
 int64_t leader_placement_offer_ms(struct daemon *d);
 
-/* Hand over if it is time. Call it about every second. Returns true if we lead and some link is
- * slow: then a different choice of voters may have become better. */
+/* Transfer the leadership if nearness_judge() picks another voter. Call this about every second. Returns true if this node leads and its link to some node is slow, in which case the caller should reconsider which nodes are voters. */
 bool leader_placement_step(struct daemon *d, struct nearness *nearness, int64_t now_ms);
 
 #endif

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * distance - whether another node is at our site, or behind a slow link that should carry little
+ * distance - decides whether another node is at the same site as this node, or behind a slow link that should carry little
  * traffic.
  *
- * The label "site" decides if both nodes have it, and otherwise the round trip. Pure.
+ * If both nodes have the label "site", the labels decide. Otherwise the round-trip time decides. Pure.
  */
 #ifndef WHERRY_NODE_CLUSTER_PEERS_DISTANCE_H
 #define WHERRY_NODE_CLUSTER_PEERS_DISTANCE_H
@@ -13,16 +13,17 @@
 struct node;
 
 enum {
-    DISTANCE_FAR_RTT_MS = 5, /* more than on a LAN, even over Wi-Fi */
+    /* A round trip this long means far; a LAN is faster, even over Wi-Fi. */
+    DISTANCE_FAR_RTT_MS = 5,
 };
 
 enum distance {
-    DISTANCE_LAN,       /* near, by the round trip */
-    DISTANCE_SAME_SITE, /* near, by the labels */
+    DISTANCE_LAN, /* near, because the round trip is short */
+    DISTANCE_SAME_SITE, /* near, because the "site" labels are equal */
     DISTANCE_FAR,
 };
 
-/* How far @other is from @self. @rtt_ms is 0 if it is not known. */
+/* Return how far @other is from @self. @rtt_ms is the round-trip time between them, or 0 if it is not known. */
 enum distance distance_between(const struct node *self, const struct node *other, int64_t rtt_ms);
 
 #endif

@@ -3,7 +3,7 @@
  * node_display_name - formats the name of a node for logs and messages.
  *
  * Ids are given out in the order of joining and written "n3", which may be the name of another
- * node. So an id never stands alone where a name could. Loop thread.
+ * node. So an id is never printed by itself where it could be mistaken for a name. Loop thread.
  *
  *     log_info("raft", "%s leads", node_label(d, id).text);
  */
@@ -18,7 +18,7 @@ struct who {
     char text[96];
 };
 
-/* "alpha (id n3)"; "n3" when that is its name too; "id n3" when the state here does not have it. */
+/* Return the text for node @id, such as "alpha (id n3)". The text is "n3" if the node's name is also "n3", and "id n3" if this node's copy of the state does not know the node. */
 struct who node_label(const struct daemon *d, int64_t id);
 
 #endif

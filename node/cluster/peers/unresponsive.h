@@ -15,45 +15,44 @@
 
 enum {
     SILENCE_MS = 4000,       /* how long a node that was called may stay silent */
-    SILENCE_ASK_MS = 1500,   /* of silence before it is pinged */
-    SILENCE_AGAIN_MS = 1000, /* the limit for a node that was silent last time */
+    SILENCE_ASK_MS = 1500, /* how long a node may stay silent before it is pinged */
+    SILENCE_AGAIN_MS = 1000, /* replaces SILENCE_MS for a node that timed out last time */
 };
 
 struct unresponsive {
     struct silent_member {
         int64_t id;
-        int64_t since_ms; /* when it was called, or last heard */
-        int64_t asked_ms; /* when it was last pinged */
-        size_t calls;     /* that wait for it */
-        bool silent;      /* it was given up, and not heard since */
+        int64_t since_ms; /* when the node was called or last heard from */
+        int64_t asked_ms; /* when the node was last pinged */
+        size_t calls; /* the number of calls that wait for the node */
+        bool silent; /* the node timed out, and has not been heard from since */
     } * members;
     size_t n;
 };
 
 enum silence_verdict {
-    SILENCE_FINE,
-    SILENCE_ASK, /* ping it now */
-    SILENCE_LONG,
+    SILENCE_FINE, /* keep waiting */
+    SILENCE_ASK, /* ping the node now */
+    SILENCE_LONG, /* the node has been silent for too long, so give up the call */
 };
 
-/* A call went to node @id. */
+/* Record that a call was sent to node @id. */
 void unresponsive_begin(struct unresponsive *s, int64_t id, int64_t now_ms);
 
-/* A call to it is over, however it ended. */
+/* Record that a call to node @id has ended, whether or not it succeeded. */
 void unresponsive_end(struct unresponsive *s, int64_t id);
 
-/* Something came from it. */
+/* Record that a message has arrived from node @id. */
 void unresponsive_heard(struct unresponsive *s, int64_t id, int64_t now_ms);
 
-/* Decide what to do about node @id, for which a call is waiting. Its link may delay answers by
- * @slack_ms. */
+/* Decide what to do about node @id, for which a call is waiting. @slack_ms is extra time to allow for a slow link to the node. */
 enum silence_verdict unresponsive_poll(struct unresponsive *s, int64_t id, int64_t now_ms,
                                        int64_t slack_ms);
 
 /* Do not count @ms as silence, because our own loop was stalled for that long. */
 void unresponsive_skip(struct unresponsive *s, int64_t ms);
 
-/* Free what it holds. */
+/* Free what @s holds, and zero it. */
 void unresponsive_release(struct unresponsive *s);
 
 #endif
