@@ -2,15 +2,13 @@
 /*
  * data_loss_guard - keep containers from starting on a volume or host path that has lost its data.
  *
- * A key names the storage: a volume's name, or an absolute path. For each key this node records
- * which directory it was and whether it has held data (data_loss_record.h). Nothing is written to
+ * A key names the storage: a volume's name, or an absolute path. For each key this node records the identity of its directory, and whether that has held data (data_loss_record.h). Nothing is written to
  * the directory itself. Once it has held data, a container may start on
  *
  *     the same directory, even if it was emptied;
  *     another directory that contains data, such as a copy;
  *
- * but not on a missing one, another empty one, or the one that its disk normally covers. No volume
- * may be used while the disk for all of them is missing (volumes_disk.h). The old data that a move
+ * but not on a missing one, another empty one, or the bare mount point of its unmounted disk. No volume may be used while the disk that holds all volumes is missing (volumes_disk.h). The old data that a move
  * left behind may not be used either, if the cluster was restored from a backup that predates the
  * move.
  *
@@ -26,12 +24,12 @@
 /* A key, and what the caller knows about it. */
 struct storage_use {
     char *key;
-    /* These two count only while this node has no record of the key. */
-    bool marked;      /* the cluster's state says that it has held data */
+    /* @marked and @existed count only while this node has no record of the key. */
+    bool marked;      /* the cluster's state says that the storage has held data */
     bool existed;     /* a container ran on it under a release that kept no records */
-    bool settle;      /* a task waits for it: a copy must have stopped changing */
-    bool temporary;   /* a reboot may delete it */
-    char cluster[33]; /* the ID of the cluster that takes it for the current data, or "" */
+    bool settle;      /* refuse a copy of the data whose files are still changing */
+    bool temporary;   /* a reboot may delete the storage */
+    char cluster[33]; /* the ID of the cluster that wants to use the data, or "" */
 };
 
 /* True when @record says that there should be data. */
@@ -40,8 +38,7 @@ bool storage_identity_has_held(const struct runtime *rt, const struct identity_r
 /* The path of @key. The caller frees it. */
 char *storage_identity_path(const struct runtime *rt, const char *key);
 
-/* 0 when a container may start on it. Otherwise ERR_UNAVAILABLE with REASON_STORAGE_MISSING and a
- * message that names the path and the way out, or the error of looking at it. The code is
+/* Return 0 if a container may start on the storage of @use. Otherwise fail with ERR_UNAVAILABLE, REASON_STORAGE_MISSING and a message that names the path and the remedy, or with the error from accessing the path. The code is
  * ERR_CONFLICT if the data is there, but was moved to another node. */
 int storage_identity_check(const struct runtime *rt, const struct storage_use *use,
                            struct err *err);
@@ -49,32 +46,31 @@ int storage_identity_check(const struct runtime *rt, const struct storage_use *u
 /* True when storage_identity_check() fails for REASON_STORAGE_MISSING. */
 bool storage_identity_is_lost(const struct runtime *rt, const struct storage_use *use);
 
-/* A container starts on it, after the check has passed: record what is there. A failure is only
+/* Record the current state of the storage of @use. Call this when a container starts on it, after the check has passed. A failure is only
  * logged, since a full disk must not keep containers from starting. */
 void storage_identity_note(const struct runtime *rt, const struct storage_use *use);
 
-/* Record it if it has got its first data, or has no record yet. A record of data is never changed.
- * While it is empty, @inotify_fd (or -1) gets an event when that may have changed. */
+/* Record the storage of @use if it has received its first data, or has no record yet. A record that says it has held data is never changed. If the directory is empty, @inotify_fd (unless it is -1) gets an event when something is created in it. */
 void storage_identity_survey(const struct runtime *rt, const struct storage_use *use,
                              int inotify_fd);
 
-/* The cluster's state says that it has held data: record that, unless there is a record. */
+/* Record that the storage @key has held data, unless it has a record already. Call this when the cluster's state says that it has. */
 void storage_identity_expect(const struct runtime *rt, const char *key);
 
-/* Record that the cluster of @use has copied the last changes to @node. The record holds until the
+/* Record that the cluster of @use has moved the storage's data, with its last changes, to @node. The record holds until the
  * storage is used or accepted here, or until a call with a NULL @node. A failure is only logged,
  * since a full disk must not keep a volume from leaving. */
 void storage_identity_set_moved(const struct runtime *rt, const struct storage_use *use,
                                 const char *node);
 
-/* The user chose what is there now, even if that is nothing. */
+/* Accept the current content of the storage @key as its data, even if it is empty or missing, so that the check passes again. */
 int storage_identity_accept(const struct runtime *rt, const char *key, struct err *err);
 
-/* While @restoring is set, the check fails. That lasts through a crash. */
+/* Record whether a restore of the storage @key is in progress. While @restoring is set, storage_identity_check() fails, even after a crash. */
 int storage_identity_set_restoring(const struct runtime *rt, const char *key, bool restoring,
                                    struct err *err);
 
-/* It was removed on purpose: new storage of that name starts empty. @marked as above. */
+/* Record that the storage @key was removed on purpose, so that new storage of that name may start empty. @marked is as in struct storage_use. */
 int storage_identity_forget(const struct runtime *rt, const char *key, bool marked,
                             struct err *err);
 

@@ -2,7 +2,7 @@
 /*
  * data_loss_record - what this node remembers about a volume or a host path (data_loss_guard.h).
  *
- * One file for each, in DATA_DIR/storage. That is outside DATA_DIR/volumes, which may itself be the
+ * Each record is one file in DATA_DIR/storage. That is outside DATA_DIR/volumes, which may itself be the
  * disk that is missing. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_DATA_LOSS_RECORD_H
@@ -14,38 +14,38 @@ struct runtime;
 
 struct identity_record {
     char *key; /* a volume's name, or an absolute path */
-    bool held; /* it has held data */
+    bool held; /* the storage has held data */
     bool is_file;
     struct directory_id id;
     int64_t mount_depth; /* as in struct directory_probe */
-    int64_t since_ms;    /* when @id was first seen there */
+    int64_t since_ms;    /* when @id was first seen at the path */
     char *boot_id;       /* if set, a reboot is expected to lose the data */
     bool restoring;      /* a restore has begun and not ended */
-    bool removed;        /* kept only until the cluster's state has forgotten it too */
-    char *moved_to;      /* the node that got its last changes, if nothing has used it here since */
-    char *moved_by;      /* the ID of the cluster that moved it */
+    bool removed;        /* removed on purpose; the record stays until the cluster knows */
+    char *moved_to;      /* the node that the data moved to; cleared when it is used here again */
+    char *moved_by;      /* the ID of the cluster that moved the data */
 } RECORD(identity_record);
 
 /* The directory of the records. The caller frees it. */
 char *identity_record_dir(const struct runtime *rt);
 
-/* Read the record of @key. False, with @ret untouched, when it is missing or corrupt. */
+/* Read the record of @key. Returns false, and leaves @ret untouched, if the record is missing or corrupt. */
 bool identity_record_load(const struct runtime *rt, const char *key, struct identity_record *ret);
 
 /* Write @record durably. */
 int identity_record_save(const struct runtime *rt, const struct identity_record *record,
                          struct err *err);
 
-/* As identity_record_load(), from the file @path. */
+/* Read a record from the file @path. Returns false if the file is missing or corrupt. */
 bool identity_record_read(const char *path, struct identity_record *ret);
 
-/* As identity_record_save(), to the file with the absolute @path. */
+/* Write @record durably to the file @path, which must be absolute. */
 int identity_record_write(const char *path, const struct identity_record *record, struct err *err);
 
 /* Delete the record of @key, if there is one. */
 void identity_record_delete(const struct runtime *rt, const char *key);
 
-/* All readable records. Free them with record_free_list(). */
+/* List all readable records. Free them with record_free_list(). */
 void identity_record_list(const struct runtime *rt, struct identity_record **ret, size_t *ret_n);
 
 #endif

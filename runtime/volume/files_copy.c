@@ -110,7 +110,7 @@ int files_copy_take(struct runtime *rt, const struct files_copy *copy, char **re
 {
     if (!fileset_is_digest(copy->digest))
         return err_set(err, ERR_INVALID,
-                       "its files were not uploaded to the cluster; deploy again");
+                       "the project's files were not uploaded to the cluster; deploy again");
     cleanup_free char *key = key_of(copy->stack, copy->source);
     cleanup_free char *dir = copy->writable ? find_inherited(rt, copy, key) : NULL;
     if (!dir)

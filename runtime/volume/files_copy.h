@@ -4,15 +4,13 @@
  * mount.
  *
  *     DATA_DIR/files/KEY.VERSION/data/       the files
- *                                stamp       files_sync.h
+ *                                stamp       which file set it has (files_sync.h)
  *                                users/ID    one for each container that mounts the copy
  *                                writable    some container may have written to it
  *                                written/SET a program was seen to change this version
  *
- * KEY stands for the stack and the path in its Compose file. Containers share the copy of a set, so
- * VERSION is its digest; a container whose files change while it runs has its own, named by its id.
- * A copy is deleted with its last user, unless a program wrote to it: then the next container that
- * may write to that version gets it. Blocking; any thread.
+ * KEY stands for the stack and the path in its Compose file. Containers normally share one copy of a file set, and VERSION is the set's digest. A container whose files are updated while it runs has a private copy, and VERSION is the container's id.
+ * A copy is deleted with its last user, unless a program wrote to it: then the copy is kept for the next container that mounts that version writable. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_FILES_COPY_H
 #define WHERRY_RUNTIME_VOLUME_FILES_COPY_H
@@ -21,33 +19,32 @@
 
 struct files_copy {
     const char *stack;
-    const char *source; /* "./html" */
+    const char *source; /* the path in the Compose file, such as "./html" */
     const char *digest;
     const char *user; /* the container's id */
     bool own;         /* not shared with other containers */
     bool writable;
-    int64_t modified_ms;        /* the time that its files get, in whole seconds; 0: any */
+    int64_t modified_ms;        /* the mtime to give its files, cut to whole seconds; 0: any */
     image_progress_cb progress; /* may be NULL */
     void *arg;
 };
 
-/* Make the copy or bring it up to date, and note its user. The caller frees *@ret_folder. */
+/* Create or update the copy that @copy describes, and record that container @copy->user uses it. *@ret_folder is the directory to mount; the caller frees it. */
 int files_copy_take(struct runtime *rt, const struct files_copy *copy, char **ret_folder,
                     struct err *err);
 
-/* Record @digests as the file sets that container @user has. True if that is a change. */
+/* Record @digests as the file sets that container @user has. Returns true if they differ from the digests that were recorded before. */
 bool files_copy_note(struct runtime *rt, const char *user, const char *digests);
 
 /* Container @user is gone: delete the copies that nobody needs any more, large ones in the
  * background. */
 void files_copy_release(struct runtime *rt, const char *user);
 
-/* The folder of a copy of the set @digest in which a program changed a file, or NULL. The caller
- * frees it. */
+/* Return the folder of a copy of the set @digest in which a program changed a file, or NULL. The caller frees the result. */
 char *files_copy_written(struct runtime *rt, const char *stack, const char *source,
                          const char *digest);
 
-/* As files_copy_written(), but also a copy whose file was changed back since. */
+/* Like files_copy_written(), but this also finds a copy in which the change has since been undone. */
 char *files_copy_changed(struct runtime *rt, const struct files_copy *copy);
 
 /* Note, durably, that the copy of @digest in @folder (from files_copy_take()) has changes. */
@@ -59,11 +56,11 @@ enum {
 
 struct files_copy_check {
     int inotify_fd; /* in: gets a one-shot watch on each file, unless it is negative */
-    bool exists;
-    bool written;
-    bool watched; /* the next write will be an event */
-    int watches[FILES_COPY_WATCHES];
-    size_t watches_n; /* may be more than were kept */
+    bool exists; /* this node has a copy */
+    bool written; /* a program has changed a copy */
+    bool watched; /* the next write will cause an inotify event */
+    int watches[FILES_COPY_WATCHES]; /* the first watch descriptors */
+    size_t watches_n; /* counts all watches, so it may exceed the array */
 };
 
 /* Find out whether a program has changed a copy of @copy's stack, source and digest. If so, that is

@@ -11,17 +11,17 @@
 
 #include "base/record/record.h"
 
-#define VOLUME_REPLACED ".replaced-" /* and a number */
-#define VOLUME_OLD      ".old-"      /* likewise, of a volume with two copies */
+#define VOLUME_REPLACED ".replaced-" /* a name suffix, followed by a number */
+#define VOLUME_OLD      ".old-"      /* the suffix for old data of a replicated volume */
 
 struct runtime;
 
 struct old_note {
-    char *volume; /* whose data it was */
+    char *volume; /* the volume that the data came from */
     char *reason; /* for people: "replaced by backup 1f2e3d4c" */
     int64_t since_ms;
-    bool was_copied; /* it was copied to or from another node, not replaced */
-    /* If set, only this path of the volume was kept, under its last component. */
+    bool was_copied; /* the data was copied to or from another node, not replaced */
+    /* If set, only this path of the volume was kept, and it is stored under its base name. */
     char *entry;
 } RECORD(old_note);
 
@@ -29,19 +29,18 @@ struct old_note {
 char *old_data_name(const struct runtime *rt, const char *volume);
 
 /* Note durably that the volume @name is about to get the data of @volume, for this @reason. If the
- * two names are equal, it has been copied to or from another node. */
+ * two names are equal, the note says that the volume was copied to or from another node. */
 int old_data_note(const struct runtime *rt, const char *name, const char *volume,
                   const char *reason, struct err *err);
 
-/* As old_data_note(), if @name gets only the relative path @entry of @volume. "" stands for all. */
+/* Like old_data_note(), but @name gets only the relative path @entry of @volume. An empty @entry means the whole volume. */
 int old_data_note_entry(const struct runtime *rt, const char *name, const char *volume,
                         const char *entry, const char *reason, struct err *err);
 
-/* If @name has one of the forms in which any release keeps old data, return the length of the name
- * that it was made from. Otherwise return 0. Pure. */
+/* If @name has the form VOLUME.replaced-N or VOLUME.old-N, return the length of VOLUME. Otherwise return 0. Pure. */
 size_t old_data_stem(const char *name);
 
-/* Fill @ret for the volume @name. Without a note, it says what the name and the directory tell. */
+/* Read the note of the volume @name into @ret. If there is no note, @ret is derived from @name and the directory's ctime. */
 void old_data_read(const struct runtime *rt, const char *name, struct old_note *ret);
 
 /* Delete the note of the volume @name, if it has one. */

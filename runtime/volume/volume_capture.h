@@ -3,7 +3,7 @@
  * volume_capture - temporary copies of volumes, which an off-site backup then uploads.
  *
  * They are in DATA_DIR/volumes/.offsite, so that they can share blocks with the volumes, and no
- * command about volumes or snapshots sees them. They are not synced. Blocking; any thread.
+ * command about volumes or snapshots sees them. The copies are not flushed to disk. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_VOLUME_CAPTURE_H
 #define WHERRY_RUNTIME_VOLUME_VOLUME_CAPTURE_H
@@ -17,33 +17,31 @@ struct err;
 struct file_stamps;
 struct runtime;
 
-/* The directory for such copies, which may not exist yet. The caller frees it. Does not block. */
+/* Return the directory for the temporary copies, which may not exist yet. The caller frees it. Does not block. */
 char *volume_capture_dir(const struct runtime *rt);
 
 /* True when files in the directory @from can be reflinked into the directory @to. */
 bool volume_capture_can_reflink(const char *from, const char *to);
 
-/* The bytes that a copy of the directory @path needs; INT64_MAX if that is not known. */
+/* Return how many bytes a copy of the directory @path needs, or INT64_MAX if that is not known. */
 int64_t volume_capture_measure(const char *path);
 
-/* The bytes that may be written to the directory @dir. That leaves the services a share of the
- * disk, and @reserve_bytes on top of it. Negative when even less is free. */
+/* Return how many bytes may be written to the directory @dir, so that a share of the disk stays free for the services, plus @reserve_bytes. The result is negative if less than that is free already. */
 int64_t volume_capture_room(const char *dir, int64_t reserve_bytes);
 
 struct volume_capture {
-    const char *volume;    /* its name */
+    const char *volume;    /* the volume's name */
     const char *from;      /* the directory with its content */
     const char *to;        /* must not exist */
     int64_t reserve_bytes; /* as for volume_capture_room() */
     const atomic_bool *cancel;
-    struct file_stamps *ret_stamps; /* gets those of @from as it was copied; may be NULL */
+    struct file_stamps *ret_stamps; /* gets the stamps of the copied files; may be NULL */
 };
 
-/* Fail if @capture is canceled, or if it @writes although the disk has no more room for it. */
+/* Fail if @capture is canceled, or if @writes is set and the disk has no more room for the copy. */
 int volume_capture_check(const struct volume_capture *capture, bool writes, struct err *err);
 
-/* Call @copy while the containers that can write to @captures are frozen, which they are for
- * *@ret_frozen_ms. Returns its result, or the error of freezing them. */
+/* Freeze the containers that can write to the volumes of @captures, call @copy, and thaw them. *@ret_frozen_ms is how long they were frozen. Returns the result of @copy, or the error from freezing. */
 int volume_capture_while_frozen(struct runtime *rt, const struct volume_capture *captures, size_t n,
                                 int (*copy)(void *arg, struct err *err), void *arg,
                                 int64_t *ret_frozen_ms, struct err *err);
@@ -51,8 +49,7 @@ int volume_capture_while_frozen(struct runtime *rt, const struct volume_capture 
 /* Copy one volume that nothing writes to. */
 int volume_capture_copy(const struct volume_capture *capture, struct err *err);
 
-/* Reflink @captures as of one moment. Most files are done ahead; for the rest, the containers that
- * can write to them are frozen, for *@ret_frozen_ms. */
+/* Copy the volumes of @captures with reflinks, so that all copies show the same moment. Most files are copied while the containers run. For the rest, the containers that can write to the volumes are frozen. *@ret_frozen_ms is how long they were frozen. */
 int volume_capture_frozen(struct runtime *rt, const struct volume_capture *captures, size_t n,
                           int64_t *ret_frozen_ms, struct err *err);
 

@@ -16,7 +16,7 @@ struct err;
 struct runtime;
 
 /* Return 0 if volumes may be created and used, and record the disk. Otherwise fail with
- * ERR_UNAVAILABLE and REASON_STORAGE_MISSING, and a message that names the way out. */
+ * ERR_UNAVAILABLE and REASON_STORAGE_MISSING, and a message that names the remedy. */
 int volumes_disk_check(const struct runtime *rt, struct err *err);
 
 /* Return true if @path is the directory of the volumes. */

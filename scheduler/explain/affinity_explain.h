@@ -8,10 +8,10 @@
 #include "scheduler/placement/affinity.h"
 #include "scheduler/planner.h"
 
-/* Append why @tenant is refused by @node: "does not have /mnt/media". */
+/* Append to @out why the service of @tenant (colocation.h) cannot run on @node, such as "does not have /mnt/media". */
 void affinity_explain_node(struct tenant *tenant, const struct node *node, struct buf *out);
 
-/* Add advice to each waiting slot of the plan, or name the path report that it waits for. Call this
+/* Add advice for the user to each replica that the plan could not place because of those rules. If the replica only waits for a node to check a host path, name the node and the path instead. Call this
  * when the plan is complete. */
 void affinity_explain_unplaced(struct planner *planner);
 

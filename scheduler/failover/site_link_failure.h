@@ -3,15 +3,14 @@
  * site_link_failure - delay failover when the link to a site may have failed, and not the site's
  * nodes.
  *
- * The tasks of a site that is cut off keep serving there. Once the cluster has replaced one, it is
- * stopped when the site returns. So replacements are held back where they would not help:
+ * A site is a group of nodes at one location. The tasks of a site that is cut off keep serving there. If the cluster has replaced such a task, the task is stopped when the site returns. So replacements are held back where they would not help:
  *
  * - Nodes behind one link go down, and come back, some seconds apart. Meanwhile a task must not be
  *   moved from one of them to another.
  * - A service that prefers its own site keeps its tasks at a site that is down as a whole, as long
  *   as it has a healthy task elsewhere.
  *
- * And a far node that came back gets no tasks from rebalancing until its link has held for a while.
+ * Also, a node behind a slow link that came back gets no tasks from rebalancing until it has been up for SITE_CUT_STEADY_MS.
  */
 #ifndef WHERRY_SCHEDULER_FAILOVER_SITE_LINK_FAILURE_H
 #define WHERRY_SCHEDULER_FAILOVER_SITE_LINK_FAILURE_H
@@ -19,8 +18,8 @@
 #include "scheduler/planner.h"
 
 enum {
-    SITE_CUT_DOWN_MS = 3000, /* for the other nodes behind a link to be found down too */
-    SITE_CUT_UP_MS = 15000,  /* for them to reconnect */
+    SITE_CUT_DOWN_MS = 3000, /* time for the other nodes behind a link to be found down too */
+    SITE_CUT_UP_MS = 15000,  /* time for the other nodes behind a link to reconnect */
     SITE_CUT_STEADY_MS = 5 * 60 * 1000,
 };
 

@@ -16,8 +16,7 @@
  *     7. those that these services could run on
  *
  * If rule 1 or 3 leaves no node, the task waits. Any other rule is skipped if it would leave no
- * node, or if the replicas could not all run on the nodes that it keeps. No rule stops a task, and
- * rules 2 and 5 to 7 never refuse a node that the service already runs on: only new tasks are
+ * node, or if the replicas could not all run on the nodes that it keeps. No rule stops a task, and rules 2 and 5 to 7 never refuse a node that the service already runs on: only new tasks are
  * affected.
  */
 #ifndef WHERRY_SCHEDULER_PLACEMENT_AFFINITY_H
@@ -26,33 +25,33 @@
 #include "scheduler/placement/colocation.h"
 
 enum {
-    PATH_REPORT_WAIT_MS = 10000, /* a changed service waits so long for all nodes to report */
+    PATH_REPORT_WAIT_MS = 10000, /* how long a changed service waits for nodes to check its paths */
 };
 
 /* Why a node is refused. Strings are borrowed from the view and its tenants. */
 struct verdict {
     enum refusal refusal; /* REFUSED_MAX: the node is not refused */
     const char *path;
-    bool devices;               /* REFUSED_PATH: it lacks a requested device (device_fit.h) */
+    bool devices;               /* REFUSED_PATH: the node lacks a requested device (device_fit.h) */
     enum path_state state;      /* REFUSED_PATH: what the node has there */
     const char *data_node;      /* REFUSED_PATH_DATA: a node that has the data */
-    bool is_home;               /* ... and is the path's home */
-    const struct service *peer; /* REFUSED_TOGETHER */
+    bool is_home;               /* REFUSED_PATH_DATA: @data_node is the path's home */
+    const struct service *peer; /* REFUSED_TOGETHER: the service that it must stay with */
 };
 
-/* The verdict on each node of the view, by all rules. Valid until the next placement. */
+/* Apply all rules to @tenant, and return one verdict for each node of the view. The array is valid until the next task is placed. */
 struct verdict *affinity_verdicts(struct tenant *tenant);
 
-/* The same by rules 1 to 4, which do not look at other services' tasks. */
+/* Like affinity_verdicts(), but apply only rules 1 to 4, which do not look at other services' tasks. */
 const struct verdict *affinity_own_verdicts(struct tenant *tenant);
 
-/* The plan has placed a task of @tenant on node @node_id. */
+/* Record that the plan has placed a task of @tenant on node @node_id. */
 void affinity_on_placed(struct tenant *tenant, int64_t node_id);
 
 /* Return true if @tenant has to stay on the node that has its data at @use, one of its paths. */
 bool affinity_stays_with(const struct tenant *tenant, const struct path_use *use);
 
-/* True when @tenant writes to a path that gives it a home. */
+/* True when @tenant writes to a host path that ties it to the node with the data. */
 bool affinity_writes_locally(const struct tenant *tenant);
 
 /* True when the running tasks of @service must not be moved for balance. */
@@ -60,7 +59,7 @@ bool affinity_keeps_in_place(const struct lookup *lookup, const struct service *
 
 /* A path that has yet to be reported by a node before @tenant can be placed. */
 struct awaited_report {
-    const char *path; /* NULL: there is none */
+    const char *path; /* NULL: no report is awaited */
     const char *node;
     int64_t until_ms;
 };

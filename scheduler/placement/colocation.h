@@ -14,7 +14,7 @@
 
 enum tie_kind {
     TIE_NONE,
-    /* Other code enforces these two ties. The service that is placed first picks the node for
+    /* The next two ties are enforced elsewhere in the scheduler. The service that is placed first picks the node for
      * both. */
     TIE_NEW_VOLUME, /* a named volume that has no home yet */
     TIE_NETWORK_OF, /* one joins the other's network namespace */
@@ -22,7 +22,7 @@ enum tie_kind {
     TIE_HOST_PATH,    /* overlapping local paths, at least one of them writable */
     TIE_PROJECT_FILE, /* a file of their project that at least one of them may write to */
     TIE_TMPFS,        /* a tmpfs volume */
-    TIE_HOST_NETWORK, /* in one stack; one of them may only reach it, by host-gateway */
+    TIE_HOST_NETWORK, /* in one stack, one is on the host's network and the other uses it */
 };
 
 struct tie {
@@ -37,19 +37,20 @@ struct tenant {
     const struct lookup *lookup;
     const struct service_tasks *tasks;
     const struct service *service;
-    struct path_uses uses; /* none while nodes do not report their paths */
-    struct datasets data;  /* of its mounts, as its first replica has them */
-    bool may_be_tied;
-    bool follows;          /* it has a tie of the second sort; valid once @group is */
-    struct tenant **group; /* all that it is tied to, directly or not, and itself */
+    struct path_uses uses; /* its host paths; empty while nodes do not report paths */
+    struct datasets data;  /* the stored data that its first replica mounts */
+    bool may_be_tied; /* it has a mount or setting that could cause a tie */
+    bool follows;          /* it has a tie of TIE_HOST_PATH or later; set with @group */
+    struct tenant **group; /* itself and all tenants that it is tied to, directly or not */
     size_t group_n;
     int64_t *planned;    /* tasks that this plan has placed, for each node of the view */
-    struct verdict *own; /* these four: see affinity.c */
+    /* The cached results of affinity_own_verdicts() and affinity_verdicts(), and the tenants.version at which each was computed. */
+    struct verdict *own;
     struct verdict *verdicts;
     uint64_t own_version, verdicts_version;
 };
 
-/* All tenants of a plan; lookup_init() makes it. */
+/* All tenants of a plan. lookup_init() creates this struct. */
 struct tenants {
     struct tenant *list; /* in the order of the view's services */
     uint64_t version;    /* counts the placements that may change a verdict */
@@ -58,26 +59,25 @@ struct tenants {
 /* Free @tenants, which belong to @view. */
 void tenants_free(struct tenants *tenants, const struct view *view);
 
-/* The tenant of @service; NULL if the view does not have it. */
+/* Return the tenant of @service, or NULL if the service is not in the view. */
 struct tenant *tenant_of(const struct lookup *lookup, const struct service *service);
 
-/* The tenant of the view's service number @at. */
+/* Return the tenant of the service at index @at in the view. */
 struct tenant *tenant_at(const struct lookup *lookup, size_t at);
 
-/* Set the group of @tenant and of all in it. */
+/* Compute the group of @tenant, and store it in every member of the group. */
 void tenant_find_group(struct tenant *tenant);
 
-/* The strongest direct tie between two tenants. */
+/* Return the strongest direct tie between two tenants. */
 struct tie tie_between(const struct tenant *a, const struct tenant *b);
 
-/* True when @old, an earlier spec of @tenant, already had everything that ties it now. */
+/* True when @old, an earlier spec of @tenant, already had all the mounts and network settings that cause its current ties. */
 bool colocation_are_as_in(const struct tenant *tenant, const struct spec *old);
 
-/* False for paths that tie no service to a node: system paths, sockets, and files that the nodes
- * share. */
+/* Return true if the host path of @use can tie a service to a node. System paths, sockets, and files that the nodes share cannot. */
 bool colocation_path_is_local(const struct lookup *lookup, const struct path_use *use);
 
-/* True when @tenant mounts a named volume that is still to get its home. */
+/* True when @tenant mounts a named volume that has no home yet. */
 bool tenant_has_new_volume(const struct tenant *tenant);
 
 #endif

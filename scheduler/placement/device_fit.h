@@ -10,14 +10,13 @@
 
 #include "store/model.h"
 
-/* True when @node has reported all that @spec requests. Otherwise @why, which may be NULL, has the
- * error of device_request_select(). */
+/* Return true if @node has reported all the devices that @spec requests. Otherwise @why, which may be NULL, gets the error of device_request_select(). */
 bool device_fit(const struct spec *spec, const struct node *node, struct err *why);
 
 /* True when the CDI files of @node list an NVIDIA GPU, whether it is usable now or not. */
 bool device_fit_lists_nvidia(const struct node *node);
 
-/* Append what @spec requests: "all GPUs and example.com/tpu=0". */
+/* Append the devices that @spec requests to @out, such as "all GPUs and example.com/tpu=0". */
 void device_fit_describe(const struct spec *spec, struct buf *out);
 
 #endif

@@ -19,8 +19,8 @@
 /* What happens to a task that falls asleep. */
 enum sleep_outcome {
     SLEEP_OUTCOME_NONE, /* the task never sleeps */
-    SLEEP_OUTCOME_FROZEN,
-    SLEEP_OUTCOME_SWAPPED,
+    SLEEP_OUTCOME_FROZEN, /* it is frozen and keeps its memory, as the node has no usable swap */
+    SLEEP_OUTCOME_SWAPPED, /* it is frozen, and its memory goes to swap */
     SLEEP_OUTCOME_STOPPED,
 };
 
@@ -29,7 +29,7 @@ struct sleep_share {
     int64_t cpu_milli;
     int64_t memory_bytes;
     int64_t swap_bytes; /* the rest of its memory reservation, if swap has to hold that */
-    bool reduced;       /* it counts at a percentage */
+    bool reduced;       /* only a percentage of its reservation is counted */
 };
 
 /* True if tasks of @spec are frozen when they sleep, so that only swap frees their memory. */

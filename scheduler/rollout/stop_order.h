@@ -9,12 +9,11 @@
 #include "scheduler/planner.h"
 
 enum {
-    STOP_ORDER_WAIT_MS = 120000, /* at most: a dependent may hang */
+    STOP_ORDER_WAIT_MS = 120000, /* the longest wait, since a dependent service may hang */
 };
 
-/* True when the running @task of @service, which is removed or stopped, must keep running for now.
- * The planner is then woken at the latest when the wait times out. @service is the view's, or
- * NULL. */
+/* True when the running @task of @service, which is removed or stopped, must keep running because other services have to stop first.
+ * The planner is then woken at the latest when the wait times out. @service must point into the planner's view, or be NULL. */
 bool stop_order_holds(struct planner *planner, const struct service *service,
                       const struct task *task);
 

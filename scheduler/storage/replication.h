@@ -4,7 +4,7 @@
  * takes over.
  *
  * This is only policy: whatever it decides, the rules of store/replication/replication.h keep the
- * data safe. Volumes that one service mounts, directly or through others, form a group that moves
+ * data safe. Volumes that services mount together (volume_groups.h) form a group that moves
  * together.
  */
 #ifndef WHERRY_SCHEDULER_STORAGE_REPLICATION_H
@@ -13,11 +13,11 @@
 #include "scheduler/planner.h"
 
 enum {
-    COPY_REPLACE_MS = 10 * 60 * 1000, /* a second copy waits so long for its node */
-    COPY_RETRY_MS = 60 * 1000,        /* one that failed is not replaced sooner */
+    COPY_REPLACE_MS = 10 * 60 * 1000, /* replace a second copy if its node is down this long */
+    COPY_RETRY_MS = 60 * 1000,        /* wait this long before replacing a failed copy */
 };
 
-/* Add the next step for each replicated volume. */
+/* Add the next step for each replicated volume to the plan, such as assigning a second copy or failing over. */
 void replication_plan(struct planner *planner);
 
 /* True when tasks of @spec wait for a volume that will become usable again without a user's

@@ -169,7 +169,7 @@ int git_settings_check(const struct git_settings *s, struct err *err)
         return err_set(err, ERR_INVALID, "the CA is not a certificate in PEM format");
     record_encode(&git_settings_type, s, &encoded);
     if (encoded.len > GIT_SETTINGS_MAX)
-        return err_set(err, ERR_TOOBIG, "the settings are too large (limit %d KiB)",
+        return err_set(err, ERR_TOOBIG, "the git source's settings are too large (limit %d KiB)",
                        GIT_SETTINGS_MAX >> 10);
     return 0;
 }

@@ -14,24 +14,23 @@
 #include <stdbool.h>
 
 enum {
-    GIT_VERSION_LEVEL = 11, /* below it, the state orders tags with git_tag_compare() */
+    GIT_VERSION_LEVEL = 11, /* below this feature level, tags are ordered by git_tag_compare() */
 };
 
 enum git_tag_kind {
     GIT_TAG_OTHER, /* it is not a version */
     GIT_TAG_PRERELEASE,
-    GIT_TAG_RELEASE, /* or another tag that the pattern asks for */
+    GIT_TAG_RELEASE, /* a release, or any other tag that the pattern explicitly asks for */
 };
 
-/* Return what @tag is. A pattern asks for a pre-release if it would not match its release, as
- * "v*-rc*" does, or if it contains "*[-". A pattern without wildcards asks for its tag. */
+/* Return the kind of @tag. A pattern explicitly asks for a pre-release if the pattern would not match the final release (such as "v*-rc*"), or if the pattern contains "*[-". A pattern without wildcards asks for its tag. */
 enum git_tag_kind git_version_kind(const char *pattern, const char *tag);
 
-/* Order two tags like strcmp(): v1.9 < v1.10rc1 < v1.10. If one is not a version, the order is that
+/* Order two tags like strcmp(): v1.9 < v1.10rc1 < v1.10. If either tag is not a version, the order is that
  * of git_tag_compare(). */
 int git_version_compare(const char *pattern, const char *a, const char *b);
 
-/* Return true if a source that runs the tag @current would go back, or might, by deploying @tag. */
+/* Return true if @tag is, or might be, an older version than the deployed tag @current. */
 bool git_version_is_downgrade(const char *pattern, const char *current, const char *tag);
 
 #endif

@@ -13,19 +13,17 @@
 struct store;
 
 struct undone_release {
-    struct spec spec;     /* of the newest release, which no longer runs */
-    char *running_commit; /* of the release that runs instead; "": it is not from git */
-    int64_t running_ms;   /* when that was deployed */
-    int64_t undone_ms;    /* and when the newest release was */
+    struct spec spec;     /* the spec of the newest release, which no longer runs */
+    char *running_commit; /* the commit of the release that runs instead; "": not from git */
+    int64_t running_ms;   /* when the running release was deployed */
+    int64_t undone_ms;    /* when the undone release was deployed */
 } RECORD(undone_release);
 
-/* Return true and fill @ret if @service, of the stack of @row, was rolled back since that was last
- * deployed. Release @ret with record_release(). */
+/* Return true and fill @ret if @service was rolled back since git last deployed its stack. @row is the git row of that stack. Release @ret with record_release(). */
 bool undone_release_find(struct store *store, const struct git_stack *row,
                          const struct service *service, struct undone_release *ret);
 
-/* The same for the first service of that stack which was rolled back. The running commit is the
- * latest that any of its services has from before the undone release. */
+/* Like undone_release_find(), for the first service in the stack of @row that was rolled back. @ret->running_commit is the latest commit from before the undone release that any service of the stack runs. */
 bool undone_release_find_any(struct store *store, const struct git_stack *row,
                              struct undone_release *ret);
 

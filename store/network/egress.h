@@ -2,11 +2,10 @@
 /*
  * egress - find the egress rules that apply to a service, and check that they can be enforced.
  *
- * A service is under at most two rules, and a connection must pass both: its own (spec.egress), and
- * one policy. The policy is the first of these that exists:
+ * An egress rule limits the outgoing connections of a service. At most two rules apply, and a connection must pass both: the service's own rule (spec.egress), and one policy that an admin has set. The policy is the first of these that exists:
  *
  *   1. the policy of its stack;
- *   2. for a preview, the policy of the stack that it is a preview of;
+ *   2. for the preview stack of a git branch, the policy of the main stack;
  *   3. the policy of the deployer role, if a deployer has ever deployed the stack.
  *
  * Reads the store.
@@ -22,13 +21,11 @@ struct egress_rules {
     char *policy; /* the name of the policy that @admin is from; NULL: there is none */
 };
 
-/* The rules of a service of @stack that has @spec; without a spec, only the admin's. With
- * @by_deployer, as they are once a deployer has deployed the stack. */
+/* Fill @rules with the rules for a service of @stack that has @spec. If @spec is NULL, only the admin's rule is filled in. If @by_deployer is true, assume that a deployer has deployed the stack. */
 void egress_rules_init(struct egress_rules *rules, struct store *store, const char *stack,
                        const struct spec *spec, bool by_deployer);
 
-/* The rules of @task, which runs @spec. They are its service's present ones, whatever revision the
- * task runs. If the service is gone and may have had a rule, they allow nothing. */
+/* Fill @rules with the rules for @task, which runs @spec. These are the current rules of its service, whatever revision the task runs. If the service is gone and may have had a rule, the rules allow nothing. */
 void egress_rules_init_task(struct egress_rules *rules, struct store *store,
                             const struct task *task, const struct spec *spec);
 
@@ -36,22 +33,21 @@ void egress_rules_init_task(struct egress_rules *rules, struct store *store,
 void egress_rules_release(struct egress_rules *rules);
 #define cleanup_egress_rules __attribute__((cleanup(egress_rules_release)))
 
-/* True if one of them restricts anything. */
+/* True if either of the two @rules restricts anything. */
 bool egress_rules_restrict(const struct egress_rules *rules);
 
-/* "stack shop" or "role deployer", for the policy called @name. The caller frees it. */
+/* Return the policy @name in the form for messages: "stack shop" or "role deployer". The caller frees it. */
 char *egress_policy_title(const char *name);
 
-/* The addresses and subnets of all nodes, and the ingress's floating addresses; *@ret_n of them.
+/* Return the addresses and subnets of all nodes, and the ingress's floating addresses. *@ret_n is their number.
  * The caller frees the array. */
 struct network_prefix *egress_node_ranges(struct store *store, size_t *ret_n);
 
-/* Check the rule of @spec, a service of @stack. ERR_INVALID if a rule applies that its traffic
- * would bypass. @object names it. */
+/* Check the egress rule of @spec, a service of @stack. Fails with ERR_INVALID if the service's traffic would bypass a rule that applies to it. @object names the service in the message. */
 int egress_check_spec(struct store *store, const char *stack, const struct spec *spec,
                       const char *object, struct err *err);
 
-/* The same for each of the @n @services that is not being removed. */
+/* Call egress_check_spec() for each of the @n @services that is not being removed. */
 int egress_check_services(struct store *store, const struct service *services, size_t n,
                           struct err *err);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * encryption - the cluster's setting for traffic between nodes (enum encryption). Pure.
+ * encryption - the cluster's setting for encrypting traffic between nodes (enum encryption). Pure.
  */
 #ifndef WHERRY_STORE_NETWORK_ENCRYPTION_H
 #define WHERRY_STORE_NETWORK_ENCRYPTION_H
@@ -11,7 +11,7 @@ enum {
     ENCRYPTION_LEVEL = 10, /* the cluster feature level that the setting requires */
 };
 
-/* Parse "auto", "on", "wan" or "off". ERR_INVALID for anything else. */
+/* Parse "auto", "on", "wan" or "off". Fails with ERR_INVALID for anything else. */
 int encryption_parse(const char *text, enum encryption *ret, struct err *err);
 
 /* True if every node must be able to encrypt. */

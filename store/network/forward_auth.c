@@ -79,7 +79,7 @@ static int check_all(const struct forward_auth *auth, const char *own, struct er
         route_path_validate(callback, err) < 0)
         return err->code;
     if (auth->port < 1 || auth->port > UINT16_MAX)
-        return err_set(err, ERR_INVALID, "requires a port from 1 to 65535");
+        return err_set(err, ERR_INVALID, "the auth service requires a port from 1 to 65535");
     if (*path != '/' || strlen(path) > CHECK_PATH_MAX ||
         path[strspn(path, LETTERS "/-._~@:+=?&%,")])
         return err_set(err, ERR_INVALID,

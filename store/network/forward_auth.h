@@ -9,17 +9,16 @@
 #include "store/network/route_spec.h"
 
 enum {
-    FORWARD_AUTH_LIST_MAX = 32, /* headers, or exempt paths */
+    FORWARD_AUTH_LIST_MAX = 32, /* the most headers, and the most exempt paths, of a route */
 };
 
-/* True if @route asks a service about its requests. */
+/* True if @route asks an auth service whether to allow each request. */
 bool forward_auth_is_on(const struct route_spec *route);
 
-/* Check the forward-auth settings of @route. Fails with ERR_INVALID. As in route.h, every valid
- * text can stand between single quotes in HAProxy's configuration. */
+/* Check the forward-auth settings of @route. Fails with ERR_INVALID. As in route.h, every valid value is safe to put between single quotes in HAProxy's configuration. */
 int forward_auth_validate(const struct route_spec *route, struct err *err);
 
-/* "STACK.SERVICE" of the service that @auth names in a route of @stack. The caller frees it. */
+/* Return the full name, "STACK.SERVICE", of the auth service that @auth names in a route of @stack. The caller frees the name. */
 char *forward_auth_service(const struct forward_auth *auth, const char *stack);
 
 #endif

@@ -18,7 +18,7 @@ static int check_notifier(struct apply *apply, const struct notifier *n, struct 
                            str_or_empty(n->rules.stacks[i]));
     if (n->address.data.len > NOTIFIER_ADDRESS_MAX)
         return err_set(err, ERR_TOOBIG,
-                       "the URL, secret and CA are too large (limit %d bytes in total)",
+                       "the notifier's URL, secret and CA are too large (limit %d bytes in total)",
                        NOTIFIER_ADDRESS_MAX);
     if (apply_get(apply, TABLE_CLUSTER, 1, &cluster, err) < 0)
         return err->code;

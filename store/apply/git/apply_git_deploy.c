@@ -75,10 +75,10 @@ int apply_git_begin(struct apply *apply, const struct change_git_begin *change, 
             "the git source of %s was modified concurrently, so this deploy was not started",
             row.name);
     if (change->hash.len != DIGEST_BYTES)
-        return err_set(err, ERR_INVALID, "invalid token hash");
+        return err_set(err, ERR_INVALID, "cannot start the deploy from git: invalid token hash");
     hex_encode(change->hash.data, DIGEST_BYTES, hex);
     if (store_find(apply->store, TABLE_TOKEN, hex, &same) == 0)
-        return err_set(err, ERR_EXISTS, "this token already exists");
+        return err_set(err, ERR_EXISTS, "cannot start the deploy from git: its token already exists");
     /* Expiry is the leader's to check: it has a clock. */
     if (git_source_owner(apply->store, &source, 0, &owner, err) < 0)
         return err->code;

@@ -56,7 +56,7 @@ static int check_pair(const struct service *service, const struct route_spec *ou
     if (ours->tls != theirs->tls ||
         strcmp(str_or_empty(ours->certificate), str_or_empty(theirs->certificate)) != 0)
         return err_set(err, ERR_INVALID,
-                       "%s has a different certificate in service %s; a host can have only one",
+                       "host %s already has a different certificate in service %s; a host can have only one",
                        ours->host, other->name);
     if (other->id == service->id || route_compare(ours, theirs) != 0)
         return 0;

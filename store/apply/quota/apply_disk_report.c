@@ -19,7 +19,7 @@ int apply_disk_report(struct apply *apply, const struct change_disk_report *chan
         return err->code;
     if (report->stacks_n > DISK_REPORT_STACKS_MAX)
         return err_set(err, ERR_TOOBIG,
-                       "too many stacks (limit %d) in a node's report of disk usage",
+                       "cannot record a node's disk usage: too many stacks (limit %d)",
                        DISK_REPORT_STACKS_MAX);
     for (size_t i = 0; i < report->stacks_n; i++)
         if (!is_amount(report->stacks[i].bytes) || !is_amount(report->stacks[i].files) ||

@@ -2,7 +2,7 @@
 /*
  * apply_quota - enforce quotas while changes are applied. Inside store/ only.
  *
- * Every change passes quota_gate_open() before its handler and quota_gate_close() after it, so no
+ * quota_gate_open() measures a stack's demand before the handler of every change, and quota_gate_close() checks the demand again afterwards, so no
  * handler can forget the check, and two changes cannot both take the last of a quota.
  */
 #ifndef WHERRY_STORE_APPLY_QUOTA_APPLY_QUOTA_H
@@ -13,22 +13,22 @@
 
 struct quota_gate {
     const char *stack;
-    struct quota_cover cover; /* the last one has no ID if it stands for the default shares */
-    struct quota_amounts before[QUOTA_COVER_MAX + 1];
+    /* The quotas that cover the stack. The last quota has no ID if it stands for the default limits of store/quota/quota_shares.h. */
+    struct quota_cover cover;
+    struct quota_amounts before[QUOTA_COVER_MAX + 1]; /* the demand on each quota beforehand */
 };
 
 /* If @change can make a stack grow, record the current demand on that stack's quotas. */
 void quota_gate_open(struct apply *apply, const struct change *change, struct quota_gate *ret_gate);
 
 /* Free @gate and return @rv, the handler's result, or ERR_DENIED if the handler has raised a
- * demand beyond its quota. What stays the same or shrinks always passes. */
+ * demand beyond its quota. A demand that stays the same or shrinks is always allowed. */
 int quota_gate_close(struct apply *apply, struct quota_gate *gate, int rv, struct err *err);
 
-/* True when another run of the job @service does not fit. Then @ret_why is a new string. */
+/* Return true if a quota has no room for another run of the job @service. *@ret_why is then the reason, which the caller frees. */
 bool quota_refuses_run(struct apply *apply, const struct service *service, char **ret_why);
 
-/* Call this for a new @token. If an earlier token of the same name left a quota, that quota now
- * covers the new token's stacks too. Fails with ERR_CONFLICT, ERR_TOOBIG, or ERR_INVALID for a
+/* If an earlier token with the name of the new @token left a quota, extend that quota to the new token's stacks. Fails with ERR_CONFLICT, ERR_TOOBIG, or ERR_INVALID for a
  * token that is not limited to stacks. */
 int quota_follow_token(struct apply *apply, const struct token *token, struct err *err);
 

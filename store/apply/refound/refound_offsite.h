@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * refound_offsite - turn a state from an off-site backup into that of a new cluster (part of
+ * refound_offsite - turn the cluster state in an off-site backup into the state of a new cluster (part of
  * refound.h).
  *
- * Inside store/ only. It runs while the old nodes and tasks are still in the state.
+ * Inside store/ only. This code runs while the old nodes and tasks are still in the state.
  *
  * To "refound" is to make the saved state of one cluster the first state of a new one. The
  * successor of an old node is the new node that takes its place. A held restore waits until the
@@ -28,13 +28,14 @@ struct refounding {
     const struct refound_offsite *offsite;
     const struct node *nodes; /* of the old cluster */
     size_t nodes_n;
-    const char *renamed_from, *renamed_to; /* NULL: no node has a successor of another name */
+    /* The names of an old node and of its successor, if those differ. Otherwise both are NULL. */
+    const char *renamed_from, *renamed_to;
     struct name_list unfinished; /* paths of the backups that the old cluster was still restoring */
-    struct buf notes;
-    struct disk_survey survey;
+    struct buf notes; /* advice for the user, shown with the restore */
+    struct disk_survey survey; /* where the old cluster had its data, for surviving_data.h */
 };
 
-/* Run all steps for the cluster @old with its @nodes. */
+/* Adapt the restored state of the cluster @old, which had these @nodes, to the new cluster: keep the backup target, plan the restores of data, update constraints, and write notes for the user. */
 int refound_offsite(struct apply *apply, const struct refound *refound, const struct cluster *old,
                     const struct node *nodes, size_t nodes_n, struct err *err);
 
@@ -43,41 +44,40 @@ int refound_offsite(struct apply *apply, const struct refound *refound, const st
 /* True when @name is in @list. */
 bool name_list_has(const struct name_list *list, const char *name);
 
-/* Add a copy of @name unless it is there. */
+/* Add a copy of @name to @list, unless the list has it already. */
 void name_list_add(struct name_list *list, const char *name);
 
 /* Free the names, and leave @list empty. */
 void name_list_release(struct name_list *list);
 
-/* Unless @list is empty, add the note "@before: NAMES. @after". Frees the names. */
+/* Unless @list is empty, append "@before: NAMES. @after" to r->notes. Frees the names. */
 void refounding_note_names(struct refounding *r, struct name_list *list, const char *before,
                            const char *after);
 
-/* Add a held restore of @backup from the item @source to @destination, unless that has one already.
+/* Add a held restore of @backup from the item @source to @destination, unless @destination has a restore already.
  * @fresh says that the destination has no data yet, so its tasks wait from the start. */
 void refounding_add_restore(struct refounding *r, const struct refound_backup *backup,
                             enum offsite_kind kind, const char *source, const char *destination,
                             bool fresh);
 
-/* The backup of @item, or NULL. */
+/* Return the backup of @item, or NULL if it has none. */
 const struct refound_backup *refounding_backup(const struct refounding *r, enum offsite_kind kind,
                                                const char *item);
 
 /* --- refound_placement.c ---------------------------------------------------------------------- */
 
-/* Set renamed_from and renamed_to if exactly one old name is missing and exactly one is new. */
+/* Set renamed_from and renamed_to if exactly one old node name is missing from the new cluster, and exactly one node name is new. */
 void refounding_match_nodes(struct refounding *r);
 
-/* The name of the node that takes the place of the node @old, or NULL. While the new names are not
- * known, that is @old. */
+/* Return the name of the node that takes the place of the node @old, or NULL. Returns @old if the names of the new nodes are not known. */
 const char *refounding_successor(const struct refounding *r, const char *old);
 
-/* Let constraints name the successors of the old nodes, and note those that no node will meet. */
+/* Rewrite placement constraints that name old nodes so that they name the successors. Add a note about the constraints that no node will meet. */
 void refounding_move_constraints(struct refounding *r);
 
 /* --- refound_data.c --------------------------------------------------------------------------- */
 
-/* Restore what has a backup, and let tasks wait for data that has none. */
+/* Add a restore for all data that has a backup, and make tasks wait for data that has no backup. */
 void refounding_plan_data(struct refounding *r);
 
 #endif

@@ -3,8 +3,7 @@
  * restored_globals - handle the volumes of global services when a cluster is restored onto nodes
  * with new names.
  *
- * Each node has its own volumes of a global service, and only the user knows which new node is to
- * get those of an old one. Inside store/ only.
+ * Each node has its own volumes of a global service, and only the user knows which new node is to get the volumes of which old node. Inside store/ only.
  */
 #ifndef WHERRY_STORE_APPLY_REFOUND_RESTORED_GLOBALS_H
 #define WHERRY_STORE_APPLY_REFOUND_RESTORED_GLOBALS_H
@@ -16,8 +15,7 @@
  * restore row of the cluster's state. */
 void restored_globals_stop(struct apply *apply, struct offsite_restore *state);
 
-/* Call this for the new restore @row. It deletes the restore of the same data that was waiting for
- * an old node, because @row takes its place. */
+/* Delete the restore that was waiting for an old node, if the new restore @row restores the same data and so takes its place. */
 void restored_globals_hand_over(struct apply *apply, const struct offsite_restore *row);
 
 #endif

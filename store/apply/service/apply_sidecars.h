@@ -12,10 +12,10 @@
 void sidecar_follow_count(struct apply *apply, struct service *sidecar,
                           const struct service *partner);
 
-/* The same for all sidecars of @partner. */
+/* Give every sidecar of @partner the replica count of @partner. */
 void sidecars_follow_count(struct apply *apply, const struct service *partner);
 
-/* ERR_INVALID if @service is a sidecar, and @replicas is not the count that it has. */
+/* Fail with ERR_INVALID if @service is a sidecar and @replicas differs from its current count. */
 int sidecar_check_scale(const struct service *service, int64_t replicas, struct err *err);
 
 #endif

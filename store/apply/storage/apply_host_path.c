@@ -275,7 +275,7 @@ int apply_path_report(struct apply *apply, const struct change_path_report *chan
         return err->code;
     if (change->observations_n > PATH_REPORT_MAX)
         return err_set(err, ERR_INVALID,
-                       "too many paths in one report (limit %d) of a node's host paths",
+                       "cannot record a node's host paths: too many paths in one report (limit %d)",
                        PATH_REPORT_MAX);
     cleanup_path_writers struct path_writers writers = path_writers_of(apply->store, node.id);
     for (size_t i = 0; i < change->observations_n; i++)

@@ -13,27 +13,23 @@
 
 #include "store/apply/apply.h"
 
-/* A task of @service was placed on @node, which becomes a home of the paths that it writes to. */
+/* Make @node a home of the paths that @service writes to. Call this when a task of @service is placed on @node. */
 void host_paths_on_placed(struct apply *apply, const struct service *service,
                           const struct node *node);
 
-/* Call this when @task has started on @node, which has checked that the task's data is there or was
- * given up. Until then, @node may only have had the same name as the old home of the task's paths,
- * files and volumes. From now on it is their home. */
+/* Confirm @node as the home of the paths, files and volumes of @task. Until now, @node may only have had the same name as their old home. Call this when @task has started on @node, which has then checked that the task's data is there or was given up. */
 void homes_on_task_started(struct apply *apply, const struct task *task, const struct node *node);
 
-/* @node is being removed. Its homes that held data stay: their tasks wait for a user's decision. */
+/* Delete the reports and the homes of @node, which is being removed. Homes that held data are kept, so their tasks wait for a user's decision. */
 void host_paths_on_node_removed(struct apply *apply, const struct node *node);
 
-/* The project file @name is restored from a backup, so its tasks no longer wait for nodes that have
- * been removed. */
+/* Delete the homes that the project file @name has on removed nodes, so that its tasks no longer wait for those nodes. Call this when the file is restored from a backup. */
 void host_paths_on_file_restore(struct apply *apply, const char *name);
 
-/* A restore: drop what the old cluster's nodes reported, and with @forget_homes all homes too. */
+/* Delete what the old cluster's nodes reported about paths. Call this when a cluster is restored. If @forget_homes is true, all homes are deleted too. */
 void host_paths_on_restore(struct apply *apply, bool forget_homes);
 
-/* @node reports that the storage @key has held data. If @key is a host path, its homes on @node now
- * keep their services there. */
+/* Record that the host path @key has held data on @node, so that the services with a home there stay on @node. Does nothing if @key is not a host path. */
 void host_paths_on_marked(struct apply *apply, const struct node *node, const char *key);
 
 #endif

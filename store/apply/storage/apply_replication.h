@@ -23,26 +23,23 @@ int replication_set_default(struct apply *apply, struct cluster *cluster, int64_
 int replication_deploy(struct apply *apply, const struct change_stack_deploy *change,
                        int64_t stack_id, int64_t first_new_id, struct err *err);
 
-/* A user wants the primary of @volume on @node_id. Writes the row. */
+/* Request that the primary copy of @volume moves to node @node_id, and write the volume's row. */
 int replication_move(struct apply *apply, struct volume *volume, int64_t node_id, struct err *err);
 
-/* Have the nodes delete the copies of @volume. Returns false when there are none, so that the row
- * can go at once. */
+/* Have the nodes delete the copies of @volume. Returns false when there are none, so that the volume's row can be deleted at once. */
 bool replication_remove(struct apply *apply, struct volume *volume);
 
-/* The volume @name has been restored as an ordinary one. If it had two copies, it gets them again;
- * in a cluster that cannot give it two, it is to have one from now on, and the error says why. */
+/* Start replicating the volume @name again, if it had two copies before it was restored as an ordinary volume. If the cluster cannot give it two copies, the volume is set to one copy, and the error says why. */
 int replication_resume(struct apply *apply, const char *name, struct err *err);
 
-/* A move or restore of the volume @name has ended. Begin the conversion that has waited for it. */
+/* Begin the conversion of the volume @name that was waiting for a move or restore. Call this when the move or restore has ended. */
 void replication_begin_awaited(struct apply *apply, const char *name);
 
-/* A user gives up the conversion of the volume @name, or dismisses one that has failed. The volume
+/* Cancel the conversion of the volume @name, or dismiss a conversion that has failed. The volume
  * keeps the copies that it has, until a deploy asks again. */
 int replication_cancel(struct apply *apply, const char *name, struct err *err);
 
-/* Call replication_distrust() for all replicated volumes, so that no copy is used until a user
- * chooses one. With @forget, the volumes are created again instead. */
+/* Mark the copies of all replicated volumes as untrusted (replication_distrust()), so that no copy is used until a user chooses one. If @forget is true, the old copies are given up and the volumes are created again instead. */
 void replication_distrust_all(struct apply *apply, bool forget);
 
 #endif

@@ -193,7 +193,7 @@ static int claim(struct apply *apply, const struct change_slot_claim *change,
         (!kept && !slot_copy_is(current, change->from_node, change->from_generation)))
         return err_set(
             err, ERR_CONFLICT,
-            "the volumes of %s have changed in the meantime, so this task cannot take them",
+            "the volumes of %s have changed in the meantime, so this task cannot use them",
             data->name);
     if (kept)
         data->unused = true;
@@ -288,7 +288,7 @@ static int recover(struct apply *apply, const struct service *service, struct sl
     const char *name = str_or_empty(data->previous.node);
     if (store_find(apply->store, TABLE_NODE, name, &node) < 0 || node.status != NODE_UP)
         return err_set_reason(err, ERR_INVALID, REASON_VOLUME_UNAVAILABLE, data->name,
-                              "the old data of %s is on %s, which is %s", data->name, name,
+                              "cannot restore the old data of %s: it is on %s, which is %s", data->name, name,
                               node.id ? "down" : "no longer in the cluster");
     const struct slot_copy current = data->current;
     data->current = data->previous;
@@ -370,7 +370,7 @@ int apply_slot_act(struct apply *apply, const struct change_slot_act *change, st
         return err_set(err, ERR_NOTFOUND, "%.150s has no anonymous volumes", name);
     if (change->action == SLOT_RECOVER && change->slot == 0)
         return err_set(err, ERR_NOTFOUND,
-                       "%.70s has no lost data; to undo a renewal, name the task, as in 'wherry "
+                       "%.70s has no lost data; to get back replaced anonymous volumes, name the task, as in 'wherry "
                        "volume old restore %.70s.1'",
                        name, name);
     return err_set(err, ERR_NOTFOUND, "%.150s has no lost data, so nothing was changed", name);
