@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * node_loss_risks - what ties a stack to one node, as far as its mounts and constraints show it.
+ * node_loss_risks - finds the mounts and constraints that tie a stack to one node, so that the stack would not survive the loss of that node.
  *
  * Any thread that owns the state.
  */
@@ -13,17 +13,17 @@
 #include "store/store.h"
 
 struct risks {
-    struct phrases causes;   /* why it does not survive */
-    struct phrases advice;   /* what would change that */
-    struct phrases unknowns; /* why it may not */
-    struct phrases limits;   /* the conditions and limits of its survival */
+    struct phrases causes;   /* why the stack does not survive the loss of a node */
+    struct phrases advice;   /* what the user can change so that the stack survives */
+    struct phrases unknowns; /* why survival cannot be determined */
+    struct phrases limits;   /* the conditions and limits under which the stack survives */
 };
 
-/* Add the risks of the cluster's voters, and of each service of @stack. @lookup is of @store. */
+/* Add to @risks the risks of each service of @stack, and the risk that the cluster loses its quorum. @lookup must have been built from @store. */
 void survival_risks_find(struct store *store, const struct lookup *lookup, const char *stack,
                          const struct plan_facts *facts, struct risks *risks);
 
-/* True for a task that runs or is about to. */
+/* Return true if @task is running or is about to run. */
 bool survival_task_counts(const struct task *task);
 
 /* Free what @risks holds. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * volume_copies_check - whether the volumes of a deploy can get their two copies, before anything
- * changes.
+ * volume_copies_check - checks, before a deploy changes anything, whether its replicated volumes can get their two copies on two nodes.
  *
  * The deploy is tried on a copy of the state (foresee.h), to see where the copies would go. If the
  * Compose file asks for two copies and a volume cannot have them, the deploy is refused. If only
@@ -24,15 +23,14 @@ struct copies_outcome {
     size_t warnings_n;
 } RECORD(copies_outcome);
 
-/* False when @request makes no new copies, so that there is nothing to check. */
+/* Return false if @request creates no new copies, so that copies_check() can be skipped. */
 bool copies_check_is_needed(struct store *store, const struct deploy_request *request);
 
-/* Fill @outcome, which must be zeroed, or refuse @deploy. Passes if @deploy fails for a reason of
- * its own. Blocks. */
+/* Check the volumes of @deploy and fill the zeroed @outcome. Returns an error if the deploy must be refused. If @deploy would fail for an unrelated reason, this check succeeds. Blocks. */
 int copies_check(struct store *store, const struct change_stack_deploy *deploy,
                  const struct plan_facts *facts, struct copies_outcome *outcome, struct err *err);
 
-/* Fails unless @node_id has space for copies of volume @name and of those that move with it. */
+/* Return ERR_NOSPACE if node @node_id lacks the space for copies of volume @name and of the volumes that must move with it. */
 int copies_check_move(struct store *store, const char *name, int64_t node_id,
                       const struct plan_facts *facts, struct err *err);
 

@@ -29,7 +29,7 @@ static void judge_source(struct store *store, const struct git_source *source, i
     if (source->paused) {
         advice = str_printf("wherry git resume %s", name);
         diagnose_add(to, REASON_GIT_PAUSED, FINDING_NOTE, KIND, name, advice,
-                     "it is paused, so new commits are not deployed");
+                     "this git source is paused, so new commits are not deployed");
     } else if (git_source_owner(store, source, now_ms, &owner, &why) < 0) {
         advice = str_printf("to give it your rights, run 'wherry git set %s'", name);
         diagnose_add(to, REASON_GIT_TOKEN_REVOKED, FINDING_WARNING, KIND, name, advice,
@@ -54,7 +54,7 @@ static void note_rollback(struct store *store, const struct git_stack *row, stru
     cleanup_free char *advice =
         str_printf("push a fix, or run 'wherry git sync --force %s'", row->name);
     diagnose_add(to, REASON_GIT_ROLLED_BACK, FINDING_NOTE, KIND, row->name, advice,
-                 "it was rolled back, and is not deployed again until a commit changes it");
+                 "the stack was rolled back, and is not deployed again until a commit changes it");
 }
 
 /* A branch that does not deploy is no fault of the cluster. */
@@ -82,7 +82,7 @@ static void judge_stack(struct store *store, const struct git_stack *row, struct
     if (row->held && *str_or_empty(row->error)) {
         cleanup_free char *accept = str_printf("push a fix, or see 'wherry git log %s'", row->name);
         diagnose_add(to, REASON_GIT_COMMIT_HELD, is_note ? FINDING_NOTE : FINDING_WARNING, KIND,
-                     row->name, accept, "commit %.7s is held: %s", str_or_empty(row->commit),
+                     row->name, accept, "commit %.7s is held back from deployment: %s", str_or_empty(row->commit),
                      row->error);
         return;
     }

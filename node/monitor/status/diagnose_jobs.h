@@ -7,17 +7,15 @@
 
 #include "node/monitor/status/diagnose.h"
 
-/* Add a finding if the last run of @job failed or was missed, or if its runs are replaced before
- * they finish. Returns true if it did. */
+/* Add a finding to @to if the last run of @job failed or was missed, or if its runs are replaced before they finish. Returns true if a finding was added. */
 bool diagnose_job_result(const struct view *view, const struct service *job,
                          struct health_reply *to);
 
-/* Add a finding if a run of @job takes unusually long and keeps later runs from starting. Returns
- * true if it did. */
+/* Add a finding to @to if a run of @job takes unusually long and keeps later runs from starting. Returns true if a finding was added. */
 bool diagnose_job_overrun(const struct view *view, const struct service *job,
                           struct health_reply *to);
 
-/* The newest run of @job that was not skipped, or NULL. */
+/* Return the newest run of @job that was not skipped, or NULL if there is none. */
 const struct job_run *diagnose_job_last_run(const struct view *view, const struct service *job);
 
 #endif

@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * diagnose_kernel - what `wherry status` says about the kernel that a node boots next.
+ * diagnose_kernel - reports in `wherry status` if a node would lose the drbd module, which replicated volumes need, by booting its newest kernel.
  *
- * It reads a link and looks up two paths, on any thread.
+ * The check only reads one symbolic link and looks up two paths. Any thread.
  */
 #ifndef WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_KERNEL_H
 #define WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_KERNEL_H
 
 struct health_reply;
 
-/* Add a finding if @node has loaded the drbd module, and its newest kernel has none. @root is put
- * before each path, and is "" for this machine. */
+/* Add a finding to @to if @node has loaded the drbd module, but its newest kernel lacks that module. @root is a prefix for the paths that are read; pass "" to check this machine. */
 void diagnose_kernel(const char *root, const char *node, struct health_reply *to);
 
 #endif

@@ -10,8 +10,7 @@
 
 struct store;
 
-/* Extend the advice of those @findings of diagnose_service() whose service lacks data that has a
- * good off-site backup: add its age and the command that restores it. The store's thread. */
+/* Extend the advice in @findings, which come from diagnose_service(). If a service lacks data that has a good off-site backup, add the backup's age and the command that restores it. Call this on the thread that owns @store. */
 void diagnose_lost(struct store *store, int64_t now_ms, struct health_reply *findings);
 
 #endif

@@ -12,13 +12,13 @@ struct health_reply;
 
 struct swap_facts {
     const char *node;
-    const char *failure;       /* why --swap could not be applied; NULL or "": it was */
-    int64_t bytes, used_bytes; /* of the machine; 0: there is none */
+    const char *failure;       /* why --swap could not be applied; NULL or "" if it worked */
+    int64_t bytes, used_bytes; /* the machine's swap space; @bytes is 0 if it has no swap */
     bool unlocked;             /* the daemon's own memory can be swapped out */
     bool unaccounted;          /* swap does not count against memory limits */
 };
 
-/* Add the findings that follow from @facts. */
+/* Add to @to the findings about the swap that @facts describes. */
 void diagnose_swap(const struct swap_facts *facts, struct health_reply *to);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * diagnose_tunnels - findings about WireGuard tunnels that are silent or relayed. Pure.
+ * diagnose_tunnels - findings about WireGuard tunnels that receive nothing, or that are relayed through a third node. Pure.
  */
 #ifndef WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_TUNNELS_H
 #define WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_TUNNELS_H
@@ -10,8 +10,7 @@
 struct health_reply;
 struct routing_tunnel;
 
-/* Add what there is to say about the tunnel from node @self to a node that is up. Returns true if
- * it does not work, which also explains why pings through it are lost. */
+/* Add to @to the findings about @tunnel, which leads from node @self to a node that is up. Returns true if the tunnel does not work, which also explains why pings through it are lost. */
 bool diagnose_tunnel(const char *self, const struct routing_tunnel *tunnel,
                      struct health_reply *to);
 

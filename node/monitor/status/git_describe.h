@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * git_describe - git sources as users see them. Reads the store; loop thread.
+ * git_describe - describes git sources (repositories from which stacks are deployed) for users. Reads the store; loop thread.
  */
 #ifndef WHERRY_NODE_MONITOR_STATUS_GIT_DESCRIBE_H
 #define WHERRY_NODE_MONITOR_STATUS_GIT_DESCRIBE_H
@@ -9,14 +9,14 @@
 
 struct store;
 
-/* Fill @ret, which the caller releases. @with_logs: with the output of the last deploys. */
+/* Fill @ret with a description of @source. The caller releases @ret. If @with_logs is true, include the output of the last deploys. */
 void git_describe_source(struct store *store, const struct git_source *source, int64_t now_ms,
                          bool with_logs, struct git_source_info *ret);
 
-/* Set git_commit and git_error of @info, if its stack comes from git. */
+/* Set info->git_commit and info->git_error if the service's stack is deployed from git. */
 void git_describe_service(struct store *store, int64_t now_ms, struct service_info *info);
 
-/* Why the commit that @row has deployed no longer runs, as a new string; NULL if it does. */
+/* If the stack that was deployed from git for @row has since been removed or deployed from elsewhere, return a message that says so, which the caller frees. Otherwise return NULL. */
 char *git_describe_absence(struct store *store, const struct git_stack *row);
 
 #endif

@@ -3,12 +3,12 @@
  * challenge - proves to a CA that we control a name. The CA is asked to validate only once the
  * proof is visible.
  *
- *     DNS-01 by the zone   when _acme-challenge.NAME is a CNAME into it (zone.h)
+ *     DNS-01 by our zone   when _acme-challenge.NAME is a CNAME into that zone (dns_zone.h)
  *     DNS-01 by the hook   for wildcards, and for names without a public address
  *       or the provider    (dns_provider.h)
  *     HTTP-01              otherwise: HAProxy answers on every node
  *
- * Blocking: for jobs.
+ * The functions block, so call them in a background job.
  *
  * The "hook" is the admin's own command that sets DNS records. Call challenge_choose() before the
  * order is placed, challenge_present() before the CA validates, and challenge_clean() afterwards.
@@ -18,8 +18,7 @@
 
 #include "node/network/acme/order.h"
 
-/* Choose a kind of challenge that can succeed, and note it in order->row. An error names what is
- * missing. */
+/* Choose a kind of challenge that can succeed, and record it in order->row. If no kind can succeed, return an error that says what is missing. */
 int challenge_choose(struct order *order, struct err *err);
 
 /* Publish the proof, and wait until every server that the CA may ask has it. */
@@ -28,7 +27,7 @@ int challenge_present(struct order *order, struct err *err);
 /* True if a CNAME leads the CA to another name for the TXT record. */
 bool challenge_is_delegated(const struct order *order);
 
-/* Have the hook or the provider remove its record, if it set one. */
+/* Make the hook or the DNS provider remove the TXT record that it set for @order, if any. */
 void challenge_clean(struct order *order);
 
 #endif

@@ -26,7 +26,7 @@ static int check_credentials(const struct site_secrets *secrets, struct err *err
     const char *url = dns_credentials_get(secrets, "CLOUDFLARE_BASE_URL");
     if (!token_of(secrets))
         return err_set(err, ERR_INVALID,
-                       "requires --dns-credentials with CF_DNS_API_TOKEN, an API token with the "
+                       "this provider requires --dns-credentials with CF_DNS_API_TOKEN, an API token with the "
                        "permissions Zone:Read and DNS:Edit");
     if (url && !str_starts(url, "https://"))
         return err_set(err, ERR_INVALID, "CLOUDFLARE_BASE_URL must be an https URL");
@@ -91,7 +91,7 @@ static json_t *find_zone(const struct order *o, const char *name, struct err *er
         if (id_of(json_array_get(zones, 0)))
             return json_incref(json_array_get(zones, 0));
     }
-    err_set(err, ERR_FAILED, "the token has access to no active zone for %.100s", name);
+    err_set(err, ERR_FAILED, "the API token cannot access any active DNS zone for %.100s", name);
     return NULL;
 }
 

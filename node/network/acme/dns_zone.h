@@ -19,14 +19,13 @@ struct buf;
 struct daemon;
 struct store;
 
-/* Start serving the zone, if one is set. */
+/* Create the zone's server, which listens whenever the ACME settings name a zone. */
 struct acme_zone *acme_zone_new(struct daemon *d);
 
-/* Why it does not listen although it should, or NULL. Borrowed. */
+/* If the server should be listening but cannot, return the reason. Otherwise return NULL. Borrowed. */
 const char *acme_zone_problem(const struct acme_zone *zone);
 
-/* Append the answer of the zone @apex to the hostile message @query; nothing if it deserves none.
- */
+/* Append to @out the DNS response to the untrusted @query, for the zone named @apex. @cluster is the cluster's id. Appends nothing if @query is malformed or is not a standard query. */
 void acme_zone_answer(struct store *store, const char *apex, const char *cluster, const void *query,
                       size_t len, struct buf *out);
 

@@ -11,14 +11,14 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* SHA-256 of @text in base64url. Of jws_public_key() that is the key's thumbprint (RFC 7638). */
+/* Return the SHA-256 of @text in base64url. Hashing the result of jws_public_key() gives the key's thumbprint (RFC 7638). */
 char *jws_hash(const char *text);
 
-/* The public half of @key as a JWK, in the form that RFC 7638 hashes. */
+/* Return the public half of @key as a JWK, in the form that RFC 7638 hashes. */
 char *jws_public_key(const EVP_PKEY *key);
 
 /* Return the body of an ACME request to @url: @payload and the CA's @nonce, signed with @key.
- * @account is the account's URL. If it is NULL, the body carries the public key instead. */
+ * @account is the account's URL. If @account is NULL, the body carries the public key instead. */
 char *jws_sign(EVP_PKEY *key, const char *account, const char *nonce, const char *url,
                const char *payload);
 

@@ -2,7 +2,7 @@
 /*
  * order - get one certificate from a CA, a step at a time.
  *
- * A step turns a row into the next one, which the leader stores before it takes the next step. So
+ * Each step updates the certificate's row in the cluster's state, and the leader stores the row before it takes the next step. So
  * all nodes know a challenge before the CA asks, and a new leader finishes the same order.
  *
  *     the row has      the step
@@ -12,7 +12,7 @@
  *
  * With a DNS provider that needs lego, that program does the last two steps at once (lego.h).
  *
- * Blocking, for minutes: for jobs.
+ * A step can block for minutes, so run it in a background job.
  */
 #ifndef WHERRY_NODE_NETWORK_ACME_ORDER_H
 #define WHERRY_NODE_NETWORK_ACME_ORDER_H
@@ -29,29 +29,30 @@ struct order {
     const struct runtime *runtime;
     struct site_keys keys;
     struct certificate row;
-    char cluster[17];      /* what nodes answer at /.well-known/wherry */
-    bool dns_is_wrong;     /* this try failed for the host's DNS records, which no retry fixes */
-    struct lookup members; /* addresses of those that are up */
-    int64_t misses;        /* steps that failed since the last certificate */
+    char cluster[17]; /* The start of the cluster's id, which nodes serve at /.well-known/wherry. */
+    /* This attempt failed because the host's DNS records are wrong, so a retry will not help. */
+    bool dns_is_wrong;
+    struct lookup members; /* the addresses of the nodes that are up and can serve sites */
+    int64_t misses;        /* how many steps have failed since the last certificate was issued */
     int64_t boot_ms;       /* the cluster's time when this machine booted */
     atomic_bool cancel;
     int64_t retry_after_ms; /* set by a step: the pause that the CA asks for */
 };
 
-/* Take the next step. When the CA refuses, the row counts that and says when to try again. */
+/* Take the next step of @order. If the CA refuses, count the failure in order->row and set the time for the next attempt there. */
 int order_step(struct order *order, struct err *err);
 
-/* Ask the CA when to renew (RFC 9773), and set row.renew_ms if it says. */
+/* Ask the CA when to renew the certificate (RFC 9773), and set order->row.renew_ms if the CA suggests a time. */
 int order_ask_renewal(struct order *order, struct err *err);
 
-/* Make @cert the one that the row serves. That ends an order and its problems. */
+/* Put @cert into order->row as the certificate to serve, and clear the row's pending order and recorded problem. */
 void order_install(struct order *order, const struct site_cert *cert,
                    enum certificate_origin origin, const char *source);
 
-/* The cluster's time. */
+/* Return the cluster's current time. */
 int64_t order_now_ms(const struct order *order);
 
-/* Sleep. False: the order is canceled. */
+/* Sleep for @ms, or until @order is canceled. Returns false if it is canceled. */
 bool order_sleep(const struct order *order, int64_t ms);
 
 #endif

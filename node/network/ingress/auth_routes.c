@@ -54,10 +54,10 @@ static void add_check(struct routes *routes, struct daemon *d, const char *servi
     site->check_stops_to_sleep = route_stops_to_sleep(check);
     if (share->service->id == 0 || share->service->removed)
         err_set(&site->problem, ERR_NOTFOUND,
-                "closed, because its forward-auth service %s does not exist", service);
+                "the site is closed, because its forward-auth service %s does not exist", service);
     else if (share->tasks_n == 0)
         err_set(&site->problem, ERR_UNAVAILABLE,
-                "closed, because its forward-auth service %s has no healthy task", service);
+                "the site is closed, because its forward-auth service %s has no healthy task", service);
 }
 
 static void add_callback(struct routes *routes, struct daemon *d, const char *service,

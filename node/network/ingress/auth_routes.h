@@ -4,8 +4,7 @@
  * whether to admit each request to a site.
  *
  * Each auth service gets a route for its checks, which no client can reach. Its host is
- * "STACK.SERVICE:PORT". Each site with a callback gets a route from that path to the auth service,
- * unless the site has such a route itself. Both have no tasks while the service does not exist.
+ * "STACK.SERVICE:PORT". Each site with a callback path gets a route from that path to the auth service, unless the site has such a route itself. While the auth service does not exist, both kinds of route have no tasks.
  * Loop thread.
  */
 #ifndef WHERRY_NODE_NETWORK_INGRESS_AUTH_ROUTES_H
@@ -20,7 +19,7 @@ void auth_routes_add(struct routes *routes, struct daemon *d);
 /* Free what auth_routes_add() has added to @routes. */
 void auth_routes_release(struct routes *routes);
 
-/* Return true if @route is the internal one through which an auth service is asked. */
+/* Return true if @route is an internal route through which an auth service is asked. */
 bool auth_routes_is_check(const struct route *route);
 
 #endif

@@ -15,14 +15,14 @@
 
 struct runtime;
 
-/* The path of @name in HAProxy's directory; "" is the directory. Free it. */
+/* Return the path of the file @name in HAProxy's directory, or of the directory itself if @name is "". The caller frees it. */
 char *haproxy_path(const struct runtime *rt, const char *name);
 
-/* Replace the file @name of that directory. */
+/* Replace the file @name in HAProxy's directory with @data. */
 int haproxy_write(const struct runtime *rt, const char *name, const struct buf *data,
                   struct err *err);
 
-/* Append that file to @out. False: it cannot be read. */
+/* Append the file @name in HAProxy's directory to @out. Returns false if it cannot be read. */
 bool haproxy_read(const struct runtime *rt, const char *name, struct buf *out);
 
 /* True if the machine has the haproxy binary. */
@@ -31,28 +31,26 @@ bool haproxy_is_installed(void);
 /* Read the user, CPUs, limits and IPv6 support that the configuration depends on. */
 struct haproxy_machine haproxy_machine(void);
 
-/* The process that serves now; 0: none; an error when there is one that does not answer. */
+/* Return the pid of the HAProxy process that serves now, or 0 if there is none. Returns a negative code if a process exists but does not answer. */
 pid_t haproxy_pid(const struct runtime *rt, struct err *err);
 
-/* Check that it is installed and that its ports are free, and make its directory. */
+/* Check that HAProxy is installed and that ports 80 and 443 are free, and create its directory. */
 int haproxy_prepare(const struct runtime *rt, struct err *err);
 
-/* Start a process with the files of the directory. It takes the sockets of @old, unless that is 0,
- * which ends after its last connection. On failure @old serves on. Returns the new pid. */
+/* Start HAProxy with the files in its directory, and return the new pid. If @old is not 0, the new process takes over the listening sockets of process @old, which exits after its last connection. If the start fails, @old keeps serving. */
 pid_t haproxy_start(const struct runtime *rt, pid_t old, struct err *err);
 
-/* End all its processes and remove the directory. Fine when there is nothing. */
+/* End all HAProxy processes and remove the directory. Also succeeds if neither exists. */
 int haproxy_remove(const struct runtime *rt, struct err *err);
 
-/* Send @command and append the answer to @out. ERR_NOTFOUND: it does not run. */
+/* Send @command to HAProxy and append the answer to @out. Returns ERR_NOTFOUND if HAProxy is not running. */
 int haproxy_ask(const struct runtime *rt, const char *command, struct buf *out, struct err *err);
 
-/* Send a command, whose answer must contain @expected; "": it must be an empty line. */
+/* Send the command formatted from @fmt, and fail unless the answer contains @expected. If @expected is "", the answer must be an empty line. */
 int haproxy_tell(const struct runtime *rt, const char *expected, struct err *err, const char *fmt,
                  ...) __attribute__((format(printf, 4, 5)));
 
-/* Cut @line at each @separator into at most @max fields; the last has the rest. Returns how many.
- */
+/* Split @line in place at each @separator into at most @max fields. The last field gets the rest of the line. Returns the number of fields. */
 size_t haproxy_split(char *line, const char *separator, char **fields, size_t max);
 
 #endif

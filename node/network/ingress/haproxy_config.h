@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * haproxy_config - routes as the text that HAProxy 2.6 and later reads.
+ * haproxy_config - writes the configuration and the map files for HAProxy 2.6 and later from the routes (the web addresses of services).
  *
  *     Host header ─ hosts.map ─► declared host ─ routes.map ─► BACKEND|SCHEME|TEXT
  *          └─ http.map, https.map ─► BACKEND     a shortcut for hosts with only one route
@@ -16,10 +16,10 @@
 #include "node/network/ingress/routes.h"
 
 enum {
-    HAPROXY_MARK = 33, /* bytes of haproxy_mark()'s text */
+    HAPROXY_MARK = 33, /* buffer size for the result of haproxy_mark() */
 };
 
-/* What the configuration takes from the machine. */
+/* The properties of this machine that the configuration depends on. */
 struct haproxy_machine {
     unsigned uid, gid;
     int threads;
@@ -29,39 +29,38 @@ struct haproxy_machine {
 
 /* A task as a server of a backend. */
 struct haproxy_server {
-    char name[200]; /* "shop.web.2:NODE:MARK:TASK"; other options give another name */
+    /* "shop.web.2:NODE:DIGEST:TASK". The digest covers @line, so the name changes with the options. */
+    char name[200];
     char line[200]; /* address and options, without the weight */
     int weight;
-    bool backup; /* at another site: only for retries, and for sessions that stick to it */
+    /* The task is at another site (a location of nodes), so it gets only retries and the sticky sessions that it has already. */
+    bool backup;
 };
 
 /* The script "apr1.lua", for the password hashes that htpasswd makes by default. */
 extern const char haproxy_apr1_script[];
 
-/* A short digest of @len bytes, to name them or to notice a change. */
+/* Write a short hex digest of the @len bytes at @data to @out. The digest is used as a name for the data, or to detect a change. */
 void haproxy_mark(const void *data, size_t len, char out[HAPROXY_MARK]);
 
-/* Append everything that comes before the routes' backends. */
+/* Append to @out the part of the configuration that comes before the routes' backends. */
 void haproxy_put_front(const struct routes *routes, const struct haproxy_machine *machine,
                        struct buf *out);
 
-/* Append the backends @number for @route, with its @n @servers. A NULL @route gives spare ones,
- * which are the same text as those of a route without rules. Its page is the file "page-NUMBER".
- * @jailed: HAProxy runs in its chroot. */
+/* Append to @out the backends with this @number for @route, with its @n @servers. If @route is NULL, append spare backends for a later route; their text is the same as for a route without rules. The route's maintenance page is read from the file "page-NUMBER". @jailed says whether HAProxy runs in its chroot. */
 void haproxy_put_backend(const struct route *route, size_t number, bool jailed,
                          const struct haproxy_server *servers, size_t n, struct buf *out);
 
-/* Whether tasks of @route may speak HTTP/2. False for NULL. */
+/* Return true if the tasks of @route may speak HTTP/2. Returns false if @route is NULL. */
 bool haproxy_speaks_http2(const struct route *route);
 
-/* The tasks of @route that get requests, or are backups. Free the array. */
+/* Return a server for each task of @route that gets requests or is a backup. The caller frees the array. */
 struct haproxy_server *haproxy_servers(const struct route *route, size_t *ret_n);
 
 /* Append the lines of routes.map that lead to @route in backend @number. */
 void haproxy_put_route(const struct route *route, size_t number, struct buf *out);
 
-/* Append its line of https.map if @secure, else of http.map; nothing if the host alone does not
- * decide where a request goes. */
+/* Append the line for @route in https.map if @secure is true, or else in http.map. Appends nothing if the host alone does not decide where a request goes. */
 void haproxy_put_shortcut(const struct route *route, size_t number, bool secure, struct buf *out);
 
 #endif

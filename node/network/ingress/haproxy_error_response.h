@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * haproxy_error_response - sends a 502 for failures that HAProxy would leave unanswered and that
- * the relay cannot hide.
+ * haproxy_error_response - sends a 502 response for failures that HAProxy would leave unanswered.
+ *
+ * Most such failures are handled by the "relay", a second frontend through which requests reach a task on a new connection (haproxy_retry_relay.h). This file covers the rest.
  *
  * HAProxy 2.6 drops a request without a response if the server closes while the body is being sent
- * (http_request_forward_body in http_ana.c). So does every version for a gRPC call, which cannot
- * take the relay (haproxy_retry_relay.h). The client then sees REFUSED_STREAM, and sends it again.
+ * (http_request_forward_body in http_ana.c). Every version does the same for a gRPC call, which cannot go through the relay. The client then sees REFUSED_STREAM, and sends the request again.
  *
- * No rule runs on those paths, but a filter's end_analyze does, before the client's side is shut.
- * This Lua filter responds there. It adds a quarter to the CPU time of a relayed request, and
- * HAProxy cannot attach a filter by condition. So only these backends have it:
+ * No HAProxy rule runs in those cases, but a filter's end_analyze callback does, before the client's side is shut. So a Lua filter sends the response from that callback. It adds a quarter to the CPU time of a relayed request, and
+ * HAProxy cannot attach a filter by condition. So only these backends have the filter, where N is the number of a route's backends:
  *
  *     rN       if the route's tasks may speak HTTP/2, as gRPC needs
  *     uN       otherwise: rN's rules and the relay, for requests whose body has not fully arrived
@@ -26,19 +25,19 @@
 #define HAPROXY_BAD_GATEWAY                                                                        \
     "The site sent no valid response. It may have processed the request all the same."
 
-/* The value of txn.task in a line of the access log that the script has written already. */
+/* The value of txn.task that marks a line of the access log as a duplicate, because the script has logged the request already. */
 #define HAPROXY_LOGGED "logged"
 
-/* The script "answer.lua". */
+/* The text of the script "answer.lua", which implements the filter. */
 extern const char haproxy_answer_script[];
 
-/* Append the lines of the global section that load it. */
+/* Append the lines of the global section that load the script. */
 void haproxy_answer_put_global(struct buf *out);
 
 /* Append the lines that attach the filter to a backend. */
 void haproxy_answer_put_filter(struct buf *out);
 
-/* Append the lines that send uploads to uN. They go before a frontend's other use_backend. */
+/* Append the lines that send uploads to the backends uN. They must come before the frontend's other use_backend lines. */
 void haproxy_answer_put_uploads(struct buf *out);
 
 /* Append the line of relay.map that says that the backend u@number exists. */

@@ -4,7 +4,7 @@
  *
  * A reload cuts no connection, but leaves the old process behind until its last websocket closes.
  * So most changes go through the socket instead: tasks, weights, certificates, challenges, pauses,
- * redirects, removed routes, and new routes without rules, which take a spare backend. Only new
+ * redirects, removed routes, and new routes without rules, which take one of the spare backends that each process starts with. Only new
  * rules or settings, or running out of spares, start a new process.
  *
  * The file "backends" says which route each backend of the running process has. Blocks; one thread
@@ -17,7 +17,8 @@
 #include "node/network/ingress/haproxy_usage.h"
 
 enum haproxy_map {
-    HAPROXY_ADDRESSES, /* these two come before the maps that lead to a new route */
+    /* Maps are updated in this order. The first two must know a new route before the other maps send requests to it. */
+    HAPROXY_ADDRESSES,
     HAPROXY_TURNS,
     HAPROXY_ROUTES,
     HAPROXY_HOSTS,
@@ -27,48 +28,46 @@ enum haproxy_map {
     HAPROXY_MAPS
 };
 
-/* What is kept from one sync to the next. Zeroed at first. */
+/* The state that is kept from one sync to the next. Zero it before the first sync. */
 struct haproxy_memory {
-    pid_t pid;                             /* that serves; 0: none */
-    char maps[HAPROXY_MAPS][HAPROXY_MARK]; /* of what it has taken */
+    pid_t pid;                             /* the HAProxy process that serves, or 0 */
+    char maps[HAPROXY_MAPS][HAPROXY_MARK]; /* a digest of each map as that process has it */
 };
 
 struct haproxy_certificate {
     const char *host;
-    struct buf pem; /* chain and key; empty: keep what HAProxy has */
+    struct buf pem; /* chain and key; if empty, HAProxy keeps its current certificate */
 };
 
 /* One backend of the running process. */
 struct haproxy_backend {
-    char rules[HAPROXY_MARK];
-    char *address;             /* "shop.example.com/api"; NULL: it is spare */
-    bool in_use;               /* it had a route at the last sync */
-    const struct route *route; /* during a sync; NULL: none any more */
+    char rules[HAPROXY_MARK]; /* a digest of the backend's configuration, without its servers */
+    char *address;             /* such as "shop.example.com/api"; NULL for a spare backend */
+    bool in_use;               /* the backend had a route at the last sync */
+    const struct route *route; /* set during a sync; NULL if the backend has no route now */
 };
 
 struct haproxy_backends {
-    char front[HAPROXY_MARK];
+    char front[HAPROXY_MARK]; /* a digest of the configuration that comes before the backends */
     pid_t pid;
     struct haproxy_backend *items;
     size_t n;
 };
 
-/* Start HAProxy if need be, and give it @routes and @challenges (lines "HOST THUMBPRINT"). After a
- * failure as much as possible is served. Fills the empty @usage. */
+/* Start HAProxy if necessary, and give it @routes and the ACME HTTP-01 @challenges (lines of the form "HOST THUMBPRINT"). After a failure, HAProxy still serves as much as possible. Fills the empty @usage as haproxy_sync_servers() does. */
 int haproxy_sync(const struct runtime *rt, struct haproxy_memory *memory,
                  const struct routes *routes, const struct buf *challenges,
                  struct haproxy_usage *usage, struct err *err);
 
-/* Serve just these @n certificates. One that HAProxy refuses leaves the host's earlier one. */
+/* Make HAProxy serve exactly the @n certificates in @wanted. If HAProxy refuses a certificate, the host keeps its previous one. */
 int haproxy_sync_certificates(const struct runtime *rt, const struct haproxy_certificate *wanted,
                               size_t n, struct err *err);
 
-/* Give each backend the tasks of its route. Requests that other servers are answering finish:
- * they are counted in the empty @usage. */
+/* Set the servers of each backend to the tasks of its route. A server that is no longer wanted may finish its open requests, which are counted in @usage. @usage must be empty. */
 int haproxy_sync_servers(const struct runtime *rt, const struct haproxy_backends *backends,
                          const struct routes *routes, struct haproxy_usage *usage, struct err *err);
 
-/* Read the file "backends"; there are none without it. Any thread. */
+/* Fill @backends from the file "backends". If the file is missing, the list is empty. Any thread. */
 void haproxy_backends_init(struct haproxy_backends *backends, const struct runtime *rt);
 
 /* Free what @backends owns. */

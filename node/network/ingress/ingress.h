@@ -4,8 +4,7 @@
  *
  *     store ─► routes (loop) ─► haproxy_sync (a thread of its own) ─► HAProxy ─► tasks anywhere
  *
- * HAProxy runs while a service has a route and none publishes port 80 or 443 itself. Until then
- * there is no thread, no timer and no file. Loop thread.
+ * HAProxy runs while a service has a route and no service publishes port 80 or 443 itself. Otherwise the ingress uses no thread, no timer and no file. Loop thread.
  */
 #ifndef WHERRY_NODE_NETWORK_INGRESS_INGRESS_H
 #define WHERRY_NODE_NETWORK_INGRESS_INGRESS_H
@@ -17,21 +16,20 @@ struct daemon;
 struct drain_message;
 struct ingress;
 
-/* Begin, on a node that is not a witness. */
+/* Start the ingress. Do not call this on a witness (a node that only votes). */
 void ingress_start(struct daemon *d);
 
-/* These tables changed (a set of TABLE_BIT()); 0 means that the set of reachable nodes may have
- * changed. @ingress may be NULL, here and below. */
+/* Schedule an update of HAProxy because the store's @tables (a set of TABLE_BIT()) have changed. Pass 0 if the set of reachable nodes may have changed. This function and the functions below accept a NULL @ingress. */
 void ingress_on_change(struct ingress *ingress, uint64_t tables);
 
-/* A drain_ingress_cb (node/task/agent/task_drain.h). */
+/* Fill @answer with the requests and streams that this node still has open with the task in @question. Returns false if HAProxy has not yet been updated to the state at question->index. This is a drain_ingress_cb (node/task/agent/task_drain.h). */
 bool ingress_answer_drain(struct daemon *d, const struct drain_message *question,
                           struct drain_message *answer);
 
-/* True while HAProxy runs here. */
+/* Return true while HAProxy runs on this node. */
 bool ingress_serves(const struct ingress *ingress);
 
-/* What keeps this node from serving all routes as the state has them; "": nothing. Borrowed. */
+/* Return the error that keeps this node from serving all routes as configured, or "" if there is none. Borrowed. */
 const char *ingress_problem(const struct ingress *ingress);
 
 #endif

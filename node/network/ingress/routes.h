@@ -2,7 +2,9 @@
 /*
  * routes - every web address of the cluster, with the tasks that answer it as this node sees them.
  *
- * Read from the store on the loop. The result owns all it points to, so a job may use it.
+ * The routes are read from the store on the loop thread. The result owns everything that it points to, so a background job may use it.
+ *
+ * Several services can split the requests of one route, and each one's part is a "share". With forward-auth, an auth service decides about each request (auth_routes.h), and names the user in "identity headers".
  */
 #ifndef WHERRY_NODE_NETWORK_INGRESS_ROUTES_H
 #define WHERRY_NODE_NETWORK_INGRESS_ROUTES_H
@@ -16,16 +18,17 @@
 struct daemon;
 
 enum {
-    ROUTES_WEIGHT_MAX = 256, /* HAProxy's */
+    ROUTES_WEIGHT_MAX = 256, /* the highest server weight that HAProxy accepts */
 };
 
 /* A healthy task that this node reaches. */
 struct route_task {
-    int64_t id, slot, node_id;
-    char address[INET6_ADDRSTRLEN]; /* IPv6 only for a task in its node's own network */
+    int64_t id, slot, node_id; /* the slot is the replica's number */
+    char address[INET6_ADDRSTRLEN]; /* IPv6 only for a task that uses the host's network */
     bool silent;                    /* its node does not answer pings */
-    bool near;                      /* its service prefers our site, and it is there */
-    int weight;                     /* among all tasks of the route; 0: it gets no new requests */
+    /* The task's service has "prefer: site", and the task runs at the same location as this node. */
+    bool near;
+    int weight; /* Relative to all tasks of the route. With 0, the task gets no new requests. */
     bool backup; /* it has weight 0 only because other tasks of its service are near */
 };
 
@@ -34,38 +37,41 @@ struct route_share {
     const struct service *service;
     const struct route_spec *spec;
     int64_t weight; /* as in the spec, unless it is overridden */
-    int64_t percent;
+    int64_t percent; /* the percentage of the route's requests that this service gets */
     struct route_task *tasks;
     size_t tasks_n;
 };
 
 struct route {
-    const struct route_spec *spec; /* of its first share */
+    const struct route_spec *spec; /* the spec of the route's first share */
     struct route_share *shares;
     size_t shares_n;
-    const char *paused; /* the message, which may be empty; NULL: it is served */
-    bool whole_host;    /* it has every path of its host */
-    bool guarded;       /* another path of its host is closed to some clients */
-    struct buf users;   /* valid lines "USER:HASH\n" */
-    struct buf page;
-    struct err problem; /* with its users, its page or its auth service; code 0: none */
+    const char *paused; /* the maintenance message, which may be empty; NULL if not paused */
+    bool whole_host;    /* this route serves every path of its host */
+    bool guarded;       /* the host has several routes, and at least one restricts access */
+    struct buf users;   /* the valid "USER:HASH\n" lines for basic authentication */
+    struct buf page; /* the maintenance page, if there is one */
+    struct err problem; /* an error in the users, the page or the auth service; code 0 if none */
 
-    char *check; /* with forward-auth: the host of the route that answers its checks */
-    bool check_stops_to_sleep; /* see route_stops_to_sleep() */
-    bool has_identity;         /* its tasks may trust identity headers … */
-    const char **identity;     /* … such as these */
+    /* With forward-auth, the host of the internal route that leads to the auth service. */
+    char *check;
+    bool check_stops_to_sleep; /* route_stops_to_sleep() is true for that internal route */
+    /* The route's tasks may trust identity headers, so these are removed from clients' requests. */
+    bool has_identity;
+    const char **identity;     /* the identity headers that the forward-auth settings name */
     size_t identity_n;
 };
 
 struct routes {
-    struct route *items; /* by host and path */
+    struct route *items; /* sorted by host and path */
     size_t n;
-    struct route *auth; /* that lead to auth services (auth_routes.h) */
+    struct route *auth; /* the internal routes to auth services (auth_routes.h) */
     size_t auth_n;
     struct cluster cluster;
-    char **container_ranges; /* of IPv4; only listed if a route has the rule "allow" */
+    /* The IPv4 subnets of containers. They are listed only if a route has the rule "allow". */
+    char **container_ranges;
     size_t container_ranges_n;
-    int64_t *lost; /* nodes that are out of reach, or silent */
+    int64_t *lost; /* ids of the nodes that are unreachable or do not answer pings */
     size_t lost_n;
     struct service *services;
     size_t services_n;
@@ -80,17 +86,13 @@ void routes_init(struct routes *routes, struct daemon *d);
 void routes_release(struct routes *routes);
 #define cleanup_routes __attribute__((cleanup(routes_release)))
 
-/* Route @i of all that HAProxy serves: the items, then those of auth services. NULL after the last.
- */
+/* Return route number @i of all routes that HAProxy serves, counting routes->items first and then routes->auth. Returns NULL if @i is past the last route. */
 const struct route *routes_at(const struct routes *routes, size_t i);
 
-/* Give @share the tasks of its service that can take requests. The caller frees share->tasks. */
+/* Set share->tasks to the tasks of the share's service that can take requests. The caller frees share->tasks. */
 void route_find_tasks(struct daemon *d, struct route_share *share);
 
-/* Set the percent of each share and the weight of each task. A service's percentage holds however
- * many tasks it has; that of a service without any goes to the others. Tasks of silent
- * nodes are taken out of the shares, unless no other task would get requests. If a share has near
- * tasks, they take all of its percentage. Pure. */
+/* Set the percent of each share and the weight of each task. A service's percentage does not depend on its number of tasks, but the percentage of a service without tasks goes to the other services. Tasks on silent nodes are removed from the shares, unless no other task would get requests. If a share has near tasks, they get all of its percentage. Pure. */
 void route_weigh(struct route *route);
 
 /* Return true if a request to @route may have to wait until a sleeping task has started. Pure. */
@@ -102,8 +104,7 @@ static inline bool route_stops_to_sleep(const struct route *route)
     return false;
 }
 
-/* Append the users in @len bytes of an htpasswd file to @out, one a line. ERR_INVALID names the
- * first wrong line; the right ones are appended all the same. Pure. */
+/* Parse the @len bytes of an htpasswd file at @text, and append its users to @out, one per line. Returns ERR_INVALID with the number of the first invalid line; the valid lines are still appended. Pure. */
 int route_read_users(const char *text, size_t len, struct buf *out, struct err *err);
 
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * traffic_log - what this machine's HAProxy has answered: the latest requests, and counters.
+ * traffic_log - reads the latest requests and the traffic counters from this machine's HAProxy.
  *
- * Both live in its memory, are reset when it is reloaded, and cost the daemon nothing until they
+ * Both are kept in HAProxy's memory, are reset when HAProxy is reloaded, and cost the daemon nothing until they
  * are asked for. Blocks; any thread.
  */
 #ifndef WHERRY_NODE_NETWORK_INGRESS_TRAFFIC_LOG_H
@@ -20,7 +20,7 @@ struct runtime;
 int traffic_log(const struct runtime *rt, const char *after, struct ingress_log_reply *reply,
                 struct err *err);
 
-/* Append metrics in Prometheus' text format; nothing where HAProxy was never started. */
+/* Append HAProxy's metrics to @out in Prometheus' text format. Appends nothing if HAProxy was never started on this node. */
 void traffic_metrics(const struct runtime *rt, struct buf *out);
 
 #endif

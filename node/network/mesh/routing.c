@@ -121,7 +121,7 @@ void routing_on_message(struct mesh *m, int64_t from, const void *data, size_t l
         return;
     struct routing *r = m->routing;
     if (hints_decode(data, len, &hints, &err) < 0) {
-        routing_warn(r, "rejected endpoints sent by another node", &err);
+        routing_warn(r, "ignoring an invalid list of WireGuard endpoints from another node", &err);
         return;
     }
     /* A record that came before its node was in the table was dropped. */

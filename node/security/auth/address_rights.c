@@ -97,7 +97,7 @@ int address_rights_check_domain(struct store *store, const struct token *token, 
         buf_printf(&domains, "%s%s", i ? ", " : "", token->domains[i]);
     if (domains.len > 0)
         return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, host,
-                              "%.100s is not in a domain of this token: %.100s", host,
+                              "%.100s is outside the domains that this token may use: %.100s", host,
                               domains.data);
     store_each(store, TABLE_TOKEN, match_token, &m);
     if (m.others <= m.own)

@@ -56,7 +56,6 @@ int egress_rights_check_enter(struct store *store, const struct caller *caller, 
     if (now.policy || !due.admin.restricts)
         return 0;
     return err_set(err, ERR_DENIED,
-                   "the deployer role has an egress rule, but stack %.63s is not under it: deploy "
-                   "the stack with this token, or ask an admin to give it a rule",
+                   "cannot enter containers of stack %.63s, because the deployer role's egress rule does not cover it: deploy the stack with this token, or ask an admin to give the stack a rule",
                    stack);
 }

@@ -238,8 +238,7 @@ int name_rights_check_volumes(struct store *store, const struct change_stack_dep
             has_tenant(store, owner.stack, stack) && !is_mounted_by(store, name, stack))
             return err_set_reason(
                 err, ERR_EXISTS, REASON_NOT_OWNER, name,
-                "volume %.60s belongs to stack %.40s, whose token could read what "
-                "is written to it; rename it, or declare it external",
+                "cannot use volume %.60s: it belongs to stack %.40s, whose token could read the data; rename the volume, or declare it external",
                 name, owner.stack);
     }
     return 0;
