@@ -2,8 +2,7 @@
 /*
  * pushed_image - the manifests and tags in the cluster's built-in image registry.
  *
- * The state has only their names. The content is in the nodes' image stores, and a row is written
- * after two of them have it (node/image/registry/commit_manifest.c).
+ * The cluster state has only their names. The content is in the nodes' image stores, and a row is written after two nodes have the content (node/image/registry/commit_manifest.c).
  */
 #ifndef WHERRY_STORE_PUSHED_IMAGE_H
 #define WHERRY_STORE_PUSHED_IMAGE_H
@@ -13,9 +12,9 @@
 struct store;
 
 enum {
-    PUSHED_LEVEL = 9,
+    PUSHED_LEVEL = 9, /* the cluster feature level that the registry requires */
     PUSHED_MAX = 10000,    /* rows */
-    PUSHED_BLOB_BYTES = 8, /* of each digest in pushed.blobs */
+    PUSHED_BLOB_BYTES = 8, /* how many bytes of each digest pushed.blobs keeps */
 };
 
 /* A manifest of a repository, or a tag. */
@@ -24,11 +23,12 @@ struct pushed {
     char *name; /* normalized: "REPOSITORY@DIGEST" or "REPOSITORY:TAG" */
     char *digest;
     char *media_type;
-    int64_t size_bytes;  /* with everything it names */
-    char *architectures; /* "amd64,arm64"; "": it does not say */
-    char *host;          /* the client's name for the registry; "": `wherry image upload` */
-    char *subject;       /* the manifest that it refers to; not in tags */
-    struct bytes blobs;  /* the first bytes of each digest it names; not in tags */
+    int64_t size_bytes; /* including everything that the manifest refers to */
+    char *architectures; /* "amd64,arm64"; "": not known */
+    /* The registry host name that the client pushed to. It is "" if the image came from `wherry image upload`. */
+    char *host;
+    char *subject; /* the manifest that this one is attached to; empty for a tag */
+    struct bytes blobs; /* the first bytes of each digest in the manifest; empty for a tag */
     int64_t pushed_ms;
     int64_t created_index;
     int64_t modified_index;
@@ -36,17 +36,17 @@ struct pushed {
 
 struct change_pushed_add {
     struct pushed manifest;
-    char *tag; /* "REPOSITORY:TAG", which moves to it; "": none */
+    char *tag; /* "REPOSITORY:TAG" to point at the manifest; "": none */
 } RECORD(change_pushed_add);
 
 /* Removing a manifest also removes its tags. Unknown names are ignored. */
 struct change_pushed_remove {
     char **names;
     size_t names_n;
-    int64_t seen_index; /* a row that was written after this stays */
+    int64_t seen_index; /* rows that were written after this Raft index are not removed */
 } RECORD(change_pushed_remove);
 
-/* The rows whose names begin with @prefix, by name. Free them with record_free_list(). */
+/* List the rows whose names begin with @prefix, sorted by name. Free them with record_free_list(). */
 void store_pushed(struct store *store, const char *prefix, struct pushed **ret_rows, size_t *ret_n);
 
 #endif

@@ -3,13 +3,9 @@
  * resource_owner - find the stack that owns a volume, network, secret, host name or other named
  * resource.
  *
- * A volume or a network names its stack by ID. When that stack is removed, it gets the stack's name
- * instead. Releases before OWNER_LEVEL did not do that, so what they left has only its own name to
- * go by.
+ * A volume or a network refers to its stack by ID. When the stack is removed, the resource records the stack's name instead. Releases before the feature level OWNER_LEVEL did not record it, so the owner of what they left behind has to be guessed from the resource's name.
  *
- * Host names, ports, container names and DNS names have no rows while a service has them, because
- * its spec is the record. When the service is removed they become kept names, until its stack is
- * deployed again or another one gets them. The images of a stack are kept names from the start.
+ * Host names, ports, container names and DNS names have no rows while a service uses them, because the service's spec records them. When the service is removed, each gets a row that remembers its stack: a "kept name". The row stays until the stack is deployed again or another stack gets the name. The images of a stack have such rows from the start.
  *
  * Pure functions; any thread.
  */
@@ -18,11 +14,10 @@
 
 #include "store/model.h"
 
-/* The project of one-off commands, as the CLI has always sent it. They describe no volumes. */
+/* The project name that the CLI sends for one-off commands (`wherry run`). Such requests define no volumes. */
 #define RUN_PROJECT "wherry run"
 
-/* The prefix of image names that no registry has, such as those of images that limited tokens
- * build. */
+/* The prefix of image names that no registry has. For example, images get it if they are built with a token that is restricted to certain stacks. */
 #define CONFINED_IMAGES "wherry.invalid/"
 
 struct store;
@@ -36,11 +31,12 @@ enum owned_kind {
     OWNED_NETWORK,
     OWNED_CONFIG,
     OWNED_SECRET,
-    /* These are kept names. */
+    /* The remaining kinds are stored as kept names. */
     OWNED_HOST,
     OWNED_PORT,      /* "5432/tcp" */
     OWNED_CONTAINER, /* a container_name */
-    OWNED_ALIAS,     /* "NAME in NETWORK", a DNS name in a network that has a full name */
+    /* "NAME in NETWORK": a DNS name in a network that the spec refers to by its full name (attachment.full). */
+    OWNED_ALIAS,
     OWNED_IMAGE,     /* normalized: a pushed repository, or a built image with its tag */
 } WORDS(owned_kind);
 
@@ -55,16 +51,15 @@ struct kept_name {
 
 struct owner {
     enum {
-        OWNER_NONE,    /* there is no such thing */
-        OWNER_CLUSTER, /* it was created by hand */
+        OWNER_NONE, /* the resource does not exist */
+        OWNER_CLUSTER, /* a user created the resource outside any stack */
         OWNER_STACK,
-        OWNER_UNCLEAR, /* its stack is gone, and its name fits none or several */
+        OWNER_UNCLEAR, /* its stack is gone, and its name fits no stack or several */
     } kind;
-    char stack[64]; /* of OWNER_STACK, which may have been removed; else "" */
+    char stack[64]; /* for OWNER_STACK: the stack, which may have been removed; else "" */
 };
 
-/* Return the owner of the thing of this @kind and @name. A name that only the spec of a service
- * has is OWNER_NONE here. */
+/* Return the owner of the resource with this @kind and @name. Specs are not searched, so a name that appears only in the spec of a service gives OWNER_NONE. */
 struct owner owner_of(struct store *store, enum owned_kind kind, const char *name);
 
 /* Return the name of the row of a kept name, as a new string. */
@@ -75,26 +70,25 @@ typedef void (*owned_name_cb)(void *arg, enum owned_kind kind, const char *name)
 /* Call @cb with each host name, port, container name and DNS name that @spec asks for. */
 void spec_each_name(const struct spec *spec, owned_name_cb cb, void *arg);
 
-/* True if spec_each_name() has this name. */
+/* Return true if spec_each_name() would report this @kind and @name for @spec. */
 bool spec_has_name(const struct spec *spec, enum owned_kind kind, const char *name);
 
-/* True if a deployer's token is limited to stacks that include @stack. */
+/* Return true if a token with the role deployer is restricted to a list of stacks that includes @stack. */
 bool stack_has_tenant(struct store *store, const char *stack);
 
-/* True if @token lists @stack. */
+/* Return true if @stack is one of the stacks that @token is restricted to. */
 bool token_lists(const struct token *token, const char *stack);
 
 /* Return the owner of @volume. */
 struct owner owner_of_volume(struct store *store, const struct volume *volume);
 
-/* True if @name has the form of those that @stack creates: "STACK_NAME". */
+/* Return true if @name begins with @stack and an underscore, like the names of the resources that @stack creates. */
 bool name_is_of_stack(const char *name, const char *stack);
 
-/* True if @name has that form for exactly one stack. */
+/* Return true if @name can be split into "STACK_NAME" in exactly one way, so that it identifies its stack. */
 bool name_is_unambiguous(const char *name);
 
-/* True if @volume belongs to @stack, or its owner is unclear and its name fits. This is no reason
- * to give a token access. */
+/* Return true if @volume belongs to @stack, or if its owner is unclear and its name fits @stack. This is only a guess, so do not use it to give a token access. */
 bool volume_may_be_of_stack(struct store *store, const struct volume *volume, const char *stack);
 
 #endif

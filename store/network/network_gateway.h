@@ -2,8 +2,7 @@
 /*
  * network_gateway - the address at which the containers of a network reach their own node.
  *
- * Only a network with a subnet of its own has one: the subnet's first address, unless a label names
- * another. Pure.
+ * Only a network with its own subnet has a gateway. The gateway is the subnet's first address, unless one of the labels below names another address. Pure functions.
  */
 #ifndef WHERRY_STORE_NETWORK_NETWORK_GATEWAY_H
 #define WHERRY_STORE_NETWORK_NETWORK_GATEWAY_H
@@ -16,8 +15,7 @@ struct network;
 #define NETWORK_GATEWAY_LABEL  "wherry.docker.gateway"
 #define NETWORK_GATEWAY6_LABEL "wherry.docker.gateway6"
 
-/* The IPv4 gateway of @network, or with @six the IPv6 one. False: it has none. The gateway of a
- * macvlan network is a router, and does not count. */
+/* Put the IPv4 gateway of @network into @ret, or its IPv6 gateway if @six is set. Returns false if the network has none. Also returns false for a macvlan network, whose gateway is a router and not the node. */
 bool network_gateway(const struct network *network, bool six, struct in6_addr *ret);
 
 #endif

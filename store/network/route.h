@@ -2,9 +2,7 @@
 /*
  * route - validate ingress routes, alone and against each other.
  *
- * Every text of a valid route can stand between single quotes in HAProxy's configuration: the
- * checks here are what keeps a Compose file from writing rules of its own. Functions without a
- * store are pure.
+ * A route sends the web requests for a host and path to a service (route_spec.h). Every string of a valid route is safe between single quotes in HAProxy's configuration, so these checks keep a Compose file from injecting HAProxy rules. Functions that take no store are pure.
  */
 #ifndef WHERRY_STORE_NETWORK_ROUTE_H
 #define WHERRY_STORE_NETWORK_ROUTE_H
@@ -15,48 +13,46 @@ struct err;
 struct store;
 
 enum {
-    ROUTES_MAX = 256,        /* of one service */
-    ROUTE_LIST_MAX = 256,    /* ranges, or users */
+    ROUTES_MAX = 256, /* routes of one service */
+    ROUTE_LIST_MAX = 256, /* entries in a list of address ranges or of users */
     ROUTE_PATH_MAX = 200,    /* bytes */
-    ROUTE_MESSAGE_MAX = 500, /* bytes, of a paused site */
-    ROUTE_PAGE_MAX = 14000,  /* bytes: it must fit into one of HAProxy's buffers */
-    ROUTE_RATE_MAX = 1000000,
+    ROUTE_MESSAGE_MAX = 500, /* bytes of the message that a paused site shows */
+    ROUTE_PAGE_MAX = 14000, /* bytes of a maintenance page, which must fit one HAProxy buffer */
+    ROUTE_RATE_MAX = 1000000, /* the highest rate limit, in requests a minute */
 };
 
-/* ERR_INVALID says what is wrong with the route. */
+/* Validate @route. Fails with ERR_INVALID and a message that says what is wrong. */
 int route_validate(const struct route_spec *route, struct err *err);
 
-/* The same for all routes of @spec, and for whether such a service can have any. */
+/* Validate all routes of @spec, and check that such a service can have routes. Fails with ERR_INVALID. The message begins with @object, which names the service. */
 int routes_validate(const struct spec *spec, const char *object, struct err *err);
 
-/* The same for a path; "" is valid. */
+/* Validate the path of a route; "" is valid. Fails with ERR_INVALID. */
 int route_path_validate(const char *path, struct err *err);
 
-/* The same for addresses and ranges. */
+/* Validate a list of IP addresses and CIDR ranges. Fails with ERR_INVALID. */
 int route_ranges_validate(char *const *ranges, size_t n, struct err *err);
 
-/* The same for one line "USER:HASH". The message never quotes the hash. */
+/* Validate one line "USER:HASH". Fails with ERR_INVALID. The message never quotes the hash. */
 int route_user_validate(const char *line, struct err *err);
 
-/* Order by host and path; 0: both are for the same requests. */
+/* Compare two routes by host and path, like strcmp(). Returns 0 if they match the same requests. */
 int route_compare(const struct route_spec *a, const struct route_spec *b);
 
-/* "https://shop.example.com/api", as a new string. */
+/* Return the URL of @route as a new string, such as "https://shop.example.com/api". */
 char *route_url(const struct route_spec *route);
 
 /* Return pointers to the fields of @spec's routes that name a config or secret, followed by NULL.
  * The caller frees the array. */
 char ***route_contents(const struct spec *spec, enum content_kind kind);
 
-/* The services that have routes and are not being removed, by id. Costs nothing without any. Free
- * with record_free_list(). */
+/* List the services that have routes and are not being removed, sorted by ID. This costs nothing if no service has routes. Free the list with record_free_list(). */
 void store_routed(struct store *store, struct service **ret, size_t *ret_n);
 
-/* The weight that @route of @service has now: its override, else the spec's. */
+/* Return the current weight of @route of @service: the override (struct route_weight) if there is one, or else the weight in the spec. */
 int64_t route_weight_of(const struct service *service, const struct route_spec *route);
 
-/* The service that publishes port 80 or 443 itself, "edge.proxy", or NULL. While there is one,
- * routes are not served. Free it. */
+/* Return the name of the service that publishes port 80 or 443 itself, such as "edge.proxy", or NULL. While such a service exists, routes are not served. The caller frees the name. */
 char *store_web_port_owner(struct store *store);
 
 #endif

@@ -11,9 +11,9 @@
 
 /* Where a host's certificate comes from. */
 enum route_tls {
-    ROUTE_TLS_ACME WORD("acme"),
-    ROUTE_TLS_CLUSTER WORD("cluster"),
-    ROUTE_TLS_SECRET WORD("secret"),
+    ROUTE_TLS_ACME WORD("acme"), /* an ACME CA, such as Let's Encrypt */
+    ROUTE_TLS_CLUSTER WORD("cluster"), /* the cluster's own CA for sites */
+    ROUTE_TLS_SECRET WORD("secret"), /* a secret that the user provides */
     ROUTE_TLS_NONE WORD("none"), /* plain http only */
 } WORDS(route_tls);
 
@@ -21,16 +21,17 @@ enum route_tls {
 enum route_protocol {
     ROUTE_HTTP,
     ROUTE_H2C,
-    ROUTE_HTTPS, /* their certificates are not verified */
+    ROUTE_HTTPS, /* the tasks' certificates are not verified */
 } WORDS(route_protocol);
 
-/* Single sign-on: another service decides about each request. All empty: it is off. */
+/* Single sign-on: another service decides whether each request is allowed. If all fields are empty, single sign-on is off. */
 struct forward_auth {
     char *service; /* "authelia" in the route's own stack, or "auth.authelia" */
     int64_t port;
-    char *path;     /* that is requested for the check; it may have a query */
-    char *callback; /* this path of the site is served by that service; "": none */
-    char **headers; /* copied from its response to the request; "X-Name-*" is a prefix */
+    char *path; /* the path that is requested for the check; it may have a query */
+    char *callback; /* a path of the site that @service serves; "": none */
+    /* Headers to copy from the response of @service to the request; "X-Name-*" matches a prefix. */
+    char **headers;
     size_t headers_n;
     char **exempt; /* these paths, and all below them, need no sign-in */
     size_t exempt_n;
@@ -43,12 +44,14 @@ struct route_rules {
     bool compress;
     char *sticky; /* name of the cookie that keeps a client with one task; "": none */
     char *hsts;   /* value of Strict-Transport-Security; "": none is added */
-    char *auth;   /* version of a secret with lines USER:HASH, "shop_users@3" */
-    char **users; /* more such lines */
+    /* For basic authentication: the version of a secret with lines USER:HASH, such as "shop_users@3". */
+    char *auth;
+    char **users; /* more lines USER:HASH, given directly */
     size_t users_n;
-    char **allow; /* clients' addresses and ranges; none: everybody */
+    char **allow; /* the client addresses and ranges that may connect; empty: everybody */
     size_t allow_n;
-    char *page;             /* version of a config: HTML shown while paused or without tasks */
+    /* The version of a config with the HTML page that is shown while the site is paused or has no tasks. */
+    char *page;
     int64_t timeout_ms;     /* how long a task may stay silent; 0: 10 min */
     int64_t max_body_bytes; /* 0: no limit */
     int64_t rate_limit;     /* requests a minute from one address to one node; 0: no limit */
@@ -61,14 +64,15 @@ struct route_rules {
 struct route_spec {
     char *host;     /* in lower case; "*.example.com" covers one label */
     char *path;     /* "/api", without a final slash; "": all paths */
-    bool exact;     /* nothing below @path */
+    bool exact; /* match only @path itself, not the paths below it */
     char *redirect; /* send clients to this host instead of a task */
     int64_t port;
     enum route_protocol protocol;
     bool proxy_protocol; /* connections to tasks begin with a PROXY header, version 2 */
-    int64_t weight;      /* percent of the address's requests; 0: what others leave; -1: none */
+    /* The percentage of the address's requests that this service gets. 0 means whatever the other services leave, and -1 means no requests. */
+    int64_t weight;
     enum route_tls tls;
-    char *certificate; /* ROUTE_TLS_SECRET: version of a secret with chain and key */
+    char *certificate; /* for ROUTE_TLS_SECRET: the version of a secret with chain and key */
     struct route_rules rules;
 } RECORD_AS(route_spec, "route");
 
@@ -77,17 +81,16 @@ struct route_weight {
     char *host;
     char *path;
     bool exact;
-    int64_t weight; /* percent; -1: none */
+    int64_t weight; /* percent; -1: the service gets no requests */
 } RECORD(route_weight);
 
 struct ingress_settings {
-    char **trust; /* proxies in front whose X-Forwarded-For and -Proto count */
+    char **trust; /* upstream proxies whose X-Forwarded-For and X-Forwarded-Proto are trusted */
     size_t trust_n;
     char **proxy_protocol; /* proxies in front whose connections begin with a PROXY header */
     size_t proxy_protocol_n;
     bool syslog; /* requests are also written to each machine's system log */
-    /* The size limit for the headers of one message, including its URL. 0 means the default, or in
-     * a change that the limit stays as it is. */
+    /* The size limit for the headers of one HTTP message, including its URL. In the stored settings, 0 means the default. In a change, 0 leaves the limit as it is. */
     int64_t header_bytes FIELD(.since = 10);
 } RECORD(ingress_settings);
 

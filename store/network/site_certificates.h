@@ -7,8 +7,7 @@
  *
  *     cluster key ─seals─► site key ─seals─► each certificate's key, and the issuer's secrets
  *
- * A new cluster key seals only the site key again. A backup has neither key in the clear, but an
- * admin who kept the site key can give it to a restore.
+ * When the cluster key is rotated, only the site key has to be encrypted again. A backup contains neither key in the clear, but an admin who kept a copy of the site key can supply it for a restore.
  */
 #ifndef WHERRY_STORE_NETWORK_SITE_CERTIFICATES_H
 #define WHERRY_STORE_NETWORK_SITE_CERTIFICATES_H
@@ -18,24 +17,26 @@
 enum {
     CERTIFICATES_MAX = 10000,
     CERTIFICATE_PEM_MAX = 14000, /* bytes of chain and key: one command to HAProxy holds them */
-    ISSUER_FILE_MAX = 64 << 10,  /* bytes of a hook, or of a CA's certificates */
+    ISSUER_FILE_MAX = 64 << 10, /* bytes of a DNS hook script, or of a CA's certificates */
     ISSUER_ADDRESSES_MAX = 4,
     ISSUER_WILDCARDS_MAX = 32,
 };
 
 struct acme_settings {
-    char *url;      /* of the CA's directory; "": Let's Encrypt */
-    char *ca;       /* PEM to trust for that URL; "": the system's */
-    char *email;    /* where the CA may write to */
-    char *profile;  /* that orders ask for; "": the CA's default */
-    char *eab_id;   /* of an external account (RFC 8555, section 7.3.4) */
-    char *resolver; /* IP address; "": the machine's */
-    char *zone;     /* in which the nodes answer for DNS-01 */
-    bool has_hook;  /* a script sets the records of DNS-01 */
+    char *url; /* the URL of the CA's ACME directory; "": Let's Encrypt */
+    char *ca; /* PEM certificates to trust for @url; "": the system's */
+    char *email; /* the contact address that the CA gets */
+    char *profile; /* the ACME profile that orders ask for; "": the CA's default */
+    char *eab_id; /* the key ID of an external account (RFC 8555, section 7.3.4) */
+    char *resolver; /* the IP address of the DNS resolver to use; "": the machine's */
+    char *zone; /* the DNS zone in which the nodes answer DNS-01 challenges */
+    bool has_hook; /* a script (the "hook") sets the DNS-01 records */
     bool no_check;  /* order even if a name does not seem to point here */
 
-    char *dns_provider FIELD(.since = 10); /* sets the records of DNS-01, instead of a script */
-    char **wildcards FIELD(.since = 10);   /* "*.example.com": hosts below share its certificate */
+    /* The DNS provider that sets the DNS-01 records, instead of a script. */
+    char *dns_provider FIELD(.since = 10);
+    /* Names such as "*.example.com". All hosts below such a name share one certificate. */
+    char **wildcards FIELD(.since = 10);
     size_t wildcards_n;
 } RECORD(acme_settings);
 
@@ -44,10 +45,12 @@ struct acme_settings {
 struct issuer {
     int64_t id;
     struct acme_settings acme;
-    char *site_ca;         /* PEM. Not the nodes' CA, so no site can pass as a node */
-    struct sealed key;     /* the site key; empty after a restore without it */
-    struct sealed secrets; /* struct site_secrets; its generation is the site key's */
-    char **addresses;      /* each is held by one serving node at a time */
+    /* The CA for sites, in PEM. It is not the nodes' CA, so no site can pass as a node. */
+    char *site_ca;
+    struct sealed key; /* the site key; empty after a restore that was not given the key */
+    /* An encrypted struct site_secrets. Its generation is the generation of the site key. */
+    struct sealed secrets;
+    char **addresses; /* floating IP addresses; each is on one serving node at a time */
     size_t addresses_n;
     int64_t era; /* counts the changes of the CA and of the site key; set by the store */
     int64_t created_index;
@@ -55,10 +58,10 @@ struct issuer {
 } RECORD(issuer);
 
 enum certificate_origin {
-    ORIGIN_STAND_IN, /* by the site CA, until the real one is issued */
-    ORIGIN_CLUSTER,  /* by the site CA */
+    ORIGIN_STAND_IN, /* a temporary certificate from the site CA, until the real one is issued */
+    ORIGIN_CLUSTER, /* issued by the site CA */
     ORIGIN_ACME,
-    ORIGIN_SECRET, /* the checked copy of a user's own */
+    ORIGIN_SECRET, /* a validated copy of a certificate that the user provided in a secret */
 } WORDS(certificate_origin);
 
 /* The certificate that is served for one host, and the ACME order for its renewal. */
@@ -69,18 +72,18 @@ struct certificate {
     char *source; /* which CA, or which version of a secret */
     char *chain;  /* PEM */
     struct sealed key;
-    int64_t got_ms;
-    int64_t until_ms;
+    int64_t got_ms; /* when the certificate was obtained */
+    int64_t until_ms; /* when it expires */
     int64_t renew_ms; /* when it is due for renewal */
 
     struct sealed next_key; /* set while an order is under way */
-    char *order_url;        /* once it is placed: the next leader goes on with it */
-    char *thumbprint;       /* of HTTP-01: nodes answer TOKEN with TOKEN.THUMBPRINT */
-    bool by_hook;           /* DNS-01 goes by the hook or the provider, not by the zone */
-    char *txt;              /* of DNS-01: the record's value */
+    char *order_url; /* set once the order is placed, so that a new leader can continue it */
+    char *thumbprint; /* for HTTP-01: nodes answer TOKEN with TOKEN.THUMBPRINT */
+    bool by_hook; /* DNS-01 uses the hook or the DNS provider, not acme_settings.zone */
+    char *txt; /* for DNS-01: the value of the TXT record */
 
     char *problem;    /* why the last try failed */
-    int64_t failures; /* refusals of the CA in a row */
+    int64_t failures; /* how many times in a row the CA has refused */
     int64_t retry_ms; /* the CA is not contacted until then */
     int64_t created_index;
     int64_t modified_index;
@@ -98,7 +101,8 @@ struct change_issuer_set {
 struct change_certificate_set {
     struct certificate certificate;
     bool remove;
-    int64_t era; /* of the issuer that it was planned with; ERR_CONFLICT if that is over */
+    /* The issuer.era that this change was planned with. The change fails with ERR_CONFLICT if the era has changed since. */
+    int64_t era;
 } RECORD(change_certificate_set);
 
 /* Get a new certificate now, whatever the dates and the back-off say. */

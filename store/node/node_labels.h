@@ -3,7 +3,7 @@
  * node_labels - merge a node's labels from two sources: its daemon's options, and an operator's
  * assignments.
  *
- * node.labels has both, node.assigned only the latter. Where both have a key, the daemon's wins.
+ * node.labels has the labels of both sources, and node.assigned has only the operator's. If both sources set a key, the daemon's value wins.
  * Pure functions; any thread.
  */
 #ifndef WHERRY_STORE_NODE_NODE_LABELS_H
@@ -24,7 +24,7 @@ enum {
     NODE_LABEL_VALUE_MAX = 255,
 };
 
-/* Labels to set and keys to remove. Borrowed. */
+/* Labels to set and keys to remove. The struct does not own these lists. */
 struct label_edit {
     const struct pair *add;
     size_t add_n;
@@ -32,24 +32,22 @@ struct label_edit {
     size_t remove_n;
 };
 
-/* Add the assigned labels of @from to @node, whose labels are only its daemon's so far. */
+/* Add the assigned labels of @from to @node. Before the call, @node must have only its daemon's labels. */
 void node_keep_assigned(struct node *node, const struct node *from);
 
-/* Replace the assigned labels of @node by those of @from. */
+/* Replace the assigned labels of @node with the assigned labels of @from. */
 void node_assign(struct node *node, const struct node *from);
 
-/* Change the assigned labels of @node. Removing a key that it does not have is no error.
- * ERR_INVALID: a label is invalid or reserved, or there are too many. ERR_CONFLICT: the daemon's
- * options set that key. On failure @node is unchanged. */
+/* Change the assigned labels of @node. Removing a key that the node does not have is not an error. Fails with ERR_INVALID if a label is invalid or reserved, or if there are too many. Fails with ERR_CONFLICT if the daemon's options set one of the keys. On failure @node is unchanged. */
 int node_edit_labels(struct node *node, const struct label_edit *edit, struct err *err);
 
-/* The value of the label "site"; "" if @node has none. Borrowed. */
+/* Return the value of the label "site" of @node, or "" if it has none. The result is borrowed. */
 const char *node_site(const struct node *node);
 
-/* True when both nodes have a site, and it is the same. */
+/* Return true if both nodes have the same, non-empty label "site". */
 bool node_shares_site(const struct node *a, const struct node *b);
 
-/* True when @node meets constraint @constraint. Pure. */
+/* Return true if @node meets the placement constraint @constraint. */
 bool constraint_matches(const struct constraint *constraint, const struct node *node);
 
 #endif

@@ -9,15 +9,13 @@
 
 #include "store/offsite/offsite_items.h"
 
-/* "x-wherry: {backup: ...}" for a service with @spec that runs @database (offsite_item.database).
- * It names variables, never a password. A new string. */
+/* Return the Compose line "x-wherry: {backup: ...}" to suggest for a service with @spec that runs @database (offsite_item.database). The line refers to variables, and never contains a password. The caller frees it. */
 char *offsite_advice_line(const char *database, const struct spec *spec);
 
-/* Return the dump command of that line, as a Compose file has it, or NULL if it has none. The
- * caller frees it. */
+/* Return the dump command that offsite_advice_line() suggests, escaped for a Compose file, or NULL if it suggests no dump. The caller frees the command. */
 char *offsite_advice_dump(const char *database, const struct spec *spec);
 
-/* The advice for OFFSITE_WAL_FILE. */
+/* The advice for a SQLite database in WAL mode that is mounted as a single file (OFFSITE_WAL_FILE in offsite_items.h). */
 #define OFFSITE_WAL_ADVICE "mount its directory instead of the file, or its latest commits get lost"
 
 /*

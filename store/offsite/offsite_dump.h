@@ -2,9 +2,7 @@
 /*
  * offsite_dump - find the command that loads a service's database dump during a restore.
  *
- * A service can name it (backup_spec.restore). Otherwise it is inferred from a dump command that is
- * one plain call of pg_dumpall, pg_dump, mysqldump, mariadb-dump or mongodump, with that call's
- * user, password and address. Pure functions; any thread.
+ * A service can specify the load command (backup_spec.restore). Otherwise the command is inferred, if the dump command is one plain call of pg_dumpall, pg_dump, mysqldump, mariadb-dump or mongodump. The inferred command uses the user, password and address of that call. Pure functions; any thread.
  */
 #ifndef WHERRY_STORE_OFFSITE_OFFSITE_DUMP_H
 #define WHERRY_STORE_OFFSITE_OFFSITE_DUMP_H
@@ -15,7 +13,7 @@
 struct dump_loader {
     char **load; /* reads the dump from stdin; fails if any of it was not loaded */
     size_t load_n;
-    char **ready; /* exits with 0 once the server accepts connections; none: not known */
+    char **ready; /* exits with 0 once the server accepts connections; empty: not known */
     size_t ready_n;
     bool is_given;   /* @load is the service's own restore command */
     bool is_partial; /* the dump is known to have only the databases that its command names */

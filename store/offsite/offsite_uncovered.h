@@ -12,15 +12,13 @@
 struct store;
 
 struct offsite_gap {
-    char *service; /* the first that mounts it, "shop.web" */
+    char *service; /* the first service that mounts the storage, "shop.web" */
     char *what;    /* "host path /srv/media", "network volume shop_files" */
     char *stack;
-    bool is_written; /* by a service that does not have "backup: false" */
+    bool is_written; /* a service without "backup: false" can write to the storage */
 } RECORD(offsite_gap);
 
-/* The host paths with data and the volumes on file servers that the services of @stack mount, or
- * with NULL those of all stacks. Each is listed once for each stack. Free the list with
- * record_free_list(). */
+/* List the storage that is mounted but not backed up: host paths with data, and volumes on file servers. Only the services of @stack are examined, or all services if @stack is NULL. Storage that several stacks mount is listed once for each stack. Free the list with record_free_list(). */
 void offsite_gaps_list(struct store *store, const char *stack, struct offsite_gap **ret,
                        size_t *ret_n);
 

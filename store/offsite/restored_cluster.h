@@ -3,7 +3,7 @@
  * restored_cluster - track the progress of a cluster that is being restored from an off-site
  * backup.
  *
- * One restore row of kind OFFSITE_STATE records it: its source is the old cluster's UUID, and its
+ * One restore row of the kind OFFSITE_STATE records the progress. The row's source is the old cluster's UUID, and its
  * note has a line for each thing that the user should know. Pure functions; the store's thread.
  */
 #ifndef WHERRY_STORE_OFFSITE_RESTORED_CLUSTER_H
@@ -13,23 +13,22 @@
 
 struct buf;
 
-/* Get that row. ERR_NOTFOUND: this cluster was not restored, or the row has been removed. */
+/* Get the OFFSITE_STATE restore row. Returns ERR_NOTFOUND if this cluster was not restored, or if the row has been removed. */
 int restored_cluster_find(struct store *store, struct offsite_restore *ret);
 
-/* True until RESTORE_OP_RELEASE. No task is placed before that, so that they spread over all nodes.
- */
+/* Return true until the restore is started with RESTORE_OP_RELEASE. No task is placed before that, so that all nodes can join first and the tasks spread over them. */
 bool restored_cluster_holds_tasks(struct store *store);
 
-/* True while the restore in @state, which is that row, waits for @node to report its data. */
+/* Return true while the restore waits for @node to report which data it still has. @state is the row from restored_cluster_find(). */
 bool restored_cluster_awaits(const struct offsite_restore *state, const struct node *node);
 
-/* Return the names of all such nodes, with commas, or NULL. The caller frees them. */
+/* Return the comma-separated names of all nodes for which restored_cluster_awaits() is true, or NULL if there are none. The caller frees the string. */
 char *restored_cluster_awaited(struct store *store, const struct offsite_restore *state);
 
 /* Append @note to @out as a line, unless it has no names. */
 void names_note_print(const struct names_note *note, struct buf *out);
 
-/* True while an image is being restored, so that no node may have it although it is not lost. */
+/* Return true while any image is being restored. During that time, an image that no node has is not necessarily lost. */
 bool restored_cluster_lacks_images(struct store *store);
 
 #endif

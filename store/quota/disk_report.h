@@ -18,13 +18,14 @@ struct disk_use {
     char *stack;
     int64_t bytes; /* the disk space that the stack uses on this node */
     int64_t files; /* the number of its files there */
-    int64_t stops; /* times that the node stopped tasks since the stack exceeded its quota */
-    bool watched;  /* it has data here that the kernel does not limit */
+    int64_t stops; /* how often the node stopped tasks since the stack exceeded its quota */
+    /* Some of the stack's data here is only monitored, because the kernel does not limit it. */
+    bool watched;
 } RECORD(disk_use);
 
 struct disk_report {
-    int64_t id;          /* the node's */
-    bool project_quotas; /* its file system supports project quotas */
+    int64_t id; /* the node's ID */
+    bool project_quotas; /* the node's file system supports project quotas */
     struct disk_use *stacks;
     size_t stacks_n;
     int64_t created_index;

@@ -2,8 +2,7 @@
 /*
  * quota_scope - which quotas cover a stack, and which stacks a quota covers.
  *
- * A stack has at most two: its own, and one token's. A git preview counts as its source's stack.
- * The functions only read the store, so apply may call them too.
+ * At most two quotas cover a stack: its own quota, and the quota of one API token. A git preview (a temporary copy of a stack) counts as the stack that it is a preview of. The functions only read the store, so they may be called while a change is applied.
  */
 #ifndef WHERRY_STORE_QUOTA_QUOTA_SCOPE_H
 #define WHERRY_STORE_QUOTA_QUOTA_SCOPE_H
@@ -16,33 +15,33 @@ enum {
     QUOTA_COVER_MAX = 2,
 };
 
-/* Free it with record_release(), or cleanup_of(quota_cover). */
+/* The quotas that cover one stack. Free it with record_release() or cleanup_of(quota_cover). */
 struct quota_cover {
-    char *stack;                /* quota_stack_of() */
-    struct stack_quota *quotas; /* the stack's own comes first */
+    char *stack; /* the result of quota_stack_of() */
+    struct stack_quota *quotas; /* the stack's own quota comes first */
     size_t quotas_n;
 } RECORD(quota_cover);
 
-/* The quotas of @stack, which need not exist. */
+/* Fill @ret_cover with the quotas that cover @stack. The stack need not exist. */
 void quota_cover_get(struct store *store, const char *stack, struct quota_cover *ret_cover);
 
-/* The stack that @stack counts as, as a new string: itself, or the source of a preview. */
+/* Return the name of the stack that @stack counts as, as a new string. For a preview, that is the stack that it is a preview of. Otherwise it is @stack itself. */
 char *quota_stack_of(struct store *store, const char *stack);
 
-/* True if what previews use is no obstacle to @stack, because they yield (preview_yield.h). */
+/* Return true if the usage of previews is ignored when @stack asks for more, because previews are stopped to make room for it (preview_yield.h). */
 bool quota_overlooks_previews(struct store *store, const char *stack);
 
-/* True when @quota names @stack, which is a result of quota_stack_of(). Pure. */
+/* Return true if @stack is in the list of stacks of @quota. @stack must be a result of quota_stack_of(). Pure. */
 bool quota_lists(const struct stack_quota *quota, const char *stack);
 
-/* Call @cb with the name of each stack that @quota covers, previews too. It need not exist. */
+/* Call @cb with the name of each stack that @quota covers, including previews. The stacks need not exist. */
 void quota_each_stack(struct store *store, const struct stack_quota *quota,
                       void (*cb)(void *arg, const char *stack), void *arg);
 
-/* "stack shop" or "token ci", as a new string. It is also the name of the row. Pure. */
+/* Return a quota's name for messages, such as "stack shop" or "token ci", as a new string. It is also the name of the quota's row. Pure. */
 char *quota_title(enum quota_kind kind, const char *name);
 
-/* The grant of @node_id, or NULL. Borrowed. Pure. */
+/* Return the part of @quota that is granted to the node @node_id, or NULL. The result is borrowed. Pure. */
 const struct quota_grant *quota_grant_of(const struct stack_quota *quota, int64_t node_id);
 
 #endif

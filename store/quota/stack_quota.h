@@ -5,7 +5,7 @@
  *
  * A quota names its stacks, so it can be set before they exist, and it outlives them and its token.
  * quota_scope.h finds the quotas of a stack, quota_demand.h says what fits into them, and
- * quota_division.h how the nodes share them.
+ * quota_division.h says how the nodes share them.
  */
 #ifndef WHERRY_STORE_QUOTA_STACK_QUOTA_H
 #define WHERRY_STORE_QUOTA_STACK_QUOTA_H
@@ -13,8 +13,9 @@
 #include "base/record/record.h"
 
 enum {
-    QUOTA_LEVEL = 10,
-    QUOTA_SHARES_LEVEL = 11, /* from which there are shares, and previews yield */
+    QUOTA_LEVEL = 10, /* the cluster feature level that quotas require */
+    /* The feature level from which cluster-wide resources are limited (quota_shares.h), and git previews are stopped to make room (preview_yield.h). */
+    QUOTA_SHARES_LEVEL = 11,
     QUOTAS_MAX = 2000,
     QUOTA_UNLIMITED = -1, /* in a change: remove this limit */
 };
@@ -24,7 +25,7 @@ enum quota_kind {
     QUOTA_TOKEN,
 } WORDS(quota_kind);
 
-/* Limits, where 0 means none, or amounts that count against them. */
+/* Either the limits of a quota, where 0 means no limit, or the amounts that count against such limits. */
 struct quota_amounts {
     int64_t memory_bytes;
     int64_t cpu_milli;
@@ -43,18 +44,20 @@ struct quota_amounts {
 /* One node's part of a quota. */
 struct quota_grant {
     int64_t node_id;
-    int64_t memory_bytes; /* that its kernel may allow; together at most the quota's */
-    int64_t used_bytes;   /* roughly: of that, what the kernel cannot simply drop */
-    bool throttled;       /* its tasks keep waiting for CPU time */
-    bool forks_refused;   /* its tasks have lately reached the process limit */
-    char *error;          /* why the node cannot enforce the quota; "": it does */
+    /* The memory limit that the node may set in its kernel. The grants of all nodes add up to at most the quota. */
+    int64_t memory_bytes;
+    int64_t used_bytes; /* roughly the memory in use that the kernel cannot reclaim */
+    bool throttled; /* the node's tasks keep waiting for CPU time */
+    bool forks_refused; /* the node's tasks have recently reached the process limit */
+    char *error; /* why the node cannot enforce the quota; "": it can */
 } RECORD(quota_grant);
 
 struct stack_quota {
     int64_t id;
     enum quota_kind kind;
     char *name;    /* of the stack or the token */
-    char **stacks; /* that it covers, besides their previews: @name, or the token's */
+    /* The stacks that the quota covers, along with their git previews. This is @name for a stack's quota, or else the token's stacks. */
+    char **stacks;
     size_t stacks_n;
     struct quota_amounts limits;
     struct quota_grant *grants;
@@ -63,8 +66,7 @@ struct stack_quota {
     int64_t modified_index;
 } RECORD(stack_quota);
 
-/* Create a quota, or change the limits that are not 0. It may be lower than what is in use.
- * ERR_NOTFOUND: no such token. ERR_CONFLICT: another token's quota has one of the stacks. */
+/* Create a quota, or change an existing one. Limits that are 0 in the change stay as they are. A limit may be lower than the current use. Fails with ERR_NOTFOUND if the token does not exist, and with ERR_CONFLICT if another token's quota covers one of the stacks. */
 struct change_quota_set {
     enum quota_kind kind;
     char *name;
@@ -78,12 +80,11 @@ struct change_quota_remove {
 
 struct quota_claim {
     int64_t quota_id;
-    struct quota_grant wanted; /* without the node */
-    bool release;              /* instead: the node has nothing of this quota any more */
+    struct quota_grant wanted; /* its node_id is not used */
+    bool release; /* remove the grant: the node no longer runs anything under this quota */
 } RECORD(quota_claim);
 
-/* A node asks to change its grants. It gets as much memory as the other nodes leave, and at least
- * what it uses. It must have lowered the kernel's limit before it asks for less. */
+/* A node asks to change its grants. It gets the memory that it asks for as far as the other nodes' grants leave room. Its first grant is at least what it already uses. Before a node asks for less memory, it must have lowered the limit in its kernel. */
 struct change_quota_claim {
     int64_t node_id;
     struct quota_claim *claims;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * secret_lookup - finds versions of secrets without reading their data. Any thread that owns the
- * store.
+ * secret_lookup - find versions of secrets without reading their data. Call these functions from the thread that owns the store.
  */
 #ifndef WHERRY_STORE_SECRET_SECRET_LOOKUP_H
 #define WHERRY_STORE_SECRET_SECRET_LOOKUP_H
@@ -9,8 +8,7 @@
 #include "store/store.h"
 
 /*
- * Read into @ret the newest generated version of the secret whose name without a version is @base.
- * Free it with record_release(). ERR_NOTFOUND if there is none.
+ * Read into @ret the newest version of the secret @base whose value the cluster generated. @base is the secret's name without a version. Free @ret with record_release(). Returns ERR_NOTFOUND if there is no such version.
  */
 int store_generated_secret(struct store *store, const char *base, struct content *ret);
 

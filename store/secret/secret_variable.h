@@ -2,7 +2,7 @@
 /*
  * secret_variable - a secret that a container gets as an environment variable.
  *
- * It is an element of spec.secrets with a variable in place of a target. The spec has only the
+ * Such a secret is an element of spec.secrets that has a variable name instead of a target path. The spec has only the
  * secret's name and version, so whoever can read the spec learns nothing. The value is put together
  * on the task's node. Pure functions; any thread.
  */
@@ -11,7 +11,7 @@
 
 #include "store/spec/spec.h"
 
-/* Where the secret goes in content_ref.format. An empty format is the secret alone. */
+/* The placeholder for the secret in content_ref.format. If the format is empty, the variable's value is just the secret. */
 #define SECRET_PLACEHOLDER "{secret}"
 
 /* True if @ref is a variable and not a file. */
@@ -20,16 +20,13 @@ static inline bool content_ref_is_variable(const struct content_ref *ref)
     return ref->variable && *ref->variable;
 }
 
-/* True if the variable @ref is "*" or "PREFIX*": its secret has a line NAME=VALUE for each of
- * several variables, whose names get that prefix. */
+/* Return true if @ref stands for a list of variables, because its name is "*" or "PREFIX*". The secret then has one line NAME=VALUE for each variable, and PREFIX is put before each NAME. */
 bool secret_variable_is_list(const struct content_ref *ref);
 
-/* ERR_INVALID if the name or the format of the variable @ref is invalid. */
+/* Validate the variable name and the format of @ref. Fails with ERR_INVALID. */
 int secret_variable_check(const struct content_ref *ref, struct err *err);
 
-/* Append "NAME=VALUE" for @ref, whose secret is the @len bytes at @secret, to the empty @out. One
- * line ending at the secret's end is left out. A list gives several, with a 0 byte between them.
- * ERR_INVALID if no variable can hold it; the message quotes nothing of the secret. */
+/* Write "NAME=VALUE" for @ref to @out, which must be empty. The secret is the @len bytes at @secret, and one line ending at its end is left out. A list of variables gives several entries, separated by 0 bytes. Fails with ERR_INVALID if the secret is too long or is not valid text for a variable. The message never quotes the secret. */
 int secret_variable_render(const struct content_ref *ref, const void *secret, size_t len,
                            struct buf *out, struct err *err);
 

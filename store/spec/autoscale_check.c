@@ -21,7 +21,7 @@ static const char *check_numbers(const struct autoscale *a)
         return "a target is required: set cpu, requests or both";
     if (a->cpu_percent < 0 || a->cpu_percent > AUTOSCALE_CPU_MAX || a->requests_milli < 0 ||
         a->requests_milli > AUTOSCALE_REQUESTS_MAX * 1000LL)
-        return "a target is out of range";
+        return "the target for cpu or requests is out of range";
     if (!is_delay(a->up_delay_ms, AUTOSCALE_UP_DELAY_MAX_MS))
         return "up-delay must be from 1s to 10m";
     if (!is_delay(a->down_delay_ms, AUTOSCALE_DELAY_MAX_MS))
@@ -64,8 +64,7 @@ static const char *check_service(const struct spec *spec)
     if (has_static_address(spec))
         return "a service with a static IP or MAC address cannot be autoscaled";
     if (spec->autoscale.requests_milli > 0 && !has_site(spec))
-        return "requests counts only requests through the ingress, and this service has no site; "
-               "add x-wherry.ingress, or scale by cpu";
+        return "cannot scale by requests, because only ingress requests are counted and this service has no site; add x-wherry.ingress, or scale by cpu";
     if (spec->limits.cpu_milli > 0 && spec->autoscale.cpu_percent > AUTOSCALE_CPU_OF_LIMIT_MAX)
         return "cpu is a percentage of the service's CPU limit and must be at most 90, so that a "
                "task can exceed it";

@@ -3,8 +3,7 @@
  * dependencies - list a service's dependencies: the services that it starts after, and stops
  * before.
  *
- * Those are the ones in its depends_on, and whatever its migrations need. A Compose file often
- * names the database only for the migration, which no longer runs when the order matters again.
+ * The dependencies are the services in its depends_on, plus the dependencies of its migrations. A migration is a service that it waits for with service_completed_successfully. Compose files often make only the migration depend on the database. The migration has ended by the next stop or restart, so it cannot keep the order by itself.
  *
  * Pure, except that needs_read() is for the store's thread.
  */
@@ -15,13 +14,13 @@
 
 struct store;
 
-/* A service may be listed more than once. */
+/* The dependencies of one service. A service may be listed more than once. */
 struct needs {
     struct depends_spec *list;
     size_t list_n;
 } RECORD(needs);
 
-/* Call needs_add() for the service @name of the same stack, if there is one. */
+/* A callback that looks up the service @name in the same stack. If the service exists, the callback calls needs_add() with @to and that service's spec. */
 typedef void (*needs_find_cb)(const void *arg, const char *name, struct needs *to);
 
 /* Append the depends_on of @spec to @to. */
@@ -29,11 +28,11 @@ void needs_add(struct needs *to, const struct spec *spec);
 
 /*
  * Return the dependencies of a service with @spec. @find is called with @arg for each migration
- * among them, to add that one's dependencies. Free the result with record_release().
+ * among them, to add the migration's own dependencies. Free the result with record_release().
  */
 struct needs needs_of(const struct spec *spec, needs_find_cb find, const void *arg);
 
-/* Return needs_of() a service of @stack, whose other services are read from @store. */
+/* Like needs_of(), for a service of @stack with @spec. The stack's other services are read from @store. */
 struct needs needs_read(struct store *store, const char *stack, const struct spec *spec);
 
 #endif

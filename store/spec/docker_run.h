@@ -2,8 +2,7 @@
 /*
  * docker_run - the changes and lookups for standalone containers, which `docker run` creates.
  *
- * Such a container is a service of the stack SOLO_STACK, so it is placed, named and published like
- * any other. But it keeps its one task, and so its files, for as long as it and its node exist.
+ * Names here call such a container "solo". It is a service of the stack SOLO_STACK, so it is placed, named and published like any other service. But it keeps its one task, and so its files, for as long as the container and its node exist.
  * Between two runs, that task is TASK_WAITING and ready. The spec is changed in place, without
  * revisions.
  */
@@ -14,10 +13,10 @@
 
 struct store;
 
-#define SOLO_PROJECT     "single containers"
-#define SOLO_NETWORK     "bridge"         /* made at its first use */
-#define SOLO_NODE_LABEL  "wherry.node"    /* names its node */
-#define SOLO_NOT_STARTED "cannot start: " /* begins the message of such a task */
+#define SOLO_PROJECT     "single containers" /* the project name of the stack SOLO_STACK */
+#define SOLO_NETWORK     "bridge" /* the default network, created on first use */
+#define SOLO_NODE_LABEL  "wherry.node" /* the label that names the container's node */
+#define SOLO_NOT_STARTED "cannot start: " /* the prefix of a task's message if its start failed */
 
 enum {
     SOLO_NAME_MAX = 200,
@@ -25,31 +24,31 @@ enum {
 
 /* The comment on each action lists the fields that it reads from the change's spec. */
 enum solo_action {
-    SOLO_CREATE,  /* all; volumes that are missing are made */
-    SOLO_START,   /* ports, with their numbers picked */
-    SOLO_RESTART, /* the same, and solo.grace_ms */
+    SOLO_CREATE, /* all fields; missing volumes are created */
+    SOLO_START, /* ports, whose published numbers must already be chosen */
+    SOLO_RESTART, /* ports as for SOLO_START, and solo.grace_ms */
     SOLO_STOP,    /* solo.grace_ms */
-    SOLO_REMOVE,  /* solo.grace_ms; it must not run unless that is -1 */
+    SOLO_REMOVE, /* solo.grace_ms; the container must be stopped unless that is -1 */
     SOLO_RENAME,  /* solo.name */
-    SOLO_CONNECT, /* one network */
-    SOLO_DISCONNECT,
+    SOLO_CONNECT, /* networks, with one entry */
+    SOLO_DISCONNECT, /* networks, with one entry */
     SOLO_UPDATE, /* restart, limits, the options about memory, solo.given */
 } WORDS(solo_action);
 
-/* The result id is the service's. For a start or restart, it is the number of the requested run. */
+/* Perform @action on a standalone container. The change's result ID is the service's ID. For a start or restart, it is the number of the requested run instead. */
 struct change_solo_act {
     enum solo_action action;
     int64_t service_id;
     struct spec spec;
 } RECORD(change_solo_act);
 
-/* The service of the container @name. ERR_NOTFOUND. */
+/* Get the service of the container @name. Returns ERR_NOTFOUND if there is no such container. */
 int docker_run_find(struct store *store, const char *name, struct service *ret_service);
 
-/* Its task. ERR_NOTFOUND: it is not placed. */
+/* Get the task of the container whose service is @service_id. Returns ERR_NOTFOUND if the container has not been placed on a node. */
 int docker_run_task(struct store *store, int64_t service_id, struct task *ret_task);
 
-/* True for the name of a volume that was made up for a container: 64 hexadecimal digits. */
+/* Return true if @name is the generated name of a container's anonymous volume: 64 hexadecimal digits. */
 bool docker_run_volume_is_anonymous(const char *name);
 
 #endif

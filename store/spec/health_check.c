@@ -44,7 +44,7 @@ static int check_probe(const struct health_spec *health, struct err *err)
                        health->port);
     if (strlen(path) > PROBE_PATH_MAX || strlen(host) > PROBE_NAME_MAX ||
         strlen(service) > PROBE_NAME_MAX)
-        return err_set(err, ERR_INVALID, "path, host or service is too long");
+        return err_set(err, ERR_INVALID, "the probe's path, host or service is too long");
     if (!is_plain(path) || !is_plain(host) || !is_plain(service) || (*path && *path != '/'))
         return err_set(err, ERR_INVALID,
                        "path must start with '/', and path, host and service cannot contain "

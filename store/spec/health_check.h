@@ -13,12 +13,12 @@ enum {
     PROBE_HEADER_MAX = 4096, /* bytes of a header's value */
 };
 
-/* ERR_INVALID unless @header can be sent as it is in the request of an HTTP probe. */
+/* Check that @header can be sent unchanged in the request of an HTTP probe. Fails with ERR_INVALID. */
 int probe_header_check(const struct pair *header, struct err *err);
 
 /*
  * Validate the health, liveness and startup checks of @spec. Returns 0, or an error for the first
- * invalid setting. Its message begins with @object, which names the service.
+ * invalid setting. The error message begins with @object, which names the service.
  */
 int health_checks_validate(const struct spec *spec, const char *object, struct err *err);
 

@@ -3,7 +3,7 @@
  * lifecycle_spec - the settings for how a service's tasks start, and for when its rollouts count as
  * failed. Part of model.h.
  *
- * A change of these settings makes no revision and replaces no task: it applies to the next ones.
+ * Changing these settings creates no revision and replaces no task. The change applies to tasks that start later.
  * lifecycle.h has the functions.
  */
 #ifndef WHERRY_STORE_SPEC_LIFECYCLE_SPEC_H
@@ -11,10 +11,10 @@
 
 #include "base/record/record.h"
 
-/* What the last deploy has decided about a hook (store/apply/service/deploy_hooks.h). */
+/* When a hook runs, as decided by the last deploy (store/apply/service/deploy_hooks.h). A hook is a job that runs before or after the other services of a deploy, like a Helm hook. */
 enum hook_turn {
-    TURN_NONE, /* nothing, so it runs like any other job */
-    TURN_SKIPPED,
+    TURN_NONE, /* nothing was decided, so the hook runs like any other job */
+    TURN_SKIPPED, /* the hook does not run in this deploy */
     TURN_PRE_INSTALL,
     TURN_POST_INSTALL,
     TURN_PRE_UPGRADE,
@@ -27,14 +27,14 @@ struct deploy_hook {
     bool post_install;
     bool pre_upgrade;
     bool post_upgrade;
-    int64_t weight; /* hooks of one turn run in the order of their weights, and then their names */
+    int64_t weight; /* hooks with the same @turn run in order of weight, and then of name */
     enum hook_turn turn;
 } RECORD(deploy_hook);
 
-/* A sidecar that starts before the service that it is part of, and stops after it. */
+/* A sidecar that starts before the service that it belongs to, and stops after that service. */
 struct early_sidecar {
-    char *service;       /* its short name */
-    int64_t after_steps; /* how many of the init containers run before it */
+    char *service; /* the sidecar's service name, without the stack */
+    int64_t after_steps; /* how many of the init containers run before the sidecar starts */
 } RECORD(early_sidecar);
 
 struct lifecycle {
@@ -43,10 +43,11 @@ struct lifecycle {
     bool unique_names;  /* a task's name ends in its ID */
     struct early_sidecar *early_sidecars; /* in the order in which they start */
     size_t early_sidecars_n;
-    char **ready_with; /* a run is starting until these sidecars beside it are healthy too */
+    char **ready_with; /* a task counts as starting until these sidecars are healthy too */
     size_t ready_with_n;
     struct deploy_hook hook;
-    char **awaited_hooks; /* set by a deploy: it depends on the completion of these too */
+    /* The hooks that must complete before the service starts. A deploy sets this list. */
+    char **awaited_hooks;
     size_t awaited_hooks_n;
 } RECORD(lifecycle);
 

@@ -41,7 +41,7 @@ static int check_mount(const struct spec *spec, const struct mount_spec *m, stru
         return err_set(err, ERR_INVALID,
                        "volumes: %.100s refers to a pre_start step that does not exist", target);
     if (owns && m->kind != MOUNT_VOLUME)
-        return err_set(err, ERR_INVALID, "volumes: %.100s: only a volume has uid, gid and mode",
+        return err_set(err, ERR_INVALID, "volumes: %.100s: uid, gid and mode can be set only for a volume",
                        target);
     if (!is_id(m->uid) || !is_id(m->gid) || m->mode < 0 || m->mode > 07777)
         return err_set(err, ERR_INVALID,
@@ -98,7 +98,7 @@ static int check_scratch(const struct spec *spec, size_t index, struct err *err)
         return err_set(err, ERR_INVALID, "duplicate mount point %.100s", target);
     for (size_t i = 0; i < index; i++)
         if (str_equal(spec->scratch[i].name, name) && spec->scratch[i].memory != s->memory)
-            return err_set(err, ERR_INVALID, "%s: set 'memory: true' on all of its mounts, or none",
+            return err_set(err, ERR_INVALID, "%s: 'memory: true' must be set on all mounts of this scratch directory, or on none",
                            name);
     return 0;
 }

@@ -2,9 +2,7 @@
 /*
  * pod_spec - a task's init containers and scratch directories. Part of model.h.
  *
- * The init containers of a task are its steps, numbered from 1; step 0 is the main container. What
- * a step mounts is in the lists of its service's spec, marked with its number. So placement,
- * permissions and backups cover it without knowing of steps. pre_start.h has the functions.
+ * The init containers of a task are its steps, numbered from 1; step 0 is the main container. The mounts of a step are in the lists of the service's spec, marked with the step's number. So placement, permissions and backups cover those mounts without knowing about steps. pre_start.h has the functions.
  */
 #ifndef WHERRY_STORE_SPEC_POD_SPEC_H
 #define WHERRY_STORE_SPEC_POD_SPEC_H
@@ -16,22 +14,22 @@ enum {
     SCRATCH_MOUNTS_MAX = 256,
 };
 
-/* An init container. What is empty here is as in the service's spec. */
+/* An init container. An empty field takes its value from the service's spec. */
 struct pre_start {
     char *name; /* for messages */
     char *image;
-    char *image_digest; /* of @image, as in the spec */
+    char *image_digest; /* the digest that @image resolved to, as in struct spec */
     char **entrypoint;
     size_t entrypoint_n;
     bool entrypoint_set;
     char **command;
     size_t command_n;
-    char **environment; /* "K=V", over the service's */
+    char **environment; /* "K=V"; these override the service's variables */
     size_t environment_n;
     char *user;
     char *working_dir;
-    bool per_replica; /* else one task runs it for all */
-    /* It gets none of the service's variables, mounts, files, user and permissions. */
+    bool per_replica; /* every task runs this step; otherwise one task runs it for all */
+    /* The step inherits none of the service's variables, mounts, files, user and permissions. */
     bool separate;
     bool privileged;
     char **cap_add;
@@ -48,16 +46,16 @@ struct pre_start {
     int64_t memory_bytes;
 } RECORD(pre_start);
 
-/* A mount of a directory that a task shares with its steps and sidecars, and that goes with it. */
+/* A mount of a scratch directory, like a Kubernetes emptyDir. A task shares the directory with its init containers and sidecars, and the directory is deleted with the task. */
 struct scratch_mount {
     char *name;
     char *target;
     char *subpath;
     bool read_only;
-    bool memory;        /* it is a tmpfs */
-    int64_t size_bytes; /* of that; 0: the memory limit, or else half of the memory */
-    char *gid;          /* the group of new files in it; "": their creator's */
-    int64_t step;
+    bool memory; /* the directory is a tmpfs */
+    int64_t size_bytes; /* the size of the tmpfs; 0: the memory limit, or else half of the RAM */
+    char *gid; /* the group of new files; "": the group of their creator */
+    int64_t step; /* the container that has this mount; 0: the main container */
 } RECORD_AS(scratch_mount, "scratch");
 
 #endif

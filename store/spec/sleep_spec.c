@@ -29,7 +29,7 @@ int sleep_spec_validate(const struct spec *spec, const char *object, struct err 
     if (sleep->after_ms == 0 && sleep->mode == SLEEP_FREEZE && sleep->ignored_n == 0)
         return 0;
     if (sleep->after_ms < SLEEP_AFTER_MIN_MS || sleep->after_ms > INT64_MAX / 4)
-        return err_set(err, ERR_INVALID, "%s: sleep: after must be at least %d ms", object,
+        return err_set(err, ERR_INVALID, "%s: sleep: 'after' must be at least %d ms", object,
                        SLEEP_AFTER_MIN_MS);
     if (obstacle)
         return err_set(err, ERR_INVALID, "%s: %s cannot sleep", object, obstacle);

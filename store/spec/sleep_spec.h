@@ -3,7 +3,7 @@
  * sleep_spec - the settings of a service whose idle tasks sleep until the next request. Part of
  * model.h.
  *
- * Each node decides which of its tasks sleep. In the state, a sleeping task is running and healthy.
+ * Each node decides which of its tasks sleep. The cluster state still shows a sleeping task as running and healthy.
  */
 #ifndef WHERRY_STORE_SPEC_SLEEP_SPEC_H
 #define WHERRY_STORE_SPEC_SLEEP_SPEC_H
@@ -19,8 +19,8 @@ enum {
 };
 
 enum sleep_mode {
-    SLEEP_FREEZE, /* and move its memory to swap, if the node has any */
-    SLEEP_STOP,
+    SLEEP_FREEZE, /* freeze the task, and move its memory to swap if the node has any */
+    SLEEP_STOP, /* stop the task's container */
 } WORDS(sleep_mode);
 
 struct sleep_port {
@@ -28,17 +28,17 @@ struct sleep_port {
 } RECORD(sleep_port);
 
 struct sleep_spec {
-    int64_t after_ms; /* without traffic; 0: it never sleeps */
+    int64_t after_ms; /* how long a task must be without traffic to sleep; 0: it never sleeps */
     enum sleep_mode mode;
     struct sleep_port *ignored; /* traffic to these container ports does not count */
     size_t ignored_n;
 } RECORD(sleep_spec);
 
-/* Why tasks of @spec cannot sleep, such as "a job", or NULL if they can. */
+/* If tasks of @spec cannot sleep, return the kind of service that prevents it, such as "a job". Otherwise return NULL. */
 const char *sleep_obstacle(const struct spec *spec);
 
 /*
- * Validate spec->sleep. ERR_INVALID for a bad setting or a service that cannot sleep, ERR_TOOBIG
+ * Validate spec->sleep. Fails with ERR_INVALID for a bad setting or a service that cannot sleep, and with ERR_TOOBIG
  * for too many ignored ports. The message begins with @object, which names the service.
  */
 int sleep_spec_validate(const struct spec *spec, const char *object, struct err *err);

@@ -4,6 +4,8 @@
  * file.
  *
  * These are records, with the units and defaults that model.h describes.
+ *
+ * A task is one container of a service. A slot is one replica's position in its service, and stays when the task is replaced. A revision is one version of a spec.
  */
 #ifndef WHERRY_STORE_SPEC_SPEC_H
 #define WHERRY_STORE_SPEC_SPEC_H
@@ -35,8 +37,9 @@ struct port_spec {
     int64_t published;
     int64_t target;
     enum port_mode mode;
-    char *host_ip FIELD(.since = 9); /* on this address alone, in its shortest form; "": on all */
-    /* The file gave no number: @published is picked from this range, and is 0 until then. */
+    /* Listen only on this address, which is in its shortest form. "" means all addresses. */
+    char *host_ip FIELD(.since = 9);
+    /* If the Compose file gave no port number, @published is picked from this range, and is 0 until then. */
     int64_t pick_from FIELD(.since = 9);
     int64_t pick_to FIELD(.since = 9);
 } RECORD_AS(port_spec, "port");
@@ -50,47 +53,48 @@ struct service_port {
 } RECORD(service_port);
 
 enum name_scope {
-    NAME_OF_SERVICE WORD("service"),     /* the service's address */
-    NAME_OF_TASKS WORD("tasks"),         /* those of its healthy tasks */
-    NAME_OF_ALL_TASKS WORD("all-tasks"), /* … and of those that are not healthy, or not started */
+    NAME_OF_SERVICE WORD("service"), /* the name resolves to the service's address */
+    NAME_OF_TASKS WORD("tasks"), /* it resolves to the addresses of the healthy tasks */
+    /* It resolves to the addresses of all tasks, even unhealthy or unstarted ones. */
+    NAME_OF_ALL_TASKS WORD("all-tasks"),
 } WORDS(name_scope);
 
 /* Another DNS name of a service, in all its networks. */
 struct service_name {
     char *name; /* in lower case */
     enum name_scope answer;
-    char *cname; /* it stands for this name instead; may be "" */
+    char *cname; /* if not "", @name is an alias (CNAME) of this name */
 } RECORD(service_name);
 
 /* A network that the tasks are in. */
 struct attachment {
-    char *network;  /* of the same stack by its short name ("default"); with @full by its row's */
+    /* The short name of a network of the same stack, such as "default". If @full is set, this is the network's full name. */
+    char *network;
     char **aliases; /* more names in that network's DNS */
     size_t aliases_n;
-    bool full;
-    char *address;                /* the only task's fixed address; "": one is assigned */
-    char *address6;               /* the same of IPv6 */
-    char *mac FIELD(.since = 10); /* "02:42:ac:11:00:02"; "": derived */
+    bool full; /* @network is a full name */
+    char *address; /* a fixed IPv4 address for the service's only task; "": one is assigned */
+    char *address6; /* a fixed IPv6 address; "": one is assigned */
+    char *mac FIELD(.since = 10); /* "02:42:ac:11:00:02"; "": one is generated */
 } RECORD(attachment);
 
 /* How off-site backups treat the volumes that a service writes to. */
 struct backup_spec {
-    /* The cron schedule (base/time/cron.h) or "off", for volumes that have none of their own. "":
-     * the target's. */
+    /* The cron schedule (base/time/cron.h) or "off", for volumes that have no schedule of their own. If it is "", the backup target's schedule applies. */
     char *schedule;
-    /* Commands in a task's container. One writes a dump to stdout, the other reads it from stdin.
-     * A string in the Compose file is "/bin/sh", "-c" and that string. */
+    /* Commands that run in a task's container. @dump writes a database dump to stdout, and @restore reads the dump from stdin. A string in the Compose file becomes "/bin/sh", "-c" and that string. */
     char **dump;
     size_t dump_n;
     char **restore;
     size_t restore_n;
-    bool stop; /* its tasks stop while the files are copied */
+    bool stop; /* the service's tasks stop while the files are copied */
 } RECORD(backup_spec);
 
 enum mount_kind {
     MOUNT_VOLUME, /* a named volume; source is its full name, "stack_data"; "" is anonymous */
-    MOUNT_BIND,   /* an absolute path on the task's own node, unless mount_travels() */
-    MOUNT_FILES,  /* a relative path, as the Compose reader leaves it; never stored */
+    /* An absolute path on the task's node, or project files that are copied to the node (mount_travels()). */
+    MOUNT_BIND,
+    MOUNT_FILES, /* a relative path that the Compose reader has not resolved; never stored */
 } WORDS(mount_kind);
 
 struct mount_spec {
@@ -98,11 +102,10 @@ struct mount_spec {
     char *source;
     char *target; /* absolute path in the container */
     bool read_only;
-    char *propagation;  /* of a bind mount: "rshared", "rslave" and their like; "": rprivate */
-    bool create_source; /* of a bind mount: make the folder on the node when nothing is there */
-    char *subpath;      /* of a volume: this folder of it is mounted; "": all */
-    /* Instead of @source: the name of a per-replica volume (stateful.h) of this task, or of the
-     * replica that it runs beside. */
+    char *propagation; /* for a bind mount: "rshared", "rslave" and so on; "": rprivate */
+    bool create_source; /* for a bind mount: create the directory on the node if it is missing */
+    char *subpath; /* for a volume: mount only this subdirectory; "": the whole volume */
+    /* Used instead of @source: the name of a per-replica volume (stateful.h) of this task, or of the replica whose network this task shares. */
     char *per_replica FIELD(.since = 10);
     bool no_copy; /* an empty volume is not filled with what the image has at @target */
     /* The owner and mode to give a volume's directory (runtime/container/mounts/mount_owner.h). ""
@@ -110,24 +113,24 @@ struct mount_spec {
     char *uid FIELD(.since = 10);
     char *gid FIELD(.since = 10);
     int64_t mode FIELD(.since = 10);
-    int64_t step FIELD(.since = 10); /* the init container that alone has it (pod_spec.h) */
-    /* For files, the digest of their file set (base/fs/fileset.h). For a volume, a value that
-     * changes when a deploy changes files in it. */
+    /* The number of the init container that has this mount (pod_spec.h); 0 means the main container. */
+    int64_t step FIELD(.since = 10);
+    /* For project files that are copied to the node, the digest of those files (base/fs/fileset.h). For a volume, a value that changes when a deploy changes files in the volume. */
     char *digest FIELD(.since = 9);
-    bool in_place FIELD(.since = 9); /* the volume is a user's folder (volume.folder) */
+    bool in_place FIELD(.since = 9); /* the volume is a user's own directory (volume.folder) */
 } RECORD_AS(mount_spec, "mount");
 
 /* A config or secret as a file of the container, or a secret as one of its variables. */
 struct content_ref {
-    char *source; /* which version of it: the name of its row, "app_site@3" */
+    char *source; /* the name and version of the config or secret, "app_site@3" */
     char *target; /* absolute path in the container */
     char *uid;    /* "": 0 */
     char *gid;    /* "": 0 */
     int64_t mode; /* permission bits; 0: 0444 */
-    /* In place of @target: the variable's name, and the text around it (secret_variable.h). */
+    /* For a variable, these replace @target: the variable's name, and the text around the secret (secret_variable.h). */
     char *variable FIELD(.since = 10);
     char *format FIELD(.since = 10);
-    int64_t step FIELD(.since = 10); /* as of a mount */
+    int64_t step FIELD(.since = 10); /* the init container that gets it, as in mount_spec.step */
 } RECORD_AS(content_ref, "content");
 
 enum restart_condition {
@@ -140,9 +143,9 @@ struct restart_policy {
     enum restart_condition condition;
     int64_t delay_ms;     /* before the first restart; it doubles each time. 0: 1 s */
     int64_t max_attempts; /* 0: no limit */
-    int64_t window_ms;    /* a run this long resets attempts and delay. 0: 10 s */
+    int64_t window_ms; /* a run this long resets the attempts and the delay. 0: 10 s */
     int64_t max_delay_ms FIELD(.since = 11); /* 0: 60 s */
-    bool implicit FIELD(.since = 11);        /* its file has no restart setting (run_once.h) */
+    bool implicit FIELD(.since = 11); /* the Compose file has no restart setting (run_once.h) */
 } RECORD_AS(restart_policy, "restart");
 
 enum depends_condition {
@@ -154,8 +157,8 @@ enum depends_condition {
 struct depends_spec {
     char *service; /* short name, same stack */
     enum depends_condition condition;
-    bool restart FIELD(.since = 9); /* restart this service when that one is updated or restarted */
-    bool optional FIELD(.since = 9); /* stop waiting when that one has failed */
+    bool restart FIELD(.since = 9); /* restart this service when @service is updated or restarted */
+    bool optional FIELD(.since = 9); /* stop waiting if @service has failed */
 } RECORD_AS(depends_spec, "depends_on");
 
 enum probe_kind {
@@ -177,8 +180,8 @@ enum unhealthy_action {
 
 /* Whether a service without a check of its own runs the HEALTHCHECK of its image. */
 enum image_check_use {
-    IMAGE_CHECK_UNSET
-        WORD("unset"), /* no; in a deploy: the node decides (node/plan/stable_order.h) */
+    /* Do not run it; in a deploy request, the receiving node decides (node/plan/stable_order.h). */
+    IMAGE_CHECK_UNSET WORD("unset"),
     IMAGE_CHECK_ON WORD("on"),
     IMAGE_CHECK_OFF WORD("off"),
 } WORDS(image_check_use);
@@ -190,34 +193,35 @@ struct health_spec {
     int64_t interval_ms;       /* 0: 30 s */
     int64_t timeout_ms;        /* 0: 30 s */
     int64_t retries;           /* 0: 3 */
-    int64_t start_period_ms;   /* failures in it do not count */
+    int64_t start_period_ms; /* failures in this period after the start do not count */
     int64_t start_interval_ms; /* between checks until the first success. 0: 1 s */
     enum probe_kind probe;
-    int64_t port;  /* of PROBE_HTTP, PROBE_TCP and PROBE_GRPC, at the task's own address */
-    char *path;    /* of PROBE_HTTP; "": "/" */
-    char *host;    /* of PROBE_HTTP: the header Host; "": the address */
-    char *service; /* of PROBE_GRPC: the service asked for; "": the server */
+    int64_t port; /* for PROBE_HTTP, PROBE_TCP and PROBE_GRPC, at the task's own address */
+    char *path; /* for PROBE_HTTP; "": "/" */
+    char *host; /* for PROBE_HTTP: the Host header; "": the task's address */
+    char *service; /* for PROBE_GRPC: the service to ask about; "": the whole server */
     enum unhealthy_action on_unhealthy;
     enum image_check_use image_check FIELD(.since = 9);
-    bool https FIELD(.since = 10);           /* of PROBE_HTTP; the certificate is not verified */
-    struct pair *headers FIELD(.since = 10); /* of PROBE_HTTP */
+    bool https FIELD(.since = 10); /* for PROBE_HTTP; the certificate is not verified */
+    struct pair *headers FIELD(.since = 10); /* for PROBE_HTTP */
     size_t headers_n;
     int64_t delay_ms FIELD(.since = 10);  /* from the start of a run to its first check */
-    int64_t successes FIELD(.since = 10); /* in a row that make it healthy; 0: 1 */
-    bool readiness FIELD(.since = 10);    /* a run is starting until it has passed, however long */
+    int64_t successes FIELD(.since = 10); /* passes in a row that make a task healthy; 0: 1 */
+    /* A task counts as starting until the check has passed, however long that takes. */
+    bool readiness FIELD(.since = 10);
 } RECORD_AS(health_spec, "healthcheck");
 
 enum service_mode {
     MODE_REPLICATED,
     MODE_GLOBAL,         /* one task on every node that fits */
     MODE_REPLICATED_JOB, /* `replicas` tasks, each runs to success once */
-    MODE_GLOBAL_JOB,     /* one such task on every node that fits */
+    MODE_GLOBAL_JOB, /* one task on every node that fits, each runs to success once */
 } WORDS(service_mode);
 
 enum endpoint_mode {
     ENDPOINT_DEFAULT,
-    ENDPOINT_DNSRR, /* the service's name has the addresses of its tasks */
-    ENDPOINT_VIP,   /* … one address of its own */
+    ENDPOINT_DNSRR, /* the service's name resolves to the addresses of its tasks */
+    ENDPOINT_VIP, /* the service's name resolves to one virtual IP address */
 } WORDS(endpoint_mode);
 
 /* A placement constraint, such as "node.labels.zone == a". */
@@ -236,7 +240,7 @@ struct resources {
 } RECORD(resources);
 
 enum {
-    SPREAD_MAX = 8, /* labels that tasks are spread over, one within the other */
+    SPREAD_MAX = 8, /* entries in spec.spread */
 };
 
 enum {
@@ -265,19 +269,21 @@ enum update_order {
 /* How the tasks of a new revision replace the old ones. */
 struct update_policy {
     int64_t parallelism; /* 0: 1 */
-    int64_t delay_ms;    /* between two steps */
+    int64_t delay_ms; /* the pause between two batches of tasks */
     enum update_failure failure;
-    int64_t monitor_ms;           /* a task that fails so soon after it came up counts; 0: 5 s */
-    int64_t max_failure_permille; /* the rollout fails if more of the slots fail */
+    /* A task that fails within this time after it came up counts as a failed update. 0: 5 s. */
+    int64_t monitor_ms;
+    /* The rollout fails if more than this many thousandths of the slots fail. */
+    int64_t max_failure_permille;
     enum update_order order;
-    /* Its file has no order: see scheduler/rollout/replace.h. */
+    /* The Compose file sets no order, so the new task starts first where that is safe (scheduler/rollout/replace.h). */
     bool prefers_start_first FIELD(.since = 11);
 } RECORD_AS(update_policy, "update");
 
 enum concurrency {
     CONCURRENCY_FORBID, /* a run that is due while one is under way is skipped */
     CONCURRENCY_ALLOW,
-    CONCURRENCY_REPLACE, /* … ends that one */
+    CONCURRENCY_REPLACE, /* a run that is due ends the run that is under way */
 } WORDS(concurrency);
 
 /* The settings for the runs of MODE_REPLICATED_JOB and MODE_GLOBAL_JOB. */
@@ -287,36 +293,37 @@ struct job_spec {
     char *schedule;      /* crontab(5), "0 3 * * *"; "": one run for each revision */
     char *time_zone;     /* "Europe/Berlin"; "": UTC */
     enum concurrency concurrency;
-    int64_t catch_up_ms; /* a run missed by no more than this is made up for; 0: 60 s; -1: never */
-    int64_t history;     /* ended runs that are kept; 0: 5 */
+    /* A missed run is still started if it is at most this late. 0: 60 s; -1: never. */
+    int64_t catch_up_ms;
+    int64_t history; /* how many ended runs are kept; 0: 5 */
 } RECORD_AS(job_spec, "job");
 
 enum pull_policy {
-    PULL_MISSING, /* what is on the node is used */
+    PULL_MISSING, /* pull only if the node does not have the image */
     PULL_ALWAYS,  /* each deploy asks the registry what the name stands for */
-    PULL_NEVER,   /* it must be on a node already */
+    PULL_NEVER, /* the image must already be on a node */
 } WORDS(pull_policy);
 
 enum {
-    HOOKS_MAX = 16, /* of each kind */
+    HOOKS_MAX = 16, /* entries in spec.post_start, and in spec.pre_stop */
 };
 
 /* A command that is run in a task's container after its start, or before its stop signal. */
 struct hook_spec {
     char **command;
     size_t command_n;
-    char **environment; /* "K=V", over the container's */
+    char **environment; /* "K=V"; these override the container's variables */
     size_t environment_n;
     char *user;        /* "": the container's */
     char *working_dir; /* "": the container's */
     bool privileged;
 } RECORD_AS(hook_spec, "hook");
 
-/* Set when the cluster built a service's image, which no registry has then. */
+/* Set if the cluster built the service's image itself, so that no registry has the image. */
 struct built_image {
-    char *source; /* the digest of its recipe (base/dockerfile/build_recipe.h) */
+    char *source; /* the digest of the build recipe (base/dockerfile/build_recipe.h) */
     int64_t at_ms;
-    bool whole_context; /* as in its recipe */
+    bool whole_context; /* a copy of the recipe's field of the same name */
 } RECORD(built_image);
 
 #define SOLO_STACK "docker-run"
@@ -325,13 +332,14 @@ struct built_image {
 struct solo_spec {
     char *name;
     char *id;                /* 64 hexadecimal digits */
-    int64_t run;             /* the number of the run to reach; 0: it should be stopped */
-    int64_t grace_ms;        /* of the last stop; 0: the spec's; -1: it is killed at once */
-    int64_t remove_ms;       /* it is removed so long after its end; 0: it stays */
-    struct port_spec *ports; /* the spec has them only while it runs */
+    int64_t run; /* the number of the start that was last requested; 0: stay stopped */
+    /* The timeout of the last stop request. 0 means spec.stop_grace_ms, and -1 kills the container at once. */
+    int64_t grace_ms;
+    int64_t remove_ms; /* remove the container this long after it exits (--rm); 0: keep it */
+    struct port_spec *ports; /* spec.ports has these only while the container runs */
     size_t ports_n;
-    bool stdin_once;
-    char *given; /* JSON that Docker's clients want to see again */
+    bool stdin_once; /* Docker's StdinOnce */
+    char *given; /* JSON from the Docker client, kept so that the API can return it */
 } RECORD_AS(solo_spec, "solo");
 
 /* What a mounted docker.sock allows (docker_access.h). */
@@ -369,13 +377,15 @@ struct spec {
     size_t routes_n;
     struct attachment *networks; /* empty: no network but loopback */
     size_t networks_n;
-    struct pair *links FIELD(.since = 9); /* for its own tasks each key means the name in value */
+    /* For this service's tasks, each key is a DNS alias of the name in its value. */
+    struct pair *links FIELD(.since = 9);
     size_t links_n;
     struct service_port *service_ports FIELD(.since = 10);
     size_t service_ports_n;
     struct service_name *names FIELD(.since = 10);
     size_t names_n;
-    char **domains FIELD(.since = 10); /* in which its tasks' lookups try those names first */
+    /* DNS search domains that the tasks' lookups try first. */
+    char **domains FIELD(.since = 10);
     size_t domains_n;
     struct mount_spec *mounts;
     size_t mounts_n;
@@ -411,17 +421,21 @@ struct spec {
     size_t post_start_n;
     struct hook_spec *pre_stop FIELD(.since = 9);
     size_t pre_stop_n;
-    struct resource *resources; /* taken from the node's */
+    /* Generic resources, such as GPUs, that each task takes from its node. */
+    struct resource *resources;
     size_t resources_n;
     char **spread; /* labels to spread tasks evenly over, in order: "node.labels.zone" */
     size_t spread_n;
     enum endpoint_mode endpoint_mode;
-    bool single;         /* never two tasks of a slot at once, whatever is cut off or frozen */
-    int64_t lease_ms;    /* of a single service; 0: 15 s */
-    int64_t failover_ms; /* how long a lost node's tasks wait for it; 0: no wait; -1: forever */
-    int64_t drain_ms;    /* from leaving DNS and ports to the signal; 0: the default; -1: none */
-    int64_t rollout_deadline_ms; /* a rollout without progress for so long failed. 0: 10 min */
-    bool no_rebalance;           /* a task that runs stays where it is */
+    bool single; /* never run two tasks in one slot at once, even if a node is cut off or frozen */
+    /* For @single: how long a task may run without its node renewing its lease. 0: 15 s. */
+    int64_t lease_ms;
+    /* How long to wait for a lost node before its tasks are replaced. 0: no wait; -1: forever. */
+    int64_t failover_ms;
+    /* The time between removing a task from DNS and published ports, and sending its stop signal. 0: the default; -1: no wait. */
+    int64_t drain_ms;
+    int64_t rollout_deadline_ms; /* a rollout fails after this long without progress. 0: 10 min */
+    bool no_rebalance; /* never move a running task to balance the nodes */
     int64_t restarts;            /* counts manual restarts, each of which is a rollout */
     struct content_ref *configs;
     size_t configs_n;
@@ -434,21 +448,21 @@ struct spec {
      * in the same slot, and joins its network namespace. */
     char *network_of;
     struct solo_spec solo FIELD(.since = 9);
-    /* Its host paths give it no home, and it is not kept with other services or their volumes. */
+    /* The service is not tied to the node where it wrote to a host path, and is not placed together with other services or their volumes. */
     bool no_affinity FIELD(.since = 10);
     enum docker_role docker FIELD(.since = 10);
-    char *container_name FIELD(.since = 10); /* another name of its task in Docker's API */
-    /* The stack of @network_of; "": its own. A deploy request may have SPEC_ANY_STACK. */
+    /* Another name for the service's task in Docker's API. */
+    char *container_name FIELD(.since = 10);
+    /* The stack of @network_of, or "" for the service's own stack. A deploy request may have SPEC_ANY_STACK. */
     char *network_stack FIELD(.since = 10);
-    /* It is part of the service @network_of, and is scaled and stopped with that (sidecars.h). */
+    /* The service is a sidecar of the service @network_of, and is scaled and stopped with it (sidecars.h). */
     bool sidecar FIELD(.since = 10);
     /* Where its tasks may connect (base/net/egress_rule.h); empty: anywhere. */
     char **egress FIELD(.since = 10);
     size_t egress_n;
-    /* Like @network_of, but each task keeps its own network: it is there for @pid_of or @ipc_of. */
+    /* Like @network_of, but each task keeps its own network. The task runs beside the partner's task only to join the namespaces in @pid_of or @ipc_of. */
     char *partner FIELD(.since = 10);
-    /* The container whose PID or IPC namespace it joins: its ID on the node ("t42"),
-     * SPEC_NETWORK_TASK or SPEC_PARTNER_TASK. "": none. */
+    /* The container whose PID or IPC namespace each task joins. This is a container ID on the node ("t42"), SPEC_NETWORK_TASK, SPEC_PARTNER_TASK, or "" for none. */
     char *pid_of FIELD(.since = 10);
     char *ipc_of FIELD(.since = 10);
     char **exposed FIELD(.since = 10); /* "80/tcp": Compose's expose, for Docker's API */
@@ -456,29 +470,30 @@ struct spec {
     struct backup_spec backup FIELD(.since = 10);
     struct autoscale autoscale FIELD(.since = 10);
     struct stateful stateful FIELD(.since = 10);
-    /* A run is restarted when one of these fails. The other checks wait until @startup has passed.
-     */
+    /* The container is restarted when @liveness or @startup fails. The other checks wait until @startup has passed. */
     struct health_spec liveness FIELD(.since = 10);
     struct health_spec startup FIELD(.since = 10);
-    /* Its node expands $(NAME) in @environment, @entrypoint and @command (task_variables.h). */
+    /* The task's node expands $(NAME) in @environment, @entrypoint and @command (task_variables.h). */
     bool expand FIELD(.since = 10);
     struct sleep_spec sleep FIELD(.since = 10);
-    bool prefer_site FIELD(.since = 10); /* connections go to tasks at the client's site if any */
-    bool stops_first FIELD(.since = 11); /* its file says stop-first, which then applies to moves */
+    /* Connections prefer tasks on nodes with the same label "site" as the client's node. */
+    bool prefer_site FIELD(.since = 10);
+    /* The Compose file sets the order stop-first, which then also applies when a task moves. */
+    bool stops_first FIELD(.since = 11);
     struct lifecycle lifecycle FIELD(.since = 11);
 } RECORD(spec);
 
 #define SPEC_ANY_STACK    "*"       /* network_of is a container's name, still to be looked up */
-#define SPEC_NETWORK_TASK "network" /* the task whose network it shares */
-#define SPEC_PARTNER_TASK "partner" /* the task of spec.partner in its slot */
+#define SPEC_NETWORK_TASK "network" /* the task of spec.network_of in the same slot */
+#define SPEC_PARTNER_TASK "partner" /* the task of spec.partner in the same slot */
 
-/* The service that the tasks of @spec run beside, or "". Borrowed. */
+/* Return the service that the tasks of @spec run beside (network_of or partner), or "". The result is borrowed. */
 static inline const char *spec_beside(const struct spec *spec)
 {
     return spec->network_of && *spec->network_of ? spec->network_of : spec->partner ?: "";
 }
 
-/* The stack of spec->network_of, for a service of @own_stack. Borrowed. */
+/* Return the stack of spec->network_of, for a service of @own_stack. The result is borrowed. */
 static inline const char *spec_network_stack(const struct spec *spec, const char *own_stack)
 {
     return spec->network_stack && *spec->network_stack ? spec->network_stack : own_stack;

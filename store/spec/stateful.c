@@ -71,8 +71,7 @@ static int check_settings(const struct spec *spec, const char *object, struct er
         return err_set(err, ERR_INVALID, "%s: only a replicated service can be stateful", object);
     if (*str_or_empty(spec->network_of))
         return err_set(err, ERR_INVALID,
-                       "%s: a service that shares the network of another cannot be stateful; set "
-                       "it on that service",
+                       "%s: a service that shares the network of another cannot be stateful; make the other service stateful instead",
                        object);
     if (spec->failover_ms > 0 && !spec->single)
         return err_set(err, ERR_INVALID,
@@ -80,7 +79,7 @@ static int check_settings(const struct spec *spec, const char *object, struct er
                        "replica runs twice",
                        object);
     if (s->first < 0 || s->first > STATEFUL_FIRST_MAX)
-        return err_set(err, ERR_INVALID, "%s: stateful: first must be from 0 to %d", object,
+        return err_set(err, ERR_INVALID, "%s: stateful: 'first' must be from 0 to %d", object,
                        STATEFUL_FIRST_MAX);
     if (s->volumes_n > STATEFUL_VOLUMES_MAX)
         return err_set(err, ERR_TOOBIG, "%s: too many per-replica volumes (limit %d)", object,

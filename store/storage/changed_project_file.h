@@ -2,11 +2,10 @@
 /*
  * changed_project_file - track single files of a Compose project that a container has changed.
  *
- * Every node gets its own copy of a file such as ./conf.json. Most are mounted writable but never
+ * Every node gets its own copy of a file such as ./conf.json. Most such files are mounted writable but never
  * written, and their tasks can run anywhere. Once a node reports a change to its copy
- * (node/task/storage/watch_files.h), it is a home of that file: the tasks that mount it are tied to
- * that node, as with a host path. The homes are in a host_path row named "STACK:./conf.json". Each
- * holds for one deployed version of the file, since a new version replaces the copy.
+ * (node/task/storage/watch_files.h), the node becomes a "home" of that file: the tasks that mount it are tied to
+ * that node, as with a host path. The homes are in a host_path row named "STACK:./conf.json". A home applies only to one deployed version of the file, since a new version replaces the copy.
  *
  * Pure functions; any thread.
  */
@@ -15,7 +14,7 @@
 
 #include "store/storage/host_path.h"
 
-/* A program changed the copy of @source that the node made from the file set @digest. */
+/* A node reports that a program changed its copy of the project file @source. @digest identifies the deployed version that the copy was made from. */
 struct change_file_written {
     int64_t node_id;
     char *stack;
@@ -23,16 +22,16 @@ struct change_file_written {
     char *digest;
 } RECORD(change_file_written);
 
-/* True when a write to @mount, which is one of @spec, gives the file a home. */
+/* Return true if a write to @mount, which is a mount of @spec, would make the task's node a home of the file. */
 bool written_file_may_have_home(const struct spec *spec, const struct mount_spec *mount);
 
-/* The name of the row for @source in @stack, as a new string. */
+/* Return the name of the host_path row for the project file @source of @stack, as a new string. */
 char *written_file_name(const char *stack, const char *source);
 
-/* True for the names that written_file_name() makes, which no host path has. */
+/* Return true if @name has the form that written_file_name() returns. No host path has that form. */
 bool written_file_is_name(const char *name);
 
-/* True when @row, which may be NULL, has a home for @digest on @node; with @node NULL, anywhere. */
+/* Return true if @node is a home of the version @digest of the file in @row. If @node is NULL, any node counts. @row may be NULL. */
 bool written_file_has_home(const struct host_path *row, const char *digest, const char *node);
 
 #endif

@@ -27,47 +27,45 @@ enum dataset_kind {
     DATASET_FILE,
 };
 
-/* What happens to a task when the node with its data is drained. A later one outweighs the others.
+/* What happens to a task when the node with its data is drained. If a task has several datasets, the highest value applies.
  */
 enum on_drain {
-    ON_DRAIN_MOVE,   /* the data ties it to no node */
-    ON_DRAIN_COPY,   /* the data is copied to its new node */
-    ON_DRAIN_SWITCH, /* it goes to the second copy */
-    ON_DRAIN_WAIT,
+    ON_DRAIN_MOVE, /* the task just moves, because the data does not tie it to a node */
+    ON_DRAIN_COPY, /* the data is copied to the task's new node */
+    ON_DRAIN_SWITCH, /* the task moves to the node with the volume's second copy */
+    ON_DRAIN_WAIT, /* the task cannot move, and waits for the node */
 } WORDS(on_drain);
 
-/* The same when that node is lost, once the service's failover time is over. */
+/* What happens to a task when the node with its data is lost, once the service's failover time is over. If a task has several datasets, the highest value applies. */
 enum on_loss {
-    ON_LOSS_MOVE,
-    ON_LOSS_PROMOTE,     /* it goes to the second copy */
-    ON_LOSS_START_EMPTY, /* it starts elsewhere without the data */
-    ON_LOSS_WAIT,
+    ON_LOSS_MOVE, /* the task just moves, because the data does not tie it to a node */
+    ON_LOSS_PROMOTE, /* the task moves to the node with the volume's second copy */
+    ON_LOSS_START_EMPTY, /* the task starts on another node without the data */
+    ON_LOSS_WAIT, /* the task waits for the node to return */
 };
 
 struct dataset_copy {
-    const struct node *node; /* NULL if it is no longer in the cluster */
-    /* If @node is NULL, the node that has since joined under the same name, if any. That is a new
-     * machine, or the old one after a restore of the cluster. Only its disk can tell, so a task is
-     * placed there, and the node holds it back until the data is there (storage_mark.h). Then it
-     * becomes @node. */
+    const struct node *node; /* the node with this copy; NULL if it has left the cluster */
+    /* If @node is NULL, this is the node that has since joined under the same name, if any. It may be a new machine, or the old machine after a restore of the cluster. Only its disk can tell which. So a task is placed there, but the node does not start the task until the data is there (storage_mark.h). The namesake then becomes @node. */
     const struct node *namesake;
     const char *node_name;
-    bool is_current;   /* false: it is behind, or a task has gone on without it */
+    bool is_current; /* false: the copy is out of date, or a task has started without it */
     bool is_unwritten; /* a task was placed at this host path, but no data has been seen there */
 };
 
-/* It borrows from its index. */
+/* One dataset of a task. Its pointers to rows are borrowed from the data_index that it was found in. */
 struct dataset {
     enum dataset_kind kind;
     char *name; /* "shop_data", "shop.db.1", "/srv/photos" or "shop:./conf.json" */
     enum on_drain on_drain;
     enum on_loss on_loss;
-    struct dataset_copy *copies; /* the one in use comes first; none until a task has been placed */
+    /* The copy in use comes first. The list is empty until a task has been placed. */
+    struct dataset_copy *copies;
     size_t copies_n;
-    bool is_shared;    /* it is on a file server, so it outlasts any node */
+    bool is_shared; /* the data is on a file server, so it outlasts any node */
     bool is_read_only; /* it is a named volume, and no mount of the task can write to it */
-    const struct mount_spec *mount; /* the first one of a named volume or a file */
-    /* Its row, by its kind; NULL while it has none. */
+    const struct mount_spec *mount; /* for a named volume or a file: its first mount */
+    /* The dataset's row is in one of these fields, depending on @kind. All are NULL if there is no row yet. */
     const struct volume *volume;
     const struct slot_data *slot;
     const struct host_path *path;
@@ -76,7 +74,7 @@ struct dataset {
 struct datasets {
     struct dataset *list;
     size_t list_n;
-    enum on_drain on_drain; /* of all together */
+    enum on_drain on_drain; /* the highest value among the datasets in @list */
     enum on_loss on_loss;
 };
 
@@ -97,23 +95,21 @@ struct data_index *data_index_new(const struct data_rows *rows);
 /* Create an index of a copy of the rows that @store has now. */
 struct data_index *data_index_read(struct store *store);
 
-/* Return the rows of @index, for those who list data whether or not a task has it. */
+/* Return the rows of @index. Use this to list all data, including data that no task uses. */
 const struct data_rows *data_index_rows(const struct data_index *index);
 
 /* Free @index, which may be NULL. */
 void data_index_free(struct data_index *index);
 
-/* Return the data of a task of @service that runs @spec in @slot, which for a global service is the
- * ID of its node. */
+/* Return the datasets of the task in @slot of @service, which runs @spec. For a global service, @slot is the ID of the task's node. */
 struct datasets datasets_of(const struct data_index *index, const struct service *service,
                             const struct spec *spec, int64_t slot);
 
-/* Return the data of all slots of @service together, also of those that it has scaled away. For a
- * global service, that is whatever a task would have on any node. */
+/* Return the datasets of all slots of @service together, including slots that were removed by scaling down. For a global service, return what a task would have on any node. */
 struct datasets datasets_of_service(const struct data_index *index, const struct service *service,
                                     const struct spec *spec);
 
-/* Return only the DATASET_SLOT of datasets_of(), if there is one. */
+/* Like datasets_of(), but return only the dataset of the kind DATASET_SLOT, if there is one. */
 struct datasets datasets_of_slot(const struct data_index *index, const struct service *service,
                                  const struct spec *spec, int64_t slot);
 
@@ -121,12 +117,11 @@ struct datasets datasets_of_slot(const struct data_index *index, const struct se
 const struct dataset *datasets_find(const struct datasets *datasets, enum dataset_kind kind,
                                     const char *name);
 
-/* Return the first of @datasets that @mount leads to, or NULL. @mount is one of the spec that they
- * were found for. */
+/* Return the first of @datasets that @mount refers to, or NULL. @mount must belong to the spec that @datasets was computed from. */
 const struct dataset *datasets_find_mounted(const struct datasets *datasets,
                                             const struct mount_spec *mount);
 
-/* Return the node on which a task would look for @copy, or NULL. It may be a namesake. */
+/* Return the node on which a task would look for @copy, or NULL. That is @copy->node, or else @copy->namesake. */
 const struct node *dataset_copy_node(const struct dataset_copy *copy);
 
 /* Return the node on which a task would look for the current data of @dataset, or NULL. */
@@ -138,27 +133,25 @@ const struct volume *data_index_volume(const struct data_index *index, const cha
 /* Return the row with this slot_data_name(), even if its service is gone, or NULL. */
 const struct slot_data *data_index_slot(const struct data_index *index, const char *name);
 
-/* Return the row of the slot whose current volume a user means by @name, or NULL. @name may have
- * the current generation or none. Without one, a volume of a global service means that of the node
- * @asked. On success, *@ret_name is the volume's name on its node, which the caller frees. */
+/* Find the slot that currently has the volume that a user calls @name, and return its row or NULL. @name may be given with or without its generation suffix (slot_data.h). If the suffix is left out for a global service, the volume on the node named @asked is meant. On success, *@ret_name is the volume's full name on its node, which the caller frees. */
 const struct slot_data *data_index_slot_volume(const struct data_index *index, const char *name,
                                                const char *asked, char **ret_name);
 
-/* Return the row of the clean host path or written_file_name() @name, or NULL. */
+/* Return the host_path row called @name, or NULL. @name is a result of host_path_clean() or written_file_name(). */
 const struct host_path *data_index_path(const struct data_index *index, const char *name);
 
-/* True if the clean host path @path may hold data, whether or not a task writes to it. */
+/* Return true if the normalized host path @path may hold data, whether or not a task writes to it. System paths, devices and sockets do not. */
 bool data_index_is_data_path(const struct data_index *index, const char *path);
 
-/* Return where the home of @volume is. Its node_name is "" while it has none. */
+/* Return the location of the home of @volume. The result's node_name is "" if the volume has no home yet. */
 struct dataset_copy data_index_locate_volume(const struct data_index *index,
                                              const struct volume *volume);
 
-/* Return where @home is, whichever service it belongs to. */
+/* Return the location of @home, a home of a host path, regardless of which service it belongs to. */
 struct dataset_copy data_index_locate_home(const struct data_index *index,
                                            const struct path_home *home);
 
-/* Return where @copy is, which is the current or the previous one of @row. */
+/* Return the location of @copy, which is &@row->current or &@row->previous. */
 struct dataset_copy data_index_locate(const struct data_index *index, const struct slot_data *row,
                                       const struct slot_copy *copy);
 
@@ -168,10 +161,10 @@ bool slot_copy_is_on(const struct slot_copy *copy, const struct node *node);
 /* True if @change would change @data, which is a row of the service that it names. */
 bool slot_act_applies_to(const struct change_slot_act *change, const struct slot_data *data);
 
-/* Return what the loss of their node means for the slot volumes of @spec. */
+/* Return what happens to a task of @spec when the node with its slot's volumes is lost. */
 enum on_loss slot_volumes_on_loss(const struct spec *spec);
 
-/* Free what @datasets has. */
+/* Free the contents of @datasets. */
 void datasets_release(struct datasets *datasets);
 #define cleanup_datasets __attribute__((cleanup(datasets_release)))
 

@@ -2,7 +2,7 @@
 /*
  * path_writers - the tasks of a node that may be writing to host paths.
  *
- * The store's thread.
+ * Call these functions from the store's thread.
  */
 #ifndef WHERRY_STORE_STORAGE_PATH_WRITERS_H
 #define WHERRY_STORE_STORAGE_PATH_WRITERS_H
@@ -24,7 +24,7 @@ struct path_writers {
  * to that node because it may write there (host_path.h). */
 struct path_writers path_writers_of(struct store *store, int64_t node_id);
 
-/* True when one of them writes to the clean @path. */
+/* Return true if any entry of @writers is for @path, which must be normalized by host_path_clean(). */
 bool path_writers_have(const struct path_writers *writers, const char *path);
 
 /* Free the list and zero it. */

@@ -3,14 +3,13 @@
  * slot_data - record which node holds the "slot volumes" of each replica: its anonymous volumes and
  * the VOLUMEs of its image.
  *
- * A slot is one replica's position in a service; it stays when its task is replaced. A generation
- * is one set of its volumes. A task claims the row when its node reports which generation it uses
+ * A slot is one replica's position in a service; it stays when its task is replaced. A generation is one set of the slot's volumes. A task claims the row when its node reports which generation it uses
  * (struct change_slot_claim).
  *
  * Only a node knows an image's VOLUMEs, so the row is written when a task claims it
- * (node/task/storage/slot_gate.h). It outlives tasks and the service, as the directories do.
+ * (node/task/storage/slot_gate.h). The row outlives the tasks and the service, as the volumes' directories do.
  *
- * A slot gets a new generation whenever it changes nodes or is renewed, and the generation is part
+ * A slot gets a new generation whenever it changes nodes or is renewed (given empty volumes at a user's request), and the generation is part
  * of the directories' names. So a slot that returns to a node neither uses nor overwrites what it
  * left there. Nodes are known by name, which survives a restore of the cluster.
  *
@@ -22,17 +21,19 @@
 #include "base/record/record.h"
 
 enum {
-    SLOT_DATA_LEVEL = 10,
-    SLOT_TARGETS_MAX = 512,
-    SLOT_RESTART_WAIT_MS = 20000, /* for a node with the data whose daemon may only be restarting */
+    SLOT_DATA_LEVEL = 10, /* the cluster feature level that these rows require */
+    SLOT_TARGETS_MAX = 512, /* volumes of one slot */
+    /* How long to wait for the node with the data, in case its daemon is only restarting. */
+    SLOT_RESTART_WAIT_MS = 20000,
 };
 
 /* One generation of a slot's volumes. */
 struct slot_copy {
     char *node;
-    int64_t node_joined_ms; /* differs from the node's if another machine has its name now */
-    int64_t generation;     /* 0, or the id of the task that began it */
-    char **targets;         /* a volume for each of these paths in the container */
+    /* When the node joined, which tells it from a later machine of the same name. */
+    int64_t node_joined_ms;
+    int64_t generation; /* 0, or the ID of the task that created this generation */
+    char **targets; /* the container paths at which the volumes are mounted */
     size_t targets_n;
 } RECORD(slot_copy);
 
@@ -41,40 +42,41 @@ struct slot_data {
     char *name; /* slot_data_name() */
     char *stack;
     char *service;
-    int64_t slot; /* 0: of a global service */
+    int64_t slot; /* 0 for a global service */
     struct slot_copy current;
-    struct slot_copy previous; /* what was lost or renewed; without targets: nothing to recover */
-    int64_t lost_ms;           /* when a task started without @previous; 0: none, or dismissed */
-    /* Tasks of this revision of this service get new volumes; 0: none do. */
+    /* The generation that was lost or renewed. If it has no targets, there is nothing to recover. */
+    struct slot_copy previous;
+    /* When a task started without the data in @previous. It is 0 if no data was lost, or if a user dismissed the loss. */
+    int64_t lost_ms;
+    /* Tasks of the revision @renew_revision of the service @renew_service_id get new, empty volumes. 0 means that no renewal is requested. */
     int64_t renew_service_id;
     int64_t renew_revision;
-    bool unused; /* its latest task has no slot volumes */
+    bool unused; /* the slot's latest task has no slot volumes */
     int64_t created_index;
     int64_t modified_index;
-    /* The cluster was restored, and no task has had the data since. None starts without it. */
+    /* The cluster was restored, and no task has had the slot's data since. No task starts in the slot without that data. */
     bool awaited FIELD(.since = 11);
 } RECORD(slot_data);
 
 enum slot_outcome {
     SLOT_KEPT,    /* the task uses the current generation, or there is none yet */
-    SLOT_COPIED,  /* it has copied the current generation to its own */
-    SLOT_MISSED,  /* the node with the data is lost: it starts without */
-    SLOT_RENEWED, /* it starts without, as the user asked */
+    SLOT_COPIED, /* the task has copied the current generation into a new generation */
+    SLOT_MISSED, /* the task starts empty, because the node with the data is lost */
+    SLOT_RENEWED, /* the task starts empty, because the user asked for that */
 } WORDS(slot_outcome);
 
-/* A node says that a task's generation is the slot's current one. Refused (ERR_CONFLICT) when the
- * current one is neither that nor @from_generation on @from_node. Other tasks of the slot that
- * were placed for another generation are ended. */
+/* A node makes the generation of the task @task_id the current generation of its slot. Fails with ERR_CONFLICT unless the current generation is already the task's, or is @from_generation on @from_node. Other tasks of the slot that were placed for another generation are ended. */
 struct change_slot_claim {
     int64_t task_id;
     enum slot_outcome outcome;
     char *from_node;
     int64_t from_generation;
-    char **targets; /* SLOT_KEPT: those whose volumes exist now; none: the task has none */
+    /* For SLOT_KEPT: the paths whose volumes exist now. Empty if the task has no slot volumes. */
+    char **targets;
     size_t targets_n;
 } RECORD(change_slot_claim);
 
-/* @node has deleted these volumes. Unknown names are fine. */
+/* Record that @node has deleted these volumes. Unknown names are ignored. */
 struct change_slot_forget {
     char *node;
     char **volumes;
@@ -87,8 +89,7 @@ enum slot_action {
     SLOT_RENEW,   /* replace the task with one that has new volumes */
 } WORDS(slot_action);
 
-/* What a user does to one slot, or with @slot 0 to all of a service. ERR_NOTFOUND when it applies
- * to none. */
+/* A user applies @action to one slot, or to all slots of the service if @slot is 0. Fails with ERR_NOTFOUND if the action applies to no slot. */
 struct change_slot_act {
     char *stack;
     char *service;
@@ -96,7 +97,7 @@ struct change_slot_act {
     enum slot_action action;
 } RECORD(change_slot_act);
 
-/* The row's name, as a new string: "app.db.1", or "app.agent@n2" if @slot is 0. */
+/* Return the name of a slot's row as a new string: "app.db.1", or "app.agent@n2" if @slot is 0. */
 char *slot_data_name(const char *stack, const char *service, int64_t slot, const char *node);
 
 /* True when @data has volumes that the slot's tasks mount. */
@@ -108,19 +109,17 @@ bool slot_copy_is(const struct slot_copy *copy, const char *node, int64_t genera
 /* True when @copy has a volume for @target. */
 bool slot_copy_has(const struct slot_copy *copy, const char *target);
 
-/* The name of a slot volume, as a new string: "_app.db.1.data-3fa2c19b07de", with ".GENERATION"
- * unless that is 0. No volume of a stack may begin with '_', so no other service can mount it. */
+/* Return the name of a slot volume as a new string, such as "_app.db.1.data-3fa2c19b07de". Unless @generation is 0, ".GENERATION" is appended. No volume of a stack may begin with '_', so no other service can mount it. */
 char *slot_volume_name(const char *stack, const char *service, int64_t slot, int64_t generation,
                        const char *target);
 
 /* True for the names that slot_volume_name() makes. */
 bool slot_volume_is_name(const char *name);
 
-/* The slot that volume @name belongs to if it is one of this service, else -1. Long names are
- * shortened, so more than one service may match. */
+/* Return the slot that the volume @name belongs to, or -1 if it is not a slot volume of @stack.@service. Long stack and service names are shortened in volume names, so more than one service may match. */
 int64_t slot_volume_slot(const char *name, const char *stack, const char *service);
 
-/* The target of @copy, one of @data, whose volume is @name; NULL if there is none. Borrowed. */
+/* Return the entry of @copy->targets whose volume is called @name, or NULL. @copy is a generation of @data. The result is borrowed. */
 const char *slot_copy_target(const struct slot_data *data, const struct slot_copy *copy,
                              const char *name);
 

@@ -24,32 +24,28 @@ enum storage_class {
     STORAGE_COPY,   /* files from the project, copied to every node that runs a task */
 };
 
-/* The class of the named volume @volume: STORAGE_VOLUME, STORAGE_REMOTE or STORAGE_MEMORY. */
+/* Return the class of the named volume @volume: STORAGE_VOLUME, STORAGE_REMOTE or STORAGE_MEMORY. */
 enum storage_class storage_of_volume(const struct volume *volume);
 
-/* The class of @mount. @volume is the named volume that it mounts; with NULL, a named volume counts
- * as STORAGE_VOLUME. */
+/* Return the class of @mount. @volume is the named volume that it mounts. If @volume is NULL, any named volume counts as STORAGE_VOLUME. */
 enum storage_class storage_of_mount(const struct mount_spec *mount, const struct volume *volume);
 
 /* True when a task of @spec can write to a volume or to data at a host path. */
 bool spec_writes_storage(const struct spec *spec);
 
-/* Storage that tasks of both @a and @b can write to, as a new string for people ("volume app_data"
- * or a host path), or NULL. */
+/* If tasks of both @a and @b can write to the same storage, return its name for a message ("volume app_data" or a host path) as a new string. Otherwise return NULL. */
 char *storage_written_by_both(const struct spec *a, const struct spec *b);
 
-/* True when two descriptions of a volume mount the same file system in the same way, or none. */
+/* Return true if the volumes @a and @b have the same driver options "type", "device" and "o". Unset options count as equal. */
 bool storage_same_mount(const struct volume *a, const struct volume *b);
 
-/* The key under which a node remembers that storage has held data (storage_mark.h): the absolute
- * path for a host path, a project directory or a volume that binds one, and else the volume's name.
- * NULL for storage that has no such identity. The caller frees the result. */
+/* Return the key under which a node remembers that the storage of @mount has held data (storage_mark.h). For a host path, a project directory or a volume that binds a directory, the key is the absolute path. For other volumes it is the volume's name. Returns NULL for storage that is not tracked in this way. The caller frees the key. */
 char *storage_key(const struct mount_spec *mount, const struct volume *volume);
 
-/* The same for the named volume @volume. */
+/* Like storage_key(), for the named volume @volume. */
 char *storage_key_of_volume(const struct volume *volume);
 
-/* The same for the host path @path. */
+/* Like storage_key(), for the host path @path. */
 char *storage_key_of_path(const char *path);
 
 /* True for a key in a directory that the system empties when it boots, such as /tmp. */

@@ -2,9 +2,7 @@
 /*
  * surviving_data_report - the data that the nodes of a restored cluster still have on their disks.
  *
- * A cluster may lose only its state. So before its restores begin, each node reports what it has,
- * and store/apply/refound/surviving_data.h decides what is used in place of a backup. The survey is
- * part of the restored state's row (restored_cluster.h) until then.
+ * A cluster may lose its state while the nodes' disks survive. So before volumes are restored from backups, each node reports which data it still has. This is the "survey". store/apply/refound/surviving_data.h then decides which data is used instead of a backup. Until that decision, the survey is stored in the restore row of the cluster's state (restored_cluster.h).
  */
 #ifndef WHERRY_STORE_STORAGE_SURVIVING_DATA_REPORT_H
 #define WHERRY_STORE_STORAGE_SURVIVING_DATA_REPORT_H
@@ -13,7 +11,7 @@
 #include "store/storage/slot_data.h"
 
 enum {
-    DISK_SURVEY_LEVEL = 11,
+    DISK_SURVEY_LEVEL = 11, /* the cluster feature level that the survey requires */
 };
 
 enum found_kind {
@@ -25,9 +23,9 @@ enum found_kind {
 
 struct found_data {
     enum found_kind kind;
-    char *name;   /* of the volume on its node, or written_file_name() */
-    char *digest; /* of a file: the version that was changed */
-    int64_t changed_ms;
+    char *name; /* the volume's name on its node, or a written_file_name() */
+    char *digest; /* for a file: the deployed version that was changed */
+    int64_t changed_ms; /* when the data was last changed */
 } RECORD(found_data);
 
 /* A node reports the data that it has. A long list takes several changes. */
@@ -35,10 +33,10 @@ struct change_data_found {
     int64_t node_id;
     struct found_data *found;
     size_t found_n;
-    bool is_last;
+    bool is_last; /* this change completes the node's report */
 } RECORD(change_data_found);
 
-/* The sentence "@before: NAMES. @after". */
+/* A note for the user about a list of names. It is printed as "@before: NAMES. @after". */
 struct names_note {
     char *before;
     char **names;
@@ -47,14 +45,15 @@ struct names_note {
 } RECORD(names_note);
 
 struct disk_survey {
-    bool wanted;
-    bool begun; /* a user has started the restore, so the nodes look now */
-    /* The old cluster's rows. Each volume has its home in home_name. */
+    bool wanted; /* this restore includes a survey */
+    bool begun; /* a user has started the restore, so the nodes now examine their disks */
+    /* The old cluster's volumes and per-replica data. In each volume, home_name is the node that held the data. */
     struct volume *volumes;
     size_t volumes_n;
     struct slot_data *slots;
     size_t slots_n;
-    struct names_note *notes; /* with which the row's note begins; they assume empty disks */
+    /* The first lines of the restore row's note. They were written on the assumption that all disks are empty. */
+    struct names_note *notes;
     size_t notes_n;
     struct change_data_found *reports;
     size_t reports_n;

@@ -3,10 +3,7 @@
  * volume_operation - list the moves, restores and conversions (offsite.h) that are under way. A
  * volume has at most one at a time.
  *
- * Moves and restores are stored as rows. A conversion to another number of copies has a row too,
- * but that is derived from the volume's (replication.h), whose phases have to change together with
- * the roles of the copies. It is HELD while it waits for another operation, and there is none once
- * it is done. Its @source names the result, and its @note a step that is not copying.
+ * Moves and restores are stored as rows. A conversion changes a volume's number of copies (replication.h). Its progress is stored in the volume's own row, because its phases have to change together with the roles of the copies. This module presents a conversion as a restore row too. That row is RESTORE_HELD while the conversion waits for another operation, and disappears when the conversion is done. The row's @source says what the volume is converted to. Its @note describes the current step, unless that step is copying.
  *
  * Pure functions; the store's thread.
  */
@@ -18,21 +15,20 @@
 /* List the stored operations, and then the conversions. Free the list with record_free_list(). */
 void volume_operations_list(struct store *store, struct offsite_restore **ret, size_t *ret_n);
 
-/* Get the operation that is under way on the volume @name, or return false. A conversion counts
- * only from REPLICATION_AHEAD_LEVEL on. Pass *@ret zeroed, and release it in either case. */
+/* Read the operation that is under way on the volume @name into *@ret. Returns false if there is none. A conversion counts only from the feature level REPLICATION_AHEAD_LEVEL on. Pass *@ret zeroed, and release it in either case. */
 bool volume_operation_find(struct store *store, const char *name, struct offsite_restore *ret);
 
-/* Fail with ERR_CONFLICT and the reason code of that operation, if there is one. */
+/* Check that no operation is under way on the volume @name. Otherwise fail with ERR_CONFLICT and the operation's reason code. */
 int volume_operation_check_none(struct store *store, const char *name, struct err *err);
 
-/* Get the conversion of @volume, also one that waits or has failed, or return false. */
+/* Read the conversion of @volume into *@ret, even if it is waiting or has failed. Returns false if there is none. */
 bool volume_conversion_get(struct store *store, const struct volume *volume,
                            struct offsite_restore *ret);
 
-/* Return true if the operation on the volume @name is a conversion that can still go back. */
+/* Return true if the volume @name is being converted, and the conversion can still be undone. */
 bool volume_is_converting(struct store *store, const char *name);
 
-/* Return true if it is, and no work that runs once has to finish before its tasks stop. */
+/* Return true if volume_is_converting() is true, and the volume's tasks may be stopped now, because no job or migration has to finish first. */
 bool volume_conversion_may_stop_tasks(struct store *store, const char *name);
 
 #endif

@@ -9,21 +9,20 @@
 #include "base/reason.h"
 #include "store/model.h"
 
-/* True for the reasons (base/reason.h) of a backup, a restore and a move. */
+/* Return true if the reason code @reason (base/reason.h) says that a task is stopped for a backup, a restore or a volume move. */
 static inline bool reason_is_hold(int reason)
 {
     return reason == REASON_HELD_FOR_BACKUP || reason == REASON_RESTORING ||
            reason == REASON_VOLUME_MOVING;
 }
 
-/* True for the reason of any such task. One that reports it while it still runs gets no new
- * requests, and finishes those that it has. */
+/* Return true if @reason says that a task is stopped for a backup, a restore, a volume move or the shutdown of its node. A task that reports such a reason while it still runs gets no new requests, but finishes the requests in progress. */
 static inline bool reason_withdraws(int reason)
 {
     return reason_is_hold(reason) || reason == REASON_NODE_SHUTTING_DOWN;
 }
 
-/* True when @task has been stopped for such a reason. */
+/* Return true if @task has been stopped for a reason that reason_withdraws() accepts. */
 static inline bool task_is_held(const struct task *task)
 {
     return task->state == TASK_WAITING && reason_withdraws(reason_parse(task->reason));

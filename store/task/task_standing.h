@@ -2,8 +2,8 @@
 /*
  * task_standing - classify a task as current, outdated or history, compared with its service.
  *
- * The scheduler, status and the APIs all decide this here. Clients get the result in
- * task_info.standing, and must not compare revisions themselves: the tasks of a job's finished runs
+ * The scheduler, `wherry status` and the APIs all use this module. Clients get the result in
+ * task_info.standing, and must not compare revisions themselves. That would go wrong, because the tasks of a job's finished runs
  * are kept for their logs, with the revision and the desired state that they had. Pure.
  */
 #ifndef WHERRY_STORE_TASK_TASK_STANDING_H
@@ -22,10 +22,10 @@ enum task_standing {
 enum task_standing task_standing(const struct service *service, const struct job_run *last_run,
                                  const struct task *task);
 
-/* Return true if that standing is STANDING_OUTDATED, which does not depend on the runs. */
+/* Return true if task_standing() of @task is STANDING_OUTDATED. This does not depend on the job's runs, so it needs no @last_run. */
 bool task_is_outdated(const struct service *service, const struct task *task);
 
-/* Return true if @service wants no task in @slot, because it is stopped, removed or scaled down. */
+/* Return true if @service wants no task in @slot (a replica's position, from 1), because the service is stopped, removed or scaled down. */
 bool slot_is_unwanted(const struct service *service, int64_t slot);
 
 #endif
