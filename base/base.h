@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * base - include the headers that nearly every source file needs: memory and strings, growing buffers, errors, cleanup at the end of a scope, and the related C library headers.
+ * base - include the headers that nearly every source file needs: memory and strings, growing
+ * buffers, errors, cleanup at the end of a scope, and the related C library headers.
  *
  * Include this only from .c files. A header includes or declares just what it needs.
  */

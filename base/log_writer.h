@@ -11,7 +11,8 @@
 #include <stddef.h>
 
 /* Queue a copy of @line and wait briefly until it is written, so that a crash does not lose it.
- * While stderr is blocked this returns at once, and drops lines that do not fit into the 1 MiB queue. Returns false, and queues nothing, if the thread could not be started. */
+ * While stderr is blocked this returns at once, and drops lines that do not fit into the 1 MiB
+ * queue. Returns false, and queues nothing, if the thread could not be started. */
 bool log_writer_write(const char *line, size_t len);
 
 #endif

@@ -298,7 +298,8 @@ enum reason {
 /* Return the stable name of @reason, such as "no_such_service", or "" for REASON_NONE. */
 const char *reason_name(int reason);
 
-/* Return the reason called @name. Returns REASON_NONE for NULL, "" and names that this build does not know. */
+/* Return the reason called @name. Returns REASON_NONE for NULL, "" and names that this build does
+ * not know. */
 int reason_parse(const char *name);
 
 /* Return the reason of @err. If none is set, return the generic reason for its error code. */
@@ -315,11 +316,13 @@ bool reason_is_missing_command(int reason);
 
 /* Set @err (may be NULL) to an error that another process sent: the wire number of its code, its
  * message, and the names of its reason and object. The strings may be NULL. Releases 0.8.0 and
- * 0.9.0 send no reason, so the reason is derived from their message. Returns the code, always < 0. */
+ * 0.9.0 send no reason, so the reason is derived from their message. Returns the code, always < 0.
+ */
 int err_from_peer(struct err *err, int64_t number, const char *message, const char *reason,
                   const char *object);
 
-/* Append @err to @out as one line of JSON: {"error": {"code": ..., "message": ..., "reason": ..., "object": ...}}.
+/* Append @err to @out as one line of JSON: {"error": {"code": ..., "message": ..., "reason": ...,
+ * "object": ...}}.
  */
 void err_put_json(const struct err *err, struct buf *out);
 

@@ -21,10 +21,12 @@ struct listen_set {
     struct listen_socket *first;
 };
 
-/* Listen on @address, "IP:PORT", unless the set already does. With @absent_ok, no interface needs to have the address yet. Returns ERR_BUSY if another socket listens there. */
+/* Listen on @address, "IP:PORT", unless the set already does. With @absent_ok, no interface needs
+ * to have the address yet. Returns ERR_BUSY if another socket listens there. */
 int listen_set_add(struct listen_set *all, const char *address, bool absent_ok, struct err *err);
 
-/* Stop listening on @address, which must be spelled as it was added. If @address is NULL, stop listening on all addresses. Connections stay open. */
+/* Stop listening on @address, which must be spelled as it was added. If @address is NULL, stop
+ * listening on all addresses. Connections stay open. */
 void listen_set_remove(struct listen_set *all, const char *address);
 
 /* Return the port of the oldest socket. The set must not be empty. */

@@ -57,7 +57,8 @@ static bool is_ready(struct await *a, struct err *err)
     /* At boot IPv6 is often there before DHCP has answered. */
     if (netip_is4(&last) && !d->ip.s_addr) {
         err_set(err, ERR_UNAVAILABLE,
-                "the machine has no IPv4 address, and its last address was %s; to use only IPv6, start the "
+                "the machine has no IPv4 address, and its last address was %s; to use only IPv6, "
+                "start the "
                 "daemon with --address ipv6",
                 a->last);
         return false;

@@ -3,8 +3,8 @@
  * await_address - delays the start of a node until its machine has an IP address, which can take a
  * while with DHCP or Wi-Fi.
  *
- * Meanwhile, API calls are answered with a message that says what the node is waiting for (repair_text()), and containers
- * keep running. Loop thread.
+ * Meanwhile, API calls are answered with a message that says what the node is waiting for
+ * (repair_text()), and containers keep running. Loop thread.
  */
 #ifndef WHERRY_NODE_AWAIT_ADDRESS_H
 #define WHERRY_NODE_AWAIT_ADDRESS_H

@@ -10,8 +10,8 @@
 
 struct daemon;
 
-/* Start sending these notifications to the service manager. Readiness is sent in the loop's first iteration. Does nothing if no service
- * manager listens. */
+/* Start sending these notifications to the service manager. Readiness is sent in the loop's first
+ * iteration. Does nothing if no service manager listens. */
 void watchdog_start(struct daemon *d);
 
 #endif

@@ -56,10 +56,10 @@ struct autoscale_task_cpu {
 /* The service as it is now. */
 struct autoscale_input {
     struct autoscale settings;
-    int64_t cpu_limit_milli; /* of a task; 0: none */
-    int64_t count; /* the current number of tasks */
-    int64_t quota_max; /* the most tasks that quotas allow; 0: they do not limit it */
-    bool updating;     /* a rollout is unfinished */
+    int64_t cpu_limit_milli;        /* of a task; 0: none */
+    int64_t count;                  /* the current number of tasks */
+    int64_t quota_max;              /* the most tasks that quotas allow; 0: they do not limit it */
+    bool updating;                  /* a rollout is unfinished */
     enum autoscale_problem problem; /* the problem that is currently reported */
 };
 
@@ -73,7 +73,7 @@ struct autoscale_history {
     int64_t low_ms;      /* how much of the low period complete samples cover */
     int64_t low_last_ms; /* the time of the low period's latest complete sample */
     struct autoscale_sample low_peak; /* the highest load of the low period */
-    enum autoscale_problem seen; /* the problem in every sample since @seen_ms */
+    enum autoscale_problem seen;      /* the problem in every sample since @seen_ms */
     int64_t seen_ms;
 };
 
@@ -96,21 +96,26 @@ int64_t autoscale_down_delay_ms(const struct autoscale *settings);
 /* Return the most tasks that the service may have, given its max and its quota. */
 int64_t autoscale_ceiling(const struct autoscale_input *in);
 
-/* Set the CPU figures of @sample from its @n measured @tasks. A task that is still warming up counts for at most the average of the warm tasks. */
+/* Set the CPU figures of @sample from its @n measured @tasks. A task that is still warming up
+ * counts for at most the average of the warm tasks. */
 void autoscale_sum_cpu(const struct autoscale_task_cpu *tasks, size_t n,
                        struct autoscale_sample *sample);
 
-/* Return how many tasks the load in @s needs to stay within the targets, ignoring min, max and quota. */
+/* Return how many tasks the load in @s needs to stay within the targets, ignoring min, max and
+ * quota. */
 int64_t autoscale_need(const struct autoscale_input *in, const struct autoscale_sample *s);
 
-/* Add @sample to @history, and decide how many tasks the service should have now. If the caller cannot apply the decision, the next call decides again. Clear the history when the settings change. */
+/* Add @sample to @history, and decide how many tasks the service should have now. If the caller
+ * cannot apply the decision, the next call decides again. Clear the history when the settings
+ * change. */
 struct autoscale_decision autoscale_decide(const struct autoscale_input *in,
                                            const struct autoscale_sample *sample,
                                            struct autoscale_history *history);
 
 /* --- in words --------------------------------------------------------------------------------- */
 
-/* Append the figures of @sample beside their targets: "2 tasks at 95% CPU (target 70% of a core)". */
+/* Append the figures of @sample beside their targets: "2 tasks at 95% CPU (target 70% of a core)".
+ */
 void autoscale_explain_load(const struct autoscale_input *in, const struct autoscale_sample *sample,
                             struct buf *out);
 

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * change_author - identify who made a change to the cluster's state. The author is sent along with the change's body (change.h), and is copied into the events and revisions that the change writes.
+ * change_author - identify who made a change to the cluster's state. The author is sent along with
+ * the change's body (change.h), and is copied into the events and revisions that the change writes.
  *
- * The node that receives an API call fills in the author, from the token or from the caller's Unix credentials. The author is plain text, so it outlives the token and the user. Pure functions; any thread.
+ * The node that receives an API call fills in the author, from the token or from the caller's Unix
+ * credentials. The author is plain text, so it outlives the token and the user. Pure functions; any
+ * thread.
  */
 #ifndef WHERRY_STORE_CHANGE_AUTHOR_H
 #define WHERRY_STORE_CHANGE_AUTHOR_H
@@ -30,7 +33,9 @@ bool author_commit_is_valid(const char *commit);
 /* True when @author names nobody and no commit. */
 bool author_is_empty(const struct author *author);
 
-/* Replace @author by copies of @name and @commit, which may be NULL or point into @author. The name is cut to fit AUTHOR_NAME_SIZE, and bytes that are not printable ASCII become '?'. An invalid commit is left out. */
+/* Replace @author by copies of @name and @commit, which may be NULL or point into @author. The name
+ * is cut to fit AUTHOR_NAME_SIZE, and bytes that are not printable ASCII become '?'. An invalid
+ * commit is left out. */
 void author_set(struct author *author, const char *name, const char *commit);
 
 #endif

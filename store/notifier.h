@@ -3,7 +3,8 @@
  * notifier - the rows and changes for notifiers (webhooks, chats, mail) and the alerts sent to
  * them.
  *
- * An alert is a problem that `wherry status` reports (a "finding"). It is open from when it is sent until it is resolved.
+ * An alert is a problem that `wherry status` reports (a "finding"). It is open from when it is sent
+ * until it is resolved.
  */
 #ifndef WHERRY_STORE_NOTIFIER_H
 #define WHERRY_STORE_NOTIFIER_H
@@ -30,17 +31,20 @@ enum notifier_kind {
 
 /* What is sent, and when. */
 struct notifier_rules {
-    /* Send only alerts about the services and certificates of these stacks. If the list is empty, send all alerts. */
+    /* Send only alerts about the services and certificates of these stacks. If the list is empty,
+     * send all alerts. */
     char **stacks;
     size_t stacks_n;
-    /* How long a problem must last before it is sent, and how long it must be gone to count as resolved. */
+    /* How long a problem must last before it is sent, and how long it must be gone to count as
+     * resolved. */
     int64_t after_ms;
-    char *quiet; /* the quiet hours, "22:00-07:00"; "": none */
+    char *quiet;     /* the quiet hours, "22:00-07:00"; "": none */
     char *time_zone; /* of the quiet hours; "": UTC */
-    bool wake; /* send alerts of the severity "broken" in quiet hours too */
+    bool wake;       /* send alerts of the severity "broken" in quiet hours too */
 } RECORD(notifier_rules);
 
-/* A finding of `wherry status` that was sent and is not resolved yet. The strings are copied from the finding. */
+/* A finding of `wherry status` that was sent and is not resolved yet. The strings are copied from
+ * the finding. */
 struct alert {
     char *level; /* the severity */
     char *kind;
@@ -48,7 +52,7 @@ struct alert {
     char *text;
     char *advice;
     int64_t since_ms;
-    char *stack; /* the stack that the finding is about */
+    char *stack;                     /* the stack that the finding is about */
     char *reason FIELD(.since = 10); /* the reason code (base/reason.h) */
 } RECORD(alert);
 
@@ -56,7 +60,7 @@ enum delivery_state {
     DELIVERY_OK,
     DELIVERY_SENDING,
     DELIVERY_RETRYING, /* the message did not arrive, so other nodes try too */
-    DELIVERY_FAILED, /* no retry, because the message may have arrived or the problem is over */
+    DELIVERY_FAILED,   /* no retry, because the message may have arrived or the problem is over */
 } WORDS(delivery_state);
 
 /* The open alerts of a notifier, and the result of its last message. */
@@ -73,7 +77,7 @@ struct notifier {
     int64_t id;
     char *name;
     enum notifier_kind kind;
-    char *host; /* the only part of the notifier's URL that is not secret */
+    char *host;            /* the only part of the notifier's URL that is not secret */
     struct sealed address; /* an encrypted struct notify_address; empty after a restore */
     struct notifier_rules rules;
     struct delivery delivery;
@@ -83,14 +87,15 @@ struct notifier {
 
 struct change_notifier_add {
     struct notifier notifier; /* without id, delivery and indexes */
-    bool replace; /* replace a notifier of the same name, and keep its alerts open */
+    bool replace;             /* replace a notifier of the same name, and keep its alerts open */
 } RECORD(change_notifier_add);
 
 struct change_notifier_remove {
     char *name;
 } RECORD(change_notifier_remove);
 
-/* Replace the delivery record of a notifier. Fails with ERR_CONFLICT unless the stored delivery.stamp equals @expected_stamp, so that only one node sends each message. */
+/* Replace the delivery record of a notifier. Fails with ERR_CONFLICT unless the stored
+ * delivery.stamp equals @expected_stamp, so that only one node sends each message. */
 struct change_notifier_mark {
     int64_t notifier_id;
     int64_t expected_stamp;

@@ -2,7 +2,8 @@
 /*
  * pushed_image - the manifests and tags in the cluster's built-in image registry.
  *
- * The cluster state has only their names. The content is in the nodes' image stores, and a row is written after two nodes have the content (node/image/registry/commit_manifest.c).
+ * The cluster state has only their names. The content is in the nodes' image stores, and a row is
+ * written after two nodes have the content (node/image/registry/commit_manifest.c).
  */
 #ifndef WHERRY_STORE_PUSHED_IMAGE_H
 #define WHERRY_STORE_PUSHED_IMAGE_H
@@ -12,7 +13,7 @@
 struct store;
 
 enum {
-    PUSHED_LEVEL = 9, /* the cluster feature level that the registry requires */
+    PUSHED_LEVEL = 9,      /* the cluster feature level that the registry requires */
     PUSHED_MAX = 10000,    /* rows */
     PUSHED_BLOB_BYTES = 8, /* how many bytes of each digest pushed.blobs keeps */
 };
@@ -23,11 +24,12 @@ struct pushed {
     char *name; /* normalized: "REPOSITORY@DIGEST" or "REPOSITORY:TAG" */
     char *digest;
     char *media_type;
-    int64_t size_bytes; /* including everything that the manifest refers to */
+    int64_t size_bytes;  /* including everything that the manifest refers to */
     char *architectures; /* "amd64,arm64"; "": not known */
-    /* The registry host name that the client pushed to. It is "" if the image came from `wherry image upload`. */
+    /* The registry host name that the client pushed to. It is "" if the image came from `wherry
+     * image upload`. */
     char *host;
-    char *subject; /* the manifest that this one is attached to; empty for a tag */
+    char *subject;      /* the manifest that this one is attached to; empty for a tag */
     struct bytes blobs; /* the first bytes of each digest in the manifest; empty for a tag */
     int64_t pushed_ms;
     int64_t created_index;
@@ -46,7 +48,8 @@ struct change_pushed_remove {
     int64_t seen_index; /* rows that were written after this Raft index are not removed */
 } RECORD(change_pushed_remove);
 
-/* List the rows whose names begin with @prefix, sorted by name. Free them with record_free_list(). */
+/* List the rows whose names begin with @prefix, sorted by name. Free them with record_free_list().
+ */
 void store_pushed(struct store *store, const char *prefix, struct pushed **ret_rows, size_t *ret_n);
 
 #endif

@@ -3,9 +3,14 @@
  * resource_owner - find the stack that owns a volume, network, secret, host name or other named
  * resource.
  *
- * A volume or a network refers to its stack by ID. When the stack is removed, the resource records the stack's name instead. Releases before the feature level OWNER_LEVEL did not record it, so the owner of what they left behind has to be guessed from the resource's name.
+ * A volume or a network refers to its stack by ID. When the stack is removed, the resource records
+ * the stack's name instead. Releases before the feature level OWNER_LEVEL did not record it, so the
+ * owner of what they left behind has to be guessed from the resource's name.
  *
- * Host names, ports, container names and DNS names have no rows while a service uses them, because the service's spec records them. When the service is removed, each gets a row that remembers its stack: a "kept name". The row stays until the stack is deployed again or another stack gets the name. The images of a stack have such rows from the start.
+ * Host names, ports, container names and DNS names have no rows while a service uses them, because
+ * the service's spec records them. When the service is removed, each gets a row that remembers its
+ * stack: a "kept name". The row stays until the stack is deployed again or another stack gets the
+ * name. The images of a stack have such rows from the start.
  *
  * Pure functions; any thread.
  */
@@ -14,10 +19,12 @@
 
 #include "store/model.h"
 
-/* The project name that the CLI sends for one-off commands (`wherry run`). Such requests define no volumes. */
+/* The project name that the CLI sends for one-off commands (`wherry run`). Such requests define no
+ * volumes. */
 #define RUN_PROJECT "wherry run"
 
-/* The prefix of image names that no registry has. For example, images get it if they are built with a token that is restricted to certain stacks. */
+/* The prefix of image names that no registry has. For example, images get it if they are built with
+ * a token that is restricted to certain stacks. */
 #define CONFINED_IMAGES "wherry.invalid/"
 
 struct store;
@@ -35,9 +42,10 @@ enum owned_kind {
     OWNED_HOST,
     OWNED_PORT,      /* "5432/tcp" */
     OWNED_CONTAINER, /* a container_name */
-    /* "NAME in NETWORK": a DNS name in a network that the spec refers to by its full name (attachment.full). */
+    /* "NAME in NETWORK": a DNS name in a network that the spec refers to by its full name
+     * (attachment.full). */
     OWNED_ALIAS,
-    OWNED_IMAGE,     /* normalized: a pushed repository, or a built image with its tag */
+    OWNED_IMAGE, /* normalized: a pushed repository, or a built image with its tag */
 } WORDS(owned_kind);
 
 struct kept_name {
@@ -51,7 +59,7 @@ struct kept_name {
 
 struct owner {
     enum {
-        OWNER_NONE, /* the resource does not exist */
+        OWNER_NONE,    /* the resource does not exist */
         OWNER_CLUSTER, /* a user created the resource outside any stack */
         OWNER_STACK,
         OWNER_UNCLEAR, /* its stack is gone, and its name fits no stack or several */
@@ -59,7 +67,8 @@ struct owner {
     char stack[64]; /* for OWNER_STACK: the stack, which may have been removed; else "" */
 };
 
-/* Return the owner of the resource with this @kind and @name. Specs are not searched, so a name that appears only in the spec of a service gives OWNER_NONE. */
+/* Return the owner of the resource with this @kind and @name. Specs are not searched, so a name
+ * that appears only in the spec of a service gives OWNER_NONE. */
 struct owner owner_of(struct store *store, enum owned_kind kind, const char *name);
 
 /* Return the name of the row of a kept name, as a new string. */
@@ -73,7 +82,8 @@ void spec_each_name(const struct spec *spec, owned_name_cb cb, void *arg);
 /* Return true if spec_each_name() would report this @kind and @name for @spec. */
 bool spec_has_name(const struct spec *spec, enum owned_kind kind, const char *name);
 
-/* Return true if a token with the role deployer is restricted to a list of stacks that includes @stack. */
+/* Return true if a token with the role deployer is restricted to a list of stacks that includes
+ * @stack. */
 bool stack_has_tenant(struct store *store, const char *stack);
 
 /* Return true if @stack is one of the stacks that @token is restricted to. */
@@ -82,13 +92,16 @@ bool token_lists(const struct token *token, const char *stack);
 /* Return the owner of @volume. */
 struct owner owner_of_volume(struct store *store, const struct volume *volume);
 
-/* Return true if @name begins with @stack and an underscore, like the names of the resources that @stack creates. */
+/* Return true if @name begins with @stack and an underscore, like the names of the resources that
+ * @stack creates. */
 bool name_is_of_stack(const char *name, const char *stack);
 
-/* Return true if @name can be split into "STACK_NAME" in exactly one way, so that it identifies its stack. */
+/* Return true if @name can be split into "STACK_NAME" in exactly one way, so that it identifies its
+ * stack. */
 bool name_is_unambiguous(const char *name);
 
-/* Return true if @volume belongs to @stack, or if its owner is unclear and its name fits @stack. This is only a guess, so do not use it to give a token access. */
+/* Return true if @volume belongs to @stack, or if its owner is unclear and its name fits @stack.
+ * This is only a guess, so do not use it to give a token access. */
 bool volume_may_be_of_stack(struct store *store, const struct volume *volume, const char *stack);
 
 #endif

@@ -3,7 +3,9 @@
  * option_forms - check the syntax of a container's string options.
  *
  * The Compose reader uses these checks to report the line of an error, and the store uses them when
- * it applies a change from any client. So the rules may change only with a new feature level, the version of behavior that all nodes have agreed on (store/level.h): a node that rejects a value that its peers accept diverges from them.
+ * it applies a change from any client. So the rules may change only with a new feature level, the
+ * version of behavior that all nodes have agreed on (store/level.h): a node that rejects a value
+ * that its peers accept diverges from them.
  *
  * Pure functions; any thread.
  */

@@ -112,10 +112,12 @@ static int append(struct expansion *x, struct buf *out, const char *text, size_t
 {
     x->total_bytes += len;
     if (out->len + len >= EXPANSION_TEXT_MAX)
-        return err_set(err, ERR_TOOBIG, "a value is too long after expanding $(NAME) (limit %d KiB)",
+        return err_set(err, ERR_TOOBIG,
+                       "a value is too long after expanding $(NAME) (limit %d KiB)",
                        EXPANSION_TEXT_MAX >> 10);
     if (x->total_bytes > EXPANSION_TOTAL_MAX)
-        return err_set(err, ERR_TOOBIG, "the values are too long in total after expanding $(NAME) (limit %d MiB)",
+        return err_set(err, ERR_TOOBIG,
+                       "the values are too long in total after expanding $(NAME) (limit %d MiB)",
                        EXPANSION_TOTAL_MAX >> 20);
     buf_append(out, text, len);
     return 0;

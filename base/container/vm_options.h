@@ -21,19 +21,23 @@ struct vm_memory {
     int64_t host_bytes;    /* plus QEMU and virtiofsd */
 };
 
-/* Compute the virtual machine's memory from the container's memory limit and reservation. Either is 0 if it is not set. */
+/* Compute the virtual machine's memory from the container's memory limit and reservation. Either is
+ * 0 if it is not set. */
 struct vm_memory vm_memory_of(int64_t limit_bytes, int64_t reserved_bytes);
 
 /* True when @options ask for a virtual machine. */
 bool options_have_vm(const struct container_options *options);
 
-/* Return the Compose key of the first option in @options that cannot work in a virtual machine, or NULL. */
+/* Return the Compose key of the first option in @options that cannot work in a virtual machine, or
+ * NULL. */
 const char *vm_refused_option(const struct container_options *options);
 
-/* Return true if the mount @propagation mode is shared or slave. These modes cannot work, because a guest does not see the host's later mounts. */
+/* Return true if the mount @propagation mode is shared or slave. These modes cannot work, because a
+ * guest does not see the host's later mounts. */
 bool vm_refuses_propagation(const char *propagation);
 
-/* Set @err to ERR_UNSUPPORTED, saying why the Compose key @key cannot work in a virtual machine. Returns ERR_UNSUPPORTED. */
+/* Set @err to ERR_UNSUPPORTED, saying why the Compose key @key cannot work in a virtual machine.
+ * Returns ERR_UNSUPPORTED. */
 int vm_refuse(const char *key, struct err *err);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * deflate_block - read the header and the Huffman codes of a deflate block (RFC 1951). gzip_tokens.h needs them, and zlib does not expose them. Any thread.
+ * deflate_block - read the header and the Huffman codes of a deflate block (RFC 1951).
+ * gzip_tokens.h needs them, and zlib does not expose them. Any thread.
  */
 #ifndef WHERRY_BASE_DELTA_DEFLATE_BLOCK_H
 #define WHERRY_BASE_DELTA_DEFLATE_BLOCK_H
@@ -28,16 +29,16 @@ struct bit_reader {
 };
 
 struct huffman {
-    uint8_t lengths[HUFFMAN_SYMBOLS];      /* 0: the symbol has no code */
-    uint16_t codes[HUFFMAN_SYMBOLS];       /* each symbol's code, in the stream's bit order */
+    uint8_t lengths[HUFFMAN_SYMBOLS]; /* 0: the symbol has no code */
+    uint16_t codes[HUFFMAN_SYMBOLS];  /* each symbol's code, in the stream's bit order */
     /* Maps the next input bits to symbol * 16 + code length, or to 0 if no short code matches. */
     uint16_t fast[1 << HUFFMAN_FAST_BITS];
-    uint16_t counts[HUFFMAN_BITS + 1];     /* the number of codes of each length */
-    uint16_t sorted[HUFFMAN_SYMBOLS];      /* the symbols, sorted by code */
+    uint16_t counts[HUFFMAN_BITS + 1]; /* the number of codes of each length */
+    uint16_t sorted[HUFFMAN_SYMBOLS];  /* the symbols, sorted by code */
 };
 
 struct deflate_block {
-    bool last; /* it is the last block of the stream */
+    bool last;   /* it is the last block of the stream */
     bool stored; /* its data is not compressed */
     unsigned stored_bytes;
     struct huffman literals, distances; /* not used for a stored block */

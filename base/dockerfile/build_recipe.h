@@ -64,7 +64,9 @@ struct build_order {
     bool pull; /* ask registries for the base images, even if a node has them */
     int64_t shm_bytes;
     struct build_limits limits;
-    /* A tar archive that was uploaded to the building node. It holds the context, and the Dockerfile at dockerfile_name, and is used instead of recipe.context and recipe.dockerfile. */
+    /* A tar archive that was uploaded to the building node. It holds the context, and the
+     * Dockerfile at dockerfile_name, and is used instead of recipe.context and recipe.dockerfile.
+     */
     char *archive;
     struct registry_login *logins; /* for the base images */
     size_t logins_n;
@@ -81,8 +83,8 @@ struct build_result {
 /* Write the digest that identifies @recipe, in hexadecimal, to @out. */
 void recipe_digest(const struct recipe *recipe, char out[DIGEST_HEX + 1]);
 
-/* Set @key to @value in the list *@pairs, which has *@n pairs and stays sorted. The key and the value are copied,
- * and an earlier value is freed. */
+/* Set @key to @value in the list *@pairs, which has *@n pairs and stays sorted. The key and the
+ * value are copied, and an earlier value is freed. */
 void recipe_set(struct pair **pairs, size_t *n, const char *key, const char *value);
 
 #endif

@@ -23,7 +23,9 @@ struct staging {
     const struct dockerignore *excluded;
     const char *mode; /* a valid mode for dockerfile_chmod(), or NULL */
     bool parents;     /* COPY --parents: keep each source's path, or its part after "/./" */
-    /* True if the source tree is a stage or an image, whose files are copied with their owners and extended attributes. The files of a build context are hard-linked instead, unless their mode changes. */
+    /* True if the source tree is a stage or an image, whose files are copied with their owners and
+     * extended attributes. The files of a build context are hard-linked instead, unless their mode
+     * changes. */
     bool of_stage;
     /* Called before each file or directory, with the bytes it will take. An error stops the work.
      * May be NULL. */
@@ -32,8 +34,9 @@ struct staging {
     size_t count; /* how many files and directories the sources have matched so far */
 };
 
-/* Put the files that match @source below staging->path. @source is one source argument of the COPY. Fails with ERR_NOTFOUND if @source has no wildcard and does not exist, and with ERR_TOOBIG if it matches too
- * many files. */
+/* Put the files that match @source below staging->path. @source is one source argument of the COPY.
+ * Fails with ERR_NOTFOUND if @source has no wildcard and does not exist, and with ERR_TOOBIG if it
+ * matches too many files. */
 int staging_add(struct staging *staging, const char *source, struct err *err);
 
 /* True when @pattern matches a file below the directory @top. */

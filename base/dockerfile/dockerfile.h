@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * dockerfile - parse the instructions and stages of a Dockerfile (Dockerfile reference, syntax 1.4).
+ * dockerfile - parse the instructions and stages of a Dockerfile (Dockerfile reference,
+ * syntax 1.4).
  *
  * buildah runs the instructions. We read them to learn which images a build needs, and on which
  * line each step is.
@@ -46,8 +47,8 @@ struct build_stage {
     char *base; /* the image or stage that its FROM names */
     char *platform;
     int64_t first; /* the index of its FROM in dockerfile.steps */
-    int64_t end; /* the index after its last step */
-    bool needed; /* the build's target needs this stage */
+    int64_t end;   /* the index after its last step */
+    bool needed;   /* the build's target needs this stage */
 } RECORD(build_stage);
 
 /* An image or an additional build context that the Dockerfile refers to. */
@@ -80,7 +81,8 @@ struct dockerfile {
     size_t inputs_n;
 } RECORD(dockerfile);
 
-/* Split @text into instructions. Fails with ERR_INVALID and a message that begins with "NAME:LINE". */
+/* Split @text into instructions. Fails with ERR_INVALID and a message that begins with "NAME:LINE".
+ */
 int dockerfile_parse(const char *name, const char *text, struct dockerfile *ret, struct err *err);
 
 /* Set @err to ERR_INVALID with "NAME:LINE: " before the message, and return that code. */
@@ -95,23 +97,29 @@ int dockerfile_resolve(struct dockerfile *file, const struct recipe *recipe, con
                        struct err *err);
 
 /* Insert the NULL-terminated ONBUILD steps @triggers of the image @base into the stages of the
- * resolved @file that start from it. This may mark more stages as needed, and add to file->inputs. */
+ * resolved @file that start from it. This may mark more stages as needed, and add to file->inputs.
+ */
 int dockerfile_add_triggers(struct dockerfile *file, const char *base, const char *const *triggers,
                             struct err *err);
 
-/* Return the index of the stage whose name or number is @name, or -1. Only the stages with an index below @before are searched. */
+/* Return the index of the stage whose name or number is @name, or -1. Only the stages with an index
+ * below @before are searched. */
 int dockerfile_stage(const struct dockerfile *file, const char *name, size_t before);
 
-/* Return the value of the option @key in a @flag such as "--mount=type=bind,from=x", or NULL. The caller frees it. */
+/* Return the value of the option @key in a @flag such as "--mount=type=bind,from=x", or NULL. The
+ * caller frees it. */
 char *dockerfile_mount_option(const char *flag, const char *key);
 
 /* --- dockerfile_words.c --- */
 
-/* Return the next word of *@text, including its quotes, and advance *@text past it. Returns NULL at the end. The caller frees the word. */
+/* Return the next word of *@text, including its quotes, and advance *@text past it. Returns NULL at
+ * the end. The caller frees the word. */
 char *dockerfile_word(const char **text);
 
-/* Return a copy of @text with the variables of @scope expanded. The supported forms are $NAME, ${NAME}, ${NAME:-word}, ${NAME:+word}, ${NAME:?message} (also without the
- * colon), ${NAME#glob}, ${NAME%glob} and ${NAME/glob/word}. If @unquote is set, quotes work as in a shell, otherwise as in a here-document. The caller frees the result. */
+/* Return a copy of @text with the variables of @scope expanded. The supported forms are $NAME,
+ * ${NAME}, ${NAME:-word}, ${NAME:+word}, ${NAME:?message} (also without the colon), ${NAME#glob},
+ * ${NAME%glob} and ${NAME/glob/word}. If @unquote is set, quotes work as in a shell, otherwise as
+ * in a here-document. The caller frees the result. */
 char *dockerfile_expand(const char *text, const struct build_scope *scope, bool unquote);
 
 /* Fail with ERR_INVALID if dockerfile_expand() would not give the right result: ${NAME:?} fails, a
@@ -119,22 +127,26 @@ char *dockerfile_expand(const char *text, const struct build_scope *scope, bool 
 int dockerfile_check_variables(const char *text, const struct build_scope *scope, bool unquote,
                                struct err *err);
 
-/* Append @text to @out, replacing its advanced substitutions. A ${…} is advanced if it is or contains any form other than ${NAME}, ${NAME:-word} and ${NAME:+word}. For each of these, @on_value is called with the expanded value, and appends the replacement. */
+/* Append @text to @out, replacing its advanced substitutions. A ${…} is advanced if it is or
+ * contains any form other than ${NAME}, ${NAME:-word} and ${NAME:+word}. For each of these,
+ * @on_value is called with the expanded value, and appends the replacement. */
 void dockerfile_simplify(const char *text, const struct build_scope *scope,
                          void (*on_value)(void *arg, const char *value, struct buf *out), void *arg,
                          struct buf *out);
 
-/* Add the variables of @step, an ARG, an ENV or a LABEL, to @scope. Fails like dockerfile_check_variables(); some variables may have been added by then. */
+/* Add the variables of @step, an ARG, an ENV or a LABEL, to @scope. Fails like
+ * dockerfile_check_variables(); some variables may have been added by then. */
 int dockerfile_declare(const struct dockerfile *file, const struct recipe *recipe,
                        const struct instruction *step, struct build_scope *scope, struct err *err);
 
 /* --- dockerfile_arguments.c --- */
 
-/* Parse @text as the exec form, a JSON array of strings. Returns NULL if @text is in shell form. The caller owns the array. */
+/* Parse @text as the exec form, a JSON array of strings. Returns NULL if @text is in shell form.
+ * The caller owns the array. */
 struct json_t *dockerfile_exec_form(const char *text);
 
-/* Split @text, a JSON array or a list of words, into arguments, and expand their variables. The caller frees
- * the list with record_release(). */
+/* Split @text, a JSON array or a list of words, into arguments, and expand their variables. The
+ * caller frees the list with record_release(). */
 struct build_arguments dockerfile_arguments(const char *text, const struct build_scope *scope);
 
 /* Add the ports of @step, an EXPOSE, to the keys of @set, in the form "80/tcp". */

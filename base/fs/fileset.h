@@ -6,8 +6,9 @@
  *     list        its first layer: every entry, sorted by path
  *     packs       its other layers: the contents of files, end to end, in the order of the list
  *
- * A hash of a file's path decides which pack holds the file, so a changed file changes one pack and the rest need not be sent
- * again. Times are not recorded: two checkouts of one project have the same digest.
+ * A hash of a file's path decides which pack holds the file, so a changed file changes one pack and
+ * the rest need not be sent again. Times are not recorded: two checkouts of one project have the
+ * same digest.
  *
  * The list is FILESET_MAGIC, then three strings for each entry, each ended by a 0 byte:
  * "KIND MODE UID GID SIZE PACK MOUNTED" in decimal, the path, and the content. Pure; any thread.
@@ -73,15 +74,16 @@ const struct fileset_entry *fileset_parent(const struct fileset *set,
 /* Encode the sorted @set in the list format described above, and append it to @out. */
 void fileset_format(const struct fileset *set, struct buf *out);
 
-/* Parse an untrusted list. Fails with ERR_CORRUPT if a path leaves the tree or is not in a listed folder, or if a limit is exceeded. */
+/* Parse an untrusted list. Fails with ERR_CORRUPT if a path leaves the tree or is not in a listed
+ * folder, or if a limit is exceeded. */
 int fileset_parse(const char *data, size_t len, struct fileset *ret, struct err *err);
 
 /* Free what @set holds and zero it. */
 void fileset_release(struct fileset *set);
 #define cleanup_fileset __attribute__((cleanup(fileset_release)))
 
-/* Return @path relative to @folder ("" if they are equal), or NULL if @path is outside @folder. Every
- * path is below "". */
+/* Return @path relative to @folder ("" if they are equal), or NULL if @path is outside @folder.
+ * Every path is below "". */
 const char *fileset_below(const char *path, const char *folder);
 
 /* Write the digest of the @len bytes at @data to @out, as "sha256:…". */
@@ -92,7 +94,9 @@ void fileset_digest_end(struct digest *hash, char out[DIGEST_TEXT]);
 /* Return true if @text is "sha256:" followed by 64 lower-case hex digits. @text may be NULL. */
 bool fileset_is_digest(const char *text);
 
-/* Hash @len bytes of the file @from, starting at @offset, and append them to the file @to unless @to is -1. Fails with ERR_CORRUPT if the file is too short or the bytes do not match @digest. If @digest is NULL, any content is accepted. Blocking. */
+/* Hash @len bytes of the file @from, starting at @offset, and append them to the file @to unless
+ * @to is -1. Fails with ERR_CORRUPT if the file is too short or the bytes do not match @digest. If
+ * @digest is NULL, any content is accepted. Blocking. */
 int fileset_copy(int from, int64_t offset, int64_t len, int to, const char *digest,
                  struct err *err);
 

@@ -12,7 +12,8 @@ struct open_how;
  * such a call fail with EAGAIN, and this function then retries. */
 int open_resolved(int top, const char *path, const struct open_how *how);
 
-/* Open @path with @flags as if the directory @top were the root. Returns the descriptor, or -1 with errno set. */
+/* Open @path with @flags as if the directory @top were the root. Returns the descriptor, or -1 with
+ * errno set. */
 int open_inside(int top, const char *path, int flags);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sqlite_header - recognize an SQLite database by its first bytes (see SQLite's "Database File Format").
+ * sqlite_header - recognize an SQLite database by its first bytes (see SQLite's "Database File
+ * Format").
  */
 #ifndef WHERRY_BASE_FS_SQLITE_HEADER_H
 #define WHERRY_BASE_FS_SQLITE_HEADER_H

@@ -46,7 +46,8 @@ struct egress_rule {
     char *text; /* the entries as they were written, joined by ", " */
 };
 
-/* Parse the @n @entries. The rule restricts nothing if there are no entries, or if one of them is a plain "any". After an error *@ret allows nothing, and must still be released. */
+/* Parse the @n @entries. The rule restricts nothing if there are no entries, or if one of them is a
+ * plain "any". After an error *@ret allows nothing, and must still be released. */
 int egress_rule_parse(char *const *entries, size_t n, struct egress_rule *ret, struct err *err);
 
 /* Fill *@to with a copy of @from. */
@@ -66,23 +67,28 @@ bool egress_entry_matches(const struct egress_entry *entry, const char *name);
 /* True if an entry of @rule matches @name. */
 bool egress_rule_lists(const struct egress_rule *rule, const char *name);
 
-/* True if a DNS lookup of @name may leave the node: @rule restricts nothing, lists @name, or has an entry for "any", "internet" or a /0 subnet. */
+/* True if a DNS lookup of @name may leave the node: @rule restricts nothing, lists @name, or has an
+ * entry for "any", "internet" or a /0 subnet. */
 bool egress_rule_resolves(const struct egress_rule *rule, const char *name);
 
-/* True if one entry of @rule allows everything that @entry allows. No DNS lookup is made, so "internet" is assumed to cover every name. */
+/* True if one entry of @rule allows everything that @entry allows. No DNS lookup is made, so
+ * "internet" is assumed to cover every name. */
 bool egress_rule_covers(const struct egress_rule *rule, const struct egress_entry *entry);
 
-/* Return the address ranges that are never part of the public internet: the IPv6 ranges if @six is set, otherwise the IPv4 ranges. *@ret_n gets their number. The caller
- * frees the array. */
+/* Return the address ranges that are never part of the public internet: the IPv6 ranges if @six is
+ * set, otherwise the IPv4 ranges. *@ret_n gets their number. The caller frees the array. */
 struct network_prefix *egress_private_ranges(bool six, size_t *ret_n);
 
 /* True if @address is in one of the egress_private_ranges(). */
 bool egress_is_private(const struct in6_addr *address);
 
-/* True if @address is link-local, or is another address of a cloud's metadata service. An entry with a host name never allows these addresses, because a domain's owner can point its names anywhere. */
+/* True if @address is link-local, or is another address of a cloud's metadata service. An entry
+ * with a host name never allows these addresses, because a domain's owner can point its names
+ * anywhere. */
 bool egress_is_metadata(const struct in6_addr *address);
 
-/* Return the text of an entry that allows @host, a name or an address, at @port of @protocol. The caller frees it. */
+/* Return the text of an entry that allows @host, a name or an address, at @port of @protocol. The
+ * caller frees it. */
 char *egress_entry_format(const char *host, uint8_t protocol, uint16_t port);
 
 #endif

@@ -14,7 +14,8 @@ enum {
     HOSTPORT_HOST_MAX = 256, /* with the terminating 0 */
 };
 
-/* Copy the host of @text to @out, without brackets and port. If @text is NULL, the host is "". Returns @out. */
+/* Copy the host of @text to @out, without brackets and port. If @text is NULL, the host is "".
+ * Returns @out. */
 const char *hostport_host(const char *text, char out[HOSTPORT_HOST_MAX]);
 
 /* Return the port of @text, 0 if there is no port, or -1 if the port is invalid. */
@@ -35,13 +36,14 @@ char *hostport_with_port(const char *text, int port);
 
 /* What --address or --advertise says about one address family. */
 struct hostport_choice {
-    bool wanted; /* the option names this family */
+    bool wanted;        /* the option names this family */
     struct in6_addr ip; /* "::" means that the node detects its own address */
     int port;           /* 0: not given */
 };
 
-/* Parse @text, the value of --address or --advertise: one or two of IP[:PORT], "ipv4" and "ipv6", separated by a
- * comma, at most one for each family. Fails with ERR_INVALID and a message that names @option. */
+/* Parse @text, the value of --address or --advertise: one or two of IP[:PORT], "ipv4" and "ipv6",
+ * separated by a comma, at most one for each family. Fails with ERR_INVALID and a message that
+ * names @option. */
 int hostport_parse_choices(const char *option, const char *text, struct hostport_choice *ret_four,
                            struct hostport_choice *ret_six, struct err *err);
 

@@ -11,7 +11,9 @@ enum {
     MAC_ADDRESS_TEXT = 18,
 };
 
-/* Parse "02:42:ac:11:00:02", also with '-' or as "0242.ac11.0002". Returns false and leaves @ret untouched if @text is NULL, malformed, or an address that no interface can have (multicast or all zeros). */
+/* Parse "02:42:ac:11:00:02", also with '-' or as "0242.ac11.0002". Returns false and leaves @ret
+ * untouched if @text is NULL, malformed, or an address that no interface can have (multicast or all
+ * zeros). */
 bool mac_address_parse(const char *text, uint8_t ret[MAC_ADDRESS_BYTES]);
 
 /* Write @mac in lower case with colons. Returns @out. */

@@ -64,9 +64,9 @@ static int check_sftp(const struct offsite_access *a, struct err *err)
         return err_set(err, ERR_INVALID,
                        "the SSH key is not a private key; use the file without '.pub'");
     if (has_passphrase(a->ssh_key))
-        return err_set(
-            err, ERR_INVALID,
-            "cannot use an SSH key that has a passphrase; create a key for backups with ssh-keygen -N ''");
+        return err_set(err, ERR_INVALID,
+                       "cannot use an SSH key that has a passphrase; create a key for backups with "
+                       "ssh-keygen -N ''");
     if (!is_set(a->ssh_known_hosts))
         return err_set(err, ERR_INVALID, "an SFTP target requires the server's host key");
     return 0;

@@ -53,11 +53,12 @@ struct offsite_url {
  * ERR_INVALID, whose message gives the expected form and never repeats a password. */
 int offsite_url_parse(const char *text, struct offsite_url *ret, struct err *err);
 
-/* Fail with ERR_INVALID or ERR_TOOBIG unless @access has a valid URL, a recovery key and the credentials that
- * its protocol needs. */
+/* Fail with ERR_INVALID or ERR_TOOBIG unless @access has a valid URL, a recovery key and the
+ * credentials that its protocol needs. */
 int offsite_access_check(const struct offsite_access *access, struct err *err);
 
-/* Return the URL of @access, which must be valid, in the form to pass to restic. The URL of a REST server includes the password. The caller wipes and frees the result. */
+/* Return the URL of @access, which must be valid, in the form to pass to restic. The URL of a REST
+ * server includes the password. The caller wipes and frees the result. */
 char *offsite_access_location(const struct offsite_access *access);
 
 /* Overwrite the secrets with zeros, and release the record. */

@@ -26,7 +26,8 @@ int mem_lock(bool lock, struct err *err)
         return 0;
     if (lock && !is_exempt_from_limit())
         return err_set(err, ERR_DENIED,
-                       "cannot lock the process's memory because RLIMIT_MEMLOCK limits it, so the memory can be swapped out");
+                       "cannot lock the process's memory because RLIMIT_MEMLOCK limits it, so the "
+                       "memory can be swapped out");
     if (lock && mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) < 0)
         return err_errno(err, errno, "lock memory");
     if (!lock)

@@ -24,8 +24,8 @@ bool sd_notify_listens(void);
 /* Return how long the daemon may be silent before the watchdog kills it, or 0 for no limit. */
 int64_t sd_notify_watchdog_ms(void);
 
-/* Send @lines of the form "NAME=VALUE\n". Returns false if sending would block, or if no service manager
- * listens. */
+/* Send @lines of the form "NAME=VALUE\n". Returns false if sending would block, or if no service
+ * manager listens. */
 bool sd_notify_send(const char *lines);
 
 #endif

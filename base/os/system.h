@@ -24,7 +24,8 @@ struct system_download {
 /* Return true if this program is for Linux, so that it can be a node and be copied to nodes. */
 bool system_is_linux(void);
 
-/* Return where to download the Linux builds of this release. The list ends with an empty entry. It is empty on Linux, and in a client that was built without the download URLs. */
+/* Return where to download the Linux builds of this release. The list ends with an empty entry. It
+ * is empty on Linux, and in a client that was built without the download URLs. */
 const struct system_download *system_downloads(void);
 
 /* Return a path that runs this program again, or NULL if there is none. It may be a link. The
@@ -34,7 +35,8 @@ char *system_own_binary(void);
 /* Return the path of the open file @fd, or NULL if it has none. The caller frees it. */
 char *system_path_of(int fd);
 
-/* Return a descriptor that becomes readable when the child @pid exits, or -1 if the system does not support this. */
+/* Return a descriptor that becomes readable when the child @pid exits, or -1 if the system does not
+ * support this. */
 int system_watch_child(pid_t pid);
 
 /* Return the program that opens a file in the desktop's browser, or NULL without a desktop. */

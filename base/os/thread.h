@@ -7,8 +7,8 @@
 
 #include <stdbool.h>
 
-/* Call @run(@arg) on a new, detached thread that has all signals blocked. Returns false if the thread cannot be
- * created. */
+/* Call @run(@arg) on a new, detached thread that has all signals blocked. Returns false if the
+ * thread cannot be created. */
 bool thread_start(void *(*run)(void *arg), void *arg);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * user_namespace - which user and group IDs this machine has. An unprivileged LXC container is a
- * user namespace with 65,536 IDs of each kind, and its root user cannot do anything that affects the whole kernel. Any user namespace other than the kernel's initial one is called "nested" here.
+ * user namespace with 65,536 IDs of each kind, and its root user cannot do anything that affects
+ * the whole kernel. Any user namespace other than the kernel's initial one is called "nested" here.
  *
  * The answers are read from /proc at the first call, and then kept. Any thread.
  */
@@ -43,13 +44,17 @@ uint32_t user_namespace_ids(void);
  * "the file belongs to". */
 int user_namespace_check_ids(int64_t uid, int64_t gid, const char *subject, struct err *err);
 
-/* Return the uid_map or gid_map text for a child of this nested namespace. The child's root maps to USER_NAMESPACE_SPARE_ID, and that ID itself does not exist in the child. Every other ID maps to itself. The caller frees the text. */
+/* Return the uid_map or gid_map text for a child of this nested namespace. The child's root maps to
+ * USER_NAMESPACE_SPARE_ID, and that ID itself does not exist in the child. Every other ID maps to
+ * itself. The caller frees the text. */
 char *user_namespace_inner_map(enum id_kind kind);
 
-/* Return how many consecutive IDs, starting at 0, are mapped by @map, the text of a uid_map or gid_map file. Pure. */
+/* Return how many consecutive IDs, starting at 0, are mapped by @map, the text of a uid_map or
+ * gid_map file. Pure. */
 uint32_t id_map_count(const char *map);
 
-/* Like user_namespace_inner_map(), but for a parent namespace that has the ID map @map. The caller frees the text. Pure. */
+/* Like user_namespace_inner_map(), but for a parent namespace that has the ID map @map. The caller
+ * frees the text. Pure. */
 char *id_map_inner(const char *map);
 
 #endif

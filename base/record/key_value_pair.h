@@ -12,7 +12,8 @@ struct pair {
     char *value;
 } RECORD(pair);
 
-/* Return the value of @key among the @n @pairs, which need not be sorted, or NULL. The result is borrowed. */
+/* Return the value of @key among the @n @pairs, which need not be sorted, or NULL. The result is
+ * borrowed. */
 const char *pair_get(const struct pair *pairs, size_t n, const char *key);
 
 #endif

@@ -7,8 +7,9 @@
  *                                                            └─► sandbox_enter()
  *
  * A sandbox has a root directory with only what was added to it, and mount, IPC and UTS namespaces
- * of its own. The functions that build the root return no errors: the first failure is saved, and sandbox_start() or sandbox_enter() returns it.
- * Everything works on Linux 5.10. Requires root. Blocking; any thread.
+ * of its own. The functions that build the root return no errors: the first failure is saved, and
+ * sandbox_start() or sandbox_enter() returns it. Everything works on Linux 5.10. Requires root.
+ * Blocking; any thread.
  */
 #ifndef WHERRY_BASE_SANDBOX_SANDBOX_H
 #define WHERRY_BASE_SANDBOX_SANDBOX_H
@@ -20,7 +21,7 @@
 #include <sys/types.h>
 
 enum {
-    SANDBOX_FAILED = 125, /* the child's exit status if it cannot enter the sandbox */
+    SANDBOX_FAILED = 125,   /* the child's exit status if it cannot enter the sandbox */
     SANDBOX_NOBODY = 65534, /* the ID of the user "nobody" */
     SANDBOX_GROUPS_MAX = 16,
 };
@@ -82,20 +83,23 @@ struct sandbox {
 
 /* --- building the root ------------------------------------------------------------------------ */
 
-/* Start an empty root in memory, which is read-only from the inside. @name is the program's name in error messages, and must outlive @box. */
+/* Start an empty root in memory, which is read-only from the inside. @name is the program's name in
+ * error messages, and must outlive @box. */
 void sandbox_init(struct sandbox *box, const char *name);
 
 /* Start with this machine's directory @folder as the root, without the mounts below it. */
 void sandbox_init_in(struct sandbox *box, const char *name, const char *folder,
                      enum sandbox_mode mode);
 
-/* Wipe the environment, and close everything. A program that already runs in the sandbox is not affected. */
+/* Wipe the environment, and close everything. A program that already runs in the sandbox is not
+ * affected. */
 void sandbox_release(struct sandbox *box);
 
 /* Add the machine's libraries, for a program whose binary is mounted as a single file. */
 void sandbox_add_libraries(struct sandbox *box);
 
-/* Add the basic settings that programs expect: the dynamic loader's cache, the CA certificate bundles, passwd and group files with root as the only user, PATH and HOME. */
+/* Add the basic settings that programs expect: the dynamic loader's cache, the CA certificate
+ * bundles, passwd and group files with root as the only user, PATH and HOME. */
 void sandbox_add_settings(struct sandbox *box);
 
 /* Add all binaries and libraries of the machine, and its directories of CA certificates. */
@@ -105,24 +109,29 @@ void sandbox_add_programs(struct sandbox *box);
 void sandbox_add_devices(struct sandbox *box, enum sandbox_mode mode);
 
 /* Add the machine's resolver files, and the variables that name its proxies (base/net/proxy.h).
- * If the IP address @name_server is given, the sandbox uses that DNS server instead of the machine's. */
+ * If the IP address @name_server is given, the sandbox uses that DNS server instead of the
+ * machine's. */
 void sandbox_add_internet(struct sandbox *box, const char *name_server);
 
-/* Write @text to a new file at the absolute @path in the sandbox. Only the root user can read the file. In a sandbox from sandbox_init(), the file never reaches a disk. */
+/* Write @text to a new file at the absolute @path in the sandbox. Only the root user can read the
+ * file. In a sandbox from sandbox_init(), the file never reaches a disk. */
 void sandbox_write(struct sandbox *box, const char *path, const char *text);
 
 /* Like sandbox_write(), but every user can read the file. */
 void sandbox_write_public(struct sandbox *box, const char *path, const char *text);
 
-/* Bind-mount this machine's directory or file @source at the absolute @path. The mounts below @source are included if sandbox_shows_submounts() is true. */
+/* Bind-mount this machine's directory or file @source at the absolute @path. The mounts below
+ * @source are included if sandbox_shows_submounts() is true. */
 void sandbox_mount(struct sandbox *box, const char *source, const char *path,
                    enum sandbox_mode mode);
 
-/* Return true if sandbox_mount() includes submounts. This requires Linux 5.12, because older kernels cannot restrict a whole tree of mounts. */
+/* Return true if sandbox_mount() includes submounts. This requires Linux 5.12, because older
+ * kernels cannot restrict a whole tree of mounts. */
 bool sandbox_shows_submounts(void);
 
 /* Mount the open file @fd read-only over the file at @path, which is inside an earlier mount.
- * Nothing happens if that file is gone when the sandbox starts, or if its path contains a symbolic link. */
+ * Nothing happens if that file is gone when the sandbox starts, or if its path contains a symbolic
+ * link. */
 void sandbox_cover(struct sandbox *box, int fd, const char *path);
 
 /* Mount a new file system of @type at @path, from inside the sandbox's namespaces and after all
@@ -135,7 +144,8 @@ void sandbox_setenv(struct sandbox *box, const char *name, const char *value);
 
 /* --- starting a program ----------------------------------------------------------------------- */
 
-/* Descriptors of existing namespaces for a program to enter. The network namespace belongs to the user namespace. */
+/* Descriptors of existing namespaces for a program to enter. The network namespace belongs to the
+ * user namespace. */
 struct sandbox_namespaces {
     int user_fd;
     int net_fd;
@@ -150,13 +160,14 @@ struct sandbox_program {
     size_t groups_n;
     struct sandbox_limits limits;
     struct sandbox_rights rights;
-    /* If set, the program runs as root of this user namespace with full rights there, and @rights is ignored. */
+    /* If set, the program runs as root of this user namespace with full rights there, and @rights
+     * is ignored. */
     const struct sandbox_namespaces *namespaces;
 };
 
-/* Start @program as process 1 of a PID namespace. The program is killed when the calling thread ends. Returns its pid;
- * the caller waits for it. If the sandbox cannot be entered, the child prints one line that starts
- * with "Error: ", and exits with SANDBOX_FAILED. */
+/* Start @program as process 1 of a PID namespace. The program is killed when the calling thread
+ * ends. Returns its pid; the caller waits for it. If the sandbox cannot be entered, the child
+ * prints one line that starts with "Error: ", and exits with SANDBOX_FAILED. */
 pid_t sandbox_start(struct sandbox *box, const struct sandbox_program *program, struct err *err);
 
 /* --- confining the caller --------------------------------------------------------------------- */
@@ -167,8 +178,8 @@ int sandbox_enter(const struct sandbox *box, struct err *err);
 /* Lower the resource limits of this process, and disable core dumps. */
 int sandbox_set_limits(const struct sandbox_limits *limits, struct err *err);
 
-/* Drop all privileges of the calling thread except @rights. A change of user is refused if the process has other
- * threads, and it clears the parent death signal. */
+/* Drop all privileges of the calling thread except @rights. A change of user is refused if the
+ * process has other threads, and it clears the parent death signal. */
 int sandbox_drop_rights(const struct sandbox_rights *rights, struct err *err);
 
 #endif

@@ -18,10 +18,14 @@ enum {
     RANDOM_BITS_LIKELY = 18,   /* few words that a person wrote reach this score */
 };
 
-/* Returns a randomness score for the @len bytes at @text: the base-2 logarithm of how much likelier they are to be randomly generated than written by a person. The scores of independent texts add up. */
+/* Returns a randomness score for the @len bytes at @text: the base-2 logarithm of how much likelier
+ * they are to be randomly generated than written by a person. The scores of independent texts add
+ * up. */
 int random_word_bits(const char *text, size_t len);
 
-/* Finds the first word at or after offset *@at that may be random. Numbers, and parts of host names and of URL paths, are skipped. Sets *@at to the word's offset and returns its length, or returns 0 if there is no such word. */
+/* Finds the first word at or after offset *@at that may be random. Numbers, and parts of host names
+ * and of URL paths, are skipped. Sets *@at to the word's offset and returns its length, or returns
+ * 0 if there is no such word. */
 size_t random_word_next(const char *text, size_t len, size_t *at);
 
 /* True if the words @a and @b look like two outputs of the same random generator. */

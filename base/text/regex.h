@@ -4,7 +4,8 @@
  *
  * A pattern becomes an NFA that is run on all its paths at once (Russ Cox, "Regular Expression
  * Matching Can Be Simple And Fast"), so a search takes time proportional to pattern times text.
- * regcomp() gives no such bound. Patterns must be ASCII: Unicode classes and non-ASCII bytes are refused. Pure; any thread.
+ * regcomp() gives no such bound. Patterns must be ASCII: Unicode classes and non-ASCII bytes are
+ * refused. Pure; any thread.
  */
 #ifndef WHERRY_BASE_TEXT_REGEX_H
 #define WHERRY_BASE_TEXT_REGEX_H

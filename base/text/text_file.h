@@ -2,9 +2,9 @@
 /*
  * text_file - read a small text that a user saved or piped in, such as settings, a key or a token.
  *
- * The text may be UTF-8 or UTF-16, with any line endings (text_decode.h). The path "-" is standard input. Each reader fails
- * with ERR_TOOBIG for more than @max bytes, and with ERR_INVALID for a NUL byte. No message quotes
- * the text. Blocking; any thread.
+ * The text may be UTF-8 or UTF-16, with any line endings (text_decode.h). The path "-" is standard
+ * input. Each reader fails with ERR_TOOBIG for more than @max bytes, and with ERR_INVALID for a NUL
+ * byte. No message quotes the text. Blocking; any thread.
  */
 #ifndef WHERRY_BASE_TEXT_TEXT_FILE_H
 #define WHERRY_BASE_TEXT_TEXT_FILE_H
@@ -30,10 +30,12 @@ int text_file_read_line(const char *path, size_t max, char **ret, struct err *er
  * parser decodes. NUL bytes are allowed. After ERR_TOOBIG, @out holds the beginning of the file. */
 int text_file_read_bytes(const char *path, size_t max, struct buf *out, struct err *err);
 
-/* Remove trailing blanks and carriage returns from @line, and return a pointer past its leading blanks and byte order marks. Concatenated files can have a byte order mark on any line. */
+/* Remove trailing blanks and carriage returns from @line, and return a pointer past its leading
+ * blanks and byte order marks. Concatenated files can have a byte order mark on any line. */
 char *text_trim(char *line);
 
-/* Cut a comment off @line. A comment begins with a '#' that follows a blank and is not between quotes. */
+/* Cut a comment off @line. A comment begins with a '#' that follows a blank and is not between
+ * quotes. */
 void text_cut_comment(char *line);
 
 #endif

@@ -2,9 +2,9 @@
 /*
  * tree_item - one step of copying a directory tree.
  *
- * Every copy of a volume is a sequence of these items, so all ways of copying preserve the same things:
- * owners, modes, times, ACLs and other extended attributes, device nodes, hard links and holes.
- * Only sockets are left out.
+ * Every copy of a volume is a sequence of these items, so all ways of copying preserve the same
+ * things: owners, modes, times, ACLs and other extended attributes, device nodes, hard links and
+ * holes. Only sockets are left out.
  *
  *                    ┌──────────── on one node ───────────┐
  *     tree_reader ───┼──► encoded, between two nodes ─────┼──► tree_writer
@@ -50,7 +50,8 @@ struct tree_item {
     dev_t device;
     struct timespec accessed, modified;
     int64_t size, offset;
-    /* For TREE_DATA, the file's bytes. For TREE_CREATE and TREE_UPDATE, the entry's extended attributes, as written by tree_attribute_put(). */
+    /* For TREE_DATA, the file's bytes. For TREE_CREATE and TREE_UPDATE, the entry's extended
+     * attributes, as written by tree_attribute_put(). */
     const char *data;
     size_t len;
 };
@@ -64,13 +65,15 @@ struct tree_bytes {
 /* Append @item to @out. */
 void tree_item_encode(const struct tree_item *item, struct buf *out);
 
-/* Decode the first item of @bytes into *@ret, and advance @bytes past it. The item points into the decoded data. Fails with ERR_CORRUPT. */
+/* Decode the first item of @bytes into *@ret, and advance @bytes past it. The item points into the
+ * decoded data. Fails with ERR_CORRUPT. */
 int tree_item_decode(struct tree_bytes *bytes, struct tree_item *ret, struct err *err);
 
 /* Append an extended attribute to the list @out. */
 void tree_attribute_put(struct buf *out, const char *name, const void *value, size_t len);
 
-/* Take the first attribute from @list, and return its name. Returns NULL if no complete attribute is left. */
+/* Take the first attribute from @list, and return its name. Returns NULL if no complete attribute
+ * is left. */
 const char *tree_attribute_next(struct tree_bytes *list, struct tree_bytes *ret_value);
 
 #endif

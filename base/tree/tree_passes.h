@@ -21,7 +21,8 @@ struct tree_passes {
     int64_t last_ms; /* how long the latest pass took */
 };
 
-/* Count a pass that has copied @bytes in @took_ms. Returns true if the copy has caught up, which means that more passes would not shorten the last pass much. In that case the count is reset. */
+/* Count a pass that has copied @bytes in @took_ms. Returns true if the copy has caught up, which
+ * means that more passes would not shorten the last pass much. In that case the count is reset. */
 bool tree_passes_have_caught_up(struct tree_passes *passes, int64_t took_ms, int64_t bytes);
 
 #endif

@@ -2,9 +2,9 @@
 /*
  * tree_writer - build a directory tree from items (tree_item.h).
  *
- * The items are untrusted: whatever they say, no link is followed, and nothing outside the directory
- * is changed. Nobody else may write to the directory meanwhile. Nothing is synced. Blocking; one
- * thread at a time.
+ * The items are untrusted: whatever they say, no link is followed, and nothing outside the
+ * directory is changed. Nobody else may write to the directory meanwhile. Nothing is synced.
+ * Blocking; one thread at a time.
  */
 #ifndef WHERRY_BASE_TREE_TREE_WRITER_H
 #define WHERRY_BASE_TREE_TREE_WRITER_H
@@ -13,7 +13,9 @@
 
 struct tree_writer;
 
-/* Create a writer into the directory @fd, which is borrowed until the writer is freed. If @is_exact is set, entries inherit no ACLs, and writing fails if the file system cannot store an ACL or an application's extended attribute. Otherwise such attributes are skipped. */
+/* Create a writer into the directory @fd, which is borrowed until the writer is freed. If @is_exact
+ * is set, entries inherit no ACLs, and writing fails if the file system cannot store an ACL or an
+ * application's extended attribute. Otherwise such attributes are skipped. */
 struct tree_writer *tree_writer_new(int fd, bool is_exact);
 
 /* Free @writer, which may be NULL. */
@@ -30,7 +32,8 @@ int tree_writer_put_encoded(struct tree_writer *writer, const void *data, size_t
  * system cannot do that. */
 bool tree_writer_clone(struct tree_writer *writer, int fd);
 
-/* Set the owner, mode, times and extended attributes of the last file and of all directories. Call it once, after the last pass. */
+/* Set the owner, mode, times and extended attributes of the last file and of all directories. Call
+ * it once, after the last pass. */
 int tree_writer_finish(struct tree_writer *writer, struct err *err);
 
 #endif

@@ -84,7 +84,8 @@ static int read_environment(struct offsite_access *access, struct err *err)
     if (!access->secret_access_key && variable("AWS_SECRET_ACCESS_KEY")) {
         if (variable("AWS_SESSION_TOKEN"))
             return err_set(err, ERR_INVALID,
-                           "cannot use temporary credentials (AWS_SESSION_TOKEN is set), because they expire: use "
+                           "cannot use temporary credentials (AWS_SESSION_TOKEN is set), because "
+                           "they expire: use "
                            "a permanent access key");
         access->secret_access_key = str_copy(variable("AWS_SECRET_ACCESS_KEY"));
     }
@@ -102,7 +103,9 @@ static int read_rest_login(struct offsite_access *access, struct err *err)
     access->access_key_id = str_copy(variable("RESTIC_REST_USERNAME"));
     access->secret_access_key = str_copy(variable("RESTIC_REST_PASSWORD"));
     if (!access->access_key_id != !access->secret_access_key)
-        return err_set(err, ERR_INVALID, "the REST server's credentials are incomplete: set both RESTIC_REST_USERNAME and RESTIC_REST_PASSWORD");
+        return err_set(err, ERR_INVALID,
+                       "the REST server's credentials are incomplete: set both "
+                       "RESTIC_REST_USERNAME and RESTIC_REST_PASSWORD");
     return 0;
 }
 

@@ -6,7 +6,8 @@
  *     struct restore_options { const char *from; struct access_options access; };
  *     .options = (const struct arg_option[]){..., ACCESS_OPTIONS(struct restore_options), ARG_END}
  *
- * Secrets are never passed as option values, because every user of the machine can read a command line.
+ * Secrets are never passed as option values, because every user of the machine can read a command
+ * line.
  */
 #ifndef WHERRY_CLI_BACKUP_ACCESS_OPTIONS_H
 #define WHERRY_CLI_BACKUP_ACCESS_OPTIONS_H
@@ -47,18 +48,26 @@ struct access_options {
 /* Return the name of the first of these options that was given, such as "--key-file", or NULL. */
 const char *access_options_given(const struct access_options *options);
 
-/* Fail with ERR_INVALID if @url is invalid, or if an option does not apply to its protocol. Reads no file. */
+/* Fail with ERR_INVALID if @url is invalid, or if an option does not apply to its protocol. Reads
+ * no file. */
 int access_options_check(const struct access_options *options, const char *url, struct err *err);
 
-/* Read at most @max bytes of certificates from @path into *@ret, which the caller frees. If @path is NULL, nothing is read. Fails with ERR_INVALID if the file has no certificate. Errors name @option. */
+/* Read at most @max bytes of certificates from @path into *@ret, which the caller frees. If @path
+ * is NULL, nothing is read. Fails with ERR_INVALID if the file has no certificate. Errors name
+ * @option. */
 int access_options_read_ca(const char *option, const char *path, size_t max, char **ret,
                            struct err *err);
 
-/* Fill @ret from @url and @options. Fields that are not given become "". Environment variables are read only for an S3 or REST @url. If @url is NULL, the options are not checked against a protocol. Fails with ERR_INVALID for a bad URL, an unusable file, or an option of another protocol. The caller wipes @ret. */
+/* Fill @ret from @url and @options. Fields that are not given become "". Environment variables are
+ * read only for an S3 or REST @url. If @url is NULL, the options are not checked against a
+ * protocol. Fails with ERR_INVALID for a bad URL, an unusable file, or an option of another
+ * protocol. The caller wipes @ret. */
 int access_options_read(const struct access_options *options, const char *url,
                         struct offsite_access *ret, struct err *err);
 
-/* Like access_options_read(), but require the recovery key and the credentials. Use this to open an existing repository when no cluster has its settings. For SFTP, ssh_known_hosts may still be "": the node then fetches the host keys with offsite_ssh_scan() (base/offsite/offsite_ssh.h). */
+/* Like access_options_read(), but require the recovery key and the credentials. Use this to open an
+ * existing repository when no cluster has its settings. For SFTP, ssh_known_hosts may still be "":
+ * the node then fetches the host keys with offsite_ssh_scan() (base/offsite/offsite_ssh.h). */
 int access_options_require(const struct access_options *options, const char *url,
                            struct offsite_access *ret, struct err *err);
 

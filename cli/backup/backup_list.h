@@ -10,7 +10,8 @@
 struct backup_list_reply;
 struct cli;
 
-/* One object of the --json output. It describes either a local backup (a file with the cluster's state on a node's disk) or an off-site backup job. The first fields match struct backup_entry. */
+/* One object of the --json output. It describes either a local backup (a file with the cluster's
+ * state on a node's disk) or an off-site backup job. The first fields match struct backup_entry. */
 struct backup_row {
     char *node;
     char *path;
@@ -34,15 +35,18 @@ struct backup_row {
     char *waits_for;
 } RECORD(backup_row);
 
-/* Fetch the off-site jobs of @target. If @target is NULL, fetch the jobs of all targets, and return an empty list instead of an error if the node is too old or the call fails. */
+/* Fetch the off-site jobs of @target. If @target is NULL, fetch the jobs of all targets, and return
+ * an empty list instead of an error if the node is too old or the call fails. */
 int backup_list_fetch(struct cli *cli, const char *target, struct offsite_list_reply *ret,
                       struct err *err);
 
-/* Print the sorted @local backups and the @offsite jobs, in the format that @cli selects. If @node is set, only that node's jobs are printed. */
+/* Print the sorted @local backups and the @offsite jobs, in the format that @cli selects. If @node
+ * is set, only that node's jobs are printed. */
 int backup_list_print(struct cli *cli, const struct backup_list_reply *local,
                       const struct offsite_list_reply *offsite, const char *node, struct err *err);
 
-/* Print the snapshots of the stack or volume @name at @target, or at all targets if @target is NULL. If @node is set, print only the snapshots that this node saved. */
+/* Print the snapshots of the stack or volume @name at @target, or at all targets if @target is
+ * NULL. If @node is set, print only the snapshots that this node saved. */
 int backup_list_snapshots(struct cli *cli, const char *target, const char *name, const char *node,
                           struct err *err);
 

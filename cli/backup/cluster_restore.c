@@ -122,7 +122,9 @@ int cluster_restore_request_receive(struct cluster_restore_request *ret, struct 
                  : ERR_INVALID;
     wipe(&line);
     wipe(&packed);
-    return rv < 0 ? err_set(err, ERR_INVALID, "cannot decode the restore request; use the same Wherry release on both machines")
+    return rv < 0 ? err_set(err, ERR_INVALID,
+                            "cannot decode the restore request; use the same Wherry release on "
+                            "both machines")
                   : 0;
 }
 

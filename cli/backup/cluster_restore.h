@@ -32,7 +32,8 @@ struct cluster_restore_options {
                    "keep the old cluster's client tokens and its CA"),                             \
         ACCESS_OPTIONS(s)
 
-/* Fail with ERR_INVALID if a restore or access option is given without a URL, or if the URL is the path of a regular file. @url_option is the name of the URL's option, for the message. */
+/* Fail with ERR_INVALID if a restore or access option is given without a URL, or if the URL is the
+ * path of a regular file. @url_option is the name of the URL's option, for the message. */
 int cluster_restore_check_unused(const struct cluster_restore_options *options,
                                  const struct access_options *access, const char *url_option,
                                  struct err *err);
@@ -46,10 +47,12 @@ int cluster_restore_read(const struct cluster_restore_options *options,
 void cluster_restore_request_wipe(struct cluster_restore_request *request);
 #define cleanup_restore_request __attribute__((cleanup(cluster_restore_request_wipe)))
 
-/* Encode @request as one line, to send to the standard input of another wherry process. Free the line with secret_free(). */
+/* Encode @request as one line, to send to the standard input of another wherry process. Free the
+ * line with secret_free(). */
 char *cluster_restore_request_format(const struct cluster_restore_request *request);
 
-/* Read a line made by cluster_restore_request_format() from standard input, and decode it into *@ret. */
+/* Read a line made by cluster_restore_request_format() from standard input, and decode it into
+ * *@ret. */
 int cluster_restore_request_receive(struct cluster_restore_request *ret, struct err *err);
 
 /* Print what was or would be restored, and the notes. */
@@ -57,7 +60,8 @@ void cluster_restore_print(const struct cluster_restore_info *info);
 
 /* Start the restores and show their progress, until all services run or nothing has changed for
  * @timeout_ms (0: the default). Then print the summary, unless --json is given, and set the exit
- * status if something is missing. @ret_info may be NULL; otherwise the caller releases *@ret_info. */
+ * status if something is missing. @ret_info may be NULL; otherwise the caller releases *@ret_info.
+ */
 int cluster_restore_start(struct cli *cli, int64_t timeout_ms,
                           struct cluster_restore_info *ret_info, struct err *err);
 

@@ -160,7 +160,8 @@ static int run_restic(const struct local_prune *prune, const char *command,
         free(variables[i]);
     free(variables);
     if (status == ERR_NOTFOUND)
-        return err_set(err, ERR_FAILED, "cannot prune with --repo, because restic is not installed on this machine");
+        return err_set(err, ERR_FAILED,
+                       "cannot prune with --repo, because restic is not installed on this machine");
     if (status != 0)
         return status < 0 ? status
                           : err_set(err, ERR_FAILED, "'restic %s' failed; it is safe to try again",
@@ -187,7 +188,9 @@ const struct offsite_target_info *local_prune_find_target(const struct local_pru
         return found;
     if (found)
         err_set(err, ERR_INVALID,
-                "cannot prune target %s with --repo: it is not append-only, so the nodes prune it; omit --repo", found->name);
+                "cannot prune target %s with --repo: it is not append-only, so the nodes prune it; "
+                "omit --repo",
+                found->name);
     else
         err_set(err, ERR_NOTFOUND,
                 "no backup target uses the repository given with --repo (see 'wherry backup target "

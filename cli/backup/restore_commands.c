@@ -20,10 +20,11 @@ static int suggest_volume(struct cli *cli, const char *name, struct err *err)
     const struct err was = *err;
     if (!volume.known.name)
         return was.code;
-    return err_set_from(err, &was, was.code,
-                        "cannot restore a volume as a stack: run 'wherry volume restore %.100s --at "
-                        "latest', and add --path for a single file",
-                        name);
+    return err_set_from(
+        err, &was, was.code,
+        "cannot restore a volume as a stack: run 'wherry volume restore %.100s --at "
+        "latest', and add --path for a single file",
+        name);
 }
 
 static int run_stack(struct cli *cli, const void *options, int words_n, char **words,

@@ -269,8 +269,8 @@ static void print_outcome(const struct waiting *w, const struct offsite_job_info
         return;
     }
     if (*str_or_empty(info->untested)) {
-        cli_warn("warning: the backup of %s at target %s was not tested: %s", info->storage, info->target,
-                 info->untested);
+        cli_warn("warning: the backup of %s at target %s was not tested: %s", info->storage,
+                 info->target, info->untested);
         return;
     }
     put_outcome(w, info, &line);

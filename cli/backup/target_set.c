@@ -93,7 +93,9 @@ static int check_url(const struct offsite_list_reply *list, const struct offsite
                      const struct set_options *o, const char *url, struct err *err)
 {
     if (!url && !old && list->targets_n > 0 && !o->name)
-        return err_set(err, ERR_INVALID, "cannot tell which of several backup targets to change: choose one with --name");
+        return err_set(
+            err, ERR_INVALID,
+            "cannot tell which of several backup targets to change: choose one with --name");
     if (!url && !old)
         return err_set(err, ERR_INVALID,
                        "a new target requires a URL: s3:https://HOST/BUCKET, sftp:USER@HOST:PATH "

@@ -14,7 +14,9 @@ struct target_set_result {
     char *recovery_key; /* "" if the key is in a file, or if only settings were changed */
 } RECORD(target_set_result);
 
-/* Write @key durably to a new file that only its owner can read. If @path already holds this key, the call succeeds. If it holds anything else, the file is left alone and the call fails with ERR_EXISTS. */
+/* Write @key durably to a new file that only its owner can read. If @path already holds this key,
+ * the call succeeds. If it holds anything else, the file is left alone and the call fails with
+ * ERR_EXISTS. */
 int target_key_write(const char *path, const char *key, struct err *err);
 
 #endif

@@ -241,9 +241,10 @@ static int add_ssh(struct build_source *source, const struct pair *ssh, struct e
     struct stat st;
     bool agent = stat(path, &st) == 0 && S_ISSOCK(st.st_mode);
     if (!agent && !*ssh->value)
-        return err_set(err, ERR_INVALID,
-                       "no SSH agent was found for build.ssh: set SSH_AUTH_SOCK, or give a key as %.40s=PATH",
-                       ssh->key);
+        return err_set(
+            err, ERR_INVALID,
+            "no SSH agent was found for build.ssh: set SSH_AUTH_SOCK, or give a key as %.40s=PATH",
+            ssh->key);
     if (agent && source->agent && !str_equal(source->agent, path))
         return err_set(err, ERR_UNSUPPORTED, "build.ssh supports only one agent");
     if (agent)

@@ -264,8 +264,9 @@ static void add_unit(struct run *run, struct compose_build *build)
              (!str_equal(first->build->context, build->context) ||
               !str_equal(first->build->dockerfile, build->dockerfile) ||
               !record_equal(&recipe_type, &first->build->order.recipe, &build->order.recipe)))
-        cli_warn("services %s and %s have different build settings for image %s; using those of the first service", first->service->name,
-                 service->name, build->order.image);
+        cli_warn("services %s and %s have different build settings for image %s; using those of "
+                 "the first service",
+                 first->service->name, service->name, build->order.image);
 }
 
 /* It takes no cluster to say that a Dockerfile is missing. */

@@ -22,7 +22,8 @@ struct build_options {
     bool no_cache;
     bool dry_run; /* only report what would be built */
     const char *node;
-    /* The commit of a deploy from Git. If set, a warning is printed when an existing image is used instead of building this commit. */
+    /* The commit of a deploy from Git. If set, a warning is printed when an existing image is used
+     * instead of building this commit. */
     const char *commit;
     struct arg_texts args; /* NAME=VALUE */
     char *const *services; /* build only these services and their base images; if empty, all */
@@ -38,8 +39,9 @@ struct build_options {
         ARG_OPTION(type, ARG_TEXTS, builds.args, 0, "build-arg", "NAME=VALUE",                     \
                    "set a build argument (repeatable)")
 
-/* Build the images that @project needs, and set its services to use them. @report, if not NULL, gets an
- * item for each image that is built ("build") or that needs no build ("reuse"). If the project has no "build:" section, no request is sent to the cluster. */
+/* Build the images that @project needs, and set its services to use them. @report, if not NULL,
+ * gets an item for each image that is built ("build") or that needs no build ("reuse"). If the
+ * project has no "build:" section, no request is sent to the cluster. */
 int project_build(struct cli *cli, struct compose_project *project,
                   const struct build_options *options, struct plan_reply *report, struct err *err);
 

@@ -44,8 +44,10 @@ static int read_request(const struct label_options *o, int words_n, char **words
                         struct node_label_request *request, struct err *err)
 {
     if (strchr(words[0], '='))
-        return err_set(err, ERR_INVALID,
-                       "the node's name is missing before the label: use 'wherry node label NODE %.80s'", words[0]);
+        return err_set(
+            err, ERR_INVALID,
+            "the node's name is missing before the label: use 'wherry node label NODE %.80s'",
+            words[0]);
     request->name = str_copy(words[0]);
     for (int i = 1; i < words_n; i++) {
         const char *equals = strchr(words[i], '=');

@@ -13,7 +13,8 @@ static void add_name(struct buf *names, const char *name)
 static void warn_of_nodes(const struct buf *names)
 {
     if (names->len > 0)
-        cli_warn("the kernel cannot enforce disk quotas on %s, so Wherry measures disk usage there and stops tasks that exceed a quota; " DISK_QUOTA_HOW_TO,
+        cli_warn("the kernel cannot enforce disk quotas on %s, so Wherry measures disk usage there "
+                 "and stops tasks that exceed a quota; " DISK_QUOTA_HOW_TO,
                  names->data);
 }
 

@@ -13,7 +13,8 @@ struct cli;
  * there are any. */
 void quota_disk_warn_listed(const struct quota_list_reply *reply);
 
-/* Print a warning that names the nodes whose kernels cannot enforce the disk limit that was just set on @quota. This queries the nodes, because they have not reported on the new limit yet. */
+/* Print a warning that names the nodes whose kernels cannot enforce the disk limit that was just
+ * set on @quota. This queries the nodes, because they have not reported on the new limit yet. */
 void quota_disk_warn_set(struct cli *cli, const struct quota_info *quota);
 
 #endif

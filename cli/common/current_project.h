@@ -6,8 +6,10 @@
 #ifndef WHERRY_CLI_COMMON_CURRENT_PROJECT_H
 #define WHERRY_CLI_COMMON_CURRENT_PROJECT_H
 
-/* Return the stack name of the Compose project in the working directory, if the project defines @service in any profile. The caller frees the name. Returns NULL if the service is not defined, or if there is no valid Compose file. Prints nothing. If @ret_image is not NULL, it
- * gets the service's image as a new string, or NULL. */
+/* Return the stack name of the Compose project in the working directory, if the project defines
+ * @service in any profile. The caller frees the name. Returns NULL if the service is not defined,
+ * or if there is no valid Compose file. Prints nothing. If @ret_image is not NULL, it gets the
+ * service's image as a new string, or NULL. */
 char *current_project_stack(const char *service, char **ret_image);
 
 #endif

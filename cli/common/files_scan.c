@@ -85,7 +85,8 @@ static int take(struct files_scan *scan, const struct files_scan_options *o, con
         readlink(full, link, sizeof(link) - 1) < 0)
         return errno == ENOENT ? 0 : err_errno(err, errno, "read %.150s", full);
     if (str_starts(link, FILES_BARRED_LINK))
-        return err_set(err, ERR_INVALID, "cannot send %.150s: this symbolic link is not allowed", full);
+        return err_set(err, ERR_INVALID, "cannot send %.150s: this symbolic link is not allowed",
+                       full);
     size_t before = scan->set.n;
     int rv = folder && choice != FILES_EMPTY ? walk(scan, o, path, depth + 1, err) : 0;
     if (rv < 0 || (choice == FILES_IF_NEEDED && scan->set.n == before))

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * files_send - upload a scanned file set (files_scan.h) to the connected node. Only the blobs that the node lacks are sent.
+ * files_send - upload a scanned file set (files_scan.h) to the connected node. Only the blobs that
+ * the node lacks are sent.
  */
 #ifndef WHERRY_CLI_COMMON_FILES_SEND_H
 #define WHERRY_CLI_COMMON_FILES_SEND_H
@@ -18,7 +19,8 @@ int files_missing(struct cli *cli, const struct files_scan *scan, int64_t *ret_b
 int files_send(struct cli *cli, const struct files_scan *scan, const char *label,
                int64_t *ret_bytes, struct err *err);
 
-/* After files_send(), tell another node, @node, to fetch the file set, and wait until it has finished. */
+/* After files_send(), tell another node, @node, to fetch the file set, and wait until it has
+ * finished. */
 int files_spread(struct cli *cli, const struct files_scan *scan, const char *node, struct err *err);
 
 /* Return the timeout for a call that reads or transfers all files of @scan. */

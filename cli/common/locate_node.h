@@ -10,9 +10,9 @@
 
 struct cli;
 
-/* Ask the nodes that are up for an object of @kind, such as "volume", called exactly @name. If a node has the object, return
- * true and set *@ret_node to the first such node's name, which the caller frees. Takes a few
- * seconds at most. */
+/* Ask the nodes that are up for an object of @kind, such as "volume", called exactly @name. If a
+ * node has the object, return true and set *@ret_node to the first such node's name, which the
+ * caller frees. Takes a few seconds at most. */
 bool locate(struct cli *cli, const char *kind, const char *name, char **ret_node);
 
 #endif

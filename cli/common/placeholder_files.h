@@ -9,11 +9,14 @@
 struct compose_project;
 struct files_scan;
 
-/* If @scan contains a Git LFS pointer file, add a finding of level DEPLOY_DANGEROUS to @project and return its message, which the caller shows. Otherwise return NULL. @what names the scanned path in the message, such as "./www". */
+/* If @scan contains a Git LFS pointer file, add a finding of level DEPLOY_DANGEROUS to @project and
+ * return its message, which the caller shows. Otherwise return NULL. @what names the scanned path
+ * in the message, such as "./www". */
 const char *placeholder_files_report_lfs(struct compose_project *project,
                                          const struct files_scan *scan, const char *what);
 
-/* Return the path in @scan of a file that sops has encrypted, or NULL. If the scan has several files, only the first 200 with an ending such as .env, .yaml or .json are checked. */
+/* Return the path in @scan of a file that sops has encrypted, or NULL. If the scan has several
+ * files, only the first 200 with an ending such as .env, .yaml or .json are checked. */
 const char *placeholder_files_find_encrypted(const struct files_scan *scan);
 
 #endif

@@ -15,7 +15,8 @@ enum {
 };
 
 /* The values of the command-line options with the same names. Each command accepts only some.
- * @force sets aside an unrelated volume of the same name on the destination node. @start_empty is the old spelling of 'wherry volume abandon --force'. */
+ * @force sets aside an unrelated volume of the same name on the destination node. @start_empty is
+ * the old spelling of 'wherry volume abandon --force'. */
 struct restore_options {
     const char *at, *target, *from, *path, *node, *as;
     bool force, files_only, with_jobs, dry_run, detach, start_empty;
@@ -35,7 +36,8 @@ struct restore_options {
 
 /* Print that @what is being restored. If @lists is set, also print which backup each volume comes
  * from. Unless the options say otherwise, show the progress until the restores of @reply have ended
- * or wait for the user. Fails if a restore has failed or keeps failing. The restores continue even if the caller exits. */
+ * or wait for the user. Fails if a restore has failed or keeps failing. The restores continue even
+ * if the caller exits. */
 int restore_follow(struct cli *cli, const struct restore_options *o, const char *what,
                    struct restore_list_reply *reply, bool lists, struct err *err);
 
@@ -43,7 +45,8 @@ int restore_follow(struct cli *cli, const struct restore_options *o, const char 
 int restore_await(struct cli *cli, struct restore_list_reply *started, int64_t timeout_ms,
                   FILE *out, struct err *err);
 
-/* Cancel the restore or move of @name. If neither is active and @backups is set, cancel the running backups of @name instead. */
+/* Cancel the restore or move of @name. If neither is active and @backups is set, cancel the running
+ * backups of @name instead. */
 int restore_cancel(struct cli *cli, const struct restore_options *o, char *name, bool backups,
                    struct err *err);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * task_waits_for_data - tell whether a task from a task listing is waiting for its volume data to be copied to its node. A pure function.
+ * task_waits_for_data - tell whether a task from a task listing is waiting for its volume data to
+ * be copied to its node. A pure function.
  */
 #ifndef WHERRY_CLI_COMMON_TASK_WAITS_FOR_DATA_H
 #define WHERRY_CLI_COMMON_TASK_WAITS_FOR_DATA_H
@@ -9,7 +10,8 @@
 #include "base/reason.h"
 #include "cluster/api/api.h"
 
-/* Return true if @task is waiting for its data to arrive. While it waits, callers can treat each change of task->message as a sign of progress. */
+/* Return true if @task is waiting for its data to arrive. While it waits, callers can treat each
+ * change of task->message as a sign of progress. */
 static inline bool task_is_getting_data(const struct task_info *task)
 {
     const int reason = reason_parse(task->reason);

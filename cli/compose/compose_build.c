@@ -81,7 +81,8 @@ static void read_contexts(struct reader *r, const struct yaml *value, void *obje
                        image_of(r, value, text + strlen("service:")));
         else if (str_starts(text, "oci-layout://"))
             compose_error(r, value,
-                          "oci-layout:// is not supported; load the image with 'wherry image load', then use docker-image://NAME here");
+                          "oci-layout:// is not supported; load the image with 'wherry image "
+                          "load', then use docker-image://NAME here");
         else
             recipe_set(&build->contexts, &build->contexts_n, name, path);
     }
@@ -145,7 +146,10 @@ static void add_secret(struct reader *r, const struct yaml *at, struct compose_b
                          def->variable);
         LIST_ADD(order->secrets) = secret;
     } else {
-        compose_error(r, at, "cannot use secret '%.64s' in a build; declare it under secrets: with file: or environment:", source);
+        compose_error(r, at,
+                      "cannot use secret '%.64s' in a build; declare it under secrets: with file: "
+                      "or environment:",
+                      source);
     }
 }
 

@@ -3,7 +3,8 @@
  * compose_mount_paths - give the relative paths that a Compose file mounts a canonical name.
  *
  * The name is relative to the directory of the first file: ".", "./data", "../common", or
- * "~/music". It does not depend on where the project is, so the cluster uses the name to identify the mounted path.
+ * "~/music". It does not depend on where the project is, so the cluster uses the name to identify
+ * the mounted path.
  */
 #ifndef WHERRY_CLI_COMPOSE_COMPOSE_MOUNT_PATHS_H
 #define WHERRY_CLI_COMPOSE_COMPOSE_MOUNT_PATHS_H
@@ -11,13 +12,16 @@
 struct reader;
 struct yaml;
 
-/* Return the canonical name of the relative @path, which is written at the YAML node @at. The caller frees the name. */
+/* Return the canonical name of the relative @path, which is written at the YAML node @at. The
+ * caller frees the name. */
 char *compose_source_name(struct reader *r, const struct yaml *at, const char *path);
 
-/* Convert the canonical @name into an absolute path, for a project in the directory @folder. The caller frees the path. Returns NULL if @name starts with '~' and HOME is not set. */
+/* Convert the canonical @name into an absolute path, for a project in the directory @folder. The
+ * caller frees the path. Returns NULL if @name starts with '~' and HOME is not set. */
 char *compose_source_path(const char *folder, const char *name);
 
-/* For each volume that binds a relative path (driver_opts with "o: bind"), turn the mounts of the volume into direct mounts of that path. Call this before volumes get their full names. */
+/* For each volume that binds a relative path (driver_opts with "o: bind"), turn the mounts of the
+ * volume into direct mounts of that path. Call this before volumes get their full names. */
 void compose_settle_sources(struct reader *r);
 
 #endif

@@ -9,7 +9,8 @@
 
 #include "base/container/container_options.h"
 
-/* Parse @text and add its GPU request to @options. A count of 0 adds no request. Returns ERR_INVALID if @text is invalid, with the reason in @err. */
+/* Parse @text and add its GPU request to @options. A count of 0 adds no request. Returns
+ * ERR_INVALID if @text is invalid, with the reason in @err. */
 int gpus_option_read(const char *text, struct container_options *options, struct err *err);
 
 #endif

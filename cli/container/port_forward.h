@@ -14,7 +14,8 @@ struct cli;
 struct err;
 struct port_listener;
 
-/* Check that the node that @cli calls can open a tunnel to its web UI, and return 0 if it can. Nodes older than release 0.10.0 cannot. */
+/* Check that the node that @cli calls can open a tunnel to its web UI, and return 0 if it can.
+ * Nodes older than release 0.10.0 cannot. */
 int port_forward_check_web_ui(struct cli *cli, struct err *err);
 
 /* Forward connections from @listener to the web UI of whichever node @cli calls, until a signal

@@ -206,7 +206,8 @@ int run_service_load(struct cli *cli, const char *service, const char *name, str
     struct compose_project project;
     if (!is_supported(given))
         return err_set(err, ERR_INVALID,
-                       "unsupported option: running a service accepts only -e, --env-file, -i, -t, -u, -v, -w, "
+                       "unsupported option: running a service accepts only -e, --env-file, -i, -t, "
+                       "-u, -v, -w, "
                        "--entrypoint, --name and --node; set anything else in the Compose file");
     if (project_load(cli, &options, NULL, &project, err) < 0)
         return err->code;

@@ -14,7 +14,8 @@ extern const struct command git_ls, git_inspect, git_log;
  * @name into @ret, which the caller releases. */
 int git_get(struct cli *cli, const char *name, struct git_source_info *ret, struct err *err);
 
-/* Wait until the cluster has polled the git source @name and deployed its commit, and print the outcome. */
+/* Wait until the cluster has polled the git source @name and deployed its commit, and print the
+ * outcome. */
 int git_follow(struct cli *cli, const char *name, struct err *err);
 
 #endif

@@ -4,7 +4,11 @@
  *
  *     git_sandbox_run() ─► git_sandbox_lock()
  *
- * git sees only the machine's programs and libraries, the repository's credentials, and the directory GIT_WORK. The credentials and GIT_WORK are kept in memory. git runs in a PID namespace as a user that owns nothing else. After git has exited, the calling process chroots into GIT_WORK and becomes the user nobody, so that a Compose file can refer neither to the credentials nor to any file of the node. Requires root and a single thread.
+ * git sees only the machine's programs and libraries, the repository's credentials, and the
+ * directory GIT_WORK. The credentials and GIT_WORK are kept in memory. git runs in a PID namespace
+ * as a user that owns nothing else. After git has exited, the calling process chroots into GIT_WORK
+ * and becomes the user nobody, so that a Compose file can refer neither to the credentials nor to
+ * any file of the node. Requires root and a single thread.
  */
 #ifndef WHERRY_CLI_GIT_GIT_SANDBOX_H
 #define WHERRY_CLI_GIT_GIT_SANDBOX_H

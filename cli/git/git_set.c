@@ -73,7 +73,8 @@ static int apply_options(const struct set_options *o, struct git_set_request *r,
     r->new_key = o->new_key;
     r->adopt = o->adopt;
     if (o->preview_limit.given && o->preview_limit.value == 0)
-        return err_set(err, ERR_INVALID, "the preview limit cannot be 0; to switch previews off, use --previews ''");
+        return err_set(err, ERR_INVALID,
+                       "the preview limit cannot be 0; to switch previews off, use --previews ''");
     if (o->max_size && !compose_size(o->max_size, &s->max_bytes))
         return err_set(err, ERR_INVALID, "invalid size '%.40s': expected a value such as 500m",
                        o->max_size);
@@ -110,9 +111,9 @@ static int send_and_follow(struct cli *cli, const char *method, const struct set
         git_follow(cli, request->name, err) == 0)
         return 0;
     if (err->code == ERR_FAILED)
-        cli_warn(
-            "git source %s was saved, but is not deployed yet; push a new commit to try again, or change its settings with 'wherry git set %s'",
-            request->name, request->name);
+        cli_warn("git source %s was saved, but is not deployed yet; push a new commit to try "
+                 "again, or change its settings with 'wherry git set %s'",
+                 request->name, request->name);
     return err->code;
 }
 

@@ -96,7 +96,8 @@ static int copy_content(struct import *im, const struct import_item *item, struc
     bool secret = item->kind == IMPORT_SECRET;
     if (!(secret ? docker_secret : docker_config)(&im->docker, item->name, &data))
         return err_set(err, ERR_CONFLICT,
-                       "cannot read the content from Docker, because the container that used it has exited; try again");
+                       "cannot read the content from Docker, because the container that used it "
+                       "has exited; try again");
     struct content_set_request request = {.kind = secret ? CONTENT_SECRET : CONTENT_CONFIG,
                                           .name = item->name,
                                           .data = {(unsigned char *)data.data, data.len}};

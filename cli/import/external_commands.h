@@ -2,7 +2,8 @@
 /*
  * external_commands - run the programs that an import needs: docker, tar, and wherry itself.
  *
- * A command is a NULL-terminated list of words; no shell reads it. The program name "wherry" stands for the running executable. Commands inherit this process's stderr. Blocking; one thread.
+ * A command is a NULL-terminated list of words; no shell reads it. The program name "wherry" stands
+ * for the running executable. Commands inherit this process's stderr. Blocking; one thread.
  */
 #ifndef WHERRY_CLI_IMPORT_EXTERNAL_COMMANDS_H
 #define WHERRY_CLI_IMPORT_EXTERNAL_COMMANDS_H
@@ -16,7 +17,8 @@ struct err;
 /* Make a command from its words: STEP("docker", "ps"). */
 #define STEP(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-/* A command that is built up word by word. The strings are borrowed. The caller must free() the @words array. */
+/* A command that is built up word by word. The strings are borrowed. The caller must free() the
+ * @words array. */
 struct step {
     const char **words;
     size_t n;
@@ -25,7 +27,9 @@ struct step {
 /* Append @words to @step. */
 void import_command_add(struct step *step, const char *const *words);
 
-/* Run @command and wait for it to exit. Its output, at most 64 MiB, is appended to @out. If @out is NULL, the output goes to this process's stdout. Returns ERR_FAILED if the exit status is not 0, and ERR_CANCELED after an interruption. */
+/* Run @command and wait for it to exit. Its output, at most 64 MiB, is appended to @out. If @out is
+ * NULL, the output goes to this process's stdout. Returns ERR_FAILED if the exit status is not 0,
+ * and ERR_CANCELED after an interruption. */
 int import_command_run(const char *const *command, struct buf *out, struct err *err);
 
 /* As import_command_run(), but the command's output is dropped. */
@@ -37,7 +41,9 @@ int import_command_filter(const char *const *command, int in, int out, struct er
 /* Run @from | @to, dropping the output of @to. Both must succeed. */
 int import_command_pipe(const char *const *from, const char *const *to, struct err *err);
 
-/* Stop Ctrl-C, SIGTERM and a lost terminal from killing this process. If @cancel is true, these signals make the running command and all later commands fail. Otherwise the signals are ignored. */
+/* Stop Ctrl-C, SIGTERM and a lost terminal from killing this process. If @cancel is true, these
+ * signals make the running command and all later commands fail. Otherwise the signals are ignored.
+ */
 void import_command_on_interrupt(bool cancel);
 
 #endif

@@ -89,9 +89,10 @@ static int find_files(const json_t *container, struct buf *paths, struct err *er
     for (char *rest = list, *file; (file = strsep(&rest, ","));) {
         cleanup_free char *path = *file == '/' ? str_copy(file) : str_printf("%s/%s", folder, file);
         if (!*file || !file_exists(path))
-            return err_set(err, ERR_NOTFOUND,
-                           "the project's Compose file '%s' no longer exists: specify the file with -f",
-                           *file ? path : "");
+            return err_set(
+                err, ERR_NOTFOUND,
+                "the project's Compose file '%s' no longer exists: specify the file with -f",
+                *file ? path : "");
         buf_append(paths, path, strlen(path) + 1);
     }
     return 0;
@@ -112,10 +113,10 @@ static int write_file(struct import *im, struct buf *paths, struct err *err)
         return file_write(path, text.data, text.len, 0600, err);
     if (file_read(path, COMPOSE_FILE_MAX, &old, err) == 0 && str_equal(old.data, text.data))
         return 0;
-    return err_set(
-        err, ERR_EXISTS,
-        "%s already exists and differs from the stack running in the Swarm: import that file with -f, or move it elsewhere",
-        path);
+    return err_set(err, ERR_EXISTS,
+                   "%s already exists and differs from the stack running in the Swarm: import that "
+                   "file with -f, or move it elsewhere",
+                   path);
 }
 
 static int choose_files(struct import *im, const struct import_options *o, struct buf *paths,
@@ -130,7 +131,10 @@ static int choose_files(struct import *im, const struct import_options *o, struc
                        "Docker has no project or stack '%.80s'; run 'wherry import' to list them",
                        im->name);
     if (!im->swarm && inspected_get(container, "Config/Labels/" LABEL_STACK))
-        return err_set(err, ERR_INVALID, "cannot import the Swarm stack %s on this machine: run the import on a Swarm manager", im->name);
+        return err_set(
+            err, ERR_INVALID,
+            "cannot import the Swarm stack %s on this machine: run the import on a Swarm manager",
+            im->name);
     for (size_t i = 0; i < o->project.files.n; i++)
         buf_append(paths, o->project.files.items[i], strlen(o->project.files.items[i]) + 1);
     if (o->project.files.n > 0)

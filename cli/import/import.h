@@ -3,7 +3,8 @@
  * import - take over a Compose project or a Swarm's stack from this machine's Docker.
  *
  * import_plan() compares Docker, the Compose file and the cluster, and changes nothing.
- * import_cutover() carries the plan out. It stops the services in Docker, but removes nothing from Docker. Blocking; one thread.
+ * import_cutover() carries the plan out. It stops the services in Docker, but removes nothing from
+ * Docker. Blocking; one thread.
  */
 #ifndef WHERRY_CLI_IMPORT_IMPORT_H
 #define WHERRY_CLI_IMPORT_IMPORT_H
@@ -51,7 +52,7 @@ struct import_plan {
 struct import {
     struct cli *cli;
     const char *name; /* the name of the project or stack in Docker */
-    bool swarm; /* true for a Swarm stack, false for a Compose project */
+    bool swarm;       /* true for a Swarm stack, false for a Compose project */
     struct docker docker;
     struct compose_project project;
     struct import_plan plan;
@@ -61,10 +62,14 @@ struct import {
 void import_remark(struct import *import, bool loss, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Fill in import->plan from the other fields of @import. Returns an error if something makes the import impossible. */
+/* Fill in import->plan from the other fields of @import. Returns an error if something makes the
+ * import impossible. */
 int import_plan(struct import *import, struct err *err);
 
-/* Carry out the plan: copy everything except the volumes while the services still run in Docker, stop those services, copy the volumes, and run the command @deploy. After a failure or an interruption, the stack is removed from the cluster and the services are started in Docker again. */
+/* Carry out the plan: copy everything except the volumes while the services still run in Docker,
+ * stop those services, copy the volumes, and run the command @deploy. After a failure or an
+ * interruption, the stack is removed from the cluster and the services are started in Docker again.
+ */
 int import_cutover(struct import *import, const char *const *deploy, struct err *err);
 
 #endif

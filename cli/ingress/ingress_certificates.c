@@ -94,7 +94,9 @@ static int run_ca(struct cli *cli, const void *options, int words_n, char **word
     else if (reply.site_ca)
         fputs(reply.site_ca, stdout);
     else
-        return err_set(err, ERR_NOTFOUND, "the cluster has no CA for sites yet: the CA is created with the first site");
+        return err_set(
+            err, ERR_NOTFOUND,
+            "the cluster has no CA for sites yet: the CA is created with the first site");
     return 0;
 }
 

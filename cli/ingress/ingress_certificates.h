@@ -9,14 +9,16 @@
 
 extern const struct command ingress_address, ingress_ca, ingress_check, ingress_key, ingress_renew;
 
-/* The options of `wherry ingress set` that say how certificates are issued. ISSUER_OPTIONS describes each option. A field is NULL if its option was not given. */
+/* The options of `wherry ingress set` that say how certificates are issued. ISSUER_OPTIONS
+ * describes each option. A field is NULL if its option was not given. */
 struct issuer_options {
     const char *acme, *acme_ca, *acme_profile, *email, *eab;
     const char *dns_zone, *dns_hook, *dns_resolver, *dns_check;
     const char *dns_provider, *dns_credentials, *wildcard;
 };
 
-/* The rows for these options in a command's option table. @s is the type of the command's options, which must have a struct issuer_options member called "issuer". */
+/* The rows for these options in a command's option table. @s is the type of the command's options,
+ * which must have a struct issuer_options member called "issuer". */
 /* clang-format off */
 #define ISSUER_OPTIONS(s)                                                                          \
     ARG_OPTION(s, ARG_TEXT, issuer.acme, 0, "acme", "URL",                                         \
@@ -44,7 +46,8 @@ struct issuer_options {
                "order only for names that point to this cluster (default on)")
 /* clang-format on */
 
-/* Send the @options that are not NULL to the cluster, which stores them. Does nothing if all options are NULL. */
+/* Send the @options that are not NULL to the cluster, which stores them. Does nothing if all
+ * options are NULL. */
 int issuer_options_send(struct cli *cli, const struct issuer_options *options, struct err *err);
 
 /* Fetch the cluster's current values of these options, and print one line for each. */

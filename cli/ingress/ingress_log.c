@@ -35,7 +35,8 @@ static int collect(struct cli *cli, struct source *source, struct ingress_log_re
     if (rv < 0 && !source->failed)
         cli_warn("%s: %s", source->request.node, err->msg);
     if (reply.gap && !source->gap)
-        cli_warn("%s: some requests may be missing from the log: there were too many, or the node's proxy was reloaded",
+        cli_warn("%s: some requests may be missing from the log: there were too many, or the "
+                 "node's proxy was reloaded",
                  source->request.node);
     source->failed = rv < 0;
     source->gap = reply.gap;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * kube_input - read the files that the user names into memory, including the Kubernetes manifests in any named folder.
+ * kube_input - read the files that the user names into memory, including the Kubernetes manifests
+ * in any named folder.
  */
 #ifndef WHERRY_CLI_KUBE_KUBE_INPUT_H
 #define WHERRY_CLI_KUBE_KUBE_INPUT_H
@@ -21,7 +22,9 @@ struct kube_input {
     size_t visited; /* the number of files and folders visited so far */
 };
 
-/* Add the file @name to @input. The name "-" means standard input. If @name is a folder, add the manifests in and below it, sorted by name. A Helm chart or a kustomization is refused. Returns 0, or an error code after adding a message to @errs.
+/* Add the file @name to @input. The name "-" means standard input. If @name is a folder, add the
+ * manifests in and below it, sorted by name. A Helm chart or a kustomization is refused. Returns 0,
+ * or an error code after adding a message to @errs.
  */
 int kube_input_read(struct kube_input *input, const char *name, struct compose_errors *errs);
 
@@ -41,7 +44,9 @@ bool kube_input_is_folder_of_manifests(const char *folder);
 /* True if @name is a file or a folder that can be read again, unlike a pipe. */
 bool kube_input_is_stored(const char *name);
 
-/* Report an error if input from a pipe is empty, or is Helm output that ends in the middle of a line. Either means that the command writing to the pipe has failed. Returns 0, or an error code after adding a message to @errs. */
+/* Report an error if input from a pipe is empty, or is Helm output that ends in the middle of a
+ * line. Either means that the command writing to the pipe has failed. Returns 0, or an error code
+ * after adding a message to @errs. */
 int kube_input_check_pipes(const struct kube_input *input, struct compose_errors *errs);
 
 /* Free what @input owns. */

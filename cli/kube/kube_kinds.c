@@ -218,8 +218,9 @@ void kube_sort_kinds(struct kube *k)
         } else if (!rule || rule->fate == REFUSED) {
             refuse_kind(k, i, rule ? rule->why : why_unknown(k, object));
         } else if (yaml_get(object->root, "sops")) {
-            kube_error(k, object->root,
-                       "is encrypted with sops; pass the decrypted file instead: -f <(sops decrypt FILE)");
+            kube_error(
+                k, object->root,
+                "is encrypted with sops; pass the decrypted file instead: -f <(sops decrypt FILE)");
             object->left_out = true;
         }
     }

@@ -12,7 +12,11 @@
  *     kube_judge_roles()     pods that need the Kubernetes API are refused
  *     kube_report_unread()   each field that no pass has read gets a warning
  *
- * A pass reports errors to k->errs and continues, so that one run shows all mistakes. A "node" here is a YAML node. Every getter accepts a NULL node, and treats a null field as missing. Getters mark the fields that they return as read, for kube_report_unread(). All nodes and strings belong to the struct kube. Each node records its file, line, object and path, which are added to messages automatically.
+ * A pass reports errors to k->errs and continues, so that one run shows all mistakes. A "node" here
+ * is a YAML node. Every getter accepts a NULL node, and treats a null field as missing. Getters
+ * mark the fields that they return as read, for kube_report_unread(). All nodes and strings belong
+ * to the struct kube. Each node records its file, line, object and path, which are added to
+ * messages automatically.
  */
 #ifndef WHERRY_CLI_KUBE_KUBE_READER_H
 #define WHERRY_CLI_KUBE_KUBE_READER_H
@@ -91,7 +95,8 @@ struct kube {
 const struct kube_object *kube_find(const struct kube *k, const char *kind, const char *namespace,
                                     const char *name);
 
-/* Return the next object of @kind, starting at index *@cursor, and advance the cursor. A NULL @kind matches any kind. Returns NULL after the last object. */
+/* Return the next object of @kind, starting at index *@cursor, and advance the cursor. A NULL @kind
+ * matches any kind. Returns NULL after the last object. */
 const struct kube_object *kube_next(const struct kube *k, const char *kind, size_t *cursor);
 
 /* Loop over the objects of a kind: KUBE_EACH(k, "Service", service) { ... } */
@@ -104,31 +109,36 @@ void kube_accept_metadata(struct kube *k, const struct yaml *metadata);
 
 /* --- fields (kube_fields.c) ------------------------------------------------------------------ */
 
-/* Return the value at @path ("spec.template.spec") below @node, or NULL. The value is marked as read, but the fields inside it are not. The path "" means @node itself. */
+/* Return the value at @path ("spec.template.spec") below @node, or NULL. The value is marked as
+ * read, but the fields inside it are not. The path "" means @node itself. */
 const struct yaml *kube_get(struct kube *k, const struct yaml *node, const char *path);
 
 /* Like kube_get(), for a single @key that may contain dots, such as an annotation. */
 const struct yaml *kube_key(struct kube *k, const struct yaml *map, const char *key);
 
-/* Like kube_get(), for a mapping, a list, a string or a boolean. A value of the wrong type is reported as an error and treated as missing. For a missing value they return NULL or @fallback.
+/* Like kube_get(), for a mapping, a list, a string or a boolean. A value of the wrong type is
+ * reported as an error and treated as missing. For a missing value they return NULL or @fallback.
  */
 const struct yaml *kube_map(struct kube *k, const struct yaml *node, const char *path);
 const struct yaml *kube_list(struct kube *k, const struct yaml *node, const char *path);
 const char *kube_text(struct kube *k, const struct yaml *node, const char *path);
 bool kube_bool(struct kube *k, const struct yaml *node, const char *path, bool fallback);
 
-/* Return the integer at @path, which must be from @min to @max. Returns @fallback if the value is missing or invalid. As in Kubernetes, 0644 and 0o644 are octal. */
+/* Return the integer at @path, which must be from @min to @max. Returns @fallback if the value is
+ * missing or invalid. As in Kubernetes, 0644 and 0o644 are octal. */
 int64_t kube_int(struct kube *k, const struct yaml *node, const char *path, int64_t min,
                  int64_t max, int64_t fallback);
 
-/* Return the index in @names (NULL-terminated) of the string at @path. Returns @fallback if the string is missing or is not in @names. */
+/* Return the index in @names (NULL-terminated) of the string at @path. Returns @fallback if the
+ * string is missing or is not in @names. */
 int kube_choice(struct kube *k, const struct yaml *node, const char *path, const char *const *names,
                 int fallback);
 
 /* Like kube_text(), but a missing or empty string is reported as an error, unless @node is NULL. */
 const char *kube_required(struct kube *k, const struct yaml *node, const char *path);
 
-/* Return the mapping of strings at @path, such as labels, and mark all its entries as read. A null value in the mapping reads as "". */
+/* Return the mapping of strings at @path, such as labels, and mark all its entries as read. A null
+ * value in the mapping reads as "". */
 const struct yaml *kube_texts(struct kube *k, const struct yaml *node, const char *path);
 
 /* Return the number of items or pairs of @node, which may be NULL. */
@@ -147,32 +157,39 @@ const struct yaml *kube_accept(struct kube *k, const struct yaml *node, const ch
 /* True if the @labels of a pod, which may be NULL, have all pairs of @wanted. */
 bool kube_labels_match(const struct yaml *labels, const struct yaml *wanted);
 
-/* True if @labels match the label @selector (matchLabels, matchExpressions). An empty selector matches everything, and a NULL selector matches nothing. */
+/* True if @labels match the label @selector (matchLabels, matchExpressions). An empty selector
+ * matches everything, and a NULL selector matches nothing. */
 bool kube_selects(struct kube *k, const struct yaml *selector, const struct yaml *labels);
 
 /* --- messages (kube_report.c) ---------------------------------------------------------------- */
 
-/* Add an error or a warning to k->errs, in the form "FILE:LINE:COLUMN: Deployment web: spec.replicas: MESSAGE". @at is a node of a manifest or of the Compose document. For a node of the Compose document, the message points to the manifest node that it was made from. Never quote a
- * Secret's value. */
+/* Add an error or a warning to k->errs, in the form "FILE:LINE:COLUMN: Deployment web:
+ * spec.replicas: MESSAGE". @at is a node of a manifest or of the Compose document. For a node of
+ * the Compose document, the message points to the manifest node that it was made from. Never quote
+ * a Secret's value. */
 void kube_error(struct kube *k, const struct yaml *at, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 void kube_warn(struct kube *k, const struct yaml *at, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Like kube_accept(), for a field that has no effect in Wherry. Unless the field is empty, the last key of @path is added to the single warning that lists all fields and kinds without effect. */
+/* Like kube_accept(), for a field that has no effect in Wherry. Unless the field is empty, the last
+ * key of @path is added to the single warning that lists all fields and kinds without effect. */
 void kube_no_effect(struct kube *k, const struct yaml *node, const char *path);
 
-/* Add the name @what to the warning about fields and kinds without effect, and mark everything at and below @at as read. @at may be NULL. */
+/* Add the name @what to the warning about fields and kinds without effect, and mark everything at
+ * and below @at as read. @at may be NULL. */
 void kube_no_effect_named(struct kube *k, const struct yaml *at, const char *what);
 
 /* --- the Compose document (kube_compose_tree.c)
  * ------------------------------------------------------ */
 
-/* These functions build the Compose document. Each new node gets the file position of @at, or the position of its parent if @at is NULL. Values are literal:
+/* These functions build the Compose document. Each new node gets the file position of @at, or the
+ * position of its parent if @at is NULL. Values are literal:
  * '$' is escaped, so that the Compose reader substitutes nothing. A @path has dots between its
  * keys, and the mappings on the way are created. A value that is there already is replaced. */
 
-/* Return the mapping or the list at @path below @map, and create it if it is missing. It remains in the document even if nothing is added to it. */
+/* Return the mapping or the list at @path below @map, and create it if it is missing. It remains in
+ * the document even if nothing is added to it. */
 struct yaml *kube_put_map(struct kube *k, struct yaml *map, const char *path,
                           const struct yaml *at);
 struct yaml *kube_put_list(struct kube *k, struct yaml *map, const char *path,
@@ -199,13 +216,16 @@ void kube_add_text(struct kube *k, struct yaml *list, const struct yaml *at, con
 void kube_add_unique(struct kube *k, struct yaml *list, const struct yaml *at, const char *text);
 void kube_add_int(struct kube *k, struct yaml *list, const struct yaml *at, int64_t value);
 
-/* Return the node of the Compose document at @path below @map, or NULL. Any '$' in the node's text is already escaped. */
+/* Return the node of the Compose document at @path below @map, or NULL. Any '$' in the node's text
+ * is already escaped. */
 struct yaml *kube_peek(const struct yaml *map, const char *path);
 
 /* Remove @key from @map, if it is there. */
 void kube_remove(struct yaml *map, const char *key);
 
-/* Return a Compose key for the object @name of @namespace. The key is a valid name in the cluster, and is not yet used in the top-level @section ("services", "volumes"). It is @name itself if possible. */
+/* Return a Compose key for the object @name of @namespace. The key is a valid name in the cluster,
+ * and is not yet used in the top-level @section ("services", "volumes"). It is @name itself if
+ * possible. */
 const char *kube_free_name(struct kube *k, const char *section, const char *namespace,
                            const char *name);
 
@@ -241,40 +261,50 @@ struct kube_data {
     const struct kube_object *object; /* NULL if the input has no manifest for it */
     struct kube_entry **entries;      /* sorted by key */
     size_t entries_n;
-    /* The Compose secrets that were made from this Secret for routes: a TLS certificate, and a list of users for basic authentication. Each is NULL until a route needs it. */
+    /* The Compose secrets that were made from this Secret for routes: a TLS certificate, and a list
+     * of users for basic authentication. Each is NULL until a route needs it. */
     const char *as_certificate, *as_users;
-    bool used;                             /* private */
+    bool used; /* private */
 };
 
-/* Return the content of the Secret (if @secret) or ConfigMap @name. @at is the node that refers to it. If the object is not in the input, returns NULL, and reports an error unless @optional. The entries of a SealedSecret or ExternalSecret have no
- * values. */
+/* Return the content of the Secret (if @secret) or ConfigMap @name. @at is the node that refers to
+ * it. If the object is not in the input, returns NULL, and reports an error unless @optional. The
+ * entries of a SealedSecret or ExternalSecret have no values. */
 const struct kube_data *kube_data_all(struct kube *k, const struct yaml *at, bool secret,
                                       const char *namespace, const char *name, bool optional);
 
-/* Return the entry @key of the Secret or ConfigMap @name. If the entry is missing, returns NULL, and reports an error unless @optional. Exception: if a required Secret is not in the input, returns an entry without a value, which refers to the cluster's secret "NAME.KEY". */
+/* Return the entry @key of the Secret or ConfigMap @name. If the entry is missing, returns NULL,
+ * and reports an error unless @optional. Exception: if a required Secret is not in the input,
+ * returns an entry without a value, which refers to the cluster's secret "NAME.KEY". */
 struct kube_entry *kube_data_entry(struct kube *k, const struct yaml *at, bool secret,
                                    const char *namespace, const char *name, const char *key,
                                    bool optional);
 
-/* Return the key that @entry has under the top-level configs: or secrets: of the Compose document. The first call adds the entry there. Use the key as the `source` of an item in a service's configs: or secrets:. */
+/* Return the key that @entry has under the top-level configs: or secrets: of the Compose document.
+ * The first call adds the entry there. Use the key as the `source` of an item in a service's
+ * configs: or secrets:. */
 const char *kube_entry_source(struct kube *k, struct kube_entry *entry);
 
-/* Add a secret named after @name to the Compose document, and return its key. @text is its content, built from the values of several Secrets. If the cluster keeps the earlier value of one of those Secrets (x-wherry.keep), it keeps that value in this secret too. */
+/* Add a secret named after @name to the Compose document, and return its key. @text is its content,
+ * built from the values of several Secrets. If the cluster keeps the earlier value of one of those
+ * Secrets (x-wherry.keep), it keeps that value in this secret too. */
 const char *kube_derived_secret(struct kube *k, const struct yaml *at, const char *name,
                                 const char *text);
 
-/* Add a config named after @name, with the content @text, to the Compose document, and return its key. */
+/* Add a config named after @name, with the content @text, to the Compose document, and return its
+ * key. */
 const char *kube_derived_config(struct kube *k, const struct yaml *at, const char *name,
                                 const char *text);
 
 /* --- the passes ------------------------------------------------------------------------------ */
 
-/* Translate the workloads and their storage (kube_workloads.c): Deployment, StatefulSet, DaemonSet, ReplicaSet, Job, CronJob, Pod,
- * HorizontalPodAutoscaler, PersistentVolumeClaim and PersistentVolume. */
+/* Translate the workloads and their storage (kube_workloads.c): Deployment, StatefulSet, DaemonSet,
+ * ReplicaSet, Job, CronJob, Pod, HorizontalPodAutoscaler, PersistentVolumeClaim and
+ * PersistentVolume. */
 void kube_read_workloads(struct kube *k);
 
-/* Translate the networking objects (kube_services.c): Service, Endpoints, EndpointSlice, Ingress, HTTPRoute, IngressRoute, Middleware
- * and NetworkPolicy. */
+/* Translate the networking objects (kube_services.c): Service, Endpoints, EndpointSlice, Ingress,
+ * HTTPRoute, IngressRoute, Middleware and NetworkPolicy. */
 void kube_read_services(struct kube *k);
 
 #endif

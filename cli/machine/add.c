@@ -29,7 +29,9 @@ static int add_word(struct fleet *fleet, const char *word, const struct machine_
     const char *equals = strchr(word, '='), *host = equals ? equals + 1 : word;
     cleanup_free char *name = equals ? str_printf("%.*s", (int)(equals - word), word) : NULL;
     if (str_ends(word, ".yaml") || str_ends(word, ".yml"))
-        return err_set(err, ERR_INVALID, "expected a host, not a YAML file; to apply the file, run 'wherry machine apply %.100s'",
+        return err_set(err, ERR_INVALID,
+                       "expected a host, not a YAML file; to apply the file, run 'wherry machine "
+                       "apply %.100s'",
                        word);
     if (str_ends(word, ".bundle"))
         return err_set(err, ERR_INVALID,

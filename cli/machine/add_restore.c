@@ -31,7 +31,8 @@ int add_restore_open(struct cluster_access *a, struct cli *cli, const struct enr
     *a = (struct cluster_access){.cli = cli, .options = o->fleet, .visiting = o->dry_run};
     if (*str_or_empty(cli->host) || *str_or_empty(getenv("WHERRY_HOST")))
         return err_set(err, ERR_INVALID,
-                       "--restore creates a new cluster, so it cannot be used with an existing one: omit -H and unset WHERRY_HOST");
+                       "--restore creates a new cluster, so it cannot be used with an existing "
+                       "one: omit -H and unset WHERRY_HOST");
     if (name && (!node_name_is_valid(name) || str_equal(name, CONTEXT_LOCAL)))
         return err_set(err, ERR_INVALID, "invalid context name '%.63s' for a new cluster", name);
     a->context = str_copy(name);
@@ -82,13 +83,16 @@ static int check_restored(struct machine *m, void *arg, struct err *err)
     if (rv < 0 && rv != ERR_FAILED)
         return rv;
     if (rv < 0)
-        return err_set(err, rv, "cannot restore onto this machine, because it is already a node of cluster %.8s",
-                       m->facts.cluster);
+        return err_set(
+            err, rv,
+            "cannot restore onto this machine, because it is already a node of cluster %.8s",
+            m->facts.cluster);
     if (!str_equal(info.url, request->access.url) ||
         !str_starts(str_or_empty(info.from), str_or_empty(request->cluster)) ||
         (request->at_ms != 0 && info.backup_ms / 1000 > request->at_ms / 1000))
         return err_set(err, ERR_EXISTS,
-                       "the machine is already a node of cluster %.8s, which was restored from another backup: to "
+                       "the machine is already a node of cluster %.8s, which was restored from "
+                       "another backup: to "
                        "start again, remove that cluster's machines with 'wherry machine rm'",
                        m->facts.cluster);
     return 0;

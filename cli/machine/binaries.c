@@ -274,11 +274,13 @@ int binaries_stage(const struct binaries *p, struct machine *m, struct err *err)
                        "the machine is %s, but the binaries are for %s: run 'make tarball ARCH=%s' "
                        "and add --from build",
                        architecture, p->offers[0].architecture, architecture);
-    return err_set(err, ERR_NOTFOUND, "no suitable binaries were found, because %s: run 'make %s' and pass the result to --from",
-                   !*m->facts.kind              ? "the machine cannot install Debian packages"
-                   : str_equal(only, "package") ? "Wherry was installed there from a package"
-                                                : "Wherry was installed there from an archive",
-                   str_equal(only, "package") ? "deb" : "tarball");
+    return err_set(
+        err, ERR_NOTFOUND,
+        "no suitable binaries were found, because %s: run 'make %s' and pass the result to --from",
+        !*m->facts.kind              ? "the machine cannot install Debian packages"
+        : str_equal(only, "package") ? "Wherry was installed there from a package"
+                                     : "Wherry was installed there from an archive",
+        str_equal(only, "package") ? "deb" : "tarball");
 }
 
 void binaries_clean(struct fleet *fleet)

@@ -90,7 +90,8 @@ static int check_text(const char *key, const char *text, struct err *err)
                        "address separated by a comma, not '%.60s'",
                        key, text);
     if (str_equal(key, "after") && !compose_duration(text, &ms))
-        return err_set(err, ERR_INVALID, "'after' must be a duration such as 5m, not '%.40s'", text);
+        return err_set(err, ERR_INVALID, "'after' must be a duration such as 5m, not '%.40s'",
+                       text);
     if (str_equal(key, "ca") && !strstr(text, "-----BEGIN CERTIFICATE-----"))
         return err_set(err, ERR_INVALID,
                        "'ca' must contain the PEM certificate itself, after 'ca: |'");

@@ -153,7 +153,10 @@ static int change_machines(struct fleet *fleet, struct applying *p, struct err *
         struct machine *m = fleet->machines[i];
         m->aside = false;
         if (!m->err.code && machine_do(m, compare, p) < 0)
-            return err_set(err, m->err.code, "stopped because machine %s could not be updated; apply the file again to resume", m->name);
+            return err_set(
+                err, m->err.code,
+                "stopped because machine %s could not be updated; apply the file again to resume",
+                m->name);
     }
     return 0;
 }

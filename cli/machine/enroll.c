@@ -88,7 +88,8 @@ static int admit(struct machine *m, void *arg, struct err *err)
             known_name(m, a));
     if (is_member(m) && !a->cluster)
         return err_set(err, ERR_UNAVAILABLE,
-                       "cannot log in to cluster %.8s through this machine, because it is a witness or its daemon is stopped: also specify a running node",
+                       "cannot log in to cluster %.8s through this machine, because it is a "
+                       "witness or its daemon is stopped: also specify a running node",
                        m->facts.cluster);
     if (!is_member(m) && listed)
         return err_set(err, ERR_EXISTS,

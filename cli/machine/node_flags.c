@@ -145,9 +145,9 @@ int node_flags_change(const char *options, const struct machine_spec *spec, bool
     cleanup_free char *written = buf_take(&r.options);
     cleanup_free char *differs = buf_take(&r.changes);
     if (*differs && (strpbrk(options, special) || strpbrk(written, special)))
-        return err_set(
-            err, ERR_UNSUPPORTED,
-            "cannot change the options in /etc/default/wherry, because they contain quotes, \\ or $: edit them manually");
+        return err_set(err, ERR_UNSUPPORTED,
+                       "cannot change the options in /etc/default/wherry, because they contain "
+                       "quotes, \\ or $: edit them manually");
     if (*differs && changes)
         buf_puts(changes, differs + strlen(", "));
     *ret = str_copy(*differs ? written + strspn(written, " ") : options);

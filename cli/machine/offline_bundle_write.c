@@ -176,10 +176,10 @@ static int add_mounts(const struct compose_project *p, const struct spec *spec, 
         if (spec->mounts[i].kind != MOUNT_FILES)
             continue;
         if (!str_equal(source, ".") && !str_starts(source, "./"))
-            return err_set(
-                err, ERR_UNSUPPORTED,
-                "cannot bundle the mount source %.100s, because it is outside the Compose file's directory: move it into that directory",
-                source);
+            return err_set(err, ERR_UNSUPPORTED,
+                           "cannot bundle the mount source %.100s, because it is outside the "
+                           "Compose file's directory: move it into that directory",
+                           source);
         cleanup_free char *from = str_printf("%s/%s", folder, source);
         cleanup_free char *name = str_printf("project/%s", source);
         if (file_exists(from) && copy_in(from, root, name, err) < 0)
@@ -271,9 +271,10 @@ static int check_base(const char *since, const char *output, struct err *err)
         return err_errno(err, errno, "open %.150s", since);
     if (stat(output, &replaced) == 0 && replaced.st_dev == base.st_dev &&
         replaced.st_ino == base.st_ino)
-        return err_set(
-            err, ERR_INVALID,
-            "cannot overwrite %.100s, which is needed to unpack the new bundle: choose another output name with -o", since);
+        return err_set(err, ERR_INVALID,
+                       "cannot overwrite %.100s, which is needed to unpack the new bundle: choose "
+                       "another output name with -o",
+                       since);
     if (bundle_is_delta(fd))
         return err_set(err, ERR_INVALID,
                        "%.100s is itself a delta bundle: pass the last full bundle to --since",

@@ -161,7 +161,8 @@ static int prepare(const struct os_reboot *r, struct machine *m, struct err *err
         return 0;
     if (!r->best_effort)
         return err->code;
-    cli_warn("cannot turn off failover for node %s, so its tasks may move during the reboot: %s", m->name, err->msg);
+    cli_warn("cannot turn off failover for node %s, so its tasks may move during the reboot: %s",
+             m->name, err->msg);
     return 0;
 }
 

@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * os_slots - read the state of the two A/B system partitions (slots) of a node that runs Wherry's OS image.
+ * os_slots - read the state of the two A/B system partitions (slots) of a node that runs Wherry's
+ * OS image.
  *
- * The state comes from the node's wherry-slot tool, whose source is in deploy/os/slots/. Any thread.
+ * The state comes from the node's wherry-slot tool, whose source is in deploy/os/slots/. Any
+ * thread.
  *
- * The slots are called "a" and "b", and the node runs from one of them. An update is written to the other slot. Its first boot is a trial: if the node does not become healthy, it falls back to the previous system (os_reboot.h).
+ * The slots are called "a" and "b", and the node runs from one of them. An update is written to the
+ * other slot. Its first boot is a trial: if the node does not become healthy, it falls back to the
+ * previous system (os_reboot.h).
  */
 #ifndef WHERRY_CLI_MACHINE_OS_SLOTS_H
 #define WHERRY_CLI_MACHINE_OS_SLOTS_H
@@ -12,8 +16,10 @@
 #include "cli/machine/parallel_fleet.h"
 
 struct os_slot {
-    char *name;  /* "a", "b" */
-    /* The running slot is "running" or "trial". The other slot is "previous" (it ran before), "installed" (an update that was not tried yet), "next" (the next boot tries it), "failed" (its trial failed) or "empty". */
+    char *name; /* "a", "b" */
+    /* The running slot is "running" or "trial". The other slot is "previous" (it ran before),
+     * "installed" (an update that was not tried yet), "next" (the next boot tries it), "failed"
+     * (its trial failed) or "empty". */
     char *state;
     char *version;
     char *wherry; /* the version of Wherry in this system */
@@ -40,7 +46,8 @@ bool os_slots_present(const struct machine *m);
 int os_slots_parse(const struct buf *status, const char *node, struct os_slots *ret,
                    struct err *err);
 
-/* Read the state of the slots of @m over ssh. On success, the old contents of *@slots are freed and replaced. */
+/* Read the state of the slots of @m over ssh. On success, the old contents of *@slots are freed and
+ * replaced. */
 int os_slots_read(struct machine *m, struct os_slots *slots, struct err *err);
 
 #endif

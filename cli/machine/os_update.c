@@ -48,7 +48,8 @@ int os_update_refuse_file(const char *path, struct err *err)
     if (!str_equal(name, "disk.img") && !str_equal(name, "root.erofs"))
         return 0;
     return err_set(err, ERR_INVALID,
-                   "cannot update the OS image from a single file, only from the whole directory that 'wherry machine os build' wrote: use --from %.*s",
+                   "cannot update the OS image from a single file, only from the whole directory "
+                   "that 'wherry machine os build' wrote: use --from %.*s",
                    slash ? (int)(name - path) : 1, slash ? path : ".");
 }
 
@@ -98,10 +99,11 @@ int os_update_open(const char *directory, struct os_update *ret, struct err *err
             err, ERR_INVALID,
             "this is not an update from 'wherry machine os build': its manifest has no FORMAT");
     if (format != FORMAT)
-        return err_set(err, ERR_UNSUPPORTED,
-                       "the update has format %" PRId64
-                       ", but this version reads format %d: use the version of wherry that built the update",
-                       format, FORMAT);
+        return err_set(
+            err, ERR_UNSUPPORTED,
+            "the update has format %" PRId64
+            ", but this version reads format %d: use the version of wherry that built the update",
+            format, FORMAT);
     if (!copy_word(&manifest, "VERSION", u.offer.version, sizeof(u.offer.version)) ||
         !copy_word(&manifest, "ARCH", u.offer.architecture, sizeof(u.offer.architecture)) ||
         !copy_word(&manifest, "WHERRY", u.wherry, sizeof(u.wherry)))

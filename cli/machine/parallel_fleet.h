@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * parallel_fleet - run steps in parallel on the machines that one command works on (the fleet), and track the progress of each machine.
+ * parallel_fleet - run steps in parallel on the machines that one command works on (the fleet), and
+ * track the progress of each machine.
  *
  *     cleanup_fleet struct fleet fleet = {0};
  *     fleet_init(&fleet, cli, &options, err);
@@ -9,7 +10,9 @@
  *     fleet_each(&fleet, install, arg);        a thread for each machine
  *     fleet_report(&fleet);
  *
- * When a step fails on a machine, the error is stored in m->err and later steps skip that machine; the other machines go on. A struct machine belongs to the thread that works on it. Only machine_say() may be called from all threads.
+ * When a step fails on a machine, the error is stored in m->err and later steps skip that machine;
+ * the other machines go on. A struct machine belongs to the thread that works on it. Only
+ * machine_say() may be called from all threads.
  */
 #ifndef WHERRY_CLI_MACHINE_PARALLEL_FLEET_H
 #define WHERRY_CLI_MACHINE_PARALLEL_FLEET_H
@@ -53,8 +56,8 @@ struct machine_facts {
     char *addresses; /* its IP addresses and its advertised address, separated by spaces */
     char *lock;      /* "off", "on" (a restart needs the unlock key) or "locked" */
     char *minimal;   /* "yes": it was last added with --minimal */
-    char *pid; /* the daemon's process ID; "" if it is not running */
-    char *apt;  /* "-deb12" on Debian 12, "other" on other systems with apt; "" without apt */
+    char *pid;       /* the daemon's process ID; "" if it is not running */
+    char *apt;       /* "-deb12" on Debian 12, "other" on other systems with apt; "" without apt */
     char *free; /* "MIB MOUNT-POINT": the free space of the fullest file system that Wherry uses */
 } RECORD(machine_facts);
 
@@ -83,8 +86,8 @@ struct machine {
     const struct offer *staged;      /* the binaries that were uploaded to it */
     bool current;                    /* it already runs the @staged binaries */
     bool aside;                      /* fleet_each() skips this machine */
-    char *state;      /* the last text from machine_say() */
-    struct buf notes; /* lines for the user, which fleet_report() prints */
+    char *state;                     /* the last text from machine_say() */
+    struct buf notes;                /* lines for the user, which fleet_report() prints */
     struct err err;
 };
 
@@ -107,17 +110,20 @@ int fleet_init(struct fleet *fleet, struct cli *cli, const struct fleet_options 
 void fleet_release(struct fleet *fleet);
 #define cleanup_fleet __attribute__((cleanup(fleet_release)))
 
-/* Add a machine to @fleet, which must have fewer than FLEET_MAX machines. @name may be NULL. @host and @name are copied. */
+/* Add a machine to @fleet, which must have fewer than FLEET_MAX machines. @name may be NULL. @host
+ * and @name are copied. */
 struct machine *fleet_add(struct fleet *fleet, const char *host, const char *name);
 
 /* Do @work for several machines at once, skipping those that have failed or have @aside set. */
 typedef int (*machine_work_cb)(struct machine *m, void *arg, struct err *err);
 void fleet_each(struct fleet *fleet, machine_work_cb work, void *arg);
 
-/* Run @work for @m alone, unless @m has failed or has @aside set. Returns the machine's error code, or 0 if it has not failed. */
+/* Run @work for @m alone, unless @m has failed or has @aside set. Returns the machine's error code,
+ * or 0 if it has not failed. */
 int machine_do(struct machine *m, machine_work_cb work, void *arg);
 
-/* Return true if @m is, or is about to become, a witness: a node that only votes and runs no containers. */
+/* Return true if @m is, or is about to become, a witness: a node that only votes and runs no
+ * containers. */
 bool machine_is_witness(const struct machine *m);
 
 /* Set the text of the progress line of @m. */
@@ -126,7 +132,8 @@ void machine_say(struct machine *m, const char *fmt, ...) __attribute__((format(
 /* Return the first machine that has failed, or NULL. */
 const struct machine *fleet_failure(const struct fleet *fleet);
 
-/* Stop the progress display, and print the machines' notes and errors. The first error sets the exit status. */
+/* Stop the progress display, and print the machines' notes and errors. The first error sets the
+ * exit status. */
 void fleet_report(struct fleet *fleet);
 
 /* If --json was given, print a machine_result for each machine. */

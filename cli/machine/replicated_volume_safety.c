@@ -67,9 +67,11 @@ int copy_safety_check_wipe(const struct volume_locate_reply *list, const char *c
         bool keeps = (!wipes_primary && sound) ||
                      (!wipes_second && current && is_listed(up, list->nodes_n, second));
         if ((wipes_primary || wipes_second) && !keeps)
-            return err_set(err, ERR_CONFLICT,
-                           "the removal would leave no current copy of volume %.60s: wait until 'wherry volume ls' shows a current copy on a remaining node, or use --keep-volumes",
-                           volume->name);
+            return err_set(
+                err, ERR_CONFLICT,
+                "the removal would leave no current copy of volume %.60s: wait until 'wherry "
+                "volume ls' shows a current copy on a remaining node, or use --keep-volumes",
+                volume->name);
     }
     return 0;
 }

@@ -44,9 +44,10 @@ static int is_up(struct machine *m, const void *arg, struct err *err)
     if (str_equal(node.status, "up") && !str_equal(node.role, "joining") &&
         str_equal(node.version, m->facts.version))
         return 0;
-    return err_set(err, ERR_TIMEOUT,
-                   "the node is not ready: the cluster reports it as %s, %s, version %s; see 'wherry why %s'", node.status,
-                   node.role, node.version, m->name);
+    return err_set(
+        err, ERR_TIMEOUT,
+        "the node is not ready: the cluster reports it as %s, %s, version %s; see 'wherry why %s'",
+        node.status, node.role, node.version, m->name);
 }
 
 int restart_safety_await_member(struct machine *m, struct err *err)
@@ -168,7 +169,8 @@ static int has_settled(struct machine *m, const void *arg, struct err *err)
         if (t->id == old->id && str_equal(t->state, "running") &&
             (*str_or_empty(t->moves_to) || !str_equal(t->desired, "run")))
             return err_set(err, ERR_TIMEOUT,
-                           "task %s has not moved to another node yet; use --no-drain to leave such tasks in place",
+                           "task %s has not moved to another node yet; use --no-drain to leave "
+                           "such tasks in place",
                            t->name);
     }
     return 0;

@@ -20,14 +20,16 @@ struct subprocess {
     int status;             /* the exit status, as in the shell's $? */
 };
 
-/* Run the program, with a timeout of 30 minutes. Returns 0 if it ran to its end, whatever its exit status. */
+/* Run the program, with a timeout of 30 minutes. Returns 0 if it ran to its end, whatever its exit
+ * status. */
 int subprocess_run(struct subprocess *child, struct err *err);
 
 /* Free the buffers. The input is wiped. */
 void subprocess_release(struct subprocess *child);
 #define cleanup_subprocess __attribute__((cleanup(subprocess_release)))
 
-/* A private temporary directory. A helper process removes it however this process ends, and also closes the ssh connections whose control sockets (ssh.*) are in the directory. */
+/* A private temporary directory. A helper process removes it however this process ends, and also
+ * closes the ssh connections whose control sockets (ssh.*) are in the directory. */
 struct scratch {
     char *path;
     int fd, pid; /* a pipe to the helper process, and the helper's process ID */

@@ -194,7 +194,9 @@ static int go_back(struct upgrade *u, struct machine *faulty, int64_t level, str
         struct machine *m = u->switched[--u->switched_n];
         /* The faulty node is held already. A hold that fails must not stop the rollback. */
         if (m != faulty && !u->os.directory && task_hold_node(&u->hold, m, false, err) < 0)
-            cli_warn("cannot turn off failover for node %s, so its tasks may move during the restart: %s", m->name, err->msg);
+            cli_warn("cannot turn off failover for node %s, so its tasks may move during the "
+                     "restart: %s",
+                     m->name, err->msg);
         machine_say(m, "rolling back");
         if ((u->os.directory ? switch_os(u, m, true, err)
                              : ssh_step(m, LIST("back", m->fleet->seconds), err)) < 0 ||
@@ -255,7 +257,8 @@ static int choose(struct fleet *fleet, const struct cluster_access *a, int n, ch
     for (size_t i = 0; i < a->members.nodes_n; i++)
         if (!str_equal(a->members.nodes[i].status, "up"))
             return err_set(err, ERR_UNAVAILABLE,
-                           "cannot upgrade while %s is down, because restarting another node could lose quorum: bring it back or remove it first",
+                           "cannot upgrade while %s is down, because restarting another node could "
+                           "lose quorum: bring it back or remove it first",
                            a->members.nodes[i].name);
     for (int i = 0; i < n; i++)
         if (!cluster_access_member(a, names[i]))

@@ -108,9 +108,8 @@ static int compare_on(struct local_mounts *b, struct source *s, const char *node
         return err_set_from(err, &why, rv, "%s", why.msg);
     /* The files would be replaced unseen when that node returns. */
     if (b->options.keep_changed && cli_may_retry(rv) && *str_or_empty(s->known->home))
-        return err_set(err, ERR_UNAVAILABLE,
-                       "cannot compare %.40s with its volume on %.63s: %.90s", s->name, node,
-                       why.msg);
+        return err_set(err, ERR_UNAVAILABLE, "cannot compare %.40s with its volume on %.63s: %.90s",
+                       s->name, node, why.msg);
     if (rv == 0 && reply.conflicts.first_n > 0)
         add_danger(b, NULL, REASON_FILE_CONFLICT,
                    str_printf("%s: the deploy would replace %s, which a container has changed",

@@ -133,7 +133,8 @@ static int add_volume(struct local_mounts *b, const struct source *s, struct err
         if (str_equal(s->volume,
                       i < p->volumes_n ? p->volumes[i] : p->own_volumes[i - p->volumes_n].name))
             return err_set(err, ERR_INVALID,
-                           "the mounted path %.80s needs the volume name %.100s, which another volume has: rename the path or that volume",
+                           "the mounted path %.80s needs the volume name %.100s, which another "
+                           "volume has: rename the path or that volume",
                            s->name, s->volume);
     char *source = b->checkout && !s->in_place && *s->name != '/'
                        ? str_printf("%s:%s", b->host, s->real)

@@ -124,7 +124,8 @@ static int add_source(struct local_mounts *b, const char *name, struct err *err)
         return 0;
     char *path = compose_source_path(b->folder, name);
     if (!path)
-        return err_set(err, ERR_INVALID, "cannot expand %.150s: the HOME variable is not set", name);
+        return err_set(err, ERR_INVALID, "cannot expand %.150s: the HOME variable is not set",
+                       name);
     struct source *s = &ARRAY_ADD(b->sources, b->n);
     bool ours = *name != '/';
     *s = (struct source){.name = str_copy(name),

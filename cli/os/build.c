@@ -123,7 +123,8 @@ static int find_binaries(const struct build_options *o, const char *root, char *
         if (rank(&binaries.offers[i]) > (best ? rank(best) : 0))
             best = &binaries.offers[i];
     if (!best)
-        return err_set(err, ERR_UNSUPPORTED, "found no Wherry binaries for amd64: specify them with --binaries");
+        return err_set(err, ERR_UNSUPPORTED,
+                       "found no Wherry binaries for amd64: specify them with --binaries");
     *ret_path = str_printf("%s/programs/%s", root, best->file);
     return 0;
 }

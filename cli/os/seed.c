@@ -156,7 +156,8 @@ static int create_token(struct cli *cli, const struct seed_options *o, const str
         cli_call(cli, "token.create", &request, ret, err) < 0)
         return err->code;
     if (!ret->once)
-        cli_warn("the join token can be used more than once, because single-use tokens require 0.10.0 on all nodes: after the node has joined, run "
+        cli_warn("the join token can be used more than once, because single-use tokens require "
+                 "0.10.0 on all nodes: after the node has joined, run "
                  "'wherry token rm %" PRId64 "'",
                  ret->id);
     return 0;
@@ -208,8 +209,9 @@ static int check_disk(const char *disk, const char *output, struct err *err)
             "no such disk image: %.100s; 'wherry machine os build -o os/' creates os/disk.img",
             disk);
     if (stat(output, &to) == 0 && from.st_dev == to.st_dev && from.st_ino == to.st_ino)
-        return err_set(err, ERR_INVALID,
-                       "the output must not be the disk image itself, so that the image stays reusable");
+        return err_set(
+            err, ERR_INVALID,
+            "the output must not be the disk image itself, so that the image stays reusable");
     return 0;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * seed_file - read and write wherry.conf (the "seed"), which has the settings of a machine that boots Wherry's OS image.
+ * seed_file - read and write wherry.conf (the "seed"), which has the settings of a machine that
+ * boots Wherry's OS image.
  *
  * The file has lines of KEY=VALUE, and people edit it with any editor: UTF-16, a byte order mark,
  * CR LF, blanks, quotes around a value and the case of a key make no difference. A '#' after a
@@ -44,13 +45,17 @@ struct seed_file {
 void seed_file_release(struct seed_file *seed);
 #define cleanup_seed_file __attribute__((cleanup(seed_file_release)))
 
-/* Set @key to @value, or append @value if the key takes a list. A NULL or empty @value does nothing. An invalid value gives ERR_INVALID, with a message that says what is expected and never quotes a secret. */
+/* Set @key to @value, or append @value if the key takes a list. A NULL or empty @value does
+ * nothing. An invalid value gives ERR_INVALID, with a message that says what is expected and never
+ * quotes a secret. */
 int seed_file_set(struct seed_file *seed, enum seed_key key, const char *value, struct err *err);
 
-/* Fail with ERR_INVALID if the settings do not fit together, such as an ADDRESS without a GATEWAY. */
+/* Fail with ERR_INVALID if the settings do not fit together, such as an ADDRESS without a GATEWAY.
+ */
 int seed_file_check(const struct seed_file *seed, struct err *err);
 
-/* Parse and check the @len bytes at @text, and fill the zeroed @seed. The caller releases @seed, even after a failure. Error messages begin with the file name @name and the line number. */
+/* Parse and check the @len bytes at @text, and fill the zeroed @seed. The caller releases @seed,
+ * even after a failure. Error messages begin with the file name @name and the line number. */
 int seed_file_parse(const char *name, const char *text, size_t len, struct seed_file *seed,
                     struct err *err);
 

@@ -36,18 +36,20 @@ static int check_address(const char *text, struct err *err)
     const struct network_prefix network = netprefix_around(&own.address, own.length);
     const struct in6_addr last = netprefix_last(&network);
     if (netip_equal(&own.address, &network.address) || netip_equal(&own.address, &last))
-        return err_set(err, ERR_INVALID,
-                       "%s is a network or broadcast address: set --address to the machine's own address",
-                       text);
+        return err_set(
+            err, ERR_INVALID,
+            "%s is a network or broadcast address: set --address to the machine's own address",
+            text);
     return 0;
 }
 
 static int check_gateway(const struct seed_file *seed, const char *text, struct err *err)
 {
     if (seed_network_has(seed, text))
-        return err_set(err, ERR_INVALID,
-                       "the gateway %s is the machine's own address: set --gateway to the router's address",
-                       text);
+        return err_set(
+            err, ERR_INVALID,
+            "the gateway %s is the machine's own address: set --gateway to the router's address",
+            text);
     /* Router advertisements can supply an IPv6 address, but DHCP is off. */
     if (!strchr(text, ':') && !has_ipv4(seed))
         return err_set(err, ERR_INVALID, "the gateway %s requires an IPv4 --address", text);
@@ -63,10 +65,10 @@ static int check_join(const char *text, struct err *err)
         return err_set(err, ERR_INVALID, "--join %.60s is not a valid IP address", text);
     if (str_equal(host, "localhost") ||
         (is_ip && (str_starts(host, "127.") || IN6_IS_ADDR_LOOPBACK(&ip))))
-        return err_set(
-            err, ERR_INVALID,
-            "cannot join %.60s, which would be the new machine itself: set --join to the network address of an existing node",
-            text);
+        return err_set(err, ERR_INVALID,
+                       "cannot join %.60s, which would be the new machine itself: set --join to "
+                       "the network address of an existing node",
+                       text);
     return 0;
 }
 

@@ -133,7 +133,8 @@ static int open_image(struct local_image *saved, const char *folder, struct err 
         rv = err_set(err, ERR_INVALID, "not a Docker or OCI image archive");
     else if (json_array_size(images) > 1 || json_object_get(manifest, "manifests"))
         rv = err_set(err, ERR_UNSUPPORTED,
-                     "cannot push an archive that contains multiple images or platforms; use 'wherry image load', "
+                     "cannot push an archive that contains multiple images or platforms; use "
+                     "'wherry image load', "
                      "or 'skopeo copy --all' to a node's HTTP port");
     else
         rv = open_parts(saved, folder, json_object_get(manifest, docker ? "Config" : "config"),

@@ -95,7 +95,8 @@ static void warn_of_no_data(struct cli *cli, const char *path, const char *home)
             elsewhere = info->nodes[k].node;
         }
         if (elsewhere && !here && fileset_below(info->path, clean))
-            cli_warn("node %s seems to have no data in %s; if you have not done so, copy the data from node %s before you start the services",
+            cli_warn("node %s seems to have no data in %s; if you have not done so, copy the data "
+                     "from node %s before you start the services",
                      home, info->path, elsewhere);
     }
 }

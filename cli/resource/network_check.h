@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * network_check - the command 'wherry network check', which measures the latency, loss, throughput and MTU between nodes.
+ * network_check - the command 'wherry network check', which measures the latency, loss, throughput
+ * and MTU between nodes.
  */
 #ifndef WHERRY_CLI_RESOURCE_NETWORK_CHECK_H
 #define WHERRY_CLI_RESOURCE_NETWORK_CHECK_H

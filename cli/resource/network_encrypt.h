@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * network_encrypt - the command 'wherry network encrypt', which shows or sets which nodes encrypt container traffic with WireGuard.
+ * network_encrypt - the command 'wherry network encrypt', which shows or sets which nodes encrypt
+ * container traffic with WireGuard.
  */
 #ifndef WHERRY_CLI_RESOURCE_NETWORK_ENCRYPT_H
 #define WHERRY_CLI_RESOURCE_NETWORK_ENCRYPT_H

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * secret_key - the command 'wherry secret key', which prints the cluster's public age key for encrypting files with sops.
+ * secret_key - the command 'wherry secret key', which prints the cluster's public age key for
+ * encrypting files with sops.
  */
 #ifndef WHERRY_CLI_RESOURCE_SECRET_KEY_H
 #define WHERRY_CLI_RESOURCE_SECRET_KEY_H

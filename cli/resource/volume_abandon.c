@@ -64,14 +64,17 @@ static int abandon_restore(const struct abandoning *a, const struct restore_info
     cleanup_of(restore_cancel_reply) struct restore_cancel_reply reply = {0};
     const struct restore_cancel_request request = {.name = r->name, .start_empty = true};
     if (!r->no_other_data)
-        return err_set(err, ERR_CONFLICT,
-                       "cannot abandon data that is being restored, moved or converted: wait, or run 'wherry "
-                       "volume cancel %.130s'",
-                       r->name);
+        return err_set(
+            err, ERR_CONFLICT,
+            "cannot abandon data that is being restored, moved or converted: wait, or run 'wherry "
+            "volume cancel %.130s'",
+            r->name);
     if (r->failures == 0 && !a->options->force)
-        return err_set(err, ERR_CONFLICT,
-                       "cannot abandon %.100s while it is being restored from a backup (see 'wherry status'); to cancel the restore and start without the data, add --force",
-                       r->name);
+        return err_set(
+            err, ERR_CONFLICT,
+            "cannot abandon %.100s while it is being restored from a backup (see 'wherry status'); "
+            "to cancel the restore and start without the data, add --force",
+            r->name);
     if (cli_call(a->cli, "offsite.cancel", &request, &reply, err) < 0)
         return err->code;
     printf("Canceled the restore of %s. Tasks now start without its data.\n"
@@ -163,7 +166,8 @@ static int abandon_service(const struct abandoning *a, const char *name, struct 
     rv = volume_slots_act(a->cli, "dismiss", name, err);
     if (rv == ERR_NOTFOUND)
         return err_set(err, ERR_CONFLICT,
-                       "nothing to abandon: %.60s is not known to have lost anonymous volumes; name the volume or path "
+                       "nothing to abandon: %.60s is not known to have lost anonymous volumes; "
+                       "name the volume or path "
                        "that 'wherry status' reports, or use 'wherry volume renew' to get new ones",
                        name);
     if (rv == 0)
@@ -198,12 +202,14 @@ static int check_copies(const struct volume_info *volume, struct err *err)
     if (str_equal(copies->state, COPIES_UNDECIDED) ||
         (has_second && !has_primary && !str_equal(copies->state, COPIES_CURRENT)))
         return err_set(err, ERR_CONFLICT,
-                       "cannot abandon a volume that still has a copy, which may be stale: run 'wherry volume promote "
+                       "cannot abandon a volume that still has a copy, which may be stale: run "
+                       "'wherry volume promote "
                        "%.90s %.60s'",
                        volume->name, has_second ? copies->second_node : "NODE");
     if (has_second && !has_primary)
         return err_set(err, ERR_CONFLICT,
-                       "cannot abandon a volume whose second copy is current: if it does not fail over, run 'wherry "
+                       "cannot abandon a volume whose second copy is current: if it does not fail "
+                       "over, run 'wherry "
                        "volume move %.80s %.60s'",
                        volume->name, copies->second_node);
     return 0;
@@ -310,7 +316,8 @@ static int abandon_file(const struct abandoning *a, const char *name, struct err
         is_lost = misses_changes(a, file, file->services[i]);
     if (!is_lost)
         return err_set(err, ERR_CONFLICT,
-                       "the changes to %.100s on %.60s were kept, because no task is waiting for them; to abandon them anyway, add --force",
+                       "the changes to %.100s on %.60s were kept, because no task is waiting for "
+                       "them; to abandon them anyway, add --force",
                        name, file->homes[0]);
     if (forget_home(a, name, err) < 0)
         return err->code;

@@ -52,11 +52,13 @@ int volume_move_legacy(struct cli *cli, char *name, char *to, bool force, int64_
         return rv;
     if (*str_or_empty(volume.slot))
         return err_set(err, ERR_INVALID,
-                       "this volume moves with its task: run 'wherry service move %s %s'",
+                       "cannot move this volume by itself, because it moves with its task: run "
+                       "'wherry service move %s %s'",
                        volume.slot, to);
     if (str_equal(volume.node, to))
         return err_set(err, ERR_INVALID, "volume %s is already on %s", name, to);
-    cli_warn("until all nodes are upgraded, this command copies the volume itself; if it is interrupted, "
+    cli_warn("until all nodes are upgraded, this command copies the volume itself; if it is "
+             "interrupted, "
              "run 'wherry start' for the volume's services");
     for (size_t i = 0; rv == 0 && i < volume.services_n; i++)
         rv = note_running(cli, volume.services[i], &stopped, err);

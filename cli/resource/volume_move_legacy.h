@@ -10,9 +10,10 @@
 
 #include "cli/common/cli.h"
 
-/* Move the volume @name to the node @to. With @force, the files of a volume of the same name on @to are replaced. @timeout_ms limits each wait for the services to stop or start. On success *@ret_from is the name
- * of the old node, which the caller frees. Fails with ERR_INVALID if the volume is on @to already,
- * or belongs to one replica. */
+/* Move the volume @name to the node @to. With @force, the files of a volume of the same name on @to
+ * are replaced. @timeout_ms limits each wait for the services to stop or start. On success
+ * *@ret_from is the name of the old node, which the caller frees. Fails with ERR_INVALID if the
+ * volume is on @to already, or belongs to one replica. */
 int volume_move_legacy(struct cli *cli, char *name, char *to, bool force, int64_t timeout_ms,
                        char **ret_from, struct err *err);
 

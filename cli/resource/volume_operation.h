@@ -8,7 +8,10 @@
 #include "cli/common/cli.h"
 #include "cluster/api/api_offsite_restore.h"
 
-/* Ask the cluster to restore a volume, wait for the restore to end, store 0 or an error code in *@ret_code, and return true. Returns false if the caller must send the restore directly to the volume's node instead. That happens if the cluster does not use the volume on that node, has no leader or runs an older release, or if the machine is in no cluster. */
+/* Ask the cluster to restore a volume, wait for the restore to end, store 0 or an error code in
+ * *@ret_code, and return true. Returns false if the caller must send the restore directly to the
+ * volume's node instead. That happens if the cluster does not use the volume on that node, has no
+ * leader or runs an older release, or if the machine is in no cluster. */
 bool volume_replace_by_cluster(struct cli *cli, const struct volume_replace_request *request,
                                int *ret_code, struct err *err);
 

@@ -68,8 +68,8 @@ int volume_switch(struct cli *cli, const struct volume_info *volume, char *node,
             return 0;
         }
         if (!arrived && !now.copies.moving && *str_or_empty(now.copies.error))
-            return err_set(err, ERR_BUSY, "cannot move volume %.60s off %.40s: %.140s", volume->name,
-                           volume->node, now.copies.error);
+            return err_set(err, ERR_BUSY, "cannot move volume %.60s off %.40s: %.140s",
+                           volume->name, volume->node, now.copies.error);
         now.copies.behind_ms = 0; /* a growing age is no progress */
         volume_put_copies(&now.copies, &state);
         if (str_equal(state.data, shown.data))
@@ -125,10 +125,10 @@ static int run_promote(struct cli *cli, const void *options, int words_n, char *
         return err->code;
     cleanup_free char *data = describe_data(reply.written_ms);
     if (!reply.done)
-        return err_set(
-            err, ERR_CONFLICT,
-            "not promoted: on %.40s, volume %.60s has only %s; add --accept-loss to give up any later writes",
-            words[1], words[0], data);
+        return err_set(err, ERR_CONFLICT,
+                       "not promoted: on %.40s, volume %.60s has only %s; add --accept-loss to "
+                       "give up any later writes",
+                       words[1], words[0], data);
     printf("Volume %s is now on %s, with %s.\n"
            "If another node returns with a copy, that is kept there as %s.old-NUMBER.\n",
            words[0], words[1], data, words[0]);

@@ -11,9 +11,10 @@ static int restore_archive(struct cli *cli, const struct restore_options *o, cha
 {
     if (o->at || o->target || o->from || o->path || o->files_only || o->dry_run || o->detach ||
         o->timeout_ms || cli->json)
-        return err_set(err, ERR_INVALID,
-                       "when restoring from an archive, only --node and --force can be used; omit the file to "
-                       "restore an off-site backup");
+        return err_set(
+            err, ERR_INVALID,
+            "when restoring from an archive, only --node and --force can be used; omit the file to "
+            "restore an off-site backup");
     return volume_restore_archive(cli, o->node, o->force, words, err);
 }
 
@@ -33,7 +34,8 @@ static int run_volume(struct cli *cli, const void *options, int words_n, char **
         return restore_archive(cli, o, words, err);
     if (!o->at)
         return err_set(err, ERR_INVALID,
-                       "no backup was selected: choose an off-site backup with --at TIME or --at latest; for an archive, "
+                       "no backup was selected: choose an off-site backup with --at TIME or --at "
+                       "latest; for an archive, "
                        "use 'wherry volume import'");
     if (o->path && o->path[strspn(o->path, "./")] == '\0')
         return err_set(err, ERR_INVALID, "--path must name a file or directory in the volume");

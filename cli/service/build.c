@@ -20,10 +20,11 @@ static int run_build(struct cli *cli, const void *options, int words_n, char **w
     cleanup_of(compose_project) struct compose_project project = {0};
     cleanup_of(plan_reply) struct plan_reply report = {0};
     if (words_n > 0 && (*words[0] == '.' || strchr(words[0], '/')))
-        return err_set(err, ERR_INVALID,
-                       "this command builds Compose services, not a directory: add 'build: %.60s' to "
-                       "a service, then run 'wherry image build'",
-                       words[0]);
+        return err_set(
+            err, ERR_INVALID,
+            "this command builds Compose services, not a directory: add 'build: %.60s' to "
+            "a service, then run 'wherry image build'",
+            words[0]);
     builds.build = true;
     builds.services = words;
     builds.services_n = (size_t)words_n;

@@ -95,7 +95,8 @@ static int keep_command(struct cli *cli, const char *stack, struct compose_servi
         restore_rest(&s->spec.entrypoint, &s->spec.entrypoint_n, s->entrypoint_rest,
                      s->entrypoint_rest_n, deployed.spec.entrypoint, deployed.spec.entrypoint_n);
     if (kept)
-        cli_warn("%s keeps the shell operator in its command and the words after it, because it is already deployed that way; quote the operator to keep it, or remove it",
+        cli_warn("%s keeps the shell operator in its command and the words after it, because it is "
+                 "already deployed that way; quote the operator to keep it, or remove it",
                  request.name);
     return 0;
 }

@@ -99,7 +99,8 @@ static int write_project(struct cli *cli, const struct options *o,
     struct stat st;
     if (text->len == 0)
         return err_set(err, ERR_INVALID,
-                       "nothing to convert: the input is already a Compose file; expected Kubernetes manifests");
+                       "nothing to convert: the input is already a Compose file; expected "
+                       "Kubernetes manifests");
     if (to_file && stat(output, &st) == 0 && !S_ISREG(st.st_mode))
         return err_set(err, ERR_INVALID, "%.150s is not a regular file", output);
     if (to_file && !o->force && file_exists(output))

@@ -19,8 +19,8 @@ struct err;
 
 /* Who runs the deploy, which decides what happens after a dangerous finding. */
 enum deployer {
-    DEPLOYER_SCRIPT, /* gets warnings, and the deploy goes on */
-    DEPLOYER_PERSON, /* is asked to confirm */
+    DEPLOYER_SCRIPT,    /* gets warnings, and the deploy goes on */
+    DEPLOYER_PERSON,    /* is asked to confirm */
     DEPLOYER_STRICT,    /* a script with --strict, or a deploy from git: it is refused */
     DEPLOYER_CONFIRMED, /* a deploy from git whose commit a user has accepted */
 };
@@ -32,13 +32,15 @@ enum deployer {
 /* Return the kind of deployer, from --strict, --yes and whether a terminal is available. */
 enum deployer deployer_of(bool strict, bool yes);
 
-/* Fill in request->files with what the Compose reader recorded in @project, and set request->on_danger according
- * to @who. The request borrows from @project. */
+/* Fill in request->files with what the Compose reader recorded in @project, and set
+ * request->on_danger according to @who. The request borrows from @project. */
 void deploy_findings_prepare(struct compose_project *project, enum deployer who,
                              struct deploy_request *request);
 
-/* Show the dangerous findings of @plan, and ask a person whether to @what ("deploy") anyway. The first @shown findings of @plan came from the client, and are not printed again. Returns 1 if a person accepted the findings, and 0 if the command may go on without asking. Otherwise it fails with
- * ERR_CANCELED or ERR_DANGEROUS. */
+/* Show the dangerous findings of @plan, and ask a person whether to @what ("deploy") anyway. The
+ * first @shown findings of @plan came from the client, and are not printed again. Returns 1 if a
+ * person accepted the findings, and 0 if the command may go on without asking. Otherwise it fails
+ * with ERR_CANCELED or ERR_DANGEROUS. */
 int deploy_findings_judge(const struct plan_reply *plan, size_t shown, enum deployer who,
                           const char *what, struct err *err);
 
@@ -48,7 +50,8 @@ bool deploy_findings_has(const struct plan_reply *plan, const char *text);
 /* True if the warning @text repeats an item of @plan whose action is "data". */
 bool deploy_findings_is_item(const struct plan_reply *plan, const char *text);
 
-/* Add an item to @plan for each of its dangerous findings, unless a "data" item already has the same text. */
+/* Add an item to @plan for each of its dangerous findings, unless a "data" item already has the
+ * same text. */
 void deploy_findings_add_items(struct plan_reply *plan);
 
 #endif

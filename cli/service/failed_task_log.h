@@ -10,8 +10,8 @@
 struct cli;
 
 /* Print the last few lines of task @task_id of @service to stderr, even if that task is gone. If
- * @task_id is 0, choose a task of @revision, preferring a failed or unhealthy task, and then a task that has restarted. Prints nothing if the log is
- * empty or cannot be read. */
+ * @task_id is 0, choose a task of @revision, preferring a failed or unhealthy task, and then a task
+ * that has restarted. Prints nothing if the log is empty or cannot be read. */
 void log_tail_print(struct cli *cli, const char *service, int64_t revision, int64_t task_id);
 
 #endif

@@ -46,10 +46,11 @@ int replace_secrets_check(const struct arg_texts *replaced, const struct compose
                      project->contents[i].data.len > 0 &&
                      is_called(&project->contents[i], project->name, replaced->items[k]);
         if (!found)
-            return err_set(err, ERR_INVALID,
-                           "cannot replace secret '%.100s': the file has no such secret with a value; "
-                           "see 'wherry secret ls'",
-                           replaced->items[k]);
+            return err_set(
+                err, ERR_INVALID,
+                "cannot replace secret '%.100s': the file has no such secret with a value; "
+                "see 'wherry secret ls'",
+                replaced->items[k]);
     }
     return 0;
 }

@@ -64,8 +64,10 @@ static int check_builds(const struct compose_project *edited, const struct compo
             known = record_equal(&compose_build_type, &build, &old);
         }
         if (!known)
-            return err_set(err, ERR_UNSUPPORTED, "cannot build the image of %.63s here, and its build settings are new or changed",
-                           edited->services[edited->builds[i].service].name);
+            return err_set(
+                err, ERR_UNSUPPORTED,
+                "cannot build the image of %.63s here, and its build settings are new or changed",
+                edited->services[edited->builds[i].service].name);
     }
     return 0;
 }
@@ -91,7 +93,8 @@ static int keep_image(const struct versions *v, const struct compose_project *ed
     if (!built && build && !(build->named && str_equal(v->deployed->image, spec->image)))
         return err_set(
             err, ERR_UNSUPPORTED,
-            "cannot build the image of %.63s here, and no deployed service runs that image", v->name);
+            "cannot build the image of %.63s here, and no deployed service runs that image",
+            v->name);
     if (!built)
         return 0;
     free(spec->image_digest);
@@ -158,8 +161,10 @@ static int keep_mount(const struct versions *v, size_t index, const char *direct
                          !str_equal(deployed->source, m->source);
         if (m->kind == MOUNT_BIND && !was_local && !fileset_below(path, directory))
             return 0;
-        return err_set(err, ERR_UNSUPPORTED, "cannot upload files for %.63s here, and its mount of %.80s is new or changed", v->name,
-                       m->source);
+        return err_set(
+            err, ERR_UNSUPPORTED,
+            "cannot upload files for %.63s here, and its mount of %.80s is new or changed", v->name,
+            m->source);
     }
     const bool relative = m->kind == MOUNT_FILES;
     record_release(&mount_spec_type, m);

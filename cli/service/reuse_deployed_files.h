@@ -3,7 +3,10 @@
  * reuse_deployed_files - give an edited project the images and mounted files that its stack already
  * has.
  *
- * An update from the web UI has the Compose files, but not the directory around them. So this module is used instead of project_build() and local_mounts_prepare(). A build or mount that the edit does not change stays as it is deployed. An edit that would need the directory is refused. Pure.
+ * An update from the web UI has the Compose files, but not the directory around them. So this
+ * module is used instead of project_build() and local_mounts_prepare(). A build or mount that the
+ * edit does not change stays as it is deployed. An edit that would need the directory is refused.
+ * Pure.
  */
 #ifndef WHERRY_CLI_SERVICE_REUSE_DEPLOYED_FILES_H
 #define WHERRY_CLI_SERVICE_REUSE_DEPLOYED_FILES_H
@@ -11,7 +14,9 @@
 #include "cli/compose/compose.h"
 #include "cluster/api/api.h"
 
-/* Make @edited ready to deploy, by giving it the images and mounts of the stack's @deployed services. @before is the project without the edit. Returns ERR_UNSUPPORTED if a build or mount needs the project's directory; the message says which. */
+/* Make @edited ready to deploy, by giving it the images and mounts of the stack's @deployed
+ * services. @before is the project without the edit. Returns ERR_UNSUPPORTED if a build or mount
+ * needs the project's directory; the message says which. */
 int keep_deployed(struct compose_project *edited, const struct compose_project *before,
                   const struct service_list_reply *deployed, struct err *err);
 

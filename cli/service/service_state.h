@@ -18,7 +18,8 @@ int64_t service_state_healthy_count(const struct service_info *service);
 /* True when a job, or a service that is not restarted, has completed all its work. */
 bool service_state_is_complete(const struct service_info *service);
 
-/* Return the state as a short text, such as "running", "failing" or "complete". The caller must not free it. */
+/* Return the state as a short text, such as "running", "failing" or "complete". The caller must not
+ * free it. */
 const char *service_state_text(const struct service_info *service);
 
 #endif

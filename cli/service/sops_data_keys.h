@@ -16,8 +16,9 @@ struct data_keys {
     size_t known_n;
 };
 
-/* Put a file's data key into @ret_key, from the cache or else from the cluster. @keys has @n pairs: an age recipient, and the data key as encrypted for that recipient. This is a sops_unwrap_cb whose @data is a
- * struct data_keys. Fails with ERR_NOTFOUND if the node is too old. */
+/* Put a file's data key into @ret_key, from the cache or else from the cluster. @keys has @n pairs:
+ * an age recipient, and the data key as encrypted for that recipient. This is a sops_unwrap_cb
+ * whose @data is a struct data_keys. Fails with ERR_NOTFOUND if the node is too old. */
 int data_keys_unwrap(void *data, const struct pair *keys, size_t n,
                      unsigned char ret_key[SOPS_KEY_BYTES], struct err *err);
 

@@ -7,10 +7,14 @@ struct cli;
 struct compose_project;
 struct err;
 
-/* Fail if the stack belongs to another project, and @project has images to build or files to upload. Those steps run before the deploy would be refused, and would change the images and files that the other project uses. */
+/* Fail if the stack belongs to another project, and @project has images to build or files to
+ * upload. Those steps run before the deploy would be refused, and would change the images and files
+ * that the other project uses. */
 int stack_claim_check(struct cli *cli, const struct compose_project *project, struct err *err);
 
-/* Print a hint on how to choose another stack name, if the token has no access to the stack and the stack is named after its directory. @code is the error with which the deploy or plan of @project has failed. */
+/* Print a hint on how to choose another stack name, if the token has no access to the stack and the
+ * stack is named after its directory. @code is the error with which the deploy or plan of @project
+ * has failed. */
 void stack_claim_explain(struct cli *cli, const struct compose_project *project, int code);
 
 #endif

@@ -172,10 +172,11 @@ int stack_rollback_choose(const struct history_reply *histories, size_t n,
         } else if (history->revisions[0].revision <= 1) {
             ret_choices[i].fit = ROLLBACK_ADDED_LATER;
         } else {
-            return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, history->name,
-                                  "cannot roll back: the last deploy that worked is no longer in the history of "
-                                  "%.100s; deploy the file that you want instead",
-                                  history->name);
+            return err_set_reason(
+                err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, history->name,
+                "cannot roll back: the last deploy that worked is no longer in the history of "
+                "%.100s; deploy the file that you want instead",
+                history->name);
         }
     }
     find_misfits(histories, n, results, ret_choices);

@@ -12,7 +12,9 @@
 struct cli;
 
 /* Stop the tasks of the @n stacks or services @words on nodes whose disks are full, and wait up to
- * @timeout_ms for them to stop. If @removing is true, @words are interpreted as arguments of "rm", and otherwise as arguments of "stop". A failure only prints a warning, because the command itself runs next and decides the exit status. */
+ * @timeout_ms for them to stop. If @removing is true, @words are interpreted as arguments of "rm",
+ * and otherwise as arguments of "stop". A failure only prints a warning, because the command itself
+ * runs next and decides the exit status. */
 void stop_on_full_disks(struct cli *cli, int n, char **words, bool removing, int64_t timeout_ms);
 
 #endif

@@ -2,14 +2,16 @@
 /*
  * web_ui_edit - apply an edit from the web UI to a project that the command line deployed.
  *
- * This code runs in `wherry pasted` (cli/compose_upload.c), a child process of the daemon that is confined to an empty root directory. The steps are:
+ * This code runs in `wherry pasted` (cli/compose_upload.c), a child process of the daemon that is
+ * confined to an empty root directory. The steps are:
  *
  *     stored_update_new()    put the stored files (stored_project.h) at their old paths
  *     stored_update_load()   check that the stored files still produce the deployed project,
  *                            apply the edit, and read the files again (call it only once)
  *     stored_update_amend()  adjust the request before `wherry plan` or `wherry deploy` sends it
  *
- * An edit is refused if some part of the project cannot be kept as the command line deployed it. The error says what to do instead.
+ * An edit is refused if some part of the project cannot be kept as the command line deployed it.
+ * The error says what to do instead.
  */
 #ifndef WHERRY_CLI_SERVICE_WEB_UI_EDIT_H
 #define WHERRY_CLI_SERVICE_WEB_UI_EDIT_H
@@ -20,19 +22,21 @@
 struct cli;
 struct stored_update;
 
-/* Write the stored files of @order to their absolute paths, and change into the directory of the main Compose file. *@ret
- * borrows @order, and the caller frees it with stored_update_free(). */
+/* Write the stored files of @order to their absolute paths, and change into the directory of the
+ * main Compose file. *@ret borrows @order, and the caller frees it with stored_update_free(). */
 int stored_update_new(const struct pasted_order *order, struct stored_update **ret,
                       struct err *err);
 
 /* Free @update, which may be NULL. */
 void stored_update_free(struct stored_update *update);
 
-/* Read the edited project into @ret, with nothing left to build or upload. Appends the new encoded struct stored_project, which the deploy saves with the stack, to @ret_stored. */
+/* Read the edited project into @ret, with nothing left to build or upload. Appends the new encoded
+ * struct stored_project, which the deploy saves with the stack, to @ret_stored. */
 int stored_update_load(struct stored_update *update, struct cli *cli, struct compose_project *ret,
                        struct buf *ret_stored, struct err *err);
 
-/* Change @request so that the stack still belongs to the project that deployed it, and so that the request fails if the stack has been deployed again since the edit began. */
+/* Change @request so that the stack still belongs to the project that deployed it, and so that the
+ * request fails if the stack has been deployed again since the edit began. */
 void stored_update_amend(const struct stored_update *update, struct deploy_request *request);
 
 /* Return the name and services of the loaded project as JSON, or "" if it has not been loaded. */

@@ -50,7 +50,8 @@ int catalog_open(const char *location, struct catalog *ret, struct err *err)
         }
     }
     return err_set(err, ERR_INVALID,
-                   "not a template catalog: it has no directory 'blueprints' (Dokploy) or 'templates/compose' (Coolify)");
+                   "not a template catalog: it has no directory 'blueprints' (Dokploy) or "
+                   "'templates/compose' (Coolify)");
 }
 
 void catalog_close(struct catalog *catalog)

@@ -2,8 +2,8 @@
 /*
  * catalog - a directory or git repository of templates, in Dokploy's or Coolify's format.
  *
- * A catalog is untrusted: no symbolic link in it is followed, and only regular files of limited size are read.
- * Blocking; one thread.
+ * A catalog is untrusted: no symbolic link in it is followed, and only regular files of limited
+ * size are read. Blocking; one thread.
  */
 #ifndef WHERRY_CLI_TEMPLATE_CATALOG_H
 #define WHERRY_CLI_TEMPLATE_CATALOG_H
@@ -47,7 +47,8 @@ int catalog_open(const char *location, struct catalog *ret, struct err *err);
 /* Close the directory of @catalog, and release the lock on its cached clone. */
 void catalog_close(struct catalog *catalog);
 
-/* List the templates whose name, description or tags contain each of the @n @words, ignoring case. Templates with the first word in their name come first. Free the list with record_free_list(). */
+/* List the templates whose name, description or tags contain each of the @n @words, ignoring case.
+ * Templates with the first word in their name come first. Free the list with record_free_list(). */
 void catalog_search(const struct catalog *catalog, char *const *words, size_t n,
                     struct catalog_entry **ret, size_t *ret_n);
 
@@ -55,7 +56,8 @@ void catalog_search(const struct catalog *catalog, char *const *words, size_t n,
 int catalog_read(const struct catalog *catalog, const char *name, struct app_template *app,
                  struct err *err);
 
-/* Append the file @path, which is relative to the format's directory, to @out as plain UTF-8. This is a helper for the callbacks of struct catalog_format.
+/* Append the file @path, which is relative to the format's directory, to @out as plain UTF-8. This
+ * is a helper for the callbacks of struct catalog_format.
  * @out->data is not NULL afterwards. */
 int catalog_read_file(const struct catalog *catalog, const char *path, struct buf *out,
                       struct err *err);

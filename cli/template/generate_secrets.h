@@ -24,7 +24,9 @@ char *generate_base64(size_t bytes);
 /* Return a UUID of version 4 (RFC 9562). */
 char *generate_uuid(void);
 
-/* Return a JSON Web Token (RFC 7519) that is signed with @key by HS256. If @claims is a JSON object, the token contains those claims. By default the token is issued now and expires in a hundred years. */
+/* Return a JSON Web Token (RFC 7519) that is signed with @key by HS256. If @claims is a JSON
+ * object, the token contains those claims. By default the token is issued now and expires in a
+ * hundred years. */
 char *generate_token(const char *key, const char *claims);
 
 #endif

@@ -10,10 +10,13 @@
 
 struct app_template;
 
-/* Find the variables that the user must set. List them in app->report, and add them to app->variables with empty values. */
+/* Find the variables that the user must set. List them in app->report, and add them to
+ * app->variables with empty values. */
 void template_find_required(struct app_template *app);
 
-/* Read the project in @directory, which holds the files of @app after template_adapt(). Add its risks and published ports to app->report, and add commands that dump its databases for backups to app->compose. Sets app->failure if the project is invalid. */
+/* Read the project in @directory, which holds the files of @app after template_adapt(). Add its
+ * risks and published ports to app->report, and add commands that dump its databases for backups to
+ * app->compose. Sets app->failure if the project is invalid. */
 void template_review(struct app_template *app, const char *directory);
 
 #endif

@@ -8,7 +8,9 @@
  *     template_write(&app, "blog", err);
  *     template_release(&app);
  *
- * Everything from a catalog is untrusted. The functions that add to a template return no error. Instead, the first error is kept in app->failure, and the steps above return it. A "site" is a host name and path whose HTTP requests go to a service. One thread.
+ * Everything from a catalog is untrusted. The functions that add to a template return no error.
+ * Instead, the first error is kept in app->failure, and the steps above return it. A "site" is a
+ * host name and path whose HTTP requests go to a service. One thread.
  */
 #ifndef WHERRY_CLI_TEMPLATE_TEMPLATE_H
 #define WHERRY_CLI_TEMPLATE_TEMPLATE_H
@@ -17,7 +19,8 @@
 #include "cli/compose/yaml/yaml.h"
 #include "store/model.h"
 
-/* The files of a template stay in this directory of the project. Next to compose.yaml, a file such as compose.override.yaml or .envrc would be loaded automatically. */
+/* The files of a template stay in this directory of the project. Next to compose.yaml, a file such
+ * as compose.override.yaml or .envrc would be loaded automatically. */
 #define TEMPLATE_FILES "files"
 
 enum {
@@ -97,7 +100,8 @@ int template_result(const struct app_template *app, struct err *err);
 /* Count @bytes against TEMPLATE_BYTES_MAX. Returns false if @app has failed, now or before. */
 bool template_spend(struct app_template *app, size_t bytes);
 
-/* Parse @text as the template's Compose file. Returns false on failure. On success, app->compose has a mapping of services, and each service is a mapping. */
+/* Parse @text as the template's Compose file. Returns false on failure. On success, app->compose
+ * has a mapping of services, and each service is a mapping. */
 bool template_set_compose(struct app_template *app, const char *text);
 
 /* Return the value of the variable @name, or NULL. It is borrowed. */
@@ -116,20 +120,24 @@ const char *template_keep_secret(struct app_template *app, char *value);
 /* Return true if @text contains a generated value. */
 bool template_has_secret(const struct app_template *app, const char *text);
 
-/* Return the host name for the next site. The string lives as long as @app. It is the next unused entry of app->domains, if there is one. Otherwise the first site gets "STACK.lan", and each later site gets @label, a dot, and the first site's host name. */
+/* Return the host name for the next site. The string lives as long as @app. It is the next unused
+ * entry of app->domains, if there is one. Otherwise the first site gets "STACK.lan", and each later
+ * site gets @label, a dot, and the first site's host name. */
 const char *template_next_host(struct app_template *app, const char *label);
 
 /* Add a site, unless a site has that host and path already. @path may be NULL. */
 void template_add_site(struct app_template *app, const char *service, const char *host,
                        const char *path, int64_t port);
 
-/* Return "files/PATH" for a relative @path of a template, which the caller frees. Returns NULL if @path contains "..", a control character or a name that git would act on. */
+/* Return "files/PATH" for a relative @path of a template, which the caller frees. Returns NULL if
+ * @path contains "..", a control character or a name that git would act on. */
 char *template_file_path(const char *path);
 
 /* Add a file with @text, or a directory if @text is NULL, at template_file_path(@path). */
 void template_add_file(struct app_template *app, const char *path, const char *text);
 
-/* Append the formatted text to *@list, which has *@n strings. Does nothing if the list already contains the text or is full. */
+/* Append the formatted text to *@list, which has *@n strings. Does nothing if the list already
+ * contains the text or is full. */
 void template_list_add(char ***list, size_t *n, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 #define TEMPLATE_REPORT(app, list, ...)                                                            \

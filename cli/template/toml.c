@@ -49,7 +49,8 @@ int toml_parse(const char *text, json_t **ret, struct err *err)
         return err_wrap(err, "python3");
     json_t *root = json_loads(printed, 0, NULL);
     if (!root)
-        return err_set(err, ERR_INVALID, "the TOML file has a NUL character, or a value that is too large");
+        return err_set(err, ERR_INVALID,
+                       "the TOML file has a NUL character, or a value that is too large");
     *ret = root;
     return 0;
 }

@@ -11,10 +11,12 @@ struct app_template;
 /* Return ERR_EXISTS unless @directory is missing or empty. */
 int template_check_directory(const char *directory, struct err *err);
 
-/* Run template_adapt() and template_review() on @app, which catalog_read() has filled in. This completes app->report, and leaves no files behind. */
+/* Run template_adapt() and template_review() on @app, which catalog_read() has filled in. This
+ * completes app->report, and leaves no files behind. */
 int template_prepare(struct app_template *app, struct err *err);
 
-/* Write the prepared @app to @directory, which must be missing or empty. After a failure, @directory is left unchanged. */
+/* Write the prepared @app to @directory, which must be missing or empty. After a failure,
+ * @directory is left unchanged. */
 int template_write(struct app_template *app, const char *directory, struct err *err);
 
 #endif

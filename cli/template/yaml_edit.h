@@ -2,7 +2,8 @@
 /*
  * yaml_edit - change a YAML tree that has no aliases, and find the variables in it. Pure.
  *
- * A @map or @node argument may be NULL or of the wrong kind. It is then treated as having no keys, items or text.
+ * A @map or @node argument may be NULL or of the wrong kind. It is then treated as having no keys,
+ * items or text.
  */
 #ifndef WHERRY_CLI_TEMPLATE_YAML_EDIT_H
 #define WHERRY_CLI_TEMPLATE_YAML_EDIT_H
@@ -24,7 +25,8 @@ struct yaml *yaml_scalar(struct yaml_document *document, const char *text);
 /* Turn @node into a scalar with a copy of @text. */
 void yaml_set_text(struct yaml *node, const char *text);
 
-/* Return the value of @key in the mapping @map. If the value is missing or not of @kind, it is first replaced with an empty node of @kind. */
+/* Return the value of @key in the mapping @map. If the value is missing or not of @kind, it is
+ * first replaced with an empty node of @kind. */
 struct yaml *yaml_ensure(struct yaml_document *document, struct yaml *map, const char *key,
                          enum yaml_kind kind);
 
@@ -45,7 +47,8 @@ struct variable_use {
     char word[256]; /* the text after the operator; "" if it is too long or has variables */
 };
 
-/* Find the next variable reference in *@text, and advance *@text past the variable's name. Returns false if there is none. */
+/* Find the next variable reference in *@text, and advance *@text past the variable's name. Returns
+ * false if there is none. */
 bool variable_use_next(const char **text, struct variable_use *ret);
 
 #endif

@@ -10,7 +10,8 @@
 
 struct buf;
 
-/* Append the @n @ports, which have the form "8080->80/tcp", to @out. Consecutive ports are merged into a range. An entry in any other form is appended unchanged. */
+/* Append the @n @ports, which have the form "8080->80/tcp", to @out. Consecutive ports are merged
+ * into a range. An entry in any other form is appended unchanged. */
 void port_ranges(char *const *ports, size_t n, struct buf *out);
 
 #endif

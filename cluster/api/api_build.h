@@ -2,8 +2,10 @@
 /*
  * api_build - the API methods that build images.
  *
- * A caller asks build.find which images exist already. For each missing image it uploads the build context as a file set (base/fs/fileset.h), calls build.start, and then build.read until the build is done. A build that
- * nobody reads for BUILD_SILENT_MS is canceled. Fields marked "between nodes" are used only when one node asks another.
+ * A caller asks build.find which images exist already. For each missing image it uploads the build
+ * context as a file set (base/fs/fileset.h), calls build.start, and then build.read until the build
+ * is done. A build that nobody reads for BUILD_SILENT_MS is canceled. Fields marked "between nodes"
+ * are used only when one node asks another.
  *
  * The methods, as request -> reply:
  *
@@ -28,7 +30,8 @@ struct build_wish {
     char *service;    /* a service that runs the image */
     char **platforms; /* the platforms that its build settings ask for */
     size_t platforms_n;
-    /* The Compose file names the image, so an image that the cluster did not build is acceptable. */
+    /* The Compose file names the image, so an image that the cluster did not build is acceptable.
+     */
     bool may_pull;
     bool no_registry; /* with @may_pull: look only on the nodes, and ask no registry */
     char *deployed;   /* between nodes: the image that the service runs */

@@ -19,8 +19,9 @@ struct cluster_restore_request {
     struct offsite_access access;
     int64_t at_ms;  /* use the newest backups up to this time; 0: no limit */
     char *snapshot; /* an ID prefix of the backup of the cluster's state; "": choose by @at_ms */
-    char *cluster;  /* a prefix of the old cluster's UUID; "": the cluster that was backed up last */
-    /* The names of all new nodes, except witnesses (nodes that only vote). Empty if the names are not known yet. */
+    char *cluster; /* a prefix of the old cluster's UUID; "": the cluster that was backed up last */
+    /* The names of all new nodes, except witnesses (nodes that only vote). Empty if the names are
+     * not known yet. */
     char **nodes;
     size_t nodes_n;
     bool alone; /* no other node will join, whatever @nodes says */
@@ -35,7 +36,7 @@ struct cluster_restore_item {
     char *method; /* how the backup was made: "snapshot", "dump", "stop" or "live" */
     int64_t bytes;
     char *phase; /* as in struct restore_info */
-    char *node; /* the node that restores the item; "": none yet */
+    char *node;  /* the node that restores the item; "": none yet */
     int64_t percent;
     bool waits;   /* the restore waits until a user starts a service or adds a node */
     char *status; /* what the restore is doing, as text for the user */
@@ -57,7 +58,8 @@ struct cluster_restore_info {
     size_t items_n;
     char **notes; /* sentences for the user */
     size_t notes_n;
-    /* The address at which other nodes join, and a join token that is valid for a day. Only offsite.cluster_restore returns these two. */
+    /* The address at which other nodes join, and a join token that is valid for a day. Only
+     * offsite.cluster_restore returns these two. */
     char *address;
     char *join_token;
     char *awaited; /* the nodes that have yet to report what data they still have: "b, c" */

@@ -27,20 +27,22 @@ enum on_danger {
     DANGER_ACCEPT, /* a person has seen the findings */
 } WORDS(on_danger);
 
-/* The condition under which a deploy from git goes ahead. If the condition is not met, the deploy fails with REASON_NOTHING_NEW. */
+/* The condition under which a deploy from git goes ahead. If the condition is not met, the deploy
+ * fails with REASON_NOTHING_NEW. */
 enum deploy_when {
     DEPLOY_ALWAYS,
     DEPLOY_UNLESS_UNDONE, /* unless the deploy's only effect would be to undo a rollback */
-    DEPLOY_IF_NEW_IMAGE, /* only if a service would get a new image */
+    DEPLOY_IF_NEW_IMAGE,  /* only if a service would get a new image */
 } WORDS(deploy_when);
 
 /* Facts about a stack's Compose files that only the client knows, because it has read them. */
 struct deploy_files {
-    /* True if every service in the files is either in the request or in @unselected. If false, the request changes single services, and the other fields are ignored. */
+    /* True if every service in the files is either in the request or in @unselected. If false, the
+     * request changes single services, and the other fields are ignored. */
     bool is_whole;
     char **unselected; /* the services that a profile or --service leaves out */
     size_t unselected_n;
-    bool is_unnamed; /* the stack is named after its directory */
+    bool is_unnamed;            /* the stack is named after its directory */
     struct stack_inputs inputs; /* the variables and env files that the Compose files used */
     char **unset; /* the variables and env files that were referenced, but empty or missing */
     size_t unset_n;

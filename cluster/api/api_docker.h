@@ -13,7 +13,8 @@
 #include "base/record/record.h"
 
 struct docker_link_request {
-    /* The path of a link to the Docker API socket. The daemon creates the link again at each start. "" means no link. */
+    /* The path of a link to the Docker API socket. The daemon creates the link again at each start.
+     * "" means no link. */
     char *path;
 } RECORD(docker_link_request);
 

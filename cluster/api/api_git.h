@@ -21,7 +21,9 @@
 
 #include "store/git/git_source.h"
 
-/* The request of git.add and git.set. git.set replaces all settings, but keeps the credentials that are not given. The source deploys with the rights of the caller. If the URL uses ssh and there is no key, a deploy key is generated. */
+/* The request of git.add and git.set. git.set replaces all settings, but keeps the credentials that
+ * are not given. The source deploys with the rights of the caller. If the URL uses ssh and there is
+ * no key, a deploy key is generated. */
 struct git_set_request {
     char *name;
     struct git_settings settings;
@@ -29,7 +31,8 @@ struct git_set_request {
     char *ssh_key FIELD(.secret = true); /* a private key without a passphrase */
     bool new_key;                        /* replace the deploy key with a generated one */
     bool adopt;                          /* take over a stack that was deployed from elsewhere */
-    /* The name of a token whose rights the source gets instead of the caller's, or GIT_AS_CLUSTER. Only admins may set this. */
+    /* The name of a token whose rights the source gets instead of the caller's, or GIT_AS_CLUSTER.
+     * Only admins may set this. */
     char *run_as;
 } RECORD(git_set_request);
 
@@ -53,7 +56,7 @@ struct git_set_reply {
 struct git_stack_info {
     char *name;
     char *branch; /* the name of the branch or tag */
-    char *host; /* the host name of a preview */
+    char *host;   /* the host name of a preview */
     enum git_state state;
     int64_t since_ms;
     char *commit;   /* the newest commit */
@@ -64,9 +67,10 @@ struct git_stack_info {
     int64_t expires_ms; /* when a preview expires */
     /* The deploy was refused because of a dangerous finding. A forced git.sync overrides that. */
     bool held;
-    char **warnings;    /* the warnings of the last deploy that was applied */
+    char **warnings; /* the warnings of the last deploy that was applied */
     size_t warnings_n;
-    /* The stack was rolled back after its last deploy. @deployed is then the commit that runs now. */
+    /* The stack was rolled back after its last deploy. @deployed is then the commit that runs now.
+     */
     bool rolled_back;
     bool awaits_image; /* the deploy failed because an image is missing, and is being retried */
     bool lacks_site;   /* the preview is deployed, but no service answers at @host */
@@ -75,7 +79,8 @@ struct git_stack_info {
 struct git_source_info {
     char *name;
     struct git_settings settings;
-    /* "paused", "stopped" (its token is gone), "error" (the poll fails), or else the state of @stack */
+    /* "paused", "stopped" (its token is gone), "error" (the poll fails), or else the state of
+     * @stack */
     char *state;
     char *error; /* the last error of the owner's token, the poll or the deploy */
     bool paused;
@@ -90,7 +95,8 @@ struct git_source_info {
     size_t previews_n;
     int64_t waiting; /* the number of branches that have no preview because of the preview limit */
     int64_t created_ms;
-    /* Updates start the new task first and roll back on failure, unless the Compose file says otherwise. */
+    /* Updates start the new task first and roll back on failure, unless the Compose file says
+     * otherwise. */
     bool safe_defaults;
 } RECORD(git_source_info);
 

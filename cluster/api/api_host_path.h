@@ -33,13 +33,16 @@ struct path_info {
     size_t services_n;
 } RECORD(path_info);
 
-/* The reply of path.list. The method fails with ERR_UNSUPPORTED until all nodes report their paths. */
+/* The reply of path.list. The method fails with ERR_UNSUPPORTED until all nodes report their paths.
+ */
 struct path_list_reply {
     struct path_info *paths;
     size_t paths_n;
 } RECORD(path_list_reply);
 
-/* path.home: make @node the only home of @path and of the paths inside it. If @node is "", the paths are left without a home. The method fails with ERR_CONFLICT while a task mounts one of the paths on another node that is up. */
+/* path.home: make @node the only home of @path and of the paths inside it. If @node is "", the
+ * paths are left without a home. The method fails with ERR_CONFLICT while a task mounts one of the
+ * paths on another node that is up. */
 struct path_home_request {
     char *path;
     char *node;

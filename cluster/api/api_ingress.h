@@ -30,8 +30,8 @@ struct route_info {
     enum route_tls certificate;
     int64_t certificate_until_ms;
     char *certificate_state; /* "until 2027-03-01", or what is missing */
-    char *problem;           /* why the called node cannot serve the route as configured; "": no problem */
-    bool dns_unchecked;      /* a certificate is to be ordered, and the host was not resolved yet */
+    char *problem; /* why the called node cannot serve the route as configured; "": no problem */
+    bool dns_unchecked; /* a certificate is to be ordered, and the host was not resolved yet */
 } RECORD(route_info);
 
 /* The routes of the stack that the request names, or of all stacks. */

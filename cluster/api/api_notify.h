@@ -21,9 +21,10 @@ struct notify_address {
     char *secret FIELD(.secret = true); /* that user's password, or else a token */
     char **to;                          /* mail addresses, a Matrix room or a Telegram chat */
     size_t to_n;
-    /* The sender of mail. If it is "", @username is used if that is a mail address, and otherwise the first recipient. */
+    /* The sender of mail. If it is "", @username is used if that is a mail address, and otherwise
+     * the first recipient. */
     char *from;
-    char *ca;   /* CA certificates in PEM, trusted in addition to the system's */
+    char *ca; /* CA certificates in PEM, trusted in addition to the system's */
 } RECORD(notify_address);
 
 struct notify_add_request {
@@ -31,7 +32,7 @@ struct notify_add_request {
     enum notifier_kind kind;
     struct notify_address address;
     struct notifier_rules rules; /* if rules.after_ms is 0, one minute is used */
-    bool replace; /* replace an existing notifier of the same name */
+    bool replace;                /* replace an existing notifier of the same name */
 } RECORD(notify_add_request);
 
 struct notifier_info {

@@ -42,7 +42,8 @@ struct offsite_number {
     int64_t value;
 } RECORD(offsite_number);
 
-/* A field that is empty or not given keeps its current value, or gets its default in a new target. */
+/* A field that is empty or not given keeps its current value, or gets its default in a new target.
+ */
 struct offsite_set_request {
     char *name;
     struct offsite_access access;
@@ -54,9 +55,9 @@ struct offsite_set_request {
     struct offsite_number weekly;
     struct offsite_number monthly;
     struct offsite_number limit_bytes; /* bytes per second for each node; 0: no limit */
-    struct offsite_number host_paths; /* 1: back up mounted host paths too; 0: do not */
-    bool replace;                     /* allow changing the target's URL or repository */
-    bool force;                       /* set the target even if some nodes cannot use it */
+    struct offsite_number host_paths;  /* 1: back up mounted host paths too; 0: do not */
+    bool replace;                      /* allow changing the target's URL or repository */
+    bool force;                        /* set the target even if some nodes cannot use it */
 } RECORD(offsite_set_request);
 
 struct offsite_set_reply {
@@ -66,7 +67,8 @@ struct offsite_set_reply {
     bool added;     /* the target is new, or has another repository now */
     bool created;   /* a new repository was created */
     char *host_key; /* fingerprint of an SFTP server that was trusted just now */
-    /* The fields from here to @excluded say what will be backed up besides the cluster's state. They are valid only if @measured is true, which requires that the repository was opened. */
+    /* The fields from here to @excluded say what will be backed up besides the cluster's state.
+     * They are valid only if @measured is true, which requires that the repository was opened. */
     bool measured;
     int64_t volumes;
     int64_t images;
@@ -121,7 +123,7 @@ struct offsite_job_info {
     char *schedule; /* the schedule that applies to this job */
     enum offsite_job_state state;
     bool running;
-    bool requested; /* a run was requested with offsite.request */
+    bool requested;    /* a run was requested with offsite.request */
     char *blocked;     /* why the job cannot run now; "": it can */
     int64_t due_ms;    /* when the next run is due; 0: now, or never */
     int64_t run_index; /* the Raft log index at which the last finished run began */
@@ -133,9 +135,10 @@ struct offsite_job_info {
     int64_t bytes;
     int64_t added_bytes;
     char *note;
-    int64_t paused_ms;   /* how long the containers that write to the item were frozen */
-    char *untested;      /* why a drill could not test the item's database; "": it could */
-    /* The kind of database, such as "postgres", if the run copied its files while it was running. */
+    int64_t paused_ms; /* how long the containers that write to the item were frozen */
+    char *untested;    /* why a drill could not test the item's database; "": it could */
+    /* The kind of database, such as "postgres", if the run copied its files while it was running.
+     */
     char *live_database;
     /* What to add to the Compose file to back up that database safely; "" if it has been added. */
     char *live_advice;
@@ -155,7 +158,8 @@ struct offsite_target_info {
     bool has_credentials;
     bool damaged;
     struct offsite_damage damage; /* lists only the backups that the caller may see */
-    /* When a repository is damaged, a replacement ("rescue") target is added automatically. In such a target, this is the name of the damaged target. Otherwise it is "". */
+    /* When a repository is damaged, a replacement ("rescue") target is added automatically. In such
+     * a target, this is the name of the damaged target. Otherwise it is "". */
     char *rescue_of;
     /* The short IDs of expired backups that an append-only target still holds. Only for admins. */
     char **expired;
@@ -184,11 +188,13 @@ struct offsite_run_request {
     char **names; /* stacks and volumes to back up; empty: everything */
     size_t names_n;
     bool read_all; /* for verify: download and check all data */
-    /* For a backup, go on without a disk that used to be mounted inside a volume. For verify, give up missing backups, so that a prune may delete their data. */
+    /* For a backup, go on without a disk that used to be mounted inside a volume. For verify, give
+     * up missing backups, so that a prune may delete their data. */
     bool accept_loss;
 } RECORD(offsite_run_request);
 
-/* The jobs that were requested. A job has finished the requested run when its offsite_job_info.run_index is greater than @index. */
+/* The jobs that were requested. A job has finished the requested run when its
+ * offsite_job_info.run_index is greater than @index. */
 struct offsite_run_reply {
     int64_t index;
     struct offsite_job_key *jobs;

@@ -44,7 +44,8 @@ struct restore_info {
     char *stack; /* the stack whose restore this is part of; "": none */
     struct chosen_backup backup;
     int64_t size_bytes;
-    /* "held" (until the nodes of a restored cluster have joined), "fetching", "swapping" (new files for old), "loading" (a database dump), "done" or "failed". */
+    /* "held" (until the nodes of a restored cluster have joined), "fetching", "swapping" (new files
+     * for old), "loading" (a database dump), "done" or "failed". */
     char *phase;
     char *status; /* the progress, as text for the user */
     int64_t percent;
@@ -58,10 +59,11 @@ struct restore_info {
     int64_t failures;
     int64_t created_ms;
     int64_t updated_ms;
-    char *origin;       /* "backup", "move", "archive", "snapshot", "old-data" or "conversion" */
-    char *from_node;    /* the node that has the source data, unless the source is a backup */
-    int64_t code;       /* the code of @error, as numbered in the protocol; 0 if @origin is "backup" */
-    /* The destination has no usable earlier data, so tasks start empty if the restore is canceled. */
+    char *origin;    /* "backup", "move", "archive", "snapshot", "old-data" or "conversion" */
+    char *from_node; /* the node that has the source data, unless the source is a backup */
+    int64_t code;    /* the code of @error, as numbered in the protocol; 0 if @origin is "backup" */
+    /* The destination has no usable earlier data, so tasks start empty if the restore is canceled.
+     */
     bool no_other_data;
 } RECORD(restore_info);
 
@@ -73,8 +75,9 @@ struct volume_move_request {
     bool force; /* replace the files of a volume of the same name on node @to */
 } RECORD(volume_move_request);
 
-/* volume.replace: restore @volume from a source on @node. Set exactly one of @upload, @snapshot and @old_data (a volume that holds replaced data). If the cluster does not use that node's @volume, the reply lists no restore, and the caller should use
- * volume.unpack or snapshot.restore. */
+/* volume.replace: restore @volume from a source on @node. Set exactly one of @upload, @snapshot and
+ * @old_data (a volume that holds replaced data). If the cluster does not use that node's @volume,
+ * the reply lists no restore, and the caller should use volume.unpack or snapshot.restore. */
 struct volume_replace_request {
     char *node;
     char *volume;
@@ -90,9 +93,9 @@ struct volume_replace_request {
 struct volume_restore_request {
     struct backup_selector backup;
     char *volume;
-    char *from; /* the volume that was backed up; "": @volume itself */
-    char *path; /* the path in the volume to restore; "": everything */
-    char *node; /* the node to restore to, unless the volume is already on a node that is up */
+    char *from;      /* the volume that was backed up; "": @volume itself */
+    char *path;      /* the path in the volume to restore; "": everything */
+    char *node;      /* the node to restore to, unless the volume is already on a node that is up */
     bool files_only; /* restore a database's files instead of its dump */
     bool dry_run;
 } RECORD(volume_restore_request);
@@ -101,10 +104,10 @@ struct volume_restore_request {
 struct stack_restore_request {
     struct backup_selector backup;
     char *stack;
-    char *as;             /* the name of the restored stack; "": its original name */
+    char *as; /* the name of the restored stack; "": its original name */
     /* When restoring under the original name, also replace volumes that still exist. */
     bool replace_volumes;
-    bool with_jobs;       /* include the scheduled jobs when restoring under another name */
+    bool with_jobs;  /* include the scheduled jobs when restoring under another name */
     bool files_only; /* restore a database's files instead of its dump */
     bool dry_run;
 } RECORD(stack_restore_request);
@@ -114,13 +117,14 @@ struct restore_list_reply {
     struct restore_info *restores;
     size_t restores_n;
     struct chosen_backup backup; /* the backup of the volume, or of the cluster's state */
-    char **services;             /* the stack's services, or the services that an operation interrupts */
+    char **services; /* the stack's services, or the services that an operation interrupts */
     size_t services_n;
     char **notes; /* what was left out */
     size_t notes_n;
 } RECORD(restore_list_reply);
 
-/* offsite.cancel: cancel the operation on the volume @name, or all restores or conversions of the stack @name. */
+/* offsite.cancel: cancel the operation on the volume @name, or all restores or conversions of the
+ * stack @name. */
 struct restore_cancel_request {
     char *name;
     bool start_empty; /* cancel even if tasks then start with an empty volume */
@@ -162,7 +166,8 @@ struct backup_download_reply {
     int64_t size_bytes; /* set only for a file */
 } RECORD(backup_download_reply);
 
-/* offsite.read: read the next piece of a download. Call it on the node that answered offsite.download. Only the last piece can be read again.
+/* offsite.read: read the next piece of a download. Call it on the node that answered
+ * offsite.download. Only the last piece can be read again.
  */
 struct backup_piece_request {
     char *id;

@@ -18,7 +18,9 @@
  *     files.compare    return what the file set would change in a volume, and any conflicts
  *                      files_compare_request -> files_compare_reply
  *
- * A "file set" is a tree of files that is named by one digest and stored as blobs (base/fs/fileset.h). A "checkout" is the user's working copy from which a set is sent. A "witness" is a node that only votes, and runs no tasks.
+ * A "file set" is a tree of files that is named by one digest and stored as blobs
+ * (base/fs/fileset.h). A "checkout" is the user's working copy from which a set is sent. A
+ * "witness" is a node that only votes, and runs no tasks.
  */
 #ifndef WHERRY_CLUSTER_API_API_PROJECT_FILES_H
 #define WHERRY_CLUSTER_API_API_PROJECT_FILES_H
@@ -26,12 +28,13 @@
 #include "store/model.h"
 
 enum {
-    FILES_KEEPERS = 3,    /* this many nodes keep every set, whether they run its tasks or not */
-    FILES_NAMED_MAX = 10, /* a reply names at most this many paths, and counts the rest */
+    FILES_KEEPERS = 3,      /* this many nodes keep every set, whether they run its tasks or not */
+    FILES_NAMED_MAX = 10,   /* a reply names at most this many paths, and counts the rest */
     FILES_PARTS_MAX = 1024, /* the limit of files_compare_request.parts_n */
-    /* From this feature level (the version of the cluster's feature set) on, nodes tell checkouts apart and follow links. */
+    /* From this feature level (the version of the cluster's feature set) on, nodes tell checkouts
+     * apart and follow links. */
     FILES_CHECKOUT_LEVEL = 10,
-    FILES_CALL_MS = 60000, /* the timeout of a call about a small set */
+    FILES_CALL_MS = 60000,    /* the timeout of a call about a small set */
     FILES_BYTES_PER_MS = 500, /* timeouts assume that links and disks are at least this fast */
 };
 
@@ -63,7 +66,8 @@ struct files_service {
 /* A directory or file that a service of any stack mounts. */
 struct files_use {
     char *service; /* "stack.service" */
-    /* The node that has @path. It is "" if the service mounts a copy of @path, or a volume that was filled from @path. */
+    /* The node that has @path. It is "" if the service mounts a copy of @path, or a volume that was
+     * filled from @path. */
     char *node;
     char *host;    /* if @node is "": the machine that has @path and ran the deploy */
     char *path;    /* absolute */
@@ -109,9 +113,9 @@ struct files_blob {
 } RECORD(files_blob);
 
 struct files_request {
-    char *node;               /* the node that files.fetch asks to get the set */
-    char *digest;             /* of the file set */
-    int64_t bytes;            /* the set's size, which sets how long to wait for another node */
+    char *node;    /* the node that files.fetch asks to get the set */
+    char *digest;  /* of the file set */
+    int64_t bytes; /* the set's size, which sets how long to wait for another node */
     /* For files.offer, all blobs of the set. For files.put, the blobs in the upload. */
     struct files_blob *blobs;
     size_t blobs_n;
@@ -149,9 +153,10 @@ struct files_compare_reply {
     struct files_paths written;
     struct files_paths deleted;
     struct files_paths conflicts; /* changed both in the file set and in the volume */
-    /* Files that the new set lacks, but that are not deleted, because its checkout never sent them. */
+    /* Files that the new set lacks, but that are not deleted, because its checkout never sent them.
+     */
     struct files_paths kept;
-    char **parts;            /* the request's parts in which something changes */
+    char **parts; /* the request's parts in which something changes */
     size_t parts_n;
 } RECORD(files_compare_reply);
 

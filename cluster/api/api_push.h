@@ -29,7 +29,7 @@
 
 enum {
     PUSH_STORE_MS = 3600 * 1000, /* the time that one node gets to fetch and unpack an image */
-    PUSH_RUNS_MAX = 30000, /* the limit of push_blob_request.runs_n */
+    PUSH_RUNS_MAX = 30000,       /* the limit of push_blob_request.runs_n */
 };
 
 struct push_login_request {

@@ -21,7 +21,7 @@ struct slot_volume_info {
     char *name;
     char *task;    /* "app.db.1", or "app.agent@n2" for a global service */
     char *service; /* "app.db" */
-    char *target; /* the mount point in the container, or the name of a per-replica volume */
+    char *target;  /* the mount point in the container, or the name of a per-replica volume */
     char *node;
     bool used;   /* the slot's tasks mount it */
     bool moving; /* a task on another node has yet to copy it */
@@ -33,8 +33,9 @@ struct slot_list_reply {
 } RECORD(slot_list_reply);
 
 struct slot_act_request {
-    char *name;   /* "app.db" or "app.db.1" */
-    /* "recover" restarts tasks with their old volumes, "dismiss" keeps the current data and stops reporting the old data as lost, and "renew" restarts tasks with new volumes. */
+    char *name; /* "app.db" or "app.db.1" */
+    /* "recover" restarts tasks with their old volumes, "dismiss" keeps the current data and stops
+     * reporting the old data as lost, and "renew" restarts tasks with new volumes. */
     char *action;
 } RECORD(slot_act_request);
 

@@ -27,7 +27,7 @@ struct issuer_request {
 
 struct issuer_reply {
     struct acme_settings acme; /* acme.url is never empty */
-    char *site_ca;             /* the cluster's own CA certificate for sites, in PEM; "": none yet */
+    char *site_ca;    /* the cluster's own CA certificate for sites, in PEM; "": none yet */
     char **addresses; /* the floating IP addresses */
     size_t addresses_n;
     char *holder; /* the node that currently has the floating addresses; "": none */

@@ -25,7 +25,9 @@ struct volume_locate_reply {
     size_t volumes_n;
     char **nodes; /* the nodes that are up and can have volumes */
     size_t nodes_n;
-    /* If the request names a volume that belongs to one replica (store/storage/dataset.h), this is that replica's current volume. It is kept out of @volumes for safety: a client that does not find the copy that it wants to delete may delete an entry of @volumes instead. */
+    /* If the request names a volume that belongs to one replica (store/storage/dataset.h), this is
+     * that replica's current volume. It is kept out of @volumes for safety: a client that does not
+     * find the copy that it wants to delete may delete an entry of @volumes instead. */
     struct volume_info *slot_volumes;
     size_t slot_volumes_n;
 } RECORD(volume_locate_reply);
@@ -41,13 +43,16 @@ struct start_empty_reply {
     char *path; /* "" if the data's node has left the cluster */
 } RECORD(start_empty_reply);
 
-/* Values of plan_item.action that say whether a stack survives the loss of any one node. A plan has one of the first three, and may also have PLAN_ADVICE items. The item's detail is a whole sentence. */
+/* Values of plan_item.action that say whether a stack survives the loss of any one node. A plan has
+ * one of the first three, and may also have PLAN_ADVICE items. The item's detail is a whole
+ * sentence. */
 #define PLAN_SURVIVES  "survives"
 #define PLAN_AT_RISK   "at-risk"
 #define PLAN_UNCHECKED "unchecked"
 #define PLAN_ADVICE    "advice"
 
-/* More values of plan_item.action. A PLAN_BACKUP item says how a volume or path is backed up off-site. A PLAN_BACKUP_RISK item warns, in a whole sentence, that a backup may not restore. */
+/* More values of plan_item.action. A PLAN_BACKUP item says how a volume or path is backed up
+ * off-site. A PLAN_BACKUP_RISK item warns, in a whole sentence, that a backup may not restore. */
 #define PLAN_BACKUP      "backup"
 #define PLAN_BACKUP_RISK "backup-risk"
 

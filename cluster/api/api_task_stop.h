@@ -9,8 +9,9 @@
  *     task.stop  change_task_stop -> empty
  *
  * The node submits the request unchanged to the cluster's state. @task_id names the task, which
- * stays stopped until a request with @start. @grace_ms is the time that the task gets to exit (0: its service's grace period; -1: no time). The call fails with ERR_CONFLICT if the task has ended or is about to,
- * and with ERR_INVALID if it belongs to a job or is a standalone container.
+ * stays stopped until a request with @start. @grace_ms is the time that the task gets to exit (0:
+ * its service's grace period; -1: no time). The call fails with ERR_CONFLICT if the task has ended
+ * or is about to, and with ERR_INVALID if it belongs to a job or is a standalone container.
  */
 #ifndef WHERRY_CLUSTER_API_API_TASK_STOP_H
 #define WHERRY_CLUSTER_API_API_TASK_STOP_H

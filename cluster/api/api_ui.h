@@ -38,7 +38,7 @@ struct rights_reply {
 /* --- graphs ----------------------------------------------------------------------------------- */
 
 struct usage_request {
-    char *node;       /* "": the called node */
+    char *node; /* "": the called node */
     /* A stack or service, whose tasks on @node are added up. "" selects the whole machine. */
     char *name;
     bool day;         /* the last day instead of the last hour */
@@ -78,10 +78,12 @@ struct pasted_file {
     struct bytes data;
 } RECORD(pasted_file);
 
-/* The files that a stack was last deployed from. If it was deployed from the command line, @revision is set and @files are the additional Compose files. All other inputs are then listed only by name, in @kept_files and @kept_variables (stored_project.h). */
+/* The files that a stack was last deployed from. If it was deployed from the command line,
+ * @revision is set and @files are the additional Compose files. All other inputs are then listed
+ * only by name, in @kept_files and @kept_variables (stored_project.h). */
 struct pasted_source {
     char *project; /* where the stack was deployed from, as "host:/folder" */
-    char *text; /* the content of the main Compose file */
+    char *text;    /* the content of the main Compose file */
     struct pasted_file *files;
     size_t files_n;
     char **missing; /* the names of files that were sent with the deploy, but not stored */
@@ -111,7 +113,9 @@ struct pasted_request {
     bool yes;
     bool keep_data;
     bool store_files; /* keep @files with the stack too, unencrypted; else only their names */
-    /* If this is not 0, update a stack that the command line deployed, provided that the stack still has this revision. @text and @files then replace the stored files of the same names, and the other stored files are kept. */
+    /* If this is not 0, update a stack that the command line deployed, provided that the stack
+     * still has this revision. @text and @files then replace the stored files of the same names,
+     * and the other stored files are kept. */
     int64_t revision;
     char *variables FIELD(.secret = true); /* with @revision: new values, as in a .env file */
 } RECORD(pasted_request);
@@ -136,14 +140,14 @@ struct pasted_order {
     char *token FIELD(.secret = true);
     struct pasted_request request;
     struct bytes stored FIELD(.secret = true); /* with request.revision: a struct stored_project */
-    char *project;                             /* with request.revision: the project that owns the stack */
+    char *project; /* with request.revision: the project that owns the stack */
 } RECORD(pasted_order);
 
 /* The file descriptors of that child process. */
 enum {
     PASTED_ORDER_FD = 3, /* the child reads its struct pasted_order here */
-    PASTED_PROJECT_FD, /* the child writes pasted_progress.project here */
-    PASTED_PLAN_FD, /* the child writes pasted_progress.plan here */
+    PASTED_PROJECT_FD,   /* the child writes pasted_progress.project here */
+    PASTED_PLAN_FD,      /* the child writes pasted_progress.plan here */
 };
 
 #endif

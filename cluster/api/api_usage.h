@@ -2,7 +2,8 @@
 /*
  * api_usage - the reply of stack.usage: what each stack uses on all nodes together.
  *
- * The request is a name_request with a stack's name, or "" for all stacks. The called node calls the same method on the other nodes, and each of them returns only its own usage.
+ * The request is a name_request with a stack's name, or "" for all stacks. The called node calls
+ * the same method on the other nodes, and each of them returns only its own usage.
  */
 #ifndef WHERRY_CLUSTER_API_API_USAGE_H
 #define WHERRY_CLUSTER_API_API_USAGE_H

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * git_job - the request that the daemon writes to the standard input of its child `wherry git-job`,
- * and the reply on the child's standard output. Both are the same binary, so these records can change freely.
+ * and the reply on the child's standard output. Both are the same binary, so these records can
+ * change freely.
  *
- * A "source" is a repository that the cluster polls and deploys. A "preview" is a stack that is deployed from another branch of a source.
+ * A "source" is a repository that the cluster polls and deploys. A "preview" is a stack that is
+ * deployed from another branch of a source.
  */
 #ifndef WHERRY_CLUSTER_API_GIT_JOB_H
 #define WHERRY_CLUSTER_API_GIT_JOB_H
@@ -32,12 +34,13 @@ struct git_order {
     struct git_settings settings;
     struct git_credentials credentials;
     struct git_stack stack;
-    char *host; /* the address of the node that the child calls */
+    char *host;                        /* the address of the node that the child calls */
     char *token FIELD(.secret = true); /* the API token for those calls */
-    char **volumes; /* the volumes that GIT_JOB_CLEAN removes */
+    char **volumes;                    /* the volumes that GIT_JOB_CLEAN removes */
     size_t volumes_n;
     bool safe_defaults; /* as in struct git_source_info */
-    /* The job may skip a deploy that changes nothing, because all nodes understand the outcomes "unchanged", "awaits_image" and "rewritten". */
+    /* The job may skip a deploy that changes nothing, because all nodes understand the outcomes
+     * "unchanged", "awaits_image" and "rewritten". */
     bool may_skip;
     /* What a poll must list for its sources: branches, tags, and the default branch. */
     bool lists_branches;

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * methods - the table of API methods, from which the client and the daemon each build their own table.
+ * methods - the table of API methods, from which the client and the daemon each build their own
+ * table.
  *
  * A row is only a list of names, and each user expands the columns that it needs. The records of
- * requests and replies are in api.h. Only the daemon expands the handler column, so this header does not depend on the daemon.
+ * requests and replies are in api.h. Only the daemon expands the handler column, so this header
+ * does not depend on the daemon.
  */
 #ifndef WHERRY_CLUSTER_API_METHODS_H
 #define WHERRY_CLUSTER_API_METHODS_H
@@ -11,16 +13,19 @@
 /* A method without VERB_VIEWER or VERB_DEPLOYER requires admin. A method without VERB_SCOPED
  * requires a token for all stacks, because its handler does not check caller_sees(). */
 enum verb_flags {
-    VERB_ANYTIME = 1,    /* works even before this machine is in a cluster */
-    VERB_LOCAL = 2,      /* may be called only on the local socket */
-    VERB_MEMBERS = 4,    /* other nodes may call it too, to forward a caller's request */
-    /* A linearizable read. The node first catches up with the leader's committed state, unless the call allows a stale answer. */
+    VERB_ANYTIME = 1, /* works even before this machine is in a cluster */
+    VERB_LOCAL = 2,   /* may be called only on the local socket */
+    VERB_MEMBERS = 4, /* other nodes may call it too, to forward a caller's request */
+    /* A linearizable read. The node first catches up with the leader's committed state, unless the
+     * call allows a stale answer. */
     VERB_READ = 8,
-    /* A change that is computed from the state. The node always catches up with the leader first. */
+    /* A change that is computed from the state. The node always catches up with the leader first.
+     */
     VERB_FRESH = 16,
-    VERB_VIEWER = 32,    /* viewers, deployers and admins may call it */
-    VERB_DEPLOYER = 64,  /* deployers and admins may call it */
-    /* Tokens that are limited to some stacks may call it. The handler shows and changes only those stacks. */
+    VERB_VIEWER = 32,   /* viewers, deployers and admins may call it */
+    VERB_DEPLOYER = 64, /* deployers and admins may call it */
+    /* Tokens that are limited to some stacks may call it. The handler shows and changes only those
+     * stacks. */
     VERB_SCOPED = 128,
     VERB_CATCH_UP = 256, /* works without a leader too, but waits briefly if this node is behind */
     VERB_SEE = VERB_VIEWER | VERB_SCOPED,
@@ -30,8 +35,8 @@ enum verb_flags {
     VERB_CONTAINER = VERB_ANYTIME | VERB_MEMBERS,
 };
 
-/* Each row is X(name, request, reply, handler, flags). tests/unit/node/security/rights_test.c states independently
- * who may call each method. */
+/* Each row is X(name, request, reply, handler, flags). tests/unit/node/security/rights_test.c
+ * states independently who may call each method. */
 #define API_METHODS(X)                                                                             \
     X("cluster.init", init_request, init_reply, api_init, VERB_ANYTIME | VERB_LOCAL)               \
     X("cluster.join", join_request, join_reply, api_join, VERB_ANYTIME | VERB_LOCAL)               \

@@ -21,10 +21,11 @@ int stored_project_decode(const void *data, size_t len, struct stored_project *r
     if (record_decode(&stored_project_type, data, len, false, &project, err) < 0)
         return err_wrap(err, "the stored files are damaged: deploy the stack again");
     if (project.too_large)
-        return err_set(err, ERR_TOOBIG,
-                       "the stack's Compose files, env files, configs and secrets are too large to store "
-                       "(limit %d KiB in total)",
-                       STORED_PROJECT_MAX >> 10);
+        return err_set(
+            err, ERR_TOOBIG,
+            "the stack's Compose files, env files, configs and secrets are too large to store "
+            "(limit %d KiB in total)",
+            STORED_PROJECT_MAX >> 10);
     bool valid = project.files_n > 0 && project.files[0].kind == STORED_NAMED;
     for (size_t i = 0; i < project.files_n; i++)
         valid &= *str_or_empty(project.files[i].path) == '/';

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stored_project - the files and variables that a deploy from the command line has read. They are stored so that the web UI can deploy the project again with an edit.
+ * stored_project - the files and variables that a deploy from the command line has read. They are
+ * stored so that the web UI can deploy the project again with an edit.
  *
- * The command line collects this record (cli/compose/compose_inputs.h) and sends it with the deploy. The node keeps the record encrypted (node/security/trust/project_encryption.h), and gives the full content only to the confined process that applies an edit (cli/service/web_ui_edit.h). Mounted files and build contexts
- * are not stored: an edit keeps the deployed mounts and images.
+ * The command line collects this record (cli/compose/compose_inputs.h) and sends it with the
+ * deploy. The node keeps the record encrypted (node/security/trust/project_encryption.h), and gives
+ * the full content only to the confined process that applies an edit (cli/service/web_ui_edit.h).
+ * Mounted files and build contexts are not stored: an edit keeps the deployed mounts and images.
  */
 #ifndef WHERRY_CLUSTER_API_STORED_PROJECT_H
 #define WHERRY_CLUSTER_API_STORED_PROJECT_H
@@ -23,7 +26,7 @@ struct stored_file {
 } RECORD(stored_file);
 
 struct stored_project {
-    bool too_large;            /* the project exceeded STORED_PROJECT_MAX, so all other fields are empty */
+    bool too_large; /* the project exceeded STORED_PROJECT_MAX, so all other fields are empty */
     struct stored_file *files; /* the first is the main Compose file */
     size_t files_n;
     struct pair *variables FIELD(.secret = true); /* the variables that were used and set */
@@ -38,13 +41,17 @@ struct stored_project {
     char *digest; /* the digest of the parsed project */
 } RECORD(stored_project);
 
-/* Return the length of the directory part of the main Compose file's path, including the final slash. @project must have files. */
+/* Return the length of the directory part of the main Compose file's path, including the final
+ * slash. @project must have files. */
 size_t stored_project_directory_len(const struct stored_project *project);
 
-/* Return the name to show for @file: its path relative to the main Compose file's directory, or its absolute path if it is outside that directory. The string is borrowed from @file. */
+/* Return the name to show for @file: its path relative to the main Compose file's directory, or its
+ * absolute path if it is outside that directory. The string is borrowed from @file. */
 const char *stored_file_name(const struct stored_project *project, const struct stored_file *file);
 
-/* Decode the @len untrusted bytes at @data into @ret. Returns ERR_CORRUPT if they are invalid, or ERR_TOOBIG if the record has too_large set. On success @ret has a main Compose file, and all paths are absolute. */
+/* Decode the @len untrusted bytes at @data into @ret. Returns ERR_CORRUPT if they are invalid, or
+ * ERR_TOOBIG if the record has too_large set. On success @ret has a main Compose file, and all
+ * paths are absolute. */
 int stored_project_decode(const void *data, size_t len, struct stored_project *ret,
                           struct err *err);
 

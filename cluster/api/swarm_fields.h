@@ -3,8 +3,9 @@
  * swarm_fields - the one table of the fields of Docker's ServiceSpec.
  *
  * A row is X(PATH, COMPOSE, PART...), and each of the two users of the table ignores the other's
- * column. COMPOSE is the key that `wherry import` writes (cli/import/swarm_file.c). NO_KEY means that the import converts the field with code of its own, or leaves it out. PART says how the daemon's Docker API reads
- * and shows the field (node/frontend/docker/swarm/swarm_spec_part.h).
+ * column. COMPOSE is the key that `wherry import` writes (cli/import/swarm_file.c). NO_KEY means
+ * that the import converts the field with code of its own, or leaves it out. PART says how the
+ * daemon's Docker API reads and shows the field (node/frontend/docker/swarm/swarm_spec_part.h).
  */
 #ifndef WHERRY_CLUSTER_API_SWARM_FIELDS_H
 #define WHERRY_CLUSTER_API_SWARM_FIELDS_H
@@ -12,7 +13,10 @@
 #define IN_TASK      "TaskTemplate."
 #define IN_CONTAINER IN_TASK "ContainerSpec."
 
-/* The path of the ForceUpdate field. If the number that a client last sent differs from spec.restarts, the number is saved in spec.swarm under this key. This field must be the last row with .noted (the flag for fields saved in spec.swarm), because service_change.c may append its entry at the end. */
+/* The path of the ForceUpdate field. If the number that a client last sent differs from
+ * spec.restarts, the number is saved in spec.swarm under this key. This field must be the last row
+ * with .noted (the flag for fields saved in spec.swarm), because service_change.c may append its
+ * entry at the end. */
 #define SWARM_FORCE_UPDATE IN_TASK "ForceUpdate"
 
 /* clang-format off */

@@ -49,30 +49,35 @@ enum {
 struct raft_uv_transport;
 void libraft_prepare_transport(struct raft_uv_transport *transport);
 
-/* Correct the version field of @io, which raft_uv sets too low in 0.15. Call it before raft_init(). */
+/* Correct the version field of @io, which raft_uv sets too low in 0.15. Call it before raft_init().
+ */
 void libraft_prepare_disk(struct raft_io *io);
 
 /* Replace the library's limits with ours. Call it after raft_init(). */
 void libraft_configure(struct raft *raft);
 
 /* Run the callbacks of finished requests. 0.15 does that itself. 0.22 leaves it to its disk
- * backend, once per loop iteration, and by then the result of applying the entry is no longer valid. */
+ * backend, once per loop iteration, and by then the result of applying the entry is no longer
+ * valid. */
 void libraft_complete(struct raft *raft);
 
 /* Correct libraft's record of membership changes from @mirror, after libraft has run. 0.22 records
  * a change under the index of the first entry in its batch, and then never sees it as committed. */
 void libraft_settle_changes(struct raft *raft, const struct log_mirror *mirror);
 
-/* Tell libraft that the current configuration comes from log entry @index, and counts as committed. Does nothing with 0.22, where libraft_settle_changes() does this. */
+/* Tell libraft that the current configuration comes from log entry @index, and counts as committed.
+ * Does nothing with 0.22, where libraft_settle_changes() does this. */
 void libraft_set_change_index(struct raft *raft, raft_index index);
 
 /* Clear libraft's pointer to @req, which it may keep after it refuses a membership change. */
 void libraft_forget_change(struct raft *raft, const struct raft_change *req);
 
-/* As the leader, forget how far the log of server @id matches ours. Returns false with 0.22, which gives no access to that state. */
+/* As the leader, forget how far the log of server @id matches ours. Returns false with 0.22, which
+ * gives no access to that state. */
 bool libraft_forget_match(struct raft *raft, raft_id id);
 
-/* Get or set the pre_vote field of a vote result, as it is encoded between nodes: 0 unknown, 1 yes, 2 no. */
+/* Get or set the pre_vote field of a vote result, as it is encoded between nodes: 0 unknown, 1 yes,
+ * 2 no. */
 unsigned libraft_pre_vote(const struct raft_request_vote_result *result);
 void libraft_set_pre_vote(struct raft_request_vote_result *result, unsigned value);
 

@@ -38,7 +38,8 @@ struct log_mirror {
 /* Free the contents of @mirror. */
 void log_mirror_release(struct log_mirror *mirror);
 
-/* Forget all entries, and record that the log begins at index @start, after @snapshot, which may be NULL. No pointer to @snapshot is kept. */
+/* Forget all entries, and record that the log begins at index @start, after @snapshot, which may be
+ * NULL. No pointer to @snapshot is kept. */
 void log_mirror_load(struct log_mirror *mirror, const struct raft_snapshot *snapshot,
                      raft_index start);
 
@@ -58,7 +59,8 @@ void log_mirror_replace(struct log_mirror *mirror, const struct raft_snapshot *s
 /* Return the term of entry @index, or 0 if it is not known. */
 raft_term log_mirror_term(const struct log_mirror *mirror, raft_index index);
 
-/* Return the configuration that was in effect at @index, from the log or the last snapshot, or NULL if it is not known. The pointer is valid until the log changes. */
+/* Return the configuration that was in effect at @index, from the log or the last snapshot, or NULL
+ * if it is not known. The pointer is valid until the log changes. */
 const struct log_change *log_mirror_change(const struct log_mirror *mirror, raft_index index);
 
 #endif

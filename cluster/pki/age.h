@@ -20,7 +20,8 @@ enum {
 char *age_recipient(const unsigned char private_key[AGE_KEY_BYTES]);
 
 /* Append the plain content of the ASCII-armored file @armored to @out, which the caller wipes.
- * Returns ERR_DENIED if the file is not encrypted for this key, or ERR_CORRUPT if it is damaged or too large. */
+ * Returns ERR_DENIED if the file is not encrypted for this key, or ERR_CORRUPT if it is damaged or
+ * too large. */
 int age_decrypt(const unsigned char private_key[AGE_KEY_BYTES], const char *armored,
                 struct buf *out, struct err *err);
 

@@ -2,8 +2,9 @@
 /*
  * slow_link_timeouts - Raft's timeouts on slow links.
  *
- * libraft has one election timeout, which keeps its value for a LAN. Each node waits longer only for the
- * peers that are far from it, so one far node does not slow down a failover among the others:
+ * libraft has one election timeout, which keeps its value for a LAN. Each node waits longer only
+ * for the peers that are far from it, so one far node does not slow down a failover among the
+ * others:
  *
  *  - A follower campaigns only after its leader's slack has also passed. After half of that slack,
  *    the follower is willing to vote for another candidate that has given up on the leader.
@@ -35,8 +36,8 @@ typedef struct pace_link (*pace_link_cb)(void *arg, int64_t id);
 /* Set the callback that describes links. Until it is set, every link is treated as a LAN. */
 void consensus_set_links(struct consensus *consensus, pace_link_cb cb, void *arg);
 
-/* Return the round-trip time to the farthest voter of the nearest majority that includes this node, or -1 if no majority
- * is connected. */
+/* Return the round-trip time to the farthest voter of the nearest majority that includes this node,
+ * or -1 if no majority is connected. */
 int64_t consensus_majority_rtt_ms(const struct consensus *consensus);
 
 #endif

@@ -10,8 +10,8 @@
 struct verbs_parts {
     struct callers *callers; /* tracks the open calls of remote clients (callers.h) */
     struct quota quota;      /* limits the open calls of each other node */
-    int backup_readers; /* the number of open calls that list the files of a backup */
-    int snapshot_readers; /* the number of open calls that list a backup target's snapshots */
+    int backup_readers;      /* the number of open calls that list the files of a backup */
+    int snapshot_readers;    /* the number of open calls that list a backup target's snapshots */
 };
 
 #endif

@@ -2,8 +2,9 @@
 /*
  * controller - the reconcile loop on which the daemon's background work is built.
  *
- * A controller calls its step when it is woken: by a change of the state, by a timer, or by another module. A step looks at how things are, not at why it was woken, so an extra step does no harm. It
- * hands blocking work to jobs, and asks for its next step if it needs one:
+ * A controller calls its step when it is woken: by a change of the state, by a timer, or by another
+ * module. A step looks at how things are, not at why it was woken, so an extra step does no harm.
+ * It hands blocking work to jobs, and asks for its next step if it needs one:
  *
  *     static void step(void *self)
  *     {
@@ -15,7 +16,10 @@
  *     static const struct controller_ops ops = {.step = step, .release = free};
  *     s->controller = controller_new(d, &ops, s);
  *
- * The daemon stops all controllers, and releases them only after its loop has ended. So a module needs no function to stop or free its controller, and pointers between modules stay valid. A controller that serves a single operation is ended by its owner, and released after its last callback. A "hold" is a reference that delays the release, for example while a job runs.
+ * The daemon stops all controllers, and releases them only after its loop has ended. So a module
+ * needs no function to stop or free its controller, and pointers between modules stay valid. A
+ * controller that serves a single operation is ended by its owner, and released after its last
+ * callback. A "hold" is a reference that delays the release, for example while a job runs.
  *
  *     running ──controllers_stop(), controllers_close()──► stopped ──controllers_free()──► released
  *        └──────────controller_end()──────────► ended ──its last hold is dropped──► released
@@ -36,7 +40,8 @@ struct daemon;
 #define ANY_TABLE UINT64_MAX /* as controller_ops.tables: wake on every change of the state */
 
 enum controller_flags {
-    /* Steps do not run while the controller has a hold. A step that is due waits for the last hold to be dropped. */
+    /* Steps do not run while the controller has a hold. A step that is due waits for the last hold
+     * to be dropped. */
     CONTROLLER_SERIAL = 1 << 0,
     /* The controller steps only on the leader, and is woken when this node becomes the leader. */
     CONTROLLER_LEADER_ONLY = 1 << 1,
@@ -44,29 +49,36 @@ enum controller_flags {
     CONTROLLER_STOPS_LAST = 1 << 2,
 };
 
-/* The settings and callbacks of a controller. Each callback is optional, and gets the @self that was passed to controller_new(). After stop(), only release() is called. */
+/* The settings and callbacks of a controller. Each callback is optional, and gets the @self that
+ * was passed to controller_new(). After stop(), only release() is called. */
 struct controller_ops {
-    unsigned flags; /* a set of enum controller_flags */
+    unsigned flags;  /* a set of enum controller_flags */
     uint64_t tables; /* the tables of the state whose changes wake it, as a set of TABLE_BIT() */
     /* The delay from a wake to the step, so that a burst of changes causes only one step. */
     int64_t gather_ms;
     int64_t retry_ms;     /* the first pause of controller_back_off() */
     int64_t retry_max_ms; /* the longest pause; 0: the pause does not grow */
     void (*step)(void *self);
-    /* If set, this is called at once when one of the watched tables changes, and the controller is not woken. @tables has all tables that changed. */
+    /* If set, this is called at once when one of the watched tables changes, and the controller is
+     * not woken. @tables has all tables that changed. */
     void (*on_change)(void *self, uint64_t tables);
     /* Called at once when the leader changes, or this node becomes ready to lead. */
     void (*on_leader)(void *self);
-    /* Called when the daemon stops, to cancel work in progress. The callbacks of jobs and proposals are still called afterwards. */
+    /* Called when the daemon stops, to cancel work in progress. The callbacks of jobs and proposals
+     * are still called afterwards. */
     void (*stop)(void *self);
-    /* Free @self. This may use only controllers that were created earlier, because later ones are already released. */
+    /* Free @self. This may use only controllers that were created earlier, because later ones are
+     * already released. */
     void (*release)(void *self);
 };
 
-/* Create a controller, which does nothing until it is woken. @ops is borrowed for the controller's whole life. A controller that is created when the daemon would already have stopped it never steps. */
+/* Create a controller, which does nothing until it is woken. @ops is borrowed for the controller's
+ * whole life. A controller that is created when the daemon would already have stopped it never
+ * steps. */
 struct controller *controller_new(struct daemon *d, const struct controller_ops *ops, void *self);
 
-/* Stop @c without calling its stop(). @c is released after its last hold is dropped, but never inside this call. Until then, calling this function again is harmless. */
+/* Stop @c without calling its stop(). @c is released after its last hold is dropped, but never
+ * inside this call. Until then, calling this function again is harmless. */
 void controller_end(struct controller *c);
 
 /* Return the daemon that @c belongs to. */
@@ -84,7 +96,9 @@ void controller_wake(struct controller *c);
 /* Request a step within @ms. The step never runs inside this call. */
 void controller_wake_in(struct controller *c, int64_t ms);
 
-/* Request a step at the next multiple of @period_ms that is at least a quarter of a period away. The periodic work of all controllers then coincides, and wakes an idle daemon only once. Choose periods that divide one another: 250, 1000, 10000. */
+/* Request a step at the next multiple of @period_ms that is at least a quarter of a period away.
+ * The periodic work of all controllers then coincides, and wakes an idle daemon only once. Choose
+ * periods that divide one another: 250, 1000, 10000. */
 void controller_tick(struct controller *c, int64_t period_ms);
 
 /* Return how long controller_tick() would wait. */
@@ -99,7 +113,8 @@ int64_t controller_due_in_ms(const struct controller *c);
 /* Cancel the step that has been requested. */
 void controller_rest(struct controller *c);
 
-/* Request a step after a pause, and allow no step before then, even if @c is woken. Call this after a failure. The pause doubles with each call, from retry_ms up to retry_max_ms. */
+/* Request a step after a pause, and allow no step before then, even if @c is woken. Call this after
+ * a failure. The pause doubles with each call, from retry_ms up to retry_max_ms. */
 void controller_back_off(struct controller *c);
 
 /* Reset the pause of controller_back_off() to retry_ms. Call this after a success. */
@@ -134,16 +149,20 @@ void controller_unwatch_fd(struct controller *c, int fd);
 /* Tell all controllers that @tables have changed, the oldest first. */
 void controllers_on_change(struct daemon *d, uint64_t tables);
 
-/* Tell all controllers that the leader has changed. @leads is true if this node is ready to lead. */
+/* Tell all controllers that the leader has changed. @leads is true if this node is ready to lead.
+ */
 void controllers_on_leader(struct daemon *d, bool leads);
 
-/* Stop the controllers that do not have CONTROLLER_STOPS_LAST. The newest is stopped first, so that each stops before the controllers that it uses. */
+/* Stop the controllers that do not have CONTROLLER_STOPS_LAST. The newest is stopped first, so that
+ * each stops before the controllers that it uses. */
 void controllers_stop(struct daemon *d);
 
-/* Stop the remaining controllers. The oldest is stopped first, so that a pending request fails in the controller where it waits, and the newer controllers that made it still get the error. */
+/* Stop the remaining controllers. The oldest is stopped first, so that a pending request fails in
+ * the controller where it waits, and the newer controllers that made it still get the error. */
 void controllers_close(struct daemon *d);
 
-/* Release all controllers, the newest first. Call it after controllers_close() and from outside the event loop, because it runs the loop to close the controllers' handles. */
+/* Release all controllers, the newest first. Call it after controllers_close() and from outside the
+ * event loop, because it runs the loop to close the controllers' handles. */
 void controllers_free(struct daemon *d);
 
 #endif

@@ -31,10 +31,11 @@ struct http_client_request {
     const char *address;  /* connect to this IP address, without DNS or a proxy */
     const char *mail_from;
     const char *const *mail_to; /* ends with NULL */
-    /* Allow smtp:// without TLS. If the server does offer TLS, its certificate is verified only if @ca is set. */
+    /* Allow smtp:// without TLS. If the server does offer TLS, its certificate is verified only if
+     * @ca is set. */
     bool mail_plain;
-    int64_t timeout_ms;         /* for the whole request; 0 means 30 s */
-    const atomic_bool *cancel;  /* give up once this is true */
+    int64_t timeout_ms;        /* for the whole request; 0 means 30 s */
+    const atomic_bool *cancel; /* give up once this is true */
 };
 
 struct http_client_response {
@@ -43,11 +44,15 @@ struct http_client_response {
     struct buf headers; /* for http_client_header() */
 };
 
-/* Send @request. Returns 0 and fills @ret_answer, which must be zeroed, if an HTTP response of any status arrived or the server accepted the mail. Returns ERR_UNAVAILABLE if the server did not get the request, and ERR_UNKNOWN if the server may have got it. Error messages contain only the host of the URL. */
+/* Send @request. Returns 0 and fills @ret_answer, which must be zeroed, if an HTTP response of any
+ * status arrived or the server accepted the mail. Returns ERR_UNAVAILABLE if the server did not get
+ * the request, and ERR_UNKNOWN if the server may have got it. Error messages contain only the host
+ * of the URL. */
 int http_client_send(const struct http_client_request *request,
                      struct http_client_response *ret_answer, struct err *err);
 
-/* Return the value (borrowed) of the first header called @name, ignoring case, or NULL if there is no such header. */
+/* Return the value (borrowed) of the first header called @name, ignoring case, or NULL if there is
+ * no such header. */
 const char *http_client_header(const struct http_client_response *answer, const char *name);
 
 /* Free what @answer owns and zero it. */

@@ -14,7 +14,8 @@
 
 struct daemon;
 
-/* Pools stop in this order, so a job's completion callback may start a new job only in a later pool. */
+/* Pools stop in this order, so a job's completion callback may start a new job only in a later
+ * pool. */
 enum job_pool {
     POOL_OFFSITE,     /* off-site backups with restic, restores, and moves of data */
     POOL_NOTIFY,      /* notifications */

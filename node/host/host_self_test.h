@@ -1,22 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * host_self_test - tests whether this machine can be a node. The test imports an image and runs a container with a network, a volume and limits. Then it tries each optional program that is installed.
+ * host_self_test - tests whether this machine can be a node. The test imports an image and runs a
+ * container with a network, a volume and limits. Then it tries each optional program that is
+ * installed.
  *
- * The test runs in a child process with mount and network namespaces of its own, so a daemon on the same
- * machine is not disturbed. Blocking; the calling process must be root and have a single thread.
+ * The test runs in a child process with mount and network namespaces of its own, so a daemon on the
+ * same machine is not disturbed. Blocking; the calling process must be root and have a single
+ * thread.
  */
 #ifndef WHERRY_NODE_HOST_HOST_SELF_TEST_H
 #define WHERRY_NODE_HOST_HOST_SELF_TEST_H
 
 #include "node/host/hostcheck.h"
 
-/* Run the test and add its results to @checks: "failed" if no container runs, and "warning" for an optional program
- * that fails or hangs.
- * The test's files are on the file system of @data_dir, which need not exist, and are removed
- * afterwards. */
+/* Run the test and add its results to @checks: "failed" if no container runs, and "warning" for an
+ * optional program that fails or hangs. The test's files are on the file system of @data_dir, which
+ * need not exist, and are removed afterwards. */
 void host_trial(const char *data_dir, struct host_checks *checks);
 
-/* Test only the network (nftables, VXLAN and routing, with one made-up peer), and add the result to @checks. */
+/* Test only the network (nftables, VXLAN and routing, with one made-up peer), and add the result to
+ * @checks. */
 void host_trial_network(struct host_checks *checks);
 
 #endif

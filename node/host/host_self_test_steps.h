@@ -20,10 +20,12 @@ struct host_trial_part {
 
 extern const struct host_trial_part host_trial_parts[];
 
-/* Move this process to a new network namespace, and set up a node's network there. If @netns is not NULL, also connect the container whose network namespace is at that path. */
+/* Move this process to a new network namespace, and set up a node's network there. If @netns is not
+ * NULL, also connect the container whose network namespace is at that path. */
 int host_trial_connect(const char *netns, struct err *err);
 
-/* Fail if the TUN device cannot be opened. The features that need the device are then not tested. */
+/* Fail if the TUN device cannot be opened. The features that need the device are then not tested.
+ */
 int host_trial_tun(struct err *err);
 
 /* Import an image and run a container of it. Call this before testing the optional features. */

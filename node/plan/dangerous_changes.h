@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * dangerous_changes - detects what a deploy or a rollback would take away from running services, such as data, settings or access restrictions.
+ * dangerous_changes - detects what a deploy or a rollback would take away from running services,
+ * such as data, settings or access restrictions.
  *
- * The results are appended as findings (cluster/api/api_deploy.h) to a plan, which is the preview of a deploy. Pure functions; any thread
- * that owns the states.
+ * The results are appended as findings (cluster/api/api_deploy.h) to a plan, which is the preview
+ * of a deploy. Pure functions; any thread that owns the states.
  */
 #ifndef WHERRY_NODE_PLAN_DANGEROUS_CHANGES_H
 #define WHERRY_NODE_PLAN_DANGEROUS_CHANGES_H
@@ -17,18 +18,25 @@ struct store;
 void dangers_add(struct plan_reply *plan, enum deploy_level level, int reason, const char *object,
                  const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 
-/* Add a finding to @plan for the data and the protection (sign-in, allowed addresses, egress rules) that the services of @stack have in states->before but lose in states->after. This also adds the plan's "data" items. */
+/* Add a finding to @plan for the data and the protection (sign-in, allowed addresses, egress rules)
+ * that the services of @stack have in states->before but lose in states->after. This also adds the
+ * plan's "data" items. */
 void dangers_compare(const struct plan_states *states, const char *stack, struct plan_reply *plan);
 
-/* Add a finding to @plan if @request lacks variables or optional files that the stack was last deployed with. @states has the cluster's state before and after @request. */
+/* Add a finding to @plan if @request lacks variables or optional files that the stack was last
+ * deployed with. @states has the cluster's state before and after @request. */
 void dangers_find_unset(const struct plan_states *states, const struct deploy_request *request,
                         struct plan_reply *plan);
 
-/* Add a finding to @plan for each service that is no longer in the Compose file, but would keep writing to storage that @request gives to another service, as happens after a rename. Then change @request so that it removes the old service. If @request only warns of dangers, return ERR_INVALID instead, so that two writers are never started by accident. */
+/* Add a finding to @plan for each service that is no longer in the Compose file, but would keep
+ * writing to storage that @request gives to another service, as happens after a rename. Then change
+ * @request so that it removes the old service. If @request only warns of dangers, return
+ * ERR_INVALID instead, so that two writers are never started by accident. */
 int dangers_replace_writers(struct store *store, struct deploy_request *request,
                             struct plan_reply *plan, struct err *err);
 
-/* Return ERR_EXISTS if the project directory was renamed after a stack was deployed from it, so that @request would create a second stack under the new name. */
+/* Return ERR_EXISTS if the project directory was renamed after a stack was deployed from it, so
+ * that @request would create a second stack under the new name. */
 int dangers_check_directory(struct store *store, const struct deploy_request *request,
                             struct err *err);
 

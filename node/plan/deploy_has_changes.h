@@ -3,7 +3,8 @@
  * deploy_has_changes - decides whether a deploy from git has anything new for its stack.
  *
  * A commit to another part of the repository must not bring back a release that was rolled back,
- * and a webhook that only checks for new images must not reset a replica count that a user has changed.
+ * and a webhook that only checks for new images must not reset a replica count that a user has
+ * changed.
  */
 #ifndef WHERRY_NODE_PLAN_DEPLOY_HAS_CHANGES_H
 #define WHERRY_NODE_PLAN_DEPLOY_HAS_CHANGES_H

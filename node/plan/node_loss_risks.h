@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * node_loss_risks - finds the mounts and constraints that tie a stack to one node, so that the stack would not survive the loss of that node.
+ * node_loss_risks - finds the mounts and constraints that tie a stack to one node, so that the
+ * stack would not survive the loss of that node.
  *
  * Any thread that owns the state.
  */
@@ -19,7 +20,8 @@ struct risks {
     struct phrases limits;   /* the conditions and limits under which the stack survives */
 };
 
-/* Add to @risks the risks of each service of @stack, and the risk that the cluster loses its quorum. @lookup must have been built from @store. */
+/* Add to @risks the risks of each service of @stack, and the risk that the cluster loses its
+ * quorum. @lookup must have been built from @store. */
 void survival_risks_find(struct store *store, const struct lookup *lookup, const char *stack,
                          const struct plan_facts *facts, struct risks *risks);
 

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * plan_facts - the facts that a deploy's plan (its preview) needs but that are not in the cluster's state, such as the images and the free disk space of each node.
+ * plan_facts - the facts that a deploy's plan (its preview) needs but that are not in the cluster's
+ * state, such as the images and the free disk space of each node.
  *
- * node/api/deploy/storage_survey.h collects the facts by sending a survey to the nodes. Pure functions; any thread.
+ * node/api/deploy/storage_survey.h collects the facts by sending a survey to the nodes. Pure
+ * functions; any thread.
  */
 #ifndef WHERRY_NODE_PLAN_PLAN_FACTS_H
 #define WHERRY_NODE_PLAN_PLAN_FACTS_H
@@ -18,7 +20,7 @@ struct node_facts {
 
 struct plan_facts {
     struct shape_strength voters; /* how many voting nodes are up, and how many may fail */
-    struct node_facts *nodes; /* the nodes that answered the survey */
+    struct node_facts *nodes;     /* the nodes that answered the survey */
     size_t nodes_n;
     struct node_disk *disks; /* the free disk space of those nodes */
     size_t disks_n;
@@ -33,11 +35,13 @@ const struct survey_reply *plan_facts_of(const struct plan_facts *facts, int64_t
 /* Return the name under which the survey asks for the image of @spec. Borrowed. */
 const char *plan_facts_image_name(const struct spec *spec);
 
-/* Return what node @node_id has reported about the image of @spec, or NULL if the node does not have the image. If @node_id is 0, any node counts. */
+/* Return what node @node_id has reported about the image of @spec, or NULL if the node does not
+ * have the image. If @node_id is 0, any node counts. */
 const struct surveyed_image *plan_facts_image(const struct plan_facts *facts,
                                               const struct spec *spec, int64_t node_id);
 
-/* Append to @out why nodes in @view cannot hold copies of replicated volumes, in the form "n1, n2: drbdsetup is missing: ...". */
+/* Append to @out why nodes in @view cannot hold copies of replicated volumes, in the form "n1, n2:
+ * drbdsetup is missing: ...". */
 void plan_facts_explain_no_copies(const struct plan_facts *facts, const struct view *view,
                                   struct buf *out);
 

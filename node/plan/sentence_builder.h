@@ -25,7 +25,8 @@ struct phrases {
     size_t list_n;
 };
 
-/* Format an item from @format, and add it to the phrase that begins with the words @lead. Does nothing if the phrase has that item already. */
+/* Format an item from @format, and add it to the phrase that begins with the words @lead. Does
+ * nothing if the phrase has that item already. */
 void phrases_add(struct phrases *phrases, const char *lead, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 

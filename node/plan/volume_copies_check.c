@@ -255,7 +255,8 @@ static int check_quota(const struct trial *t, const char *stack, struct err *err
         if (cover.quotas[i].limits.disk_bytes > 0 && bytes > cover.quotas[i].limits.disk_bytes)
             return err_set(
                 err, ERR_NOSPACE,
-                "the volumes' min-size settings need %" PRId64 " MiB for both copies, which exceeds the disk quota: see 'wherry cluster quota ls'",
+                "the volumes' min-size settings need %" PRId64
+                " MiB for both copies, which exceeds the disk quota: see 'wherry cluster quota ls'",
                 bytes / MIB);
     return 0;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * volume_copies_check - checks, before a deploy changes anything, whether its replicated volumes can get their two copies on two nodes.
+ * volume_copies_check - checks, before a deploy changes anything, whether its replicated volumes
+ * can get their two copies on two nodes.
  *
  * The deploy is tried on a copy of the state (foresee.h), to see where the copies would go. If the
  * Compose file asks for two copies and a volume cannot have them, the deploy is refused. If only
@@ -26,11 +27,13 @@ struct copies_outcome {
 /* Return false if @request creates no new copies, so that copies_check() can be skipped. */
 bool copies_check_is_needed(struct store *store, const struct deploy_request *request);
 
-/* Check the volumes of @deploy and fill the zeroed @outcome. Returns an error if the deploy must be refused. If @deploy would fail for an unrelated reason, this check succeeds. Blocks. */
+/* Check the volumes of @deploy and fill the zeroed @outcome. Returns an error if the deploy must be
+ * refused. If @deploy would fail for an unrelated reason, this check succeeds. Blocks. */
 int copies_check(struct store *store, const struct change_stack_deploy *deploy,
                  const struct plan_facts *facts, struct copies_outcome *outcome, struct err *err);
 
-/* Return ERR_NOSPACE if node @node_id lacks the space for copies of volume @name and of the volumes that must move with it. */
+/* Return ERR_NOSPACE if node @node_id lacks the space for copies of volume @name and of the volumes
+ * that must move with it. */
 int copies_check_move(struct store *store, const char *name, int64_t node_id,
                       const struct plan_facts *facts, struct err *err);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * container_poll - polls the runtime for the state of the tasks' containers, many in one job on a worker thread.
+ * container_poll - polls the runtime for the state of the tasks' containers, many in one job on a
+ * worker thread.
  *
  * Polls ("looks" in the code) have their own thread. If they queued behind thirty starts, the exit
  * of the first container would be noticed only after the last start. Polls that are due together
@@ -22,12 +23,14 @@ struct daemon;
 struct container_poll;
 
 enum {
-    /* The time between polls of a running container. Polls are needed because no exit is announced if the container's supervising process (its shim) is killed. */
+    /* The time between polls of a running container. Polls are needed because no exit is announced
+     * if the container's supervising process (its shim) is killed. */
     LOOK_MS = 3000,
     LOOK_ASLEEP_MS = 60000, /* the time between polls of a container that sleeps while idle */
 };
 
-/* Return the boot time of the first regular poll after @now_ms; it is the same for all containers. */
+/* Return the boot time of the first regular poll after @now_ms; it is the same for all containers.
+ */
 static inline int64_t looks_next_ms(int64_t now_ms)
 {
     return (now_ms / LOOK_MS + 1) * LOOK_MS;

@@ -37,13 +37,15 @@ static bool is_link_to(const char *path, const char *socket)
 static int make_link(const char *path, const char *socket, struct err *err)
 {
     if (*path != '/')
-        return err_set(err, ERR_INVALID, "cannot link the Docker socket: '%.150s' is not an absolute path", path);
+        return err_set(err, ERR_INVALID,
+                       "cannot link the Docker socket: '%.150s' is not an absolute path", path);
     if (is_link_to(path, socket) || symlink(socket, path) == 0)
         return 0;
     if (errno != EEXIST)
         return err_errno(err, errno, "create symlink %s", path);
     return err_set(err, ERR_EXISTS,
-                   "cannot link the Docker socket: %s already exists and may belong to Docker: remove Docker first, or set "
+                   "cannot link the Docker socket: %s already exists and may belong to Docker: "
+                   "remove Docker first, or set "
                    "DOCKER_HOST=unix://%s",
                    path, socket);
 }

@@ -33,8 +33,8 @@ enum {
     SECRET_LINE_MAX = 4096,
 };
 
-/* Create the mask for a container of @spec. If @spec is NULL, or one of its secrets cannot be decrypted, the
- * mask makes every text empty. */
+/* Create the mask for a container of @spec. If @spec is NULL, or one of its secrets cannot be
+ * decrypted, the mask makes every text empty. */
 struct secret_mask *secret_mask_new(struct daemon *d, const struct spec *spec);
 
 /* Create a mask for a single secret, which is the @len bytes at @value. */
@@ -43,7 +43,9 @@ struct secret_mask *secret_mask_of(const char *value, size_t len);
 /* Wipe and free @mask. NULL is fine. */
 void secret_mask_free(struct secret_mask *mask);
 
-/* Mask @text in place. Lines of a secret that are shorter than four bytes are not masked. Set @is_cut if @text was truncated. The beginning of a secret at the end of @text is then masked too. */
+/* Mask @text in place. Lines of a secret that are shorter than four bytes are not masked. Set
+ * @is_cut if @text was truncated. The beginning of a secret at the end of @text is then masked too.
+ */
 void secret_mask_text(const struct secret_mask *mask, char *text, bool is_cut);
 
 /* Mask the message of @err, which may quote the container's variables or arguments. */
@@ -51,18 +53,21 @@ void secret_mask_error(const struct secret_mask *mask, struct err *err);
 
 /* --- commands and processes ------------------------------------------------------------------- */
 
-/* Run a command in container @id with container_exec(), or with container_exec_as_user() if @as_user is set. @output must be empty, and gets the masked output. Blocks. */
+/* Run a command in container @id with container_exec(), or with container_exec_as_user() if
+ * @as_user is set. @output must be empty, and gets the masked output. Blocks. */
 int secret_mask_exec(const struct secret_mask *mask, struct runtime *rt, const char *id,
                      const char *const *argv, bool as_user, int64_t timeout_ms, struct buf *output,
                      int *ret_exit_code, struct err *err);
 
-/* List the processes of container @id as container_processes() does, but with the secrets in their command lines masked. Blocks. */
+/* List the processes of container @id as container_processes() does, but with the secrets in their
+ * command lines masked. Blocks. */
 int secret_mask_processes(const struct secret_mask *mask, struct runtime *rt, const char *id,
                           struct container_process **ret, size_t *ret_n, struct err *err);
 
 /* --- streams ---------------------------------------------------------------------------------- */
 
-/* Collects a stream into whole lines, because a piece of the stream may end in the middle of a secret. It starts zeroed. */
+/* Collects a stream into whole lines, because a piece of the stream may end in the middle of a
+ * secret. It starts zeroed. */
 struct secret_line {
     char text[SECRET_LINE_MAX + 1]; /* not masked: code may test it, but must never show it */
     size_t len;

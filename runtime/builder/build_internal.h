@@ -2,7 +2,9 @@
 /*
  * build_internal - the state of a running build, shared by the files of runtime/builder.
  *
- * Images are built by buildah, in a sandbox (sandbox.h). Paths such as /work and /secrets are inside the sandbox. A "step" is one instruction of the Dockerfile. The "order" is the request for the build.
+ * Images are built by buildah, in a sandbox (sandbox.h). Paths such as /work and /secrets are
+ * inside the sandbox. A "step" is one instruction of the Dockerfile. The "order" is the request for
+ * the build.
  */
 #ifndef WHERRY_RUNTIME_BUILDER_BUILD_INTERNAL_H
 #define WHERRY_RUNTIME_BUILDER_BUILD_INTERNAL_H
@@ -13,11 +15,13 @@
 #include "runtime/builder/sandbox.h"
 #include "runtime/image/image.h"
 
-/* The name of the additional build context with the files that Wherry prepares, and the name of an empty directory in that context. */
+/* The name of the additional build context with the files that Wherry prepares, and the name of an
+ * empty directory in that context. */
 #define BUILD_FILES "wherry-files"
 #define BUILD_EMPTY "empty"
 
-/* The path in the sandbox of a wrapper around the OCI runtime. It runs the helper wherry-image before and after a RUN step, to provide the features that buildah lacks. */
+/* The path in the sandbox of a wrapper around the OCI runtime. It runs the helper wherry-image
+ * before and after a RUN step, to provide the features that buildah lacks. */
 #define BUILD_RUNTIME "/etc/step-runtime"
 
 /* With cache_from, these labels enclose the last stage; see build_inputs.c. */
@@ -32,14 +36,14 @@ struct build_words {
 /* The image or additional context that one of the Dockerfile's inputs refers to. */
 struct build_base {
     char id[DIGEST_TEXT]; /* the name by which buildah knows it */
-    struct image image; /* zeroed for an additional context */
+    struct image image;   /* zeroed for an additional context */
     const char *folder;   /* the digest of an additional context, or NULL */
     char *shell;          /* the image's SHELL as JSON, or NULL */
 };
 
 /* One step of the generated Dockerfile that buildah runs. */
 struct build_step {
-    size_t stage; /* counted from 1 */
+    size_t stage;                    /* counted from 1 */
     const struct instruction *shown; /* the user's instruction; NULL if Wherry added the step */
 };
 
@@ -62,7 +66,7 @@ struct build {
     char *unpacked; /* the directory of the unpacked context archive, until the sandbox exists */
     char archive_digest[DIGEST_TEXT];
     struct build_sandbox box;
-    bool new_cache; /* the stack had no build cache before this build */
+    bool new_cache;             /* the stack had no build cache before this build */
     struct build_base *bases;   /* one for each of file.inputs */
     struct build_words imports; /* the IDs of the images in /work/images that buildah must import */
     struct build_step *steps;
@@ -72,11 +76,11 @@ struct build {
     bool adjusts_steps;  /* a step needs BUILD_RUNTIME */
     bool last_step_seen; /* buildah has reached the last step of the generated Dockerfile */
     const struct instruction *current; /* the instruction that is running, or NULL */
-    char complaint[512]; /* buildah's last error message */
+    char complaint[512];               /* buildah's last error message */
     int64_t deadline_ms;
     int64_t told_ms;    /* when the progress of a transfer was last shown */
     int64_t room_alarm; /* when the free space falls below this, the build's files are measured */
-    int agent_fds[2]; /* the listening and the connected socket for the SSH agent, or -1 */
+    int agent_fds[2];   /* the listening and the connected socket for the SSH agent, or -1 */
     struct buf agent_input;
     struct sandbox_dns *dns; /* NULL while the build has no network */
 };
@@ -90,7 +94,9 @@ void build_word(struct build_words *words, const char *fmt, ...)
 /* Create the cgroup with the build's limits, and set the build's deadline. */
 int build_limit(struct build *b, struct err *err);
 
-/* Run buildah with the NULL-terminated @arguments in the sandbox, within the limits. If @cleanup is set, buildah runs even after the build was canceled or has timed out. Returns ERR_FAILED if buildah itself failed or ran out of memory.
+/* Run buildah with the NULL-terminated @arguments in the sandbox, within the limits. If @cleanup is
+ * set, buildah runs even after the build was canceled or has timed out. Returns ERR_FAILED if
+ * buildah itself failed or ran out of memory.
  */
 int build_command(struct build *b, char *const *arguments, bool cleanup, struct err *err);
 
@@ -99,13 +105,16 @@ int build_command(struct build *b, char *const *arguments, bool cleanup, struct 
 /* Send a line of the build's output to the user. */
 void build_say(struct build *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
-/* Show the progress @text of a transfer in the output of the build @arg, at a limited rate. Returns false if the build was canceled. This is an image_progress_cb. */
+/* Show the progress @text of a transfer in the output of the build @arg, at a limited rate. Returns
+ * false if the build was canceled. This is an image_progress_cb. */
 bool build_on_progress(void *arg, const char *text);
 
-/* Translate a @line of buildah's output so that it refers to the user's Dockerfile, and show it. This may modify @line. */
+/* Translate a @line of buildah's output so that it refers to the user's Dockerfile, and show it.
+ * This may modify @line. */
 void build_hear(struct build *b, char *line);
 
-/* Prefix the message of @err with the file, line and text of the current step, if there is one. Returns err->code. */
+/* Prefix the message of @err with the file, line and text of the current step, if there is one.
+ * Returns err->code. */
 int build_blame(const struct build *b, struct err *err);
 
 /* --- build_inputs.c --- */
@@ -118,7 +127,8 @@ int build_import(struct build *b, struct err *err);
 
 /* --- build_archive.c --- */
 
-/* Open the regular file @path for reading, as if the directory @top were the root. Returns the descriptor, or -1 on failure.
+/* Open the regular file @path for reading, as if the directory @top were the root. Returns the
+ * descriptor, or -1 on failure.
  */
 int build_open_file(int top, const char *path);
 
@@ -141,7 +151,8 @@ int build_download(struct build *b, struct err *err);
 
 /* --- build_secrets.c --- */
 
-/* Write the build's secrets and SSH keys to /secrets, and append buildah's options for them to @options. */
+/* Write the build's secrets and SSH keys to /secrets, and append buildah's options for them to
+ * @options. */
 int build_secrets(struct build *b, struct build_words *options, struct err *err);
 
 /* Accept a connection on b->agent_fds, or relay a waiting request to the user's SSH agent. */
@@ -155,11 +166,13 @@ void build_init(struct build *b, struct runtime *rt, const char *stack);
 /* Remove the build's files except its cache, free what @b owns, and let the next build begin. */
 void build_release(struct build *b);
 
-/* Open the stack's build cache, and create it if necessary. The cache is discarded after the build, unless build_cache_close() is called with @sound set, which says that the cache is intact. */
+/* Open the stack's build cache, and create it if necessary. The cache is discarded after the build,
+ * unless build_cache_close() is called with @sound set, which says that the cache is intact. */
 int build_cache_open(struct build *b, struct err *err);
 void build_cache_close(struct build *b, bool sound);
 
-/* Append to @out the time at which this image was last built with --no-cache, which may be the current build. Nothing is appended if there was no such build. */
+/* Append to @out the time at which this image was last built with --no-cache, which may be the
+ * current build. Nothing is appended if there was no such build. */
 int build_generation(const struct build *b, struct buf *out, struct err *err);
 
 /* Return the number of bytes that @path and all below it take on the disk. */

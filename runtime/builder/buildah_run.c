@@ -91,7 +91,8 @@ static int check_disk(struct build *b, struct err *err)
     int64_t room = builder_room(b->rt);
     if (room <= 0)
         return err_set(err, ERR_NOSPACE,
-                       "the build was stopped because the disk is nearly full; run 'wherry image prune --all' to free space");
+                       "the build was stopped because the disk is nearly full; run 'wherry image "
+                       "prune --all' to free space");
     if (room - b->limits.disk_bytes > b->room_alarm)
         b->room_alarm = room - b->limits.disk_bytes; /* somebody has made room */
     if (room >= b->room_alarm)

@@ -288,7 +288,8 @@ static int run(struct build *b, struct build_result *ret, struct err *err)
         return err_set(err, ERR_UNSUPPORTED, "this node cannot build for %.60s",
                        str_or_empty(recipe->platforms[0]));
     if (builder_lacks())
-        return err_set(err, ERR_UNSUPPORTED, "cannot build images: this node is missing %s", builder_lacks());
+        return err_set(err, ERR_UNSUPPORTED, "cannot build images: this node is missing %s",
+                       builder_lacks());
     if (image_ref_parse(b->host->name, &ref, err) < 0 ||
         dockerfile_parse(str_or_empty(order->dockerfile_name), str_or_empty(recipe->dockerfile),
                          &b->file, err) < 0 ||

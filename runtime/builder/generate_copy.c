@@ -120,7 +120,8 @@ static int put_heredocs(const struct script *s, struct copy *c, struct buf *out,
     free(dockerfile_word(&rest));
     if (*rest || sources.len == 0)
         return err_set(err, ERR_INVALID,
-                       "invalid COPY with a here-document: expected COPY <<NAME DESTINATION; use a separate COPY for other files");
+                       "invalid COPY with a here-document: expected COPY <<NAME DESTINATION; use a "
+                       "separate COPY for other files");
     put_staged(c, BUILD_FILES, sources.data, out);
     return 0;
 }

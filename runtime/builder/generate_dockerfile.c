@@ -2,7 +2,7 @@
 /*
  * The Dockerfile that buildah gets: the needed stages, with images named by their ids.
  *
- * People write for BuildKit. Where buildah 1.28 differs, this file and script_*.c make up for it:
+ * People write for BuildKit. Where buildah 1.28 differs, this file and generate_*.c make up for it:
  * - It stops reading, without an error, at a line of 64 KiB. Long lines are continued.
  * - It knows only ${NAME:-word} and ${NAME:+word}. An ARG carries the value of each other form.
  * - It commits no layer for WORKDIR, so the directory would be lost, or get the wrong owner.

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * generated_dockerfile - the state and helpers with which build_script() rewrites the user's Dockerfile into the one that buildah runs (the "script").
+ * generated_dockerfile - the state and helpers with which build_script() rewrites the user's
+ * Dockerfile into the one that buildah runs (the "script").
  *
  * Errors of these functions do not name the Dockerfile's line: generate_dockerfile.c adds it.
  *
@@ -12,16 +13,17 @@
 
 #include "runtime/builder/build_internal.h"
 
-/* The working directory is stored with the variables, under this name, which no variable can have. */
+/* The working directory is stored with the variables, under this name, which no variable can have.
+ */
 #define SCRIPT_WORKDIR "."
 
 /* What a stage passes on to the stages that start from it. */
 struct script_stage {
     struct build_scope scope; /* all variables */
-    struct build_scope args; /* the variables that ARG declared */
+    struct build_scope args;  /* the variables that ARG declared */
     struct build_scope ports, volumes;
-    char *shell; /* the SHELL as a JSON array; NULL for the default */
-    bool has_user; /* the stage or its base image sets USER */
+    char *shell;    /* the SHELL as a JSON array; NULL for the default */
+    bool has_user;  /* the stage or its base image sets USER */
     bool has_layer; /* the stage has at least one file system layer */
 };
 
@@ -29,13 +31,14 @@ struct script {
     struct build *build;
     struct buf text;
     struct buf generation; /* the time of the last build with --no-cache, which is used as a salt */
-    size_t index; /* the index of the current stage in the user's Dockerfile */
-    size_t written; /* the number of stages written so far */
-    size_t offset; /* where the current stage begins in @text */
-    /* The number of salts in this stage. Each salt gets a number, because buildah ignores their order. */
+    size_t index;          /* the index of the current stage in the user's Dockerfile */
+    size_t written;        /* the number of stages written so far */
+    size_t offset;         /* where the current stage begins in @text */
+    /* The number of salts in this stage. Each salt gets a number, because buildah ignores their
+     * order. */
     size_t salts;
     size_t values; /* the number of ARG steps that script_simplify() has added to this stage */
-    size_t files; /* the number of files prepared for COPY and ADD so far, which is limited */
+    size_t files;  /* the number of files prepared for COPY and ADD so far, which is limited */
     struct script_stage *stages;
     struct script_stage *stage; /* the current one */
 };
@@ -53,7 +56,8 @@ void script_add_layer(struct script *s, const struct instruction *shown);
 void script_add_stage(struct script *s, const struct instruction *shown, const char *name,
                       const char *command);
 
-/* Return the image or additional context that @name refers to. Returns NULL if @name is a stage or "scratch". */
+/* Return the image or additional context that @name refers to. Returns NULL if @name is a stage or
+ * "scratch". */
 const struct build_base *script_base(const struct script *s, const char *name);
 
 /* Append to @out the name by which buildah knows the stage, image or context @name. */
@@ -62,7 +66,8 @@ void script_put_name(const struct script *s, const char *name, struct buf *out);
 /* Append @text in double quotes, so that buildah expands nothing in it. */
 void script_put_quoted(const char *text, struct buf *out);
 
-/* Append @text to @out, and replace each form of ${...} that buildah does not know with a plain variable. This may add ARG steps that define those variables. */
+/* Append @text to @out, and replace each form of ${...} that buildah does not know with a plain
+ * variable. This may add ARG steps that define those variables. */
 void script_simplify(struct script *s, const char *text, struct buf *out);
 
 /* Return @path as an absolute path, resolved against the working directory. The caller frees it. */
@@ -99,7 +104,8 @@ int script_put_run(struct script *s, const struct instruction *step, struct buf 
 
 /* --- generate_copy.c --- */
 
-/* Append the keyword, options and arguments of @step, a COPY or an ADD, to @out. Nothing is appended if its wildcards match no file. */
+/* Append the keyword, options and arguments of @step, a COPY or an ADD, to @out. Nothing is
+ * appended if its wildcards match no file. */
 int script_put_copy(struct script *s, const struct instruction *step, struct buf *out,
                     struct err *err);
 

@@ -2,7 +2,9 @@
 /*
  * sandbox_dns - the name server of a build: a relay to the name servers of this node.
  *
- * The relay in slirp4netns asks only the node's first name server, and only over IPv4. This relay asks the next server when one is silent or fails, as the name server for containers does. It does not resolve the names of the cluster's services. Use it from one thread.
+ * The relay in slirp4netns asks only the node's first name server, and only over IPv4. This relay
+ * asks the next server when one is silent or fails, as the name server for containers does. It does
+ * not resolve the names of the cluster's services. Use it from one thread.
  */
 #ifndef WHERRY_RUNTIME_BUILDER_SANDBOX_DNS_H
 #define WHERRY_RUNTIME_BUILDER_SANDBOX_DNS_H
@@ -11,7 +13,9 @@ struct err;
 struct sandbox_dns;
 struct sandbox_egress;
 
-/* Listen on SANDBOX_RESOLVER, by UDP and TCP, in the network namespace at @netns, which sandbox_net_connect() has set up. @egress is the build's limit on outgoing connections, which must outlive the server, or NULL. */
+/* Listen on SANDBOX_RESOLVER, by UDP and TCP, in the network namespace at @netns, which
+ * sandbox_net_connect() has set up. @egress is the build's limit on outgoing connections, which
+ * must outlive the server, or NULL. */
 int sandbox_dns_new(const char *netns, struct sandbox_egress *egress, struct sandbox_dns **ret,
                     struct err *err);
 

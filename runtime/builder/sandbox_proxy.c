@@ -30,7 +30,8 @@ static int adapt_proxy(const struct sandbox_filter *filter, char **url, struct e
     if (!**url)
         return 0;
     if (strchr(*url, '@'))
-        return err_set(err, ERR_DENIED, "the proxy's address contains a login, which every Dockerfile could read");
+        return err_set(err, ERR_DENIED,
+                       "the proxy's address contains a login, which every Dockerfile could read");
     if (*name == '[' || !resolve_proxy(name, &address))
         return err_set(err, ERR_UNAVAILABLE, "the proxy has no IPv4 address");
     if (!sandbox_net_reaches(filter, &address))

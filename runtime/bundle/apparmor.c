@@ -131,10 +131,12 @@ int apparmor_load(struct err *err)
     static bool is_ours; /* one that was loaded before may be that of another version */
     if (user_namespace_is_nested())
         return err_set(err, ERR_UNSUPPORTED,
-                       "cannot load an AppArmor profile while Wherry runs in an unprivileged container: use a virtual machine if you need AppArmor");
+                       "cannot load an AppArmor profile while Wherry runs in an unprivileged "
+                       "container: use a virtual machine if you need AppArmor");
     if (!file_exists(SECURITYFS))
         return err_set(err, ERR_UNSUPPORTED,
-                       "cannot load the AppArmor profile, because AppArmor's kernel files are missing: mount securityfs on /sys/kernel/security");
+                       "cannot load the AppArmor profile, because AppArmor's kernel files are "
+                       "missing: mount securityfs on /sys/kernel/security");
     pthread_mutex_lock(&lock);
     const int rv = is_ours && is_loaded(APPARMOR_DEFAULT) ? 0 : run_parser(err);
     is_ours = rv == 0;

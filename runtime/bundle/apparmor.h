@@ -2,8 +2,8 @@
 /*
  * apparmor - the default AppArmor profile of containers, and which profile a container gets.
  *
- * The choice is made at each start and written to the container's OCI bundle. Commands and health checks take it
- * from there, so they always have the profile of the container that they run in.
+ * The choice is made at each start and written to the container's OCI bundle. Commands and health
+ * checks take it from there, so they always have the profile of the container that they run in.
  *
  * The default profile is loaded when a container first needs it. It belongs to the machine, and all
  * runtimes there share it. Any thread may call these functions, which block.
@@ -27,11 +27,14 @@ struct apparmor_host {
     bool isolates;           /* the OCI runtime gives the container a kernel of its own */
 };
 
-/* Return the profile for @spec, or NULL for none. A profile that @spec names wins. Otherwise the result is the default profile, or NULL if the container was granted something that the default profile would deny, such as mounting. The
- * result is borrowed from @spec or static. Pure. */
+/* Return the profile for @spec, or NULL for none. A profile that @spec names wins. Otherwise the
+ * result is the default profile, or NULL if the container was granted something that the default
+ * profile would deny, such as mounting. The result is borrowed from @spec or static. Pure. */
 const char *apparmor_choose(const struct container_spec *spec, const struct apparmor_host *host);
 
-/* Set *@ret_profile as apparmor_choose() does for this machine, and load the default profile if it was chosen. If the default profile cannot be loaded, the container gets no profile. But if @spec asked for it by name, the error of apparmor_load() is returned. */
+/* Set *@ret_profile as apparmor_choose() does for this machine, and load the default profile if it
+ * was chosen. If the default profile cannot be loaded, the container gets no profile. But if @spec
+ * asked for it by name, the error of apparmor_load() is returned. */
 int apparmor_prepare(const struct runtime *rt, const struct container_spec *spec, bool isolates,
                      const char **ret_profile, struct err *err);
 

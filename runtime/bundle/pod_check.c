@@ -67,9 +67,12 @@ static int check_namespaces(const struct container_spec *spec, struct err *err)
                         : uts && str_equal(o->uts, "host") ? "UTS"
                                                            : NULL;
     if (twice)
-        return err_set(err, ERR_INVALID, "pod: a container cannot use both its pod's %s namespace and another one", twice);
+        return err_set(err, ERR_INVALID,
+                       "pod: a container cannot use both its pod's %s namespace and another one",
+                       twice);
     if ((pid || ipc || uts || shm) && options_have_userns(o))
-        return err_set(err, ERR_INVALID, "pod: a container with a user namespace cannot share its pod's namespaces");
+        return err_set(err, ERR_INVALID,
+                       "pod: a container with a user namespace cannot share its pod's namespaces");
     return 0;
 }
 
@@ -116,7 +119,8 @@ static int check_files(const struct pod_options *pod, struct err *err)
         const char *size = str_or_empty(pod->hugepages[i].page_size);
         if (!is_page_size(size) || pod->hugepages[i].bytes < 0)
             return err_set(err, ERR_INVALID,
-                           "hugepages: the page size '%.40s' is invalid, or its limit is negative", size);
+                           "hugepages: the page size '%.40s' is invalid, or its limit is negative",
+                           size);
     }
     for (size_t i = 0; i < pod->unified_n; i++) {
         const char *name = str_or_empty(pod->unified[i].key);

@@ -2,7 +2,8 @@
 /*
  * pod_options - the extra settings, in container_spec.pod, of a container in a Kubernetes pod.
  *
- * Only wherry-cri, the runtime for Kubernetes, sets them. Wherry's own daemon leaves them empty, and empty settings are omitted when the container's spec is stored.
+ * Only wherry-cri, the runtime for Kubernetes, sets them. Wherry's own daemon leaves them empty,
+ * and empty settings are omitted when the container's spec is stored.
  */
 #ifndef WHERRY_RUNTIME_BUNDLE_POD_OPTIONS_H
 #define WHERRY_RUNTIME_BUNDLE_POD_OPTIONS_H
@@ -26,15 +27,18 @@ struct pod_options {
     bool enabled;
     char *cgroup_parent; /* an absolute cgroupfs path; "" means the runtime's parent cgroup */
     char *cgroup_name;   /* the container's cgroup in cgroup_parent; "" means its ID */
-    /* Paths of the namespaces and the /dev/shm that the container shares with its pod. If a path is "", the container gets a private one, unless its other options say otherwise. */
+    /* Paths of the namespaces and the /dev/shm that the container shares with its pod. If a path is
+     * "", the container gets a private one, unless its other options say otherwise. */
     char *ipc_namespace;
     char *uts_namespace;
     char *shm_dir;
     /* The file that identifies process 1 of the pod (runtime/container/pid_holder.h). */
     char *pid_holder;
-    /* The container's log file, which Wherry does not rotate (runtime/container/inspect/pod_log.h). */
+    /* The container's log file, which Wherry does not rotate (runtime/container/inspect/pod_log.h).
+     */
     char *log_path;
-    /* Paths to hide, and paths to make read-only. These lists replace the default lists, unless both are empty. */
+    /* Paths to hide, and paths to make read-only. These lists replace the default lists, unless
+     * both are empty. */
     char **masked_paths;
     size_t masked_paths_n;
     char **readonly_paths;

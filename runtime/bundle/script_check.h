@@ -11,7 +11,9 @@
 struct bundle;
 struct err;
 
-/* Return ERR_FAILED if the program that @bundle runs is such a script and cannot run. The program is looked up in the root directory @root_fd and in the container's mounts. Returns 0 if the check is inconclusive. */
+/* Return ERR_FAILED if the program that @bundle runs is such a script and cannot run. The program
+ * is looked up in the root directory @root_fd and in the container's mounts. Returns 0 if the check
+ * is inconclusive. */
 int script_check(const struct bundle *bundle, int root_fd, struct err *err);
 
 #endif

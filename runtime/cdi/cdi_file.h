@@ -15,7 +15,10 @@ enum {
     CDI_FILE_BYTES_MAX = 4 << 20,
 };
 
-/* Parse @len bytes of JSON, or of YAML if @yaml is true. In the result, keys and value types follow the specification, and nulls are left out. Returns a new reference, or NULL with ERR_INVALID and a message that names the line or field. As the specification says, a file is invalid if it has an unknown field, or a field that is newer than the file's cdiVersion. */
+/* Parse @len bytes of JSON, or of YAML if @yaml is true. In the result, keys and value types follow
+ * the specification, and nulls are left out. Returns a new reference, or NULL with ERR_INVALID and
+ * a message that names the line or field. As the specification says, a file is invalid if it has an
+ * unknown field, or a field that is newer than the file's cdiVersion. */
 json_t *cdi_file_parse(const char *text, size_t len, bool yaml, struct err *err);
 
 /* Return the string at @key of @object, or "" if there is none. */

@@ -2,7 +2,8 @@
 /*
  * oci_json - reads and writes the JSON of OCI bundles.
  *
- * A bundle writes an unlimited rlimit as 2^64 - 1, which the JSON library (jansson) cannot hold. So in memory that value is represented as -INT64_MAX.
+ * A bundle writes an unlimited rlimit as 2^64 - 1, which the JSON library (jansson) cannot hold. So
+ * in memory that value is represented as -INT64_MAX.
  */
 #ifndef WHERRY_RUNTIME_COMMON_OCI_JSON_H
 #define WHERRY_RUNTIME_COMMON_OCI_JSON_H
@@ -12,10 +13,12 @@
 /* Parse @text. Returns NULL if @text is NULL or is not valid JSON. */
 json_t *oci_json_parse(const char *text);
 
-/* Return @json as text, which the caller frees. Returns NULL if @json is NULL or is not valid UTF-8. */
+/* Return @json as text, which the caller frees. Returns NULL if @json is NULL or is not valid
+ * UTF-8. */
 char *oci_json_text(const json_t *json);
 
-/* Return the member of @json at a dotted @path such as "linux.resources.memory", or NULL if there is none. The result is borrowed. */
+/* Return the member of @json at a dotted @path such as "linux.resources.memory", or NULL if there
+ * is none. The result is borrowed. */
 json_t *oci_json_at(json_t *json, const char *path);
 
 /* Return the string at the dotted @path, or "" if there is none. The result is borrowed. */

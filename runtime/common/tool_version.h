@@ -15,7 +15,9 @@ enum tool {
     TOOL_COUNT,
 };
 
-/* Return ERR_UNSUPPORTED if the installed @tool is too old. The message names the installed and the required version. Returns 0 otherwise, even if the tool is missing or does not print its version. */
+/* Return ERR_UNSUPPORTED if the installed @tool is too old. The message names the installed and the
+ * required version. Returns 0 otherwise, even if the tool is missing or does not print its version.
+ */
 int tool_version_check(enum tool tool, struct err *err);
 
 #endif

@@ -3,7 +3,8 @@
  * trash - delete large trees in the background.
  *
  * A tree is renamed into DATA_DIR/trash, which a thread empties; the thread exists only while there
- * is something to delete. If a restart interrupts a deletion, the deletion resumes afterwards. Any thread.
+ * is something to delete. If a restart interrupts a deletion, the deletion resumes afterwards. Any
+ * thread.
  */
 #ifndef WHERRY_RUNTIME_COMMON_TRASH_H
 #define WHERRY_RUNTIME_COMMON_TRASH_H
@@ -17,7 +18,9 @@ struct trash *trash_open(const char *data_dir);
 /* Stop deleting and free @trash. NULL is fine. */
 void trash_close(struct trash *trash);
 
-/* Remove the tree at @path, as file_remove_tree() does, but in the background if possible. The tree is deleted before this returns if it is small, if its file system is nearly full, if it is on a different file system than the trash, or if @trash is NULL. */
+/* Remove the tree at @path, as file_remove_tree() does, but in the background if possible. The tree
+ * is deleted before this returns if it is small, if its file system is nearly full, if it is on a
+ * different file system than the trash, or if @trash is NULL. */
 int trash_remove(struct trash *trash, const char *path, struct err *err);
 
 #endif

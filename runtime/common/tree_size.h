@@ -2,7 +2,9 @@
 /*
  * tree_size - count the disk space and the files below a directory that a container writes to.
  *
- * The tree is untrusted. The count works for any depth and any number of files, follows no symlinks, and keeps only two descriptors open at a time. Other file systems are left out. Blocking; any thread.
+ * The tree is untrusted. The count works for any depth and any number of files, follows no
+ * symlinks, and keeps only two descriptors open at a time. Other file systems are left out.
+ * Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_COMMON_TREE_SIZE_H
 #define WHERRY_RUNTIME_COMMON_TREE_SIZE_H
@@ -17,7 +19,8 @@ struct tree_size {
     int64_t special; /* the entries that are neither regular files nor directories */
 };
 
-/* Add the directory @path and everything below it to @size. A missing directory adds nothing. The count stops early once *@cancel is true; @cancel may be NULL. */
+/* Add the directory @path and everything below it to @size. A missing directory adds nothing. The
+ * count stops early once *@cancel is true; @cancel may be NULL. */
 void tree_size_add(const char *path, const atomic_bool *cancel, struct tree_size *size);
 
 #endif

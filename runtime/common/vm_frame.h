@@ -2,7 +2,10 @@
 /*
  * vm_frame - the wire format of a stream to the agent in a virtual machine (runtime/vm/vm.h).
  *
- * A frame consists of a kind, a number and a length (32 bits each, in native byte order), followed by that many bytes of data. The guest is untrusted, so the host limits the length and the wait, and checks the content. Virtual machines keep running while the daemon is upgraded, so the values of enum vm_kind must never change. Blocking.
+ * A frame consists of a kind, a number and a length (32 bits each, in native byte order), followed
+ * by that many bytes of data. The guest is untrusted, so the host limits the length and the wait,
+ * and checks the content. Virtual machines keep running while the daemon is upgraded, so the values
+ * of enum vm_kind must never change. Blocking.
  */
 #ifndef WHERRY_RUNTIME_COMMON_VM_FRAME_H
 #define WHERRY_RUNTIME_COMMON_VM_FRAME_H
@@ -12,7 +15,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The name of two directories. The one in the data directory holds the guest's kernel. The one in a container's bundle holds VM_SOCKET and VM_USAGE. */
+/* The name of two directories. The one in the data directory holds the guest's kernel. The one in a
+ * container's bundle holds VM_SOCKET and VM_USAGE. */
 #define VM_DIR    "vm"
 #define VM_SOCKET "socket" /* each connection is a new stream */
 #define VM_USAGE  "usage"  /* lines of "NAME NUMBER", written by the host from VM_USED */
@@ -36,11 +40,12 @@ enum vm_kind {
     VM_STARTED = 64,
     VM_FAILED, /* data: the error message */
     VM_OUTPUT, /* output of the process; @number is 1 for stdout or 2 for stderr */
-    VM_TAKEN, /* the last VM_INPUT has been written to the process */
-    VM_USED,    /* the guest's resource usage; data: struct vm_usage */
-    /* One process. @number is the guest's uptime in seconds. The data is the process's stat, status and cmdline files (proc(5)), separated by zero bytes. */
+    VM_TAKEN,  /* the last VM_INPUT has been written to the process */
+    VM_USED,   /* the guest's resource usage; data: struct vm_usage */
+    /* One process. @number is the guest's uptime in seconds. The data is the process's stat, status
+     * and cmdline files (proc(5)), separated by zero bytes. */
     VM_PROCESS,
-    VM_EXITED,  /* @number is the exit code */
+    VM_EXITED, /* @number is the exit code */
 };
 
 enum {
@@ -57,14 +62,16 @@ struct vm_frame {
 /* Send a frame on the socket @fd. False when the other side is gone. */
 bool vm_frame_send(int fd, enum vm_kind kind, uint32_t number, const void *data, size_t len);
 
-/* Read exactly one frame into @frame. Returns false at the end of the stream, if the frame's data is longer than @max, or once the boot clock passes @until_ms (0 means no deadline). */
+/* Read exactly one frame into @frame. Returns false at the end of the stream, if the frame's data
+ * is longer than @max, or once the boot clock passes @until_ms (0 means no deadline). */
 bool vm_frame_read(int fd, size_t max, int64_t until_ms, struct vm_frame *frame);
 
 /* Free the data of @frame. */
 void vm_frame_release(struct vm_frame *frame);
 #define cleanup_frame __attribute__((cleanup(vm_frame_release)))
 
-/* Open a stream, without waiting, to the virtual machine whose VM_DIR is @dir. Returns a socket, or -1 on failure. */
+/* Open a stream, without waiting, to the virtual machine whose VM_DIR is @dir. Returns a socket, or
+ * -1 on failure. */
 int vm_connect(const char *dir);
 
 #endif

@@ -3,7 +3,9 @@
  * expand_variables - expand $(NAME) in the variables and arguments of a container that sets
  * container_spec.expand.
  *
- * Expansion happens at each start (base/container/variable_expansion.h). So a secret is written only to the OCI bundle in the run directory, never to the container's stored spec. Blocking; any thread.
+ * Expansion happens at each start (base/container/variable_expansion.h). So a secret is written
+ * only to the OCI bundle in the run directory, never to the container's stored spec. Blocking; any
+ * thread.
  */
 #ifndef WHERRY_RUNTIME_CONTAINER_EXPAND_VARIABLES_H
 #define WHERRY_RUNTIME_CONTAINER_EXPAND_VARIABLES_H
@@ -18,12 +20,17 @@ struct err;
 struct image;
 struct runtime;
 
-/* Fill @ret_spec with an expanded copy of @spec, whose image is @image. @secrets holds the contents of spec->env_files, as bundle.file_env does. Records in @state_dir whether the arguments contain a secret. Returns ERR_INVALID if a secret would be part of the program's name, because error messages quote that name. */
+/* Fill @ret_spec with an expanded copy of @spec, whose image is @image. @secrets holds the contents
+ * of spec->env_files, as bundle.file_env does. Records in @state_dir whether the arguments contain
+ * a secret. Returns ERR_INVALID if a secret would be part of the program's name, because error
+ * messages quote that name. */
 int container_expand(const struct container_spec *spec, const struct image *image,
                      const struct buf *secrets, const char *state_dir,
                      struct container_spec *ret_spec, struct err *err);
 
-/* If the arguments of container @id contain a secret, remove the arguments from all @n @processes. Call this before showing a process list. All processes are affected, because a child often has the arguments of its parent. */
+/* If the arguments of container @id contain a secret, remove the arguments from all @n @processes.
+ * Call this before showing a process list. All processes are affected, because a child often has
+ * the arguments of its parent. */
 void container_hide_arguments(struct runtime *rt, const char *id,
                               struct container_process *processes, size_t n);
 

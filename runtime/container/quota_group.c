@@ -40,9 +40,9 @@ static int put(const struct runtime *rt, const char *path, const char *controlle
     cleanup_free char *text = value > 0 ? str_printf("%" PRId64, value) : str_copy(none);
     if (file && file_exists(file))
         return file_write_kernel(file, text, err);
-    return value > 0
-               ? err_set(err, ERR_UNSUPPORTED, "the node's kernel has no %s cgroup controller", controller)
-               : 0;
+    return value > 0 ? err_set(err, ERR_UNSUPPORTED,
+                               "the node's kernel has no %s cgroup controller", controller)
+                     : 0;
 }
 
 static int put_memory(const struct runtime *rt, const char *path, int64_t bytes, struct err *err)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * methods - the calls that wherry-cri serves, as a gRPC service. Any other call fails with the status "unimplemented".
+ * methods - the calls that wherry-cri serves, as a gRPC service. Any other call fails with the
+ * status "unimplemented".
  */
 #ifndef WHERRY_RUNTIME_CRI_METHODS_H
 #define WHERRY_RUNTIME_CRI_METHODS_H
@@ -9,7 +10,8 @@
 
 struct cri;
 
-/* Return the gRPC service for @cri. The service decodes each request, calls its handler (common/call.h), encodes the response and logs failures. @cri is borrowed. */
+/* Return the gRPC service for @cri. The service decodes each request, calls its handler
+ * (common/call.h), encodes the response and logs failures. @cri is borrowed. */
 struct grpc_service cri_service(struct cri *cri);
 
 #endif

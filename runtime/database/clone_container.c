@@ -96,7 +96,10 @@ static int add_mounts(const struct clone_container *s, const struct container_sp
         else if (add_other_mount(s, m, spec, err) < 0)
             return err->code;
     }
-    return has_data ? 0 : err_set(err, ERR_UNSUPPORTED, "cannot clone the task's container, because it does not mount the volume");
+    return has_data
+               ? 0
+               : err_set(err, ERR_UNSUPPORTED,
+                         "cannot clone the task's container, because it does not mount the volume");
 }
 
 /* Only what is known to be harmless is taken over. The result borrows. */
@@ -151,7 +154,8 @@ int clone_container_start(const struct clone_container *s, struct err *err)
     if (container_record_load(s->rt, s->original, &original, err) < 0)
         return err->code;
     if (str_equal(original.spec.options.runtime, "vm"))
-        return err_set(err, ERR_UNSUPPORTED, "cannot clone the task's container, because it runs in a virtual machine");
+        return err_set(err, ERR_UNSUPPORTED,
+                       "cannot clone the task's container, because it runs in a virtual machine");
     make_twin_spec(s, &original, &spec);
     if (add_mounts(s, &original.spec, &spec, err) < 0 || container_create(s->rt, &spec, err) < 0 ||
         network_netns_create(s->netns, err) < 0 ||

@@ -50,8 +50,10 @@ static int check_users(const struct conversion *c, bool allows_tasks, struct err
         struct container_state state;
         if (*id != 't' || (!allows_tasks && container_state(c->rt, id, &state, NULL) == 0 &&
                            state.status == CONTAINER_RUNNING))
-            rv = err_set_reason(err, ERR_BUSY, REASON_IN_USE, c->drbd.volume,
-                                "cannot convert the volume while container %.60s uses it: remove the container", id);
+            rv = err_set_reason(
+                err, ERR_BUSY, REASON_IN_USE, c->drbd.volume,
+                "cannot convert the volume while container %.60s uses it: remove the container",
+                id);
     }
     volume_list_free(volumes, n);
     return rv;
@@ -68,7 +70,8 @@ static int check_source(const struct conversion *c, bool allows_tasks, struct er
         return err->code;
     if (c->source >= 0 && (fstat(c->source, &opened) < 0 || stat(path, &now) < 0 ||
                            opened.st_dev != now.st_dev || opened.st_ino != now.st_ino))
-        return err_set(err, ERR_CONFLICT, "the volume's directory was replaced while it was being copied");
+        return err_set(err, ERR_CONFLICT,
+                       "the volume's directory was replaced while it was being copied");
     return 0;
 }
 

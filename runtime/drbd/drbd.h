@@ -2,8 +2,11 @@
 /*
  * drbd - drive the kernel's DRBD 8.4 with drbdsetup and drbdmeta. No other file runs them.
  *
- * DRBD mirrors a replicated volume between two nodes. Each node's replica is called a "copy", and only the primary copy accepts writes. A primary that loses its peer freezes its I/O, and the kernel runs our helper (runtime/shim/drbd_fence.c). The helper lets the primary continue only while the device has a "permit" to write alone (drbd_grant()). Never disconnect cleanly, because the primary would then continue without running
- * the helper.
+ * DRBD mirrors a replicated volume between two nodes. Each node's replica is called a "copy", and
+ * only the primary copy accepts writes. A primary that loses its peer freezes its I/O, and the
+ * kernel runs our helper (runtime/shim/drbd_fence.c). The helper lets the primary continue only
+ * while the device has a "permit" to write alone (drbd_grant()). Never disconnect cleanly, because
+ * the primary would then continue without running the helper.
  *
  * What a restarted daemon must know of a device is in RUN_DIR/drbd. Functions that change a device
  * block, and run one at a time, even if a killed daemon has left one of these tools running. Any
@@ -23,13 +26,17 @@ struct drbd_peer {
     bool can_verify; /* Enables drbd_verify(). DRBD refuses a peer on which this setting differs. */
 };
 
-/* Return 0 if this machine can hold copies, or else ERR_UNSUPPORTED with a message that says what is missing. The records in @run_dir distinguish our devices from those of other programs. Changes nothing. Only the first call may run a program. */
+/* Return 0 if this machine can hold copies, or else ERR_UNSUPPORTED with a message that says what
+ * is missing. The records in @run_dir distinguish our devices from those of other programs. Changes
+ * nothing. Only the first call may run a program. */
 int drbd_check(const char *run_dir, struct err *err);
 
-/* Load the kernel modules, register wherry-shim as DRBD's helper, and start the process that releases the copies at shutdown (drbd_shutdown_guard.h). */
+/* Load the kernel modules, register wherry-shim as DRBD's helper, and start the process that
+ * releases the copies at shutdown (drbd_shutdown_guard.h). */
 int drbd_prepare(const struct runtime *rt, struct err *err);
 
-/* If device @minor was set up for a copy, store that copy in *@ret and return true. Does not block. */
+/* If device @minor was set up for a copy, store that copy in *@ret and return true. Does not block.
+ */
 bool drbd_owner(const struct runtime *rt, int minor, struct drbd_copy *ret);
 
 /* List the copies for which a device has been set up. The caller frees *@ret. */
@@ -42,7 +49,8 @@ int drbd_create_metadata(const struct runtime *rt, int minor, const char *meta, 
 int drbd_attach(const struct runtime *rt, const struct drbd_copy *copy, const char *data,
                 const char *meta, struct err *err);
 
-/* Start connecting to @peer, and add a firewall rule that drops packets to DRBD's port from any other host. With @yield, this copy's data is overwritten if both copies have changed. */
+/* Start connecting to @peer, and add a firewall rule that drops packets to DRBD's port from any
+ * other host. With @yield, this copy's data is overwritten if both copies have changed. */
 int drbd_connect(const struct runtime *rt, int minor, const struct drbd_peer *peer, bool yield,
                  struct err *err);
 
@@ -80,10 +88,12 @@ int drbd_set_secondary(const struct runtime *rt, int minor, struct err *err);
 /* Unfreeze a device that has a permit, in case the helper did not. */
 int drbd_resume(const struct runtime *rt, int minor, struct err *err);
 
-/* Grow the device to the size of its backing disks. Set @connected if the peer's disk has grown too, and the new part is all zeros on both nodes. */
+/* Grow the device to the size of its backing disks. Set @connected if the peer's disk has grown
+ * too, and the new part is all zeros on both nodes. */
 int drbd_resize(const struct runtime *rt, int minor, bool connected, struct err *err);
 
-/* Disconnect the peer and detach the disk by force, so that all further I/O fails. Pending writes may still succeed, so first kill the processes that are waiting for them. */
+/* Disconnect the peer and detach the disk by force, so that all further I/O fails. Pending writes
+ * may still succeed, so first kill the processes that are waiting for them. */
 int drbd_abandon(const struct runtime *rt, int minor, struct err *err);
 
 /* Remove the device. It must not be mounted. */

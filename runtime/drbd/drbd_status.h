@@ -36,7 +36,7 @@ enum drbd_disk {
 struct drbd_status {
     bool exists;
     bool primary;
-    bool frozen; /* I/O is suspended, so reads and writes hang */
+    bool frozen;    /* I/O is suspended, so reads and writes hang */
     bool verifying; /* the device is connected and is comparing its blocks with the peer's */
     enum drbd_link link;
     enum drbd_disk disk, peer_disk;

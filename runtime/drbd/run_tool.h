@@ -15,7 +15,9 @@ struct err;
 /* True when @name is in PATH. */
 bool tool_exists(const char *name);
 
-/* Run the program @argv. If it fails, @err contains the last line that it printed. The program inherits @lock_fd unless that is -1, so the lock is held until the program exits, even if this process is killed. */
+/* Run the program @argv. If it fails, @err contains the last line that it printed. The program
+ * inherits @lock_fd unless that is -1, so the lock is held until the program exits, even if this
+ * process is killed. */
 int tool_run(const char *const *argv, int lock_fd, struct err *err);
 
 #endif

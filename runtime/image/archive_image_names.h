@@ -11,11 +11,15 @@ struct image_fetch;
 
 /* Replace the image names in @f with their final, normalized form.
  *
- * Unless @name is NULL, it renames the archive's only image. If some images have names, the unnamed images are dropped first.
+ * Unless @name is NULL, it renames the archive's only image. If some images have names, the unnamed
+ * images are dropped first.
  *
- * An archive may give only tags (":v1"). These are appended to @name if @name has no tag. Without @name, they are appended to a name derived from @archive, the archive's file name ("app.tar.gz", or "" if it has none).
+ * An archive may give only tags (":v1"). These are appended to @name if @name has no tag. Without
+ * @name, they are appended to a name derived from @archive, the archive's file name ("app.tar.gz",
+ * or "" if it has none).
  *
- * An unnamed image among several is named by its digest, because the user cannot name it. Returns ERR_INVALID if the user has to supply a name. */
+ * An unnamed image among several is named by its digest, because the user cannot name it. Returns
+ * ERR_INVALID if the user has to supply a name. */
 int load_names_settle(struct image_fetch *f, const char *name, const char *archive,
                       struct err *err);
 

@@ -56,7 +56,8 @@ int image_fileset_fetch(struct runtime *rt, const char *digest, image_progress_c
         return 0;
     int rv = image_pull(rt, name, NULL, progress, arg, err);
     if (rv == ERR_NOTFOUND)
-        return err_set(err, rv, "no reachable node has the uploaded files; deploy again to upload them");
+        return err_set(err, rv,
+                       "no reachable node has the uploaded files; deploy again to upload them");
     return rv;
 }
 
@@ -90,7 +91,8 @@ static int install(struct runtime *rt, const char *digest, const struct image_li
         const struct image_blob *blob = i < m->layers_n ? &m->layers[i] : &m->config;
         if (!image_store_have(rt, blob->digest, blob->size))
             rv = err_set(err, ERR_CONFLICT,
-                         "the upload failed because some of its files were pruned in the meantime; try again");
+                         "the upload failed because some of its files were pruned in the meantime; "
+                         "try again");
     }
     return rv < 0 ? rv : image_fetch_install(rt, digest, name, NULL, listener, err);
 }

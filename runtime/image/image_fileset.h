@@ -2,7 +2,10 @@
 /*
  * image_fileset - file sets (base/fs/fileset.h) in the image store.
  *
- * A file set is a tree of uploaded files, named by one digest. Its blobs are a list of the files, and "packs" that hold their contents. A set appears in the node's image list as FILESET_NAME@DIGEST, without unpacked layers. It is sent to other nodes, kept, checked and pruned like any image. Blocking; any thread.
+ * A file set is a tree of uploaded files, named by one digest. Its blobs are a list of the files,
+ * and "packs" that hold their contents. A set appears in the node's image list as
+ * FILESET_NAME@DIGEST, without unpacked layers. It is sent to other nodes, kept, checked and pruned
+ * like any image. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_IMAGE_FILESET_H
 #define WHERRY_RUNTIME_IMAGE_IMAGE_FILESET_H
@@ -27,11 +30,13 @@ bool image_fileset_have(struct runtime *rt, const char *digest);
 int image_fileset_fetch(struct runtime *rt, const char *digest, image_progress_cb progress,
                         void *arg, struct err *err);
 
-/* Verify and store the @n @blobs that are concatenated in the file @fd, and then durably add the set @digest to the image list. The set's other blobs must already be on this node. */
+/* Verify and store the @n @blobs that are concatenated in the file @fd, and then durably add the
+ * set @digest to the image list. The set's other blobs must already be on this node. */
 int image_fileset_put(struct runtime *rt, const char *digest, int fd,
                       const struct image_blob *blobs, size_t n, struct err *err);
 
-/* Read the file list of the set @digest, which must be on this node. The caller releases ret->set. */
+/* Read the file list of the set @digest, which must be on this node. The caller releases ret->set.
+ */
 int image_fileset_open(struct runtime *rt, const char *digest, struct image_files *ret,
                        struct err *err);
 

@@ -3,8 +3,9 @@
  * image_newer - check whether a tag points to a new image, and whether newer version tags exist.
  * Any thread.
  *
- * Tags are compared as format/image_tag_version.h says. A "step" is the size of an update: major, minor or patch. An image that was created before the running image is never newer, whatever its tag. Images that give no real date are compared by their
- * tags alone.
+ * Tags are compared as format/image_tag_version.h says. A "step" is the size of an update: major,
+ * minor or patch. An image that was created before the running image is never newer, whatever its
+ * tag. Images that give no real date are compared by their tags alone.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_IMAGE_NEWER_H
 #define WHERRY_RUNTIME_IMAGE_IMAGE_NEWER_H
@@ -46,21 +47,27 @@ struct image_usage {
 void image_candidates_add(struct image_candidates *candidates, const char *current,
                           const char *tag);
 
-/* Ask the registry for newer versions of the tag of @ref that have the architectures that @usage requires. Steps larger than @largest are ignored. A tag that is not a version has no newer versions. Blocks for at most two minutes per request, or until *@cancel is set. */
+/* Ask the registry for newer versions of the tag of @ref that have the architectures that @usage
+ * requires. Steps larger than @largest are ignored. A tag that is not a version has no newer
+ * versions. Blocks for at most two minutes per request, or until *@cancel is set. */
 int image_newer_versions(struct runtime *rt, const struct image_ref *ref, enum image_step largest,
                          const struct image_usage *usage, const atomic_bool *cancel,
                          struct image_versions *ret, struct err *err);
 
-/* Check the image @digest, to which the tag of @ref now points. Returns ERR_CONFLICT if it is older than the image @ref. Blocks like image_newer_versions(). */
+/* Check the image @digest, to which the tag of @ref now points. Returns ERR_CONFLICT if it is older
+ * than the image @ref. Blocks like image_newer_versions(). */
 int image_newer_check_moved(struct runtime *rt, const struct image_ref *ref, const char *digest,
                             const atomic_bool *cancel, struct err *err);
 
-/* Set *@ret to whether the image @digest, to which the tag of @ref now points, is an update for the architectures in @usage. Blocks like image_newer_versions(). */
+/* Set *@ret to whether the image @digest, to which the tag of @ref now points, is an update for the
+ * architectures in @usage. Blocks like image_newer_versions(). */
 int image_newer_is_update(struct runtime *rt, const struct image_ref *ref, const char *digest,
                           const struct image_usage *usage, const atomic_bool *cancel, bool *ret,
                           struct err *err);
 
-/* Ask the registry for the digest that the tag of @ref points to, and store it in @ret. If the tag points to an index that contains the digest of @ref, store the digest of @ref instead. Blocks like image_newer_versions(). */
+/* Ask the registry for the digest that the tag of @ref points to, and store it in @ret. If the tag
+ * points to an index that contains the digest of @ref, store the digest of @ref instead. Blocks
+ * like image_newer_versions(). */
 int image_newer_digest(struct runtime *rt, const struct image_ref *ref, const atomic_bool *cancel,
                        char ret[IMAGE_DIGEST_SIZE], struct err *err);
 

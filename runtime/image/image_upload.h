@@ -2,9 +2,9 @@
 /*
  * image_upload - blobs that clients push, before a manifest names them.
  *
- * An upload has no state other than the file images/push/ID, so it survives a restart of the daemon. An upload that
- * is idle for IMAGE_UPLOAD_S seconds is abandoned, and a finished blob is safe from pruning for the same time.
- * Blocking; any thread.
+ * An upload has no state other than the file images/push/ID, so it survives a restart of the
+ * daemon. An upload that is idle for IMAGE_UPLOAD_S seconds is abandoned, and a finished blob is
+ * safe from pruning for the same time. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_IMAGE_UPLOAD_H
 #define WHERRY_RUNTIME_IMAGE_IMAGE_UPLOAD_H
@@ -27,19 +27,22 @@ struct image_upload {
     int64_t size;
 };
 
-/* Open and lock the upload @id, or create an upload if @id is NULL. Returns ERR_NOTFOUND if the upload does not exist, and ERR_BUSY if another request has it open or there are too many uploads. */
+/* Open and lock the upload @id, or create an upload if @id is NULL. Returns ERR_NOTFOUND if the
+ * upload does not exist, and ERR_BUSY if another request has it open or there are too many uploads.
+ */
 int image_upload_open(struct runtime *rt, const char *id, struct image_upload *ret,
                       struct err *err);
 
 /* Close and unlock @u, so that others can open it. Does nothing if it is closed already. */
 void image_upload_close(struct image_upload *u);
 
-/* Append @data to the upload @u. On a full disk, unused images are pruned. If that does not help, the upload is
- * deleted and ERR_NOSPACE is returned. */
+/* Append @data to the upload @u. On a full disk, unused images are pruned. If that does not help,
+ * the upload is deleted and ERR_NOSPACE is returned. */
 int image_upload_write(struct runtime *rt, struct image_upload *u, const void *data, size_t len,
                        struct err *err);
 
-/* Durably store the upload @u as the blob @digest. Returns ERR_INVALID if the data has a different digest. In both cases the upload no longer exists afterwards. */
+/* Durably store the upload @u as the blob @digest. Returns ERR_INVALID if the data has a different
+ * digest. In both cases the upload no longer exists afterwards. */
 int image_upload_finish(struct runtime *rt, const struct image_upload *u, const char *digest,
                         struct err *err);
 

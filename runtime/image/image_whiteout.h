@@ -15,7 +15,9 @@
 struct err;
 struct runtime;
 
-/* Remove the whiteouts that hide nothing from the unpacked layer @number, which lies on top of the layers @lower (lowest first). The layer's opaque directories must already be marked as opaque. The times of directories are preserved. */
+/* Remove the whiteouts that hide nothing from the unpacked layer @number, which lies on top of the
+ * layers @lower (lowest first). The layer's opaque directories must already be marked as opaque.
+ * The times of directories are preserved. */
 int image_whiteout_prune(struct runtime *rt, int64_t number, const int64_t *lower, size_t lower_n,
                          struct err *err);
 

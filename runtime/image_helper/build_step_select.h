@@ -10,7 +10,8 @@
 
 struct err;
 
-/* Put the files that the JSON object @request selects from BUILD_SELECT_FROM into BUILD_SELECT_TO. Returns ERR_NOTFOUND if no file matches. */
+/* Put the files that the JSON object @request selects from BUILD_SELECT_FROM into BUILD_SELECT_TO.
+ * Returns ERR_NOTFOUND if no file matches. */
 int step_select_run(const char *request, struct err *err);
 
 #endif

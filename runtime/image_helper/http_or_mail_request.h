@@ -8,7 +8,8 @@
  *
  *     answer STATUS HEADER-BYTES BODY-BYTES, a new line, the headers, the body
  *
- * A request with "download": true is handled by download.h, and the response body goes to the descriptor that follows the request's.
+ * A request with "download": true is handled by download.h, and the response body goes to the
+ * descriptor that follows the request's.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_HELPER_HTTP_OR_MAIL_REQUEST_H
 #define WHERRY_RUNTIME_IMAGE_HELPER_HTTP_OR_MAIL_REQUEST_H
@@ -17,7 +18,8 @@
 
 struct err;
 
-/* Read the request from @fd, sandbox this process, and send the request. Returns ERR_TOOBIG if the response body is larger than @max_bytes. */
+/* Read the request from @fd, sandbox this process, and send the request. Returns ERR_TOOBIG if the
+ * response body is larger than @max_bytes. */
 int request_run(int fd, int64_t max_bytes, struct err *err);
 
 #endif

@@ -44,7 +44,8 @@ static int find_link(struct netlink *nl, const struct in6_addr *address, struct 
         else if (netip_equal(address, &a->address))
             rv = err_set(err, ERR_EXISTS, "%s is already an address of this node", text);
         else if (netip_equal(address, &range.address) || netip_equal(address, &last))
-            rv = err_set(err, ERR_INVALID, "cannot use %s: it is the first or last address of its network", text);
+            rv = err_set(err, ERR_INVALID,
+                         "cannot use %s: it is the first or last address of its network", text);
         else if (!link->index)
             link->index = a->index;
     }

@@ -9,7 +9,8 @@
 
 struct err;
 
-/* Return the subnet of the interface that has @address, as "192.168.1.0/24", or NULL if no interface has the address. The caller frees the string. */
+/* Return the subnet of the interface that has @address, as "192.168.1.0/24", or NULL if no
+ * interface has the address. The caller frees the string. */
 char *host_routes_lan(struct in_addr address);
 
 /* The MTU of the interface that has @address; 0 if none has it. */

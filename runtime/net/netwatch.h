@@ -17,10 +17,12 @@
 struct err;
 
 /* Subscribe to changes of links, addresses, routes and rules (NETLINK_ROUTE), or of nftables
- * (NETLINK_NETFILTER). Returns a descriptor for the caller to poll and close, or a negative error code. */
+ * (NETLINK_NETFILTER). Returns a descriptor for the caller to poll and close, or a negative error
+ * code. */
 int netwatch_open(int bus, struct err *err);
 
-/* Read all pending events; never blocks. Returns true if part of Wherry's network configuration may have been removed, or if the rules have changed. */
+/* Read all pending events; never blocks. Returns true if part of Wherry's network configuration may
+ * have been removed, or if the rules have changed. */
 bool netwatch_read(int fd);
 
 #endif

@@ -3,7 +3,9 @@
  * packet_hold - keep the requests for a stopped container until it listens again.
  *
  * Rules in the container's own network namespace drop new TCP connections and UDP datagrams for its
- * ports, so that the kernel does not refuse them, and send a copy of each packet to this process (nfnetlink_log). packet_hold_release() delivers the copies. The rules outlive this process; if it exits, the copies are lost and TCP clients retransmit.
+ * ports, so that the kernel does not refuse them, and send a copy of each packet to this process
+ * (nfnetlink_log). packet_hold_release() delivers the copies. The rules outlive this process; if it
+ * exits, the copies are lost and TCP clients retransmit.
  *
  * Everything blocks briefly; one thread at a time.
  */
@@ -29,7 +31,8 @@ struct held_ports {
     size_t n;
 };
 
-/* Start holding the packets that arrive for @ports from outside the network namespace at the path @netns. */
+/* Start holding the packets that arrive for @ports from outside the network namespace at the path
+ * @netns. */
 int packet_hold_begin(const char *netns, const struct held_ports *ports, struct packet_hold **ret,
                       struct err *err);
 
@@ -39,7 +42,8 @@ int packet_hold_fd(const struct packet_hold *hold);
 /* True while a packet is held. */
 bool packet_hold_has_any(const struct packet_hold *hold);
 
-/* Remove the rules from @netns, and deliver the packets in @hold. Pass a NULL @hold to remove the rules that an earlier process left. */
+/* Remove the rules from @netns, and deliver the packets in @hold. Pass a NULL @hold to remove the
+ * rules that an earlier process left. */
 int packet_hold_release(const char *netns, struct packet_hold *hold, struct err *err);
 
 /* Free @hold, which may be NULL, and discard its packets. The rules stay. */

@@ -19,22 +19,28 @@ struct tcp_connection {
     uint16_t port, client_port;
     uint32_t unread_bytes, unacked_bytes;
     uint32_t segments_in, segments_out; /* segments with data since the connection opened */
-    /* The time since data was last received, since data was last sent, and since an acknowledgement was last received. The kernel counts in ticks of 1 to 10 ms. If the event has never happened, the time is the connection's age. */
+    /* The time since data was last received, since data was last sent, and since an acknowledgement
+     * was last received. The kernel counts in ticks of 1 to 10 ms. If the event has never happened,
+     * the time is the connection's age. */
     uint32_t received_ago_ms, sent_ago_ms, acked_ago_ms;
     uint32_t acks_in;    /* segments without data, after the handshake */
     uint8_t retransmits; /* consecutive retransmissions */
-    /* The kernel has stopped delaying acknowledgements to send them with a response, which happens when the server responds too slowly. Only filled in if data was last received and last sent in the same tick. */
+    /* The kernel has stopped delaying acknowledgements to send them with a response, which happens
+     * when the server responds too slowly. Only filled in if data was last received and last sent
+     * in the same tick. */
     bool response_late;
     bool peer_closed;
     uint32_t inode;
     bool outgoing, loopback; /* set only by tcp_connections_read_all() */
 };
 
-/* List the accepted connections in the network namespace at the path @netns. The caller frees *@ret. Fails on a kernel without tcp_diag. */
+/* List the accepted connections in the network namespace at the path @netns. The caller frees
+ * *@ret. Fails on a kernel without tcp_diag. */
 int tcp_connections_read(const char *netns, struct tcp_connection **ret, size_t *ret_n,
                          struct err *err);
 
-/* Like tcp_connections_read(), but also list the container's outgoing connections and its connections over localhost. */
+/* Like tcp_connections_read(), but also list the container's outgoing connections and its
+ * connections over localhost. */
 int tcp_connections_read_all(const char *netns, struct tcp_connection **ret, size_t *ret_n,
                              struct err *err);
 

@@ -2,9 +2,10 @@
 /*
  * traffic_watch - notice that a request reaches a container, without intercepting the request.
  *
- * A watch is a packet socket (packet(7)) on each device of the container's network namespace, with a
- * filter that lets only packets of interest through. So the watch sees packets whichever way they came, and needs no firewall rules or routes on the node. Acknowledgements, TCP keepalives,
- * pings, broadcasts and traffic to ignored ports never count.
+ * A watch is a packet socket (packet(7)) on each device of the container's network namespace, with
+ * a filter that lets only packets of interest through. So the watch sees packets whichever way they
+ * came, and needs no firewall rules or routes on the node. Acknowledgements, TCP keepalives, pings,
+ * broadcasts and traffic to ignored ports never count.
  *
  * One thread at a time.
  */
@@ -61,7 +62,8 @@ bool traffic_watch_take(struct traffic_watch *watch);
 /* Return true while all watched devices still exist. */
 bool traffic_watch_is_whole(const struct traffic_watch *watch);
 
-/* Close and free @watch, which may be NULL. Blocks for tens of milliseconds per device, unless another process also has the sockets open. */
+/* Close and free @watch, which may be NULL. Blocks for tens of milliseconds per device, unless
+ * another process also has the sockets open. */
 void traffic_watch_free(struct traffic_watch *watch);
 
 #endif

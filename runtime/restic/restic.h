@@ -2,7 +2,9 @@
 /*
  * restic - back up to and restore from a restic repository, by running restic 0.14 or later.
  *
- * The "target" is the server or directory that holds the repository. Each call runs restic in a sandbox and at low priority. restic sees only its cache and the paths that the call names, and it dies with the calling thread.
+ * The "target" is the server or directory that holds the repository. Each call runs restic in a
+ * sandbox and at low priority. restic sees only its cache and the paths that the call names, and it
+ * dies with the calling thread.
  *
  * Every snapshot has one directory, whose path says what was backed up:
  *
@@ -19,7 +21,8 @@
  * Errors have a reason if restic reports one: TARGET_UNREACHABLE, TARGET_DENIED, TARGET_FULL,
  * TARGET_LOCKED, NO_REPOSITORY, WRONG_RECOVERY_KEY, BACKUP_DAMAGED or RESTIC_MISSING. Their
  * messages say what to do, and contain no secret. A call that makes no progress ends with
- * ERR_TIMEOUT and TARGET_UNREACHABLE. After ERR_CONFLICT with TARGET_LOCKED, the call can be repeated at once.
+ * ERR_TIMEOUT and TARGET_UNREACHABLE. After ERR_CONFLICT with TARGET_LOCKED, the call can be
+ * repeated at once.
  *
  * Blocking; any thread.
  */
@@ -37,7 +40,8 @@ enum {
     RESTIC_ID_SIZE = 64 + 1,
 };
 
-/* Receives the progress about once a second, on the calling thread. @total_bytes is 0 while it is not known. */
+/* Receives the progress about once a second, on the calling thread. @total_bytes is 0 while it is
+ * not known. */
 typedef void (*restic_progress_cb)(void *arg, int64_t done_bytes, int64_t total_bytes);
 
 /* How to run restic. Everything is borrowed. */
@@ -46,20 +50,25 @@ struct restic {
     const struct offsite_access *access; /* the target's URL and credentials */
     /* The host name that restic writes into its locks, up to 64 bytes. NULL means "wherry". */
     const char *holder;
-    int64_t limit_bytes; /* bandwidth per second, in each direction; 0: no limit */
-    int64_t stall_ms; /* time allowed without progress; 0: one to ten minutes */
+    int64_t limit_bytes;         /* bandwidth per second, in each direction; 0: no limit */
+    int64_t stall_ms;            /* time allowed without progress; 0: one to ten minutes */
     const atomic_bool *cancel;   /* may be NULL */
     restic_progress_cb progress; /* may be NULL */
     void *arg;
 };
 
-/* Return 0 if the programs needed for the target @url are installed. Otherwise the error names the missing package. */
+/* Return 0 if the programs needed for the target @url are installed. Otherwise the error names the
+ * missing package. */
 int restic_check_installed(const char *url, struct err *err);
 
-/* Delete this node's caches for all targets except the @n targets in @urls. Cheap if there is nothing to delete. */
+/* Delete this node's caches for all targets except the @n targets in @urls. Cheap if there is
+ * nothing to delete. */
 void restic_drop_caches(const struct runtime *rt, const char *const *urls, size_t n);
 
-/* Check that the repository opens, and store its ID in @ret_id. If @ret_created is not NULL, the repository must also be writable, a missing repository is created, and *@ret_created says whether it was. No other call creates a repository. Pass NULL if the repository is known to have existed, because its network share may just be unmounted. */
+/* Check that the repository opens, and store its ID in @ret_id. If @ret_created is not NULL, the
+ * repository must also be writable, a missing repository is created, and *@ret_created says whether
+ * it was. No other call creates a repository. Pass NULL if the repository is known to have existed,
+ * because its network share may just be unmounted. */
 int restic_open(const struct restic *r, char ret_id[RESTIC_ID_SIZE], bool *ret_created,
                 struct err *err);
 
@@ -70,14 +79,15 @@ struct restic_source {
     const char *path; /* a directory or file on this machine */
 };
 
-/* A file within a source that is left out, or for which other content is saved. The override stops applying if the file is replaced during the backup. */
+/* A file within a source that is left out, or for which other content is saved. The override stops
+ * applying if the file is replaced during the backup. */
 struct restic_override {
     char *entry; /* "data/app.db" */
     int fd;      /* the file that is saved in its place; -1: it is left out */
 };
 
 struct restic_backup {
-    const char *path; /* the snapshot's directory, such as "/volumes/NAME" */
+    const char *path;        /* the snapshot's directory, such as "/volumes/NAME" */
     const char *cluster;     /* the snapshot's host name */
     const char *const *tags; /* NULL-terminated, without commas; may be NULL */
     const struct restic_source *sources;
@@ -88,10 +98,12 @@ struct restic_backup {
     char *const *only;
     size_t only_n;
     int64_t time_ms; /* the point in time that the files represent */
-    /* If the sources are a temporary copy, the inode numbers and change times of the original files, which may let restic skip unchanged files. If NULL, a file counts as unchanged only if it has kept its own inode and change time. */
+    /* If the sources are a temporary copy, the inode numbers and change times of the original
+     * files, which may let restic skip unchanged files. If NULL, a file counts as unchanged only if
+     * it has kept its own inode and change time. */
     const struct file_stamps *originals;
     bool is_live; /* the sources are in use, so a file that vanishes is not an error */
-    bool force; /* read every file; data that the repository has is still not uploaded again */
+    bool force;   /* read every file; data that the repository has is still not uploaded again */
 };
 
 struct restic_saved {
@@ -119,21 +131,25 @@ struct restic_snapshot {
     size_t tags_n;
 } RECORD(restic_snapshot);
 
-/* List the snapshots of @path, or all snapshots if @path is NULL, oldest first. Snapshots that do not have the layout described above are left out. Free the list with record_free_list(). */
+/* List the snapshots of @path, or all snapshots if @path is NULL, oldest first. Snapshots that do
+ * not have the layout described above are left out. Free the list with record_free_list(). */
 int restic_snapshots(const struct restic *r, const char *path, struct restic_snapshot **ret,
                      size_t *ret_n, struct err *err);
 
-/* List all snapshots like restic_snapshots(), but fail if any snapshot cannot be read. Use this before deleting something because no snapshot needs it. */
+/* List all snapshots like restic_snapshots(), but fail if any snapshot cannot be read. Use this
+ * before deleting something because no snapshot needs it. */
 int restic_snapshots_strict(const struct restic *r, struct restic_snapshot **ret, size_t *ret_n,
                             struct err *err);
 
-/* Return VALUE from the snapshot's tag "@key=VALUE", or "" if there is no such tag. The string is borrowed. Pure. */
+/* Return VALUE from the snapshot's tag "@key=VALUE", or "" if there is no such tag. The string is
+ * borrowed. Pure. */
 const char *restic_snapshot_tag(const struct restic_snapshot *snapshot, const char *key);
 
 /* Restore @entry ("data", "data/conf/a.ini", "dump") of @snapshot to @destination, which must not
- * exist, and verify the result. Owners, modes, times, links and extended attributes are preserved. @destination appears complete and synced, or not at all; the work is done in "@destination.part". ERR_NOTFOUND when the
- * snapshot has no such entry, ERR_NOSPACE when this disk is too small. restic 0.14 fills the holes
- * of sparse files. */
+ * exist, and verify the result. Owners, modes, times, links and extended attributes are preserved.
+ * @destination appears complete and synced, or not at all; the work is done in "@destination.part".
+ * ERR_NOTFOUND when the snapshot has no such entry, ERR_NOSPACE when this disk is too small. restic
+ * 0.14 fills the holes of sparse files. */
 int restic_restore(const struct restic *r, const struct restic_snapshot *snapshot,
                    const char *entry, const char *destination, struct err *err);
 
@@ -149,7 +165,8 @@ struct restic_entry {
     int64_t modified_ms;
 } RECORD(restic_entry);
 
-/* List the contents of the directory @entry in @snapshot. If @entry is a file, list only that file. "" is the snapshot's top directory. */
+/* List the contents of the directory @entry in @snapshot. If @entry is a file, list only that file.
+ * "" is the snapshot's top directory. */
 int restic_list(const struct restic *r, const struct restic_snapshot *snapshot, const char *entry,
                 struct restic_entry **ret, size_t *ret_n, struct err *err);
 
@@ -158,7 +175,8 @@ int restic_list(const struct restic *r, const struct restic_snapshot *snapshot, 
 /* Remove the @n snapshots @ids with 'restic forget'. Unknown IDs are ignored. */
 int restic_forget(const struct restic *r, const char *const *ids, size_t n, struct err *err);
 
-/* Delete the data that no snapshot needs. Fails with BACKUP_DAMAGED if any snapshot's data is missing. */
+/* Delete the data that no snapshot needs. Fails with BACKUP_DAMAGED if any snapshot's data is
+ * missing. */
 int restic_prune(const struct restic *r, struct err *err);
 
 /* The snapshots that are affected by damage to the repository. */
@@ -168,14 +186,17 @@ struct restic_affected {
     bool is_complete; /* no other snapshot needs the data that was found damaged */
 } RECORD(restic_affected);
 
-/* Check the repository without changing it. Also divide its data into @parts parts and read part number @part (from 1); with 0, no data is read. On BACKUP_DAMAGED, @ret_affected receives the snapshots that need the damaged data. Backups may run at the same time, but a prune must not. */
+/* Check the repository without changing it. Also divide its data into @parts parts and read part
+ * number @part (from 1); with 0, no data is read. On BACKUP_DAMAGED, @ret_affected receives the
+ * snapshots that need the damaged data. Backups may run at the same time, but a prune must not. */
 int restic_check(const struct restic *r, int64_t part, int64_t parts,
                  struct restic_affected *ret_affected, struct err *err);
 
 /* True when whoever ran restic as @holder is known to have stopped. */
 typedef bool (*restic_has_ended_cb)(void *arg, const char *holder);
 
-/* Remove the locks whose holders have stopped according to @has_ended, and all locks that are over 30 minutes old. */
+/* Remove the locks whose holders have stopped according to @has_ended, and all locks that are over
+ * 30 minutes old. */
 int restic_unlock(const struct restic *r, restic_has_ended_cb has_ended, void *arg,
                   struct err *err);
 

@@ -288,7 +288,8 @@ int restic_backup(const struct restic *r, const struct restic_backup *backup,
     if (rv < 0 || (rv = check_sources(backup, err)) < 0)
         return rv;
     if (verified < 0 || read_back(r, ret->id, marker_path, marker, &cause) < 0)
-        return err_set_from(err, &cause, cause.code, "cannot verify the saved backup: %s", cause.msg);
+        return err_set_from(err, &cause, cause.code, "cannot verify the saved backup: %s",
+                            cause.msg);
     if (backup->originals)
         restic_parent_keep(r, backup, ret->id);
     return 0;

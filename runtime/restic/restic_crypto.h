@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restic_crypto - encrypt and authenticate data in restic's format: a nonce, AES-256-CTR ciphertext and a Poly1305-AES
- * tag. See "Design" in restic's manual. Any thread.
+ * restic_crypto - encrypt and authenticate data in restic's format: a nonce, AES-256-CTR ciphertext
+ * and a Poly1305-AES tag. See "Design" in restic's manual. Any thread.
  */
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_CRYPTO_H
 #define WHERRY_RUNTIME_RESTIC_RESTIC_CRYPTO_H

@@ -2,7 +2,8 @@
 /*
  * restic_damage - collect the damage that 'restic check' reports, and find the affected snapshots.
  *
- * restic stores file contents as "blobs" and directories as "trees", and bundles both into "pack" files. The damage is parsed from restic's error messages, so use it only to inform the user.
+ * restic stores file contents as "blobs" and directories as "trees", and bundles both into "pack"
+ * files. The damage is parsed from restic's error messages, so use it only to inform the user.
  * Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_DAMAGE_H
@@ -21,13 +22,15 @@ struct restic_damage {
     char **trees; /* trees that are in one of @packs */
     size_t trees_n;
     bool lacks_trees; /* some trees are not listed in any index */
-    bool is_cut; /* the lists are incomplete, because there was too much damage */
+    bool is_cut;      /* the lists are incomplete, because there was too much damage */
 } RECORD(restic_damage);
 
 /* Parse one @line of the error output of 'restic check', and add any damage to @damage. Pure. */
 void restic_damage_note(struct restic_damage *damage, const char *line);
 
-/* Fill @ret with the snapshots that need the objects in @damage. Also adds the blobs of the damaged packs to @damage. Does not change the repository. If the search fails, @ret has the snapshots found so far. */
+/* Fill @ret with the snapshots that need the objects in @damage. Also adds the blobs of the damaged
+ * packs to @damage. Does not change the repository. If the search fails, @ret has the snapshots
+ * found so far. */
 void restic_damage_trace(const struct restic *r, struct restic_damage *damage,
                          struct restic_affected *ret);
 

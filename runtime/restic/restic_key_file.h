@@ -4,7 +4,9 @@
  *
  * restic stretches its password with scrypt at every start, at a cost that took half a second when
  * the repository was created. A recovery key that Wherry generated has 160 random bits, and gains
- * nothing from that. A guessable password needs a high cost. But restic runs at the lowest priority, so on a busy node its own calibration would choose too low a cost. Blocking; any thread.
+ * nothing from that. A guessable password needs a high cost. But restic runs at the lowest
+ * priority, so on a busy node its own calibration would choose too low a cost. Blocking; any
+ * thread.
  */
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_KEY_FILE_H
 #define WHERRY_RUNTIME_RESTIC_RESTIC_KEY_FILE_H
@@ -12,7 +14,8 @@
 struct restic;
 
 /* Replace the key file of the repository, which must be new, by one with a fixed scrypt cost: low
- * for a generated recovery key, high for any other. The old key file stays after a failure, on an append-only target, or if the repository has several key files. */
+ * for a generated recovery key, high for any other. The old key file stays after a failure, on an
+ * append-only target, or if the repository has several key files. */
 void restic_key_file_set_cost(const struct restic *r);
 
 #endif

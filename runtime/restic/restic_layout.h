@@ -16,7 +16,9 @@ struct restic_snapshot;
 /* True when @path can be the directory of a snapshot. */
 bool restic_layout_is_valid(const char *path);
 
-/* Return the absolute path of @entry in @snapshot, without empty and "." components. The caller frees it. Returns NULL and sets ERR_INVALID if @entry has a ".." component or @snapshot is invalid. */
+/* Return the absolute path of @entry in @snapshot, without empty and "." components. The caller
+ * frees it. Returns NULL and sets ERR_INVALID if @entry has a ".." component or @snapshot is
+ * invalid. */
 char *restic_layout_path(const struct restic_snapshot *snapshot, const char *entry,
                          struct err *err);
 

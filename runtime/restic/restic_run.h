@@ -16,22 +16,23 @@
 
 enum restic_run_flags {
     RESTIC_WRITES = 0,
-    RESTIC_READS = 1 << 0, /* restic takes no lock and changes nothing */
+    RESTIC_READS = 1 << 0,    /* restic takes no lock and changes nothing */
     RESTIC_CREATES = 1 << 1,  /* the repository may be missing */
     RESTIC_UNCACHED = 1 << 2, /* bypass the local cache */
-    RESTIC_BRIEF = 1 << 3, /* little is transferred, so the stall timeout is shorter */
-    RESTIC_STRICT = 1 << 4, /* a recognized error fails the run, even with exit status 0 */
-    RESTIC_COPIES = 1 << 5, /* report the number of bytes written as the progress */
+    RESTIC_BRIEF = 1 << 3,    /* little is transferred, so the stall timeout is shorter */
+    RESTIC_STRICT = 1 << 4,   /* a recognized error fails the run, even with exit status 0 */
+    RESTIC_COPIES = 1 << 5,   /* report the number of bytes written as the progress */
 };
 
-/* Receives one line of output, without its terminator. For stderr, return true if the line has been handled and must not count as an error. */
+/* Receives one line of output, without its terminator. For stderr, return true if the line has been
+ * handled and must not count as an error. */
 typedef bool (*restic_line_cb)(void *arg, const char *line);
 
 struct restic_run {
     const struct restic *r;
     unsigned flags;
     const char *program; /* "restic", or another program that accesses the repository */
-    const char *holder; /* the host name that restic writes into its locks */
+    const char *holder;  /* the host name that restic writes into its locks */
     struct sandbox box;
     uint64_t capabilities; /* the Linux capabilities that the program keeps; callers may add more */
     char **arguments;
@@ -39,7 +40,7 @@ struct restic_run {
     int in_fd;                /* its stdin; -1: none */
     int out_fd;               /* its stdout; -1: on_output or @out gets it */
     restic_line_cb on_output; /* may be NULL; status lines go to r->progress instead */
-    const char *line_ends; /* the characters that end a line of stdout */
+    const char *line_ends;    /* the characters that end a line of stdout */
     restic_line_cb on_error;  /* may be NULL */
     void *arg;
 
@@ -48,7 +49,8 @@ struct restic_run {
     int status; /* its exit status; -1 if it did not exit by itself */
 };
 
-/* Initialize @run. The variable arguments are restic's command-line arguments, terminated by NULL. */
+/* Initialize @run. The variable arguments are restic's command-line arguments, terminated by NULL.
+ */
 void restic_run_init(struct restic_run *run, const struct restic *r, unsigned flags, ...)
     __attribute__((sentinel));
 
@@ -60,16 +62,19 @@ void restic_run_release(struct restic_run *run);
 void restic_run_add(struct restic_run *run, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Run the program and wait for it to exit. Call this only once for each @run. Any exit status but 0 is an error. */
+/* Run the program and wait for it to exit. Call this only once for each @run. Any exit status but 0
+ * is an error. */
 int restic_run(struct restic_run *run, struct err *err);
 
-/* Read the output of @pid from @out_fd (may be -1) and @error_fd until the process exits, and reap it. Stops the process if the run is canceled, stalls or keeps failing. Sets run->status. */
+/* Read the output of @pid from @out_fd (may be -1) and @error_fd until the process exits, and reap
+ * it. Stops the process if the run is canceled, stalls or keeps failing. Sets run->status. */
 int restic_run_watch(struct restic_run *run, pid_t pid, int out_fd, int error_fd, struct err *err);
 
 /* True if @text has the form of a restic ID: 64 hexadecimal digits. */
 bool restic_is_id(const char *text);
 
-/* Append to @ret the IDs of the repository's files of one @kind ("locks", "index", "keys", …), one per line. */
+/* Append to @ret the IDs of the repository's files of one @kind ("locks", "index", "keys", …), one
+ * per line. */
 int restic_list_files(const struct restic *r, const char *kind, struct buf *ret, struct err *err);
 
 #endif

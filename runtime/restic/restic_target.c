@@ -75,10 +75,10 @@ static int check_apart(const struct runtime *rt, const char *path, struct err *e
     for (size_t i = 0; i < ARRAY_SIZE(own); i++) {
         cleanup_free char *directory = own[i] ? realpath(own[i], NULL) : NULL;
         if (directory && (is_within(target, directory) || is_within(directory, target)))
-            return err_set(
-                err, ERR_INVALID,
-                "backup target %.80s overlaps Wherry's own directory %.80s; choose one on another disk", path,
-                directory);
+            return err_set(err, ERR_INVALID,
+                           "backup target %.80s overlaps Wherry's own directory %.80s; choose one "
+                           "on another disk",
+                           path, directory);
     }
     return 0;
 }

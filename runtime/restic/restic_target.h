@@ -17,7 +17,10 @@ struct sandbox;
 #define RESTIC_SSH_HOST "target"
 #define RESTIC_CA_FILE  "/secrets/ca.pem"
 
-/* Add the location and the credentials of @r, whose parsed URL is @url, to @box. If the target is a local directory, it is mounted into the sandbox, read-only unless @writes is set. The directory must contain a repository unless @creates is set. The capabilities that restic needs to access the target are added to *@capabilities.
+/* Add the location and the credentials of @r, whose parsed URL is @url, to @box. If the target is a
+ * local directory, it is mounted into the sandbox, read-only unless @writes is set. The directory
+ * must contain a repository unless @creates is set. The capabilities that restic needs to access
+ * the target are added to *@capabilities.
  */
 int restic_target_attach(const struct restic *r, const struct offsite_url *url, bool writes,
                          bool creates, struct sandbox *box, uint64_t *capabilities,

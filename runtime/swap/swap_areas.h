@@ -32,7 +32,8 @@ void swap_areas_parse(const char *text, struct swap_areas *ret_areas);
 /* Read this machine's swap areas. A kernel without swap support has none. */
 void swap_areas_read(struct swap_areas *ret_areas);
 
-/* Return the area whose real path is @path, or NULL if no such area is turned on. The result points into @areas. */
+/* Return the area whose real path is @path, or NULL if no such area is turned on. The result points
+ * into @areas. */
 const struct swap_area *swap_areas_find(const struct swap_areas *areas, const char *path);
 
 /* Free what @areas holds. */

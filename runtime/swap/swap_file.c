@@ -67,7 +67,8 @@ static int turn_off(const struct runtime *rt, const char *path, struct err *err)
     int64_t room = memory_room_read(rt).available_bytes - MEMORY_SPARE_BYTES + elsewhere;
     if (area->used_bytes > 0 && area->used_bytes > room)
         return err_set(err, ERR_BUSY,
-                       "cannot turn off the old swap file: it holds %" PRId64 " MiB, and there is room for %" PRId64
+                       "cannot turn off the old swap file: it holds %" PRId64
+                       " MiB, and there is room for %" PRId64
                        " MiB in memory and other swap: stop or move some tasks",
                        area->used_bytes / MIB, room > 0 ? room / MIB : 0);
     log_info("swap", "turning off %s, which holds %" PRId64 " MiB", path, area->used_bytes / MIB);
@@ -127,7 +128,8 @@ static int make_directory(const char *dir, struct err *err)
         return err_errno(err, errno, "stat %s", above);
     if (!can_swap(&fs))
         return err_set(err, ERR_UNSUPPORTED,
-                       "cannot create a swap file: %.120s is not on ext4, XFS, btrfs or F2FS: mount one of them there, or "
+                       "cannot create a swap file: %.120s is not on ext4, XFS, btrfs or F2FS: "
+                       "mount one of them there, or "
                        "turn on a swap partition yourself",
                        dir);
     if ((uint32_t)fs.f_type == BTRFS_SUPER_MAGIC && !file_exists(dir)) {
@@ -173,7 +175,8 @@ static int make_room(const struct runtime *rt, const char *dir, int64_t bytes, s
     if (bytes <= room)
         return remove_others(rt, dir, NULL, true, err);
     return err_set(err, ERR_NOSPACE,
-                   "a swap file of %" PRId64 " MiB does not fit in %.100s, which has room for %" PRId64
+                   "a swap file of %" PRId64
+                   " MiB does not fit in %.100s, which has room for %" PRId64
                    " MiB if 1 GiB is to stay free: free disk space, or choose a smaller size",
                    bytes / MIB, dir, room > 0 ? room / MIB : 0);
 }
@@ -251,7 +254,8 @@ int swap_file_set(const struct runtime *rt, int64_t bytes, struct err *err)
     if (path && !is_on(path)) {
         if (!swap_limits_read(rt).accounted)
             return err_set(err, ERR_UNSUPPORTED,
-                           "cannot turn on swap, because the kernel would not count it against memory limits: boot with cgroup_enable=memory swapaccount=1");
+                           "cannot turn on swap, because the kernel would not count it against "
+                           "memory limits: boot with cgroup_enable=memory swapaccount=1");
         if (make_directory(dir, err) < 0 ||
             (!reuse(path, bytes) && create(rt, dir, path, bytes, err) < 0))
             return err->code;

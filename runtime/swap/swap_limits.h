@@ -15,8 +15,9 @@ struct runtime;
 
 struct swap_limits {
     int64_t memory_bytes; /* the lowest memory limit of those cgroups; INT64_MAX: no limit */
-    int64_t swap_bytes; /* the lowest swap limit of those cgroups; INT64_MAX: no limit */
-    /* The kernel counts swap against cgroup limits. If not, a container can exceed its memory limit by swapping. */
+    int64_t swap_bytes;   /* the lowest swap limit of those cgroups; INT64_MAX: no limit */
+    /* The kernel counts swap against cgroup limits. If not, a container can exceed its memory limit
+     * by swapping. */
     bool accounted;
     const char *unusable; /* why the kernel cannot swap out one container on request, or NULL */
 };

@@ -93,7 +93,8 @@ int vm_host_check(const char *dir, struct vm_host *ret, struct err *err)
         return err_set(err, ERR_UNAVAILABLE, "the %s package is not installed", missing);
     if (access(kernel, R_OK) < 0)
         return errno == ENOENT
-                   ? err_set(err, ERR_UNAVAILABLE, "no kernel for virtual machines is installed; run 'wherry-vm setup'")
+                   ? err_set(err, ERR_UNAVAILABLE,
+                             "no kernel for virtual machines is installed; run 'wherry-vm setup'")
                    : err_errno(err, errno, "read %s", kernel);
     if (!host.kvm && !file_exists(emulate))
         return err_set(err, ERR_UNAVAILABLE,

@@ -128,10 +128,10 @@ int vm_network_refresh(struct vm_network *net, struct netlink *nl, struct err *e
             if (!str_equal(net->links[i].name, now.links[k].name))
                 continue;
             if (net->links[i].index != now.links[k].index)
-                return err_set(
-                    err, ERR_CONFLICT,
-                    "the container's network interface %s was replaced while the virtual machine was running",
-                    now.links[k].name);
+                return err_set(err, ERR_CONFLICT,
+                               "the container's network interface %s was replaced while the "
+                               "virtual machine was running",
+                               now.links[k].name);
             net->links[i] = now.links[k];
         }
     }

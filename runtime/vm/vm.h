@@ -2,14 +2,19 @@
 /*
  * vm - wherry-vm, an OCI runtime that runs each container in a virtual machine.
  *
- * crun is used twice. On the host it creates the "jail" that confines QEMU: the container's cgroup and network namespace, a PID namespace, and a root with only binaries and the container's
- * files. In the guest it runs the container, so that users, capabilities and seccomp work as usual.
+ * crun is used twice. On the host it creates the "jail" that confines QEMU: the container's cgroup
+ * and network namespace, a PID namespace, and a root with only binaries and the container's files.
+ * In the guest it runs the container, so that users, capabilities and seccomp work as usual.
  *
  *     host    wherry-vm run ─► crun ─► monitor (process 1 of the jail) ─► virtiofsd, QEMU, mux
  *             wherry-vm exec ─► crun ─► relay
  *     guest   wherry-vm as init: mux ─► a process for each stream ─► crun ─► the program
  *
- * On the host, the "monitor" stands in for the container's main process, and a "relay" for each exec'd process. Each carries the guest process's standard streams, forwards signals to it, and exits with its exit code. When the monitor exits, the kernel kills everything in the jail. The "mux" (mux.h) carries all streams over one serial line. Only virtiofsd keeps capabilities, and only those for file access. Every process has one thread.
+ * On the host, the "monitor" stands in for the container's main process, and a "relay" for each
+ * exec'd process. Each carries the guest process's standard streams, forwards signals to it, and
+ * exits with its exit code. When the monitor exits, the kernel kills everything in the jail. The
+ * "mux" (mux.h) carries all streams over one serial line. Only virtiofsd keeps capabilities, and
+ * only those for file access. Every process has one thread.
  */
 #ifndef WHERRY_RUNTIME_VM_VM_H
 #define WHERRY_RUNTIME_VM_VM_H
@@ -25,20 +30,22 @@ struct netlink;
 /* Paths in the jail. */
 #define JAIL_PROGRAM "/wherry-vm"
 /* the directory VM_DIR of the OCI bundle */
-#define JAIL_STATE   "/vm"
+#define JAIL_STATE "/vm"
 /* the directory VM_DIR of the daemon's data directory */
-#define JAIL_KERNEL  "/kernel"
-/* Holds the container's files, at the same path in the guest: "root" is the root file system, and each bind mount is named by its number. */
-#define VM_SHARE     "/share"
+#define JAIL_KERNEL "/kernel"
+/* Holds the container's files, at the same path in the guest: "root" is the root file system, and
+ * each bind mount is named by its number. */
+#define VM_SHARE "/share"
 /* the result of vm_machine_config(), in JAIL_STATE */
-#define VM_MACHINE   "machine.json"
+#define VM_MACHINE "machine.json"
 /* The container's cgroup in the guest. */
-#define GUEST_GROUP  "/container"
+#define GUEST_GROUP "/container"
 
 enum {
     VM_QEMU_UID = 65510, /* from the range that Debian gives to no account */
     VM_RELAY_UID = 65511,
-    /* The monitor or a relay closes this descriptor once the program has started, or writes the error to it. */
+    /* The monitor or a relay closes this descriptor once the program has started, or writes the
+     * error to it. */
     VM_STATUS_FD = 3,
     VM_REQUEST_FD = 4, /* a relay reads its VM_EXEC request from this descriptor */
     VM_LINKS_MAX = 16,
@@ -51,7 +58,8 @@ struct vm_usage {
     uint64_t memory, inactive_file, active_file, peak, oom_kills, pids;
 };
 
-/* A network interface in the container's network namespace on the host. The guest's network card gets the same name and index. */
+/* A network interface in the container's network namespace on the host. The guest's network card
+ * gets the same name and index. */
 struct vm_link {
     char name[16];
     uint32_t index, mtu;
@@ -80,7 +88,8 @@ extern const char *const vm_modules[];
 /* Return the path of crun as a static string, or NULL if it is not installed. */
 const char *vm_find_crun(void);
 
-/* Find crun, QEMU and virtiofsd, and check that the guest kernel in @dir can boot on this machine. On failure, @err tells the user what to do. */
+/* Find crun, QEMU and virtiofsd, and check that the guest kernel in @dir can boot on this machine.
+ * On failure, @err tells the user what to do. */
 int vm_host_check(const char *dir, struct vm_host *ret, struct err *err);
 
 /* Install the guest kernel that @args selects into @dir, atomically and durably. */
@@ -95,7 +104,9 @@ bool vm_mount_has(json_t *mount, const char *option);
 bool vm_mount_is_bind(json_t *mount);
 
 /*
- * Return a new JSON object with what the monitor needs to run the container's OCI @config: "mib" (the memory size), "cpus", the fields of @host, and "guest" (the config.json for crun in the guest).
+ * Return a new JSON object with what the monitor needs to run the container's OCI @config: "mib"
+ * (the memory size), "cpus", the fields of @host, and "guest" (the config.json for crun in the
+ * guest).
  */
 json_t *vm_machine_config(json_t *config, const struct vm_host *host);
 
@@ -109,7 +120,8 @@ json_t *vm_jail_config(json_t *config, const struct vm_jail *jail);
 
 /* --- share.c ---------------------------------------------------------------------------------- */
 
-/* Enter a new mount namespace, and build the jail's root at @jail with the root file system and mounts of the OCI @config. The working directory must be the bundle. */
+/* Enter a new mount namespace, and build the jail's root at @jail with the root file system and
+ * mounts of the OCI @config. The working directory must be the bundle. */
 int vm_share(json_t *config, const char *jail, struct err *err);
 
 /* --- launch.c: these exec crun, or return once a detached program has started ----------------- */
@@ -125,7 +137,8 @@ int vm_pass(const struct vm_args *args, struct err *err);
 
 /* --- monitor.c, initrd.c ---------------------------------------------------------------------- */
 
-/* Run the monitor, as process 1 of the jail. Returns the program's exit code, or an error if the program did not start. */
+/* Run the monitor, as process 1 of the jail. Returns the program's exit code, or an error if the
+ * program did not start. */
 int vm_monitor(struct err *err);
 
 /* Make the guest's initramfs: this program, @crun, their libraries and the modules. Returns a
@@ -138,14 +151,16 @@ struct vm_network {
     struct vm_link links[VM_LINKS_MAX];
     int taps[VM_LINKS_MAX];
     size_t n;
-    int watch_fd; /* readable after the namespace's network settings have changed */
+    int watch_fd;    /* readable after the namespace's network settings have changed */
     struct buf sent; /* the netlink requests last sent to configure the guest */
 };
 
-/* Create a tap device for each network interface of this namespace, and redirect all the interface's traffic to the tap. */
+/* Create a tap device for each network interface of this namespace, and redirect all the
+ * interface's traffic to the tap. */
 int vm_network_open(struct vm_network *net, struct err *err);
 
-/* Read the network interfaces into @net again. Returns ERR_CONFLICT if an interface was replaced, which disconnects the guest. */
+/* Read the network interfaces into @net again. Returns ERR_CONFLICT if an interface was replaced,
+ * which disconnects the guest. */
 int vm_network_refresh(struct vm_network *net, struct netlink *nl, struct err *err);
 
 /* Bring the guest's links, addresses, routes, rules and neighbours up to date over @stream. */
@@ -156,14 +171,16 @@ int vm_network_send(struct vm_network *net, int stream, struct err *err);
 struct vm_relay {
     int stream;
     bool terminal;
-    /* Only the monitor sets the fields below. In a relay, the pointer is NULL and the descriptors are -1. */
+    /* Only the monitor sets the fields below. In a relay, the pointer is NULL and the descriptors
+     * are -1. */
     struct vm_network *network;
     int console_fd; /* output of the guest's kernel, QEMU and virtiofsd */
-    int usage_fd; /* the file VM_USAGE, to which the guest's resource usage is written */
+    int usage_fd;   /* the file VM_USAGE, to which the guest's resource usage is written */
     uint64_t memory_limit, pids_limit;
 };
 
-/* Send @request to the guest as a frame of @kind, and stand in for the process that it starts. Returns the exit code, or an error if the process did not start. */
+/* Send @request to the guest as a frame of @kind, and stand in for the process that it starts.
+ * Returns the exit code, or an error if the process did not start. */
 int vm_relay(const struct vm_relay *relay, enum vm_kind kind, const char *request, struct err *err);
 
 /* Call vm_relay() with the VM_EXEC request that is read from VM_REQUEST_FD. */
@@ -177,7 +194,8 @@ int vm_agent(struct err *err);
 /* Apply @frame if it is about the clock or the network. */
 int vm_agent_configure(const struct vm_frame *frame, struct err *err);
 
-/* Serve @request, VM_RUN or VM_EXEC, until its process ends. Returns an error if the process did not start. */
+/* Serve @request, VM_RUN or VM_EXEC, until its process ends. Returns an error if the process did
+ * not start. */
 int vm_agent_run(int stream, const struct vm_frame *request, struct err *err);
 
 /* Serve VM_DIAL: connect @stream to @port in the guest, and copy data until the connection ends. */

@@ -2,8 +2,8 @@
 /*
  * data_loss_record - what this node remembers about a volume or a host path (data_loss_guard.h).
  *
- * Each record is one file in DATA_DIR/storage. That is outside DATA_DIR/volumes, which may itself be the
- * disk that is missing. Blocking; any thread.
+ * Each record is one file in DATA_DIR/storage. That is outside DATA_DIR/volumes, which may itself
+ * be the disk that is missing. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_DATA_LOSS_RECORD_H
 #define WHERRY_RUNTIME_VOLUME_DATA_LOSS_RECORD_H
@@ -29,7 +29,8 @@ struct identity_record {
 /* The directory of the records. The caller frees it. */
 char *identity_record_dir(const struct runtime *rt);
 
-/* Read the record of @key. Returns false, and leaves @ret untouched, if the record is missing or corrupt. */
+/* Read the record of @key. Returns false, and leaves @ret untouched, if the record is missing or
+ * corrupt. */
 bool identity_record_load(const struct runtime *rt, const char *key, struct identity_record *ret);
 
 /* Write @record durably. */

@@ -40,7 +40,8 @@ int directory_probe(const char *path, struct directory_probe *ret, struct err *e
 
 /* True when the directory @path contains data at any depth: a regular file or a symlink. Empty
  * directories, sockets, lost+found and placeholders such as .gitkeep do not count. A tree that is
- * too large to search, or cannot be read, counts as data. @inotify_fd, unless it is -1, gets an event when something appears in the directories that were searched. */
+ * too large to search, or cannot be read, counts as data. @inotify_fd, unless it is -1, gets an
+ * event when something appears in the directories that were searched. */
 bool directory_has_data(const char *path, int inotify_fd);
 
 /* True when something in the directory @path changed within @window_ms of now. Very large trees are

@@ -2,7 +2,9 @@
 /*
  * files_checkout - which files of a volume a deploy may delete.
  *
- * A deploy uploads a set of project files into a volume. Several Git checkouts of a project may deploy into the same volume, and they differ in the files that Git ignores. So a file that is missing from a deploy is deleted only if the same checkout has sent it before. A checkout's name
+ * A deploy uploads a set of project files into a volume. Several Git checkouts of a project may
+ * deploy into the same volume, and they differ in the files that Git ignores. So a file that is
+ * missing from a deploy is deleted only if the same checkout has sent it before. A checkout's name
  * is any text. The unnamed checkout of older clients and FILES_ANY_CHECKOUT stand for all
  * checkouts. Pure.
  */
@@ -21,7 +23,9 @@ void files_checkout_split(struct fileset *old, const struct fileset *sent,
                           const struct fileset *new, struct fileset *ret_kept);
 
 /*
- * Fill *@ret, which the caller releases, with copies of all entries of @new, and of the entries of @kept whose parent directory is in the result. If both together exceed the limits of a file set, @kept is left out.
+ * Fill *@ret, which the caller releases, with copies of all entries of @new, and of the entries of
+ * @kept whose parent directory is in the result. If both together exceed the limits of a file set,
+ * @kept is left out.
  */
 void files_checkout_join(const struct fileset *new, const struct fileset *kept,
                          struct fileset *ret);

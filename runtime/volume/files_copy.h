@@ -9,8 +9,11 @@
  *                                writable    some container may have written to it
  *                                written/SET a program was seen to change this version
  *
- * KEY stands for the stack and the path in its Compose file. Containers normally share one copy of a file set, and VERSION is the set's digest. A container whose files are updated while it runs has a private copy, and VERSION is the container's id.
- * A copy is deleted with its last user, unless a program wrote to it: then the copy is kept for the next container that mounts that version writable. Blocking; any thread.
+ * KEY stands for the stack and the path in its Compose file. Containers normally share one copy of
+ * a file set, and VERSION is the set's digest. A container whose files are updated while it runs
+ * has a private copy, and VERSION is the container's id. A copy is deleted with its last user,
+ * unless a program wrote to it: then the copy is kept for the next container that mounts that
+ * version writable. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_FILES_COPY_H
 #define WHERRY_RUNTIME_VOLUME_FILES_COPY_H
@@ -29,22 +32,26 @@ struct files_copy {
     void *arg;
 };
 
-/* Create or update the copy that @copy describes, and record that container @copy->user uses it. *@ret_folder is the directory to mount; the caller frees it. */
+/* Create or update the copy that @copy describes, and record that container @copy->user uses it.
+ * *@ret_folder is the directory to mount; the caller frees it. */
 int files_copy_take(struct runtime *rt, const struct files_copy *copy, char **ret_folder,
                     struct err *err);
 
-/* Record @digests as the file sets that container @user has. Returns true if they differ from the digests that were recorded before. */
+/* Record @digests as the file sets that container @user has. Returns true if they differ from the
+ * digests that were recorded before. */
 bool files_copy_note(struct runtime *rt, const char *user, const char *digests);
 
 /* Container @user is gone: delete the copies that nobody needs any more, large ones in the
  * background. */
 void files_copy_release(struct runtime *rt, const char *user);
 
-/* Return the folder of a copy of the set @digest in which a program changed a file, or NULL. The caller frees the result. */
+/* Return the folder of a copy of the set @digest in which a program changed a file, or NULL. The
+ * caller frees the result. */
 char *files_copy_written(struct runtime *rt, const char *stack, const char *source,
                          const char *digest);
 
-/* Like files_copy_written(), but this also finds a copy in which the change has since been undone. */
+/* Like files_copy_written(), but this also finds a copy in which the change has since been undone.
+ */
 char *files_copy_changed(struct runtime *rt, const struct files_copy *copy);
 
 /* Note, durably, that the copy of @digest in @folder (from files_copy_take()) has changes. */
@@ -56,11 +63,11 @@ enum {
 
 struct files_copy_check {
     int inotify_fd; /* in: gets a one-shot watch on each file, unless it is negative */
-    bool exists; /* this node has a copy */
-    bool written; /* a program has changed a copy */
-    bool watched; /* the next write will cause an inotify event */
+    bool exists;    /* this node has a copy */
+    bool written;   /* a program has changed a copy */
+    bool watched;   /* the next write will cause an inotify event */
     int watches[FILES_COPY_WATCHES]; /* the first watch descriptors */
-    size_t watches_n; /* counts all watches, so it may exceed the array */
+    size_t watches_n;                /* counts all watches, so it may exceed the array */
 };
 
 /* Find out whether a program has changed a copy of @copy's stack, source and digest. If so, that is

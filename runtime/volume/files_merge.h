@@ -29,11 +29,14 @@ typedef void (*files_change_cb)(void *arg, const char *path, enum files_change c
 void files_foresee(int root_fd, const struct fileset *old, const struct fileset *new,
                    files_change_cb cb, void *arg);
 
-/* Update the folder @root_fd from the set @old to @new, durably. @progress may be NULL; if it returns false, the merge is canceled. */
+/* Update the folder @root_fd from the set @old to @new, durably. @progress may be NULL; if it
+ * returns false, the merge is canceled. */
 int files_merge(int root_fd, const struct fileset *old, const struct image_files *new,
                 image_progress_cb progress, void *arg, struct err *err);
 
-/* Note on each file of @set, in an extended attribute, which version was deployed. The attribute goes into backups with the file, and a merge uses it if the old set is empty. Failures are ignored: a file without the attribute counts as written by a program. */
+/* Note on each file of @set, in an extended attribute, which version was deployed. The attribute
+ * goes into backups with the file, and a merge uses it if the old set is empty. Failures are
+ * ignored: a file without the attribute counts as written by a program. */
 void files_mark(int root_fd, const struct fileset *set);
 
 /* True when the folder @root_fd has @entry with the same content. */

@@ -179,7 +179,8 @@ static int merge(const struct files_sync *sync, const struct image_files *files,
     const struct fileset_entry *top = &files->set.entries[0];
     if (fd < 0 && errno == ELOOP)
         return err_set(err, ERR_DENIED,
-                       "cannot update %.100s: the path now passes through a symlink; if you created the link, deploy once "
+                       "cannot update %.100s: the path now passes through a symlink; if you "
+                       "created the link, deploy once "
                        "directly on that node",
                        sync->folder);
     if (fd < 0)

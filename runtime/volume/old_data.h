@@ -33,14 +33,17 @@ char *old_data_name(const struct runtime *rt, const char *volume);
 int old_data_note(const struct runtime *rt, const char *name, const char *volume,
                   const char *reason, struct err *err);
 
-/* Like old_data_note(), but @name gets only the relative path @entry of @volume. An empty @entry means the whole volume. */
+/* Like old_data_note(), but @name gets only the relative path @entry of @volume. An empty @entry
+ * means the whole volume. */
 int old_data_note_entry(const struct runtime *rt, const char *name, const char *volume,
                         const char *entry, const char *reason, struct err *err);
 
-/* If @name has the form VOLUME.replaced-N or VOLUME.old-N, return the length of VOLUME. Otherwise return 0. Pure. */
+/* If @name has the form VOLUME.replaced-N or VOLUME.old-N, return the length of VOLUME. Otherwise
+ * return 0. Pure. */
 size_t old_data_stem(const char *name);
 
-/* Read the note of the volume @name into @ret. If there is no note, @ret is derived from @name and the directory's ctime. */
+/* Read the note of the volume @name into @ret. If there is no note, @ret is derived from @name and
+ * the directory's ctime. */
 void old_data_read(const struct runtime *rt, const char *name, struct old_note *ret);
 
 /* Delete the note of the volume @name, if it has one. */

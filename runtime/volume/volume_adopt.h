@@ -13,14 +13,17 @@
 struct err;
 struct runtime;
 
-/* Rename the directory @path, which is in DATA_DIR/volumes, to volume @name. It is not an error if @path no longer exists. */
+/* Rename the directory @path, which is in DATA_DIR/volumes, to volume @name. It is not an error if
+ * @path no longer exists. */
 int volume_adopt_directory(struct runtime *rt, const char *path, const char *name, struct err *err);
 
-/* Create volume @name from the files that container @id has at the path @target. The files may be moved out of the container's writable layer. Does nothing if the container never wrote there. */
+/* Create volume @name from the files that container @id has at the path @target. The files may be
+ * moved out of the container's writable layer. Does nothing if the container never wrote there. */
 int volume_adopt_layer(struct runtime *rt, const char *id, const char *target, const char *name,
                        struct err *err);
 
-/* Fill the volume at @path, if it is empty, with what container @id has at @target. This is for containers with a user namespace, whose volumes are not filled when they start. */
+/* Fill the volume at @path, if it is empty, with what container @id has at @target. This is for
+ * containers with a user namespace, whose volumes are not filled when they start. */
 int volume_fill_from(struct runtime *rt, const char *id, const char *target, const char *path,
                      struct err *err);
 

@@ -98,9 +98,10 @@ static int check_first_item(struct tree_bytes items, struct err *err)
         return err->code;
     if (fnmatch("volumes/*/data", str_or_empty(first.path), FNM_PATHNAME | FNM_LEADING_DIR) != 0)
         return 0;
-    return err_set(err, ERR_INVALID,
-                   "cannot restore an archive from 'wherry backup get': restore with --at TIME instead, or "
-                   "extract it as root and restore the output of 'tar -c -C volumes/*/data .'");
+    return err_set(
+        err, ERR_INVALID,
+        "cannot restore an archive from 'wherry backup get': restore with --at TIME instead, or "
+        "extract it as root and restore the output of 'tar -c -C volumes/*/data .'");
 }
 
 static int on_items(void *arg, char **words, size_t n, enum image_answer *ret_answer,

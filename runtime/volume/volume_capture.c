@@ -75,7 +75,8 @@ int volume_capture_check(const struct volume_capture *capture, bool writes, stru
     if (*capture->cancel)
         return err_set(err, ERR_CANCELED, "canceled");
     if (writes && volume_capture_room(capture->to, capture->reserve_bytes) < 0)
-        return err_set(err, ERR_NOSPACE, "the backup's temporary copy would fill this node's disk: free some space");
+        return err_set(err, ERR_NOSPACE,
+                       "the backup's temporary copy would fill this node's disk: free some space");
     return 0;
 }
 

@@ -69,7 +69,9 @@ int volume_overwrite_check(const struct volume_exchange *exchange, int64_t *byte
         const char *point = mounts.data + at;
         if (stat(point, &st) < 0 || !S_ISDIR(st.st_mode) || access(point, W_OK) < 0)
             return err_set(err, ERR_CONFLICT,
-                           "cannot replace %.150s, because it is mounted read-only or as a file: unmount it first", point);
+                           "cannot replace %.150s, because it is mounted read-only or as a file: "
+                           "unmount it first",
+                           point);
         tree_size_add(point, NULL, &size);
     }
     *bytes += size.bytes;
@@ -100,14 +102,16 @@ static int check_same_mounts(const struct volume_exchange *exchange, struct err 
     if (has_all(&before, &now) && has_all(&now, &before))
         return 0;
     return err_set(err, ERR_CONFLICT,
-                   "cannot continue the restore, because the mounts in %.130s have changed since it began: change them back",
+                   "cannot continue the restore, because the mounts in %.130s have changed since "
+                   "it began: change them back",
                    exchange->directory);
 }
 
 static int clear_below(int parent, const char *name, int depth, struct err *err)
 {
     if (depth > TREE_LEVELS_MAX)
-        return err_set(err, ERR_TOOBIG, "cannot delete the files: directories are nested too deeply");
+        return err_set(err, ERR_TOOBIG,
+                       "cannot delete the files: directories are nested too deeply");
     cleanup_close int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     struct dirent **names = NULL;
     const int n = fd < 0 ? -1 : scandirat(fd, ".", &names, NULL, NULL);

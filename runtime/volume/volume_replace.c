@@ -54,7 +54,8 @@ int volume_check_empty(const struct runtime *rt, const char *name, struct err *e
         return 0;
     return err_set(
         err, ERR_EXISTS,
-        "volume %.130s is not empty; use --force to replace its contents (the old files are kept)", name);
+        "volume %.130s is not empty; use --force to replace its contents (the old files are kept)",
+        name);
 }
 
 int volume_check_unmounted(struct runtime *rt, const char *name, struct err *err)
@@ -99,7 +100,8 @@ int volume_check_idle(struct runtime *rt, const char *name, const char *director
     for (char **id = ids; rv == 0 && *id; id++)
         if (!(allows_tasks && **id == 't') && runs_on(rt, *id, directory ?: listed, listed))
             rv = err_set_reason(err, ERR_CONFLICT, REASON_IN_USE, *id,
-                                "container %.60s is using the volume: stop the container first", *id);
+                                "container %.60s is using the volume: stop the container first",
+                                *id);
     image_strings_free(ids);
     return rv;
 }

@@ -8,11 +8,13 @@
 #include "scheduler/placement/affinity.h"
 #include "scheduler/planner.h"
 
-/* Append to @out why the service of @tenant (colocation.h) cannot run on @node, such as "does not have /mnt/media". */
+/* Append to @out why the service of @tenant (colocation.h) cannot run on @node, such as "does not
+ * have /mnt/media". */
 void affinity_explain_node(struct tenant *tenant, const struct node *node, struct buf *out);
 
-/* Add advice for the user to each replica that the plan could not place because of those rules. If the replica only waits for a node to check a host path, name the node and the path instead. Call this
- * when the plan is complete. */
+/* Add advice for the user to each replica that the plan could not place because of those rules. If
+ * the replica only waits for a node to check a host path, name the node and the path instead. Call
+ * this when the plan is complete. */
 void affinity_explain_unplaced(struct planner *planner);
 
 /* Append the name of @peer for a message about @service. A peer in another stack is not named,

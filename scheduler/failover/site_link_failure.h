@@ -3,14 +3,17 @@
  * site_link_failure - delay failover when the link to a site may have failed, and not the site's
  * nodes.
  *
- * A site is a group of nodes at one location. The tasks of a site that is cut off keep serving there. If the cluster has replaced such a task, the task is stopped when the site returns. So replacements are held back where they would not help:
+ * A site is a group of nodes at one location. The tasks of a site that is cut off keep serving
+ * there. If the cluster has replaced such a task, the task is stopped when the site returns. So
+ * replacements are held back where they would not help:
  *
  * - Nodes behind one link go down, and come back, some seconds apart. Meanwhile a task must not be
  *   moved from one of them to another.
  * - A service that prefers its own site keeps its tasks at a site that is down as a whole, as long
  *   as it has a healthy task elsewhere.
  *
- * Also, a node behind a slow link that came back gets no tasks from rebalancing until it has been up for SITE_CUT_STEADY_MS.
+ * Also, a node behind a slow link that came back gets no tasks from rebalancing until it has been
+ * up for SITE_CUT_STEADY_MS.
  */
 #ifndef WHERRY_SCHEDULER_FAILOVER_SITE_LINK_FAILURE_H
 #define WHERRY_SCHEDULER_FAILOVER_SITE_LINK_FAILURE_H

@@ -16,7 +16,8 @@
  *     7. those that these services could run on
  *
  * If rule 1 or 3 leaves no node, the task waits. Any other rule is skipped if it would leave no
- * node, or if the replicas could not all run on the nodes that it keeps. No rule stops a task, and rules 2 and 5 to 7 never refuse a node that the service already runs on: only new tasks are
+ * node, or if the replicas could not all run on the nodes that it keeps. No rule stops a task, and
+ * rules 2 and 5 to 7 never refuse a node that the service already runs on: only new tasks are
  * affected.
  */
 #ifndef WHERRY_SCHEDULER_PLACEMENT_AFFINITY_H
@@ -39,10 +40,12 @@ struct verdict {
     const struct service *peer; /* REFUSED_TOGETHER: the service that it must stay with */
 };
 
-/* Apply all rules to @tenant, and return one verdict for each node of the view. The array is valid until the next task is placed. */
+/* Apply all rules to @tenant, and return one verdict for each node of the view. The array is valid
+ * until the next task is placed. */
 struct verdict *affinity_verdicts(struct tenant *tenant);
 
-/* Like affinity_verdicts(), but apply only rules 1 to 4, which do not look at other services' tasks. */
+/* Like affinity_verdicts(), but apply only rules 1 to 4, which do not look at other services'
+ * tasks. */
 const struct verdict *affinity_own_verdicts(struct tenant *tenant);
 
 /* Record that the plan has placed a task of @tenant on node @node_id. */

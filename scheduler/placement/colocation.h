@@ -14,8 +14,8 @@
 
 enum tie_kind {
     TIE_NONE,
-    /* The next two ties are enforced elsewhere in the scheduler. The service that is placed first picks the node for
-     * both. */
+    /* The next two ties are enforced elsewhere in the scheduler. The service that is placed first
+     * picks the node for both. */
     TIE_NEW_VOLUME, /* a named volume that has no home yet */
     TIE_NETWORK_OF, /* one joins the other's network namespace */
     /* With the following ties, each service is placed where the other's tasks run. */
@@ -39,12 +39,13 @@ struct tenant {
     const struct service *service;
     struct path_uses uses; /* its host paths; empty while nodes do not report paths */
     struct datasets data;  /* the stored data that its first replica mounts */
-    bool may_be_tied; /* it has a mount or setting that could cause a tie */
+    bool may_be_tied;      /* it has a mount or setting that could cause a tie */
     bool follows;          /* it has a tie of TIE_HOST_PATH or later; set with @group */
     struct tenant **group; /* itself and all tenants that it is tied to, directly or not */
     size_t group_n;
-    int64_t *planned;    /* tasks that this plan has placed, for each node of the view */
-    /* The cached results of affinity_own_verdicts() and affinity_verdicts(), and the tenants.version at which each was computed. */
+    int64_t *planned; /* tasks that this plan has placed, for each node of the view */
+    /* The cached results of affinity_own_verdicts() and affinity_verdicts(), and the
+     * tenants.version at which each was computed. */
     struct verdict *own;
     struct verdict *verdicts;
     uint64_t own_version, verdicts_version;
@@ -71,10 +72,12 @@ void tenant_find_group(struct tenant *tenant);
 /* Return the strongest direct tie between two tenants. */
 struct tie tie_between(const struct tenant *a, const struct tenant *b);
 
-/* True when @old, an earlier spec of @tenant, already had all the mounts and network settings that cause its current ties. */
+/* True when @old, an earlier spec of @tenant, already had all the mounts and network settings that
+ * cause its current ties. */
 bool colocation_are_as_in(const struct tenant *tenant, const struct spec *old);
 
-/* Return true if the host path of @use can tie a service to a node. System paths, sockets, and files that the nodes share cannot. */
+/* Return true if the host path of @use can tie a service to a node. System paths, sockets, and
+ * files that the nodes share cannot. */
 bool colocation_path_is_local(const struct lookup *lookup, const struct path_use *use);
 
 /* True when @tenant mounts a named volume that has no home yet. */

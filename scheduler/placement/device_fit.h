@@ -10,7 +10,8 @@
 
 #include "store/model.h"
 
-/* Return true if @node has reported all the devices that @spec requests. Otherwise @why, which may be NULL, gets the error of device_request_select(). */
+/* Return true if @node has reported all the devices that @spec requests. Otherwise @why, which may
+ * be NULL, gets the error of device_request_select(). */
 bool device_fit(const struct spec *spec, const struct node *node, struct err *why);
 
 /* True when the CDI files of @node list an NVIDIA GPU, whether it is usable now or not. */

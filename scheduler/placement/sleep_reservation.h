@@ -18,8 +18,8 @@
 
 /* What happens to a task that falls asleep. */
 enum sleep_outcome {
-    SLEEP_OUTCOME_NONE, /* the task never sleeps */
-    SLEEP_OUTCOME_FROZEN, /* it is frozen and keeps its memory, as the node has no usable swap */
+    SLEEP_OUTCOME_NONE,    /* the task never sleeps */
+    SLEEP_OUTCOME_FROZEN,  /* it is frozen and keeps its memory, as the node has no usable swap */
     SLEEP_OUTCOME_SWAPPED, /* it is frozen, and its memory goes to swap */
     SLEEP_OUTCOME_STOPPED,
 };

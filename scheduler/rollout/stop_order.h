@@ -12,8 +12,9 @@ enum {
     STOP_ORDER_WAIT_MS = 120000, /* the longest wait, since a dependent service may hang */
 };
 
-/* True when the running @task of @service, which is removed or stopped, must keep running because other services have to stop first.
- * The planner is then woken at the latest when the wait times out. @service must point into the planner's view, or be NULL. */
+/* True when the running @task of @service, which is removed or stopped, must keep running because
+ * other services have to stop first. The planner is then woken at the latest when the wait times
+ * out. @service must point into the planner's view, or be NULL. */
 bool stop_order_holds(struct planner *planner, const struct service *service,
                       const struct task *task);
 

@@ -17,7 +17,8 @@ enum {
     COPY_RETRY_MS = 60 * 1000,        /* wait this long before replacing a failed copy */
 };
 
-/* Add the next step for each replicated volume to the plan, such as assigning a second copy or failing over. */
+/* Add the next step for each replicated volume to the plan, such as assigning a second copy or
+ * failing over. */
 void replication_plan(struct planner *planner);
 
 /* True when tasks of @spec wait for a volume that will become usable again without a user's

@@ -13,7 +13,8 @@
 
 #include "scheduler/lookup.h"
 
-/* Return true if @slot of @service has anonymous or per-replica volumes, or if its spec asks for some. */
+/* Return true if @slot of @service has anonymous or per-replica volumes, or if its spec asks for
+ * some. */
 bool slot_has_data(const struct lookup *lookup, const struct service *service, int64_t slot);
 
 /* Set *@ret_place to the index in view->nodes of the node that has the volumes of @slot. Returns
@@ -21,8 +22,9 @@ bool slot_has_data(const struct lookup *lookup, const struct service *service, i
 bool slot_home(const struct lookup *lookup, const struct service *service, int64_t slot,
                size_t *ret_place);
 
-/* Return true if @task has anonymous or per-replica volumes and 'failover: never', and its slot has not been given new volumes since. Such a task is not replaced while its node is down, even if the node is drained. Stateful
- * services have their own rule (stateful_order.h). */
+/* Return true if @task has anonymous or per-replica volumes and 'failover: never', and its slot has
+ * not been given new volumes since. Such a task is not replaced while its node is down, even if the
+ * node is drained. Stateful services have their own rule (stateful_order.h). */
 bool slot_is_pinned_to(const struct lookup *lookup, const struct service *service,
                        const struct task *task);
 

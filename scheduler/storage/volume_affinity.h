@@ -15,7 +15,8 @@
 struct volume_home *volume_affinity_volume(const struct lookup *lookup,
                                            const struct mount_spec *mount);
 
-/* Return the ID of the node that the volumes of @service must go to because of other services of its stack, or 0 if any node will do. Call this only while those volumes have no home. */
+/* Return the ID of the node that the volumes of @service must go to because of other services of
+ * its stack, or 0 if any node will do. Call this only while those volumes have no home. */
 int64_t volume_affinity_tied(const struct lookup *lookup, const struct service *service);
 
 #endif

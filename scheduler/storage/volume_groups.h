@@ -2,7 +2,8 @@
 /*
  * volume_groups - the volumes that must be on one node, because services mount them together.
  *
- * A volume is identified by its index in the view (the scheduler's input), and a group by the index of its first volume.
+ * A volume is identified by its index in the view (the scheduler's input), and a group by the index
+ * of its first volume.
  */
 #ifndef WHERRY_SCHEDULER_STORAGE_VOLUME_GROUPS_H
 #define WHERRY_SCHEDULER_STORAGE_VOLUME_GROUPS_H
@@ -21,10 +22,12 @@ void volume_groups_init(struct volume_groups *groups, const struct lookup *looku
 /* Free what volume_groups_init() allocated. */
 void volume_groups_release(struct volume_groups *groups);
 
-/* Return why the services of @group could not run on the node at index @place in the view, even if the group's replicated volumes were there. Returns REFUSED_MAX if they could run there. */
+/* Return why the services of @group could not run on the node at index @place in the view, even if
+ * the group's replicated volumes were there. Returns REFUSED_MAX if they could run there. */
 enum refusal volume_groups_refusal(const struct volume_groups *groups, size_t group, size_t place);
 
-/* Return the free bytes that node @node_id would have left if it held a copy of each replicated volume of @group. The result is negative if the copies do not fit (copy_disk_space.h). */
+/* Return the free bytes that node @node_id would have left if it held a copy of each replicated
+ * volume of @group. The result is negative if the copies do not fit (copy_disk_space.h). */
 int64_t volume_groups_room_left(const struct volume_groups *groups, size_t group, int64_t node_id);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * default_event - record a generic event for a change that has an author, if its handler wrote rows
- * but no event. This way every change that a user makes is recorded, including kinds of change that are added in the future.
+ * but no event. This way every change that a user makes is recorded, including kinds of change that
+ * are added in the future.
  */
 #ifndef WHERRY_STORE_APPLY_DEFAULT_EVENT_H
 #define WHERRY_STORE_APPLY_DEFAULT_EVENT_H
@@ -10,7 +11,8 @@ struct apply;
 struct change;
 
 /*
- * Write a generic event for @change, unless the change has no author, wrote no rows, has its own event, or is only bookkeeping. Call this after the change's handler has succeeded.
+ * Write a generic event for @change, unless the change has no author, wrote no rows, has its own
+ * event, or is only bookkeeping. Call this after the change's handler has succeeded.
  */
 void default_event_add(struct apply *apply, const struct change *change);
 

@@ -4,8 +4,10 @@
  *
  *     loop: async_apply_begin ──► any thread: async_apply_work ──► loop: async_apply_end
  *
- * Until async_apply_end(), readers of the store see the state from before the batch, and so do snapshots and copies. Meanwhile the store must not be changed in any other way: no apply, advance or restore. The state is not copied: the work is an open
- * transaction, and readers see the database's pages, which change only at the commit.
+ * Until async_apply_end(), readers of the store see the state from before the batch, and so do
+ * snapshots and copies. Meanwhile the store must not be changed in any other way: no apply, advance
+ * or restore. The state is not copied: the work is an open transaction, and readers see the
+ * database's pages, which change only at the commit.
  */
 #ifndef WHERRY_STORE_DB_ASYNC_APPLY_H
 #define WHERRY_STORE_DB_ASYNC_APPLY_H
@@ -16,7 +18,8 @@ struct async_apply;
 
 /*
  * Prepare to apply @batch, the @len bytes of encoded changes in the Raft log entry @index. @batch
- * must stay valid until async_apply_end(), which frees the result. Only one batch may be in progress at a time.
+ * must stay valid until async_apply_end(), which frees the result. Only one batch may be in
+ * progress at a time.
  */
 struct async_apply *async_apply_begin(struct store *store, int64_t index, const void *batch,
                                       size_t len);
@@ -25,7 +28,8 @@ struct async_apply *async_apply_begin(struct store *store, int64_t index, const 
 void async_apply_work(struct async_apply *aside);
 
 /*
- * Commit the transaction, call the store's watchers and free @aside. Call this after async_apply_work(). Results and failures are those of store_apply().
+ * Commit the transaction, call the store's watchers and free @aside. Call this after
+ * async_apply_work(). Results and failures are those of store_apply().
  */
 int async_apply_end(struct async_apply *aside, struct change_result **ret_results, size_t *ret_n,
                     struct err *err);

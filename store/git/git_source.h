@@ -17,7 +17,10 @@
  *     again. So a deploy process that a former leader started can change nothing.
  *   - The stack's deploy marks the row as applied in the same change, so it is never repeated.
  *
- * A preview is a temporary stack for a branch that matches git_settings.previews. "Sealed" means encrypted (struct sealed in store/model.h). A "finding" is a problem that the checks before a deploy report. A commit with a dangerous finding is "held": it is not deployed until a user forces it.
+ * A preview is a temporary stack for a branch that matches git_settings.previews. "Sealed" means
+ * encrypted (struct sealed in store/model.h). A "finding" is a problem that the checks before a
+ * deploy report. A commit with a dangerous finding is "held": it is not deployed until a user
+ * forces it.
  */
 #ifndef WHERRY_STORE_GIT_GIT_SOURCE_H
 #define WHERRY_STORE_GIT_GIT_SOURCE_H
@@ -31,7 +34,7 @@ enum {
     /* The feature level from which git leaves rollbacks alone, and webhooks look for new images. */
     GIT_RECHECK_LEVEL = 11,
     GIT_SOURCES_MAX = 200,
-    GIT_STACKS_MAX = 2000, /* git_stack rows, including expired previews */
+    GIT_STACKS_MAX = 2000,   /* git_stack rows, including expired previews */
     GIT_INTERVAL_MS = 60000, /* the default time between polls */
     GIT_PREVIEWS_DEFAULT = 5,
     GIT_PREVIEWS_MAX = 50,
@@ -57,13 +60,13 @@ struct git_settings {
     size_t profiles_n;
     char **env; /* "KEY=VALUE", variables of the Compose file */
     size_t env_n;
-    bool prune; /* remove services that are no longer in the Compose file */
+    bool prune;          /* remove services that are no longer in the Compose file */
     int64_t interval_ms; /* the time between polls */
-    int64_t max_bytes; /* the size limit of the fetched objects and the checkout together */
-    char *username;    /* the user name that goes with the access token */
-    char *ca;          /* PEM certificates to trust instead of the system's CAs */
-    char *known_hosts; /* ssh host keys; "": the first key that the server shows is pinned */
-    char *previews;    /* a glob of branches; "": no previews */
+    int64_t max_bytes;   /* the size limit of the fetched objects and the checkout together */
+    char *username;      /* the user name that goes with the access token */
+    char *ca;            /* PEM certificates to trust instead of the system's CAs */
+    char *known_hosts;   /* ssh host keys; "": the first key that the server shows is pinned */
+    char *previews;      /* a glob of branches; "": no previews */
     char *preview_domain;
     char **preview_files; /* replace @files for previews */
     size_t preview_files_n;
@@ -96,7 +99,8 @@ struct git_source {
     int64_t created_ms;
     int64_t created_index;
     int64_t modified_index;
-    /* By default, its updates start new tasks before they stop old ones, and roll back on failure. */
+    /* By default, its updates start new tasks before they stop old ones, and roll back on failure.
+     */
     bool safe_defaults FIELD(.since = 11);
 } RECORD(git_source);
 
@@ -154,13 +158,14 @@ struct git_stack {
     bool rewritten FIELD(.since = 11);    /* @error is a force push, so @commit was not checked */
 } RECORD(git_stack);
 
-/* Add or replace a source. Fails with ERR_CONFLICT if its revision is not @expected_revision. Its commit is deployed
- * again if the settings could change the result. Only the name, settings, credentials and owner of
+/* Add or replace a source. Fails with ERR_CONFLICT if its revision is not @expected_revision. Its
+ * commit is deployed again if the settings could change the result. Only the name, settings,
+ * credentials and owner of
  * @source are read. */
 struct change_git_set {
     struct git_source source;
     int64_t expected_revision; /* 0: the source must not exist yet */
-    bool adopt; /* take over an existing stack of another project */
+    bool adopt;                /* take over an existing stack of another project */
 } RECORD(change_git_set);
 
 enum git_action {
@@ -186,10 +191,10 @@ struct git_ref {
 struct change_git_report {
     int64_t source_id;
     int64_t expected_reports; /* git_source.reports when the poll began */
-    int64_t requests; /* git_source.requests when the poll began */
+    int64_t requests;         /* git_source.requests when the poll began */
     char *problem;
     char *known_hosts; /* ssh host keys to pin, if the source has none yet */
-    char *listing; /* a digest of the refs */
+    char *listing;     /* a digest of the refs */
     struct git_ref ref;
     struct git_ref *branches; /* for previews */
     size_t branches_n;
@@ -217,14 +222,17 @@ struct git_outcome {
     bool rewritten FIELD(.since = 11);    /* @error is a force push */
 } RECORD(git_outcome);
 
-/* End a deploy, and record its outcome. Fails with ERR_CONFLICT unless @token_id is the token of the row's current deploy. */
+/* End a deploy, and record its outcome. Fails with ERR_CONFLICT unless @token_id is the token of
+ * the row's current deploy. */
 struct change_git_end {
     int64_t stack_id;
     int64_t token_id;
     struct git_outcome outcome;
 } RECORD(change_git_end);
 
-/* Begin the removal of a preview that has expired. If the preview is already being removed, finish the removal, or record @error if that is set. If @yields is set, the preview is only stopped, to free quota (preview_yield.h). */
+/* Begin the removal of a preview that has expired. If the preview is already being removed, finish
+ * the removal, or record @error if that is set. If @yields is set, the preview is only stopped, to
+ * free quota (preview_yield.h). */
 struct change_git_preview {
     int64_t stack_id;
     int64_t expected_index;
@@ -245,17 +253,21 @@ enum git_transport {
     GIT_SSH,
 };
 
-/* Parse @url into its transport and its "host[:port]", which the caller frees. @ret_host may be NULL. Fails with ERR_INVALID and a message that shows the valid forms. Pure. */
+/* Parse @url into its transport and its "host[:port]", which the caller frees. @ret_host may be
+ * NULL. Fails with ERR_INVALID and a message that shows the valid forms. Pure. */
 int git_url_parse(const char *url, enum git_transport *ret_transport, char **ret_host,
                   struct err *err);
 
-/* Validate @settings. Fails with ERR_INVALID and a message that names the first wrong setting. Pure. */
+/* Validate @settings. Fails with ERR_INVALID and a message that names the first wrong setting.
+ * Pure. */
 int git_settings_check(const struct git_settings *settings, struct err *err);
 
-/* Return true if @name is safe to pass to git as a ref. With @glob, it may contain wildcards. Pure. */
+/* Return true if @name is safe to pass to git as a ref. With @glob, it may contain wildcards. Pure.
+ */
 bool git_ref_is_valid(const char *name, bool glob);
 
-/* Return "main" for "refs/heads/main", and "v1" for "refs/tags/v1". The result points into @ref. Pure. */
+/* Return "main" for "refs/heads/main", and "v1" for "refs/tags/v1". The result points into @ref.
+ * Pure. */
 const char *git_ref_short(const char *ref);
 
 /* Order tags by version, like strcmp(): v1.9 < v1.10-rc1 < v1.10. Pure. */
@@ -264,7 +276,8 @@ int git_tag_compare(const char *a, const char *b);
 /* The identity (stack.project) of a stack that the source @name deploys, as a new string. Pure. */
 char *git_project(const char *name);
 
-/* Return the name that stands for all previews of the source @name, as a new string. The encryption key (an age key) that the previews share has this name. Pure. */
+/* Return the name that stands for all previews of the source @name, as a new string. The encryption
+ * key (an age key) that the previews share has this name. Pure. */
 char *git_previews_name(const char *name);
 
 /* True for the row of a preview. */

@@ -41,9 +41,10 @@ int git_source_owner(struct store *store, const struct git_source *source, int64
     }
     if (exists)
         record_release(&token_type, &token);
-    return err_set_reason(err, ERR_DENIED, REASON_GIT_TOKEN_REVOKED, source->name,
-                          "the git source deploys with token %.63s, which was revoked or has expired",
-                          str_or_empty(source->owner));
+    return err_set_reason(
+        err, ERR_DENIED, REASON_GIT_TOKEN_REVOKED, source->name,
+        "the git source deploys with token %.63s, which was revoked or has expired",
+        str_or_empty(source->owner));
 }
 
 enum git_presence git_stack_presence(struct store *store, const struct git_stack *row)

@@ -2,20 +2,23 @@
 /*
  * git_state - work out the status of git sources and their stacks from their rows. Reads the store.
  *
- * A git source is a repository that a stack is deployed from, and a preview is a temporary stack for one of its branches (git_source.h).
+ * A git source is a repository that a stack is deployed from, and a preview is a temporary stack
+ * for one of its branches (git_source.h).
  */
 #ifndef WHERRY_STORE_GIT_GIT_STATE_H
 #define WHERRY_STORE_GIT_GIT_STATE_H
 
 #include "store/store.h"
 
-/* List the rows of the source @name: its own stack and its previews. Free them with record_free_list(). */
+/* List the rows of the source @name: its own stack and its previews. Free them with
+ * record_free_list(). */
 void git_stacks_of(struct store *store, const char *name, struct git_stack **ret, size_t *ret_n);
 
 /* If @stack is a preview, return the name of its source as a new string, and otherwise NULL. */
 char *git_preview_source(struct store *store, const char *stack);
 
-/* Get the token whose rights the deploys of @source have. The caller releases *@ret. Fails with ERR_DENIED if that token was revoked or has expired at @now_ms. */
+/* Get the token whose rights the deploys of @source have. The caller releases *@ret. Fails with
+ * ERR_DENIED if that token was revoked or has expired at @now_ms. */
 int git_source_owner(struct store *store, const struct git_source *source, int64_t now_ms,
                      struct token *ret, struct err *err);
 
@@ -28,7 +31,9 @@ enum git_presence {
 /* Return whether the stack of @row was removed or taken over since its commit was deployed. */
 enum git_presence git_stack_presence(struct store *store, const struct git_stack *row);
 
-/* If a service failed with the commit of @row and was rolled back, return a new message that says so. This can happen after the deploy has ended. Returns NULL otherwise, and always for a source without git_source.safe_defaults. */
+/* If a service failed with the commit of @row and was rolled back, return a new message that says
+ * so. This can happen after the deploy has ended. Returns NULL otherwise, and always for a source
+ * without git_source.safe_defaults. */
 char *git_stack_rollback(struct store *store, const struct git_stack *row);
 
 /* Return why the stack of @row does not run the commit that was deployed to it, as a new message:
@@ -36,7 +41,9 @@ char *git_stack_rollback(struct store *store, const struct git_stack *row);
  * Otherwise return NULL. */
 char *git_stack_setback(struct store *store, const struct git_stack *row);
 
-/* True if a deploy from git looks up the image tag of @spec in its registry again. If @latest is true, that is also done for an explicit ":latest" tag, except on Docker's official images. Pure. */
+/* True if a deploy from git looks up the image tag of @spec in its registry again. If @latest is
+ * true, that is also done for an explicit ":latest" tag, except on Docker's official images. Pure.
+ */
 bool git_spec_follows_tag(const struct spec *spec, bool latest);
 
 /* Return the time at which @preview expires. */
@@ -45,8 +52,8 @@ int64_t git_preview_expiry_ms(const struct git_source *source, const struct git_
 /* True if any replica in the stack @name has anonymous or per-replica volumes. */
 bool git_stack_has_slot_data(struct store *store, const char *name);
 
-/* Append to *@names the volumes that the removed @preview created, that still exist, and that nothing else has
- * taken over or mounts. */
+/* Append to *@names the volumes that the removed @preview created, that still exist, and that
+ * nothing else has taken over or mounts. */
 void git_preview_volumes(struct store *store, const struct git_stack *preview, char ***names,
                          size_t *names_n);
 

@@ -23,11 +23,13 @@ enum git_tag_kind {
     GIT_TAG_RELEASE, /* a release, or any other tag that the pattern explicitly asks for */
 };
 
-/* Return the kind of @tag. A pattern explicitly asks for a pre-release if the pattern would not match the final release (such as "v*-rc*"), or if the pattern contains "*[-". A pattern without wildcards asks for its tag. */
+/* Return the kind of @tag. A pattern explicitly asks for a pre-release if the pattern would not
+ * match the final release (such as "v*-rc*"), or if the pattern contains "*[-". A pattern without
+ * wildcards asks for its tag. */
 enum git_tag_kind git_version_kind(const char *pattern, const char *tag);
 
-/* Order two tags like strcmp(): v1.9 < v1.10rc1 < v1.10. If either tag is not a version, the order is that
- * of git_tag_compare(). */
+/* Order two tags like strcmp(): v1.9 < v1.10rc1 < v1.10. If either tag is not a version, the order
+ * is that of git_tag_compare(). */
 int git_version_compare(const char *pattern, const char *a, const char *b);
 
 /* Return true if @tag is, or might be, an older version than the deployed tag @current. */

@@ -19,11 +19,14 @@ struct undone_release {
     int64_t undone_ms;    /* when the undone release was deployed */
 } RECORD(undone_release);
 
-/* Return true and fill @ret if @service was rolled back since git last deployed its stack. @row is the git row of that stack. Release @ret with record_release(). */
+/* Return true and fill @ret if @service was rolled back since git last deployed its stack. @row is
+ * the git row of that stack. Release @ret with record_release(). */
 bool undone_release_find(struct store *store, const struct git_stack *row,
                          const struct service *service, struct undone_release *ret);
 
-/* Like undone_release_find(), for the first service in the stack of @row that was rolled back. @ret->running_commit is the latest commit from before the undone release that any service of the stack runs. */
+/* Like undone_release_find(), for the first service in the stack of @row that was rolled back.
+ * @ret->running_commit is the latest commit from before the undone release that any service of the
+ * stack runs. */
 bool undone_release_find_any(struct store *store, const struct git_stack *row,
                              struct undone_release *ret);
 

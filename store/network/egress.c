@@ -129,7 +129,8 @@ int egress_check_spec(struct store *store, const char *stack, const struct spec 
     egress_rules_init(&rules, store, stack, spec, false);
     if (rules.own.restricts && *str_or_empty(spec->network_of))
         return err_set(err, ERR_INVALID,
-                       "%.100s cannot have its own egress rule, because it shares the network of %.63s: set the rule there",
+                       "%.100s cannot have its own egress rule, because it shares the network of "
+                       "%.63s: set the rule there",
                        object, spec->network_of);
     const char *bypass = egress_rules_restrict(&rules) ? find_bypass(store, stack, spec) : NULL;
     if (!bypass)

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * egress_policy - the stored row of a policy, and the change that sets it. A policy is a rule for outgoing connections (base/net/egress_rule.h) that an admin sets.
+ * egress_policy - the stored row of a policy, and the change that sets it. A policy is a rule for
+ * outgoing connections (base/net/egress_rule.h) that an admin sets.
  *
- * Policies are kept apart from stacks, so a policy can be set before its stack exists, and outlives the stack. store/network/egress.h says which policy applies to a stack.
+ * Policies are kept apart from stacks, so a policy can be set before its stack exists, and outlives
+ * the stack. store/network/egress.h says which policy applies to a stack.
  */
 #ifndef WHERRY_STORE_NETWORK_EGRESS_POLICY_H
 #define WHERRY_STORE_NETWORK_EGRESS_POLICY_H
@@ -26,7 +28,9 @@ struct egress_policy {
     int64_t modified_index;
 } RECORD(egress_policy);
 
-/* Set the policy @name, or remove it if @allow is empty. Fails with ERR_NOTFOUND if the policy to remove does not exist, and with ERR_INVALID if a service would be under a rule that cannot be enforced for it. */
+/* Set the policy @name, or remove it if @allow is empty. Fails with ERR_NOTFOUND if the policy to
+ * remove does not exist, and with ERR_INVALID if a service would be under a rule that cannot be
+ * enforced for it. */
 struct change_egress_set {
     char *name;
     char **allow;

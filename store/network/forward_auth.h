@@ -15,10 +15,12 @@ enum {
 /* True if @route asks an auth service whether to allow each request. */
 bool forward_auth_is_on(const struct route_spec *route);
 
-/* Check the forward-auth settings of @route. Fails with ERR_INVALID. As in route.h, every valid value is safe to put between single quotes in HAProxy's configuration. */
+/* Check the forward-auth settings of @route. Fails with ERR_INVALID. As in route.h, every valid
+ * value is safe to put between single quotes in HAProxy's configuration. */
 int forward_auth_validate(const struct route_spec *route, struct err *err);
 
-/* Return the full name, "STACK.SERVICE", of the auth service that @auth names in a route of @stack. The caller frees the name. */
+/* Return the full name, "STACK.SERVICE", of the auth service that @auth names in a route of @stack.
+ * The caller frees the name. */
 char *forward_auth_service(const struct forward_auth *auth, const char *stack);
 
 #endif

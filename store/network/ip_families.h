@@ -13,10 +13,13 @@
 
 struct node;
 
-/* Return true if @node is the only node in @nodes with both families, and the other nodes need it to reach each other. */
+/* Return true if @node is the only node in @nodes with both families, and the other nodes need it
+ * to reach each other. */
 bool families_is_last_bridge(const struct node *nodes, size_t n, const struct node *node);
 
-/* Check whether @node is cut off, because it has only one family and all other nodes that are up have only the other family. If so, return the family of @node, "IPv4" or "IPv6". Otherwise return NULL. */
+/* Check whether @node is cut off, because it has only one family and all other nodes that are up
+ * have only the other family. If so, return the family of @node, "IPv4" or "IPv6". Otherwise return
+ * NULL. */
 const char *families_stranded(const struct node *nodes, size_t n, const struct node *node);
 
 #endif

@@ -2,7 +2,8 @@
 /*
  * network_gateway - the address at which the containers of a network reach their own node.
  *
- * Only a network with its own subnet has a gateway. The gateway is the subnet's first address, unless one of the labels below names another address. Pure functions.
+ * Only a network with its own subnet has a gateway. The gateway is the subnet's first address,
+ * unless one of the labels below names another address. Pure functions.
  */
 #ifndef WHERRY_STORE_NETWORK_NETWORK_GATEWAY_H
 #define WHERRY_STORE_NETWORK_NETWORK_GATEWAY_H
@@ -15,7 +16,9 @@ struct network;
 #define NETWORK_GATEWAY_LABEL  "wherry.docker.gateway"
 #define NETWORK_GATEWAY6_LABEL "wherry.docker.gateway6"
 
-/* Put the IPv4 gateway of @network into @ret, or its IPv6 gateway if @six is set. Returns false if the network has none. Also returns false for a macvlan network, whose gateway is a router and not the node. */
+/* Put the IPv4 gateway of @network into @ret, or its IPv6 gateway if @six is set. Returns false if
+ * the network has none. Also returns false for a macvlan network, whose gateway is a router and not
+ * the node. */
 bool network_gateway(const struct network *network, bool six, struct in6_addr *ret);
 
 #endif

@@ -61,7 +61,8 @@ int route_path_validate(const char *path, struct err *err)
 int route_ranges_validate(char *const *ranges, size_t n, struct err *err)
 {
     if (n > ROUTE_LIST_MAX)
-        return err_set(err, ERR_INVALID, "too many IP addresses or ranges (limit %d)", ROUTE_LIST_MAX);
+        return err_set(err, ERR_INVALID, "too many IP addresses or ranges (limit %d)",
+                       ROUTE_LIST_MAX);
     for (size_t i = 0; i < n; i++) {
         const char *text = str_or_empty(ranges[i]);
         struct network_prefix range;
@@ -110,7 +111,8 @@ int route_user_validate(const char *line, struct err *err)
     if (hash[1] == '2' &&
         (strspn(salt, "0123456789") != 2 || last != salt + 2 || cost < 4 || cost > BCRYPT_COST_MAX))
         return err_set(err, ERR_INVALID,
-                       "user %.*s: the bcrypt cost must be 4 to %d, because a slower password check blocks other requests; use 'htpasswd -nB USER'",
+                       "user %.*s: the bcrypt cost must be 4 to %d, because a slower password "
+                       "check blocks other requests; use 'htpasswd -nB USER'",
                        name, line, BCRYPT_COST_MAX);
     return 0;
 }
@@ -144,9 +146,11 @@ int route_validate(const struct route_spec *route, struct err *err)
         forward_auth_validate(route, err) < 0)
         return err->code;
     if (str_equal(redirect, route->host))
-        return err_set(err, ERR_INVALID, "invalid redirect: %.100s would redirect to itself", redirect);
+        return err_set(err, ERR_INVALID, "invalid redirect: %.100s would redirect to itself",
+                       redirect);
     if (!*redirect && (route->port < 1 || route->port > UINT16_MAX))
-        return err_set(err, ERR_INVALID, "the site %.100s requires a port from 1 to 65535", route->host);
+        return err_set(err, ERR_INVALID, "the site %.100s requires a port from 1 to 65535",
+                       route->host);
     if (route->weight < -1 || route->weight > 100)
         return err_set(err, ERR_INVALID, "a weight must be a percentage from 0 to 100");
     if ((route->tls == ROUTE_TLS_SECRET) != (*str_or_empty(route->certificate) != '\0'))

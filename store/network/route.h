@@ -2,7 +2,9 @@
 /*
  * route - validate ingress routes, alone and against each other.
  *
- * A route sends the web requests for a host and path to a service (route_spec.h). Every string of a valid route is safe between single quotes in HAProxy's configuration, so these checks keep a Compose file from injecting HAProxy rules. Functions that take no store are pure.
+ * A route sends the web requests for a host and path to a service (route_spec.h). Every string of a
+ * valid route is safe between single quotes in HAProxy's configuration, so these checks keep a
+ * Compose file from injecting HAProxy rules. Functions that take no store are pure.
  */
 #ifndef WHERRY_STORE_NETWORK_ROUTE_H
 #define WHERRY_STORE_NETWORK_ROUTE_H
@@ -13,18 +15,19 @@ struct err;
 struct store;
 
 enum {
-    ROUTES_MAX = 256, /* routes of one service */
-    ROUTE_LIST_MAX = 256, /* entries in a list of address ranges or of users */
-    ROUTE_PATH_MAX = 200,    /* bytes */
-    ROUTE_MESSAGE_MAX = 500, /* bytes of the message that a paused site shows */
-    ROUTE_PAGE_MAX = 14000, /* bytes of a maintenance page, which must fit one HAProxy buffer */
+    ROUTES_MAX = 256,         /* routes of one service */
+    ROUTE_LIST_MAX = 256,     /* entries in a list of address ranges or of users */
+    ROUTE_PATH_MAX = 200,     /* bytes */
+    ROUTE_MESSAGE_MAX = 500,  /* bytes of the message that a paused site shows */
+    ROUTE_PAGE_MAX = 14000,   /* bytes of a maintenance page, which must fit one HAProxy buffer */
     ROUTE_RATE_MAX = 1000000, /* the highest rate limit, in requests a minute */
 };
 
 /* Validate @route. Fails with ERR_INVALID and a message that says what is wrong. */
 int route_validate(const struct route_spec *route, struct err *err);
 
-/* Validate all routes of @spec, and check that such a service can have routes. Fails with ERR_INVALID. The message begins with @object, which names the service. */
+/* Validate all routes of @spec, and check that such a service can have routes. Fails with
+ * ERR_INVALID. The message begins with @object, which names the service. */
 int routes_validate(const struct spec *spec, const char *object, struct err *err);
 
 /* Validate the path of a route; "" is valid. Fails with ERR_INVALID. */
@@ -46,13 +49,16 @@ char *route_url(const struct route_spec *route);
  * The caller frees the array. */
 char ***route_contents(const struct spec *spec, enum content_kind kind);
 
-/* List the services that have routes and are not being removed, sorted by ID. This costs nothing if no service has routes. Free the list with record_free_list(). */
+/* List the services that have routes and are not being removed, sorted by ID. This costs nothing if
+ * no service has routes. Free the list with record_free_list(). */
 void store_routed(struct store *store, struct service **ret, size_t *ret_n);
 
-/* Return the current weight of @route of @service: the override (struct route_weight) if there is one, or else the weight in the spec. */
+/* Return the current weight of @route of @service: the override (struct route_weight) if there is
+ * one, or else the weight in the spec. */
 int64_t route_weight_of(const struct service *service, const struct route_spec *route);
 
-/* Return the name of the service that publishes port 80 or 443 itself, such as "edge.proxy", or NULL. While such a service exists, routes are not served. The caller frees the name. */
+/* Return the name of the service that publishes port 80 or 443 itself, such as "edge.proxy", or
+ * NULL. While such a service exists, routes are not served. The caller frees the name. */
 char *store_web_port_owner(struct store *store);
 
 #endif

@@ -11,10 +11,10 @@
 
 /* Where a host's certificate comes from. */
 enum route_tls {
-    ROUTE_TLS_ACME WORD("acme"), /* an ACME CA, such as Let's Encrypt */
+    ROUTE_TLS_ACME WORD("acme"),       /* an ACME CA, such as Let's Encrypt */
     ROUTE_TLS_CLUSTER WORD("cluster"), /* the cluster's own CA for sites */
-    ROUTE_TLS_SECRET WORD("secret"), /* a secret that the user provides */
-    ROUTE_TLS_NONE WORD("none"), /* plain http only */
+    ROUTE_TLS_SECRET WORD("secret"),   /* a secret that the user provides */
+    ROUTE_TLS_NONE WORD("none"),       /* plain http only */
 } WORDS(route_tls);
 
 /* The protocol that the tasks speak. */
@@ -24,11 +24,12 @@ enum route_protocol {
     ROUTE_HTTPS, /* the tasks' certificates are not verified */
 } WORDS(route_protocol);
 
-/* Single sign-on: another service decides whether each request is allowed. If all fields are empty, single sign-on is off. */
+/* Single sign-on: another service decides whether each request is allowed. If all fields are empty,
+ * single sign-on is off. */
 struct forward_auth {
     char *service; /* "authelia" in the route's own stack, or "auth.authelia" */
     int64_t port;
-    char *path; /* the path that is requested for the check; it may have a query */
+    char *path;     /* the path that is requested for the check; it may have a query */
     char *callback; /* a path of the site that @service serves; "": none */
     /* Headers to copy from the response of @service to the request; "X-Name-*" matches a prefix. */
     char **headers;
@@ -44,13 +45,15 @@ struct route_rules {
     bool compress;
     char *sticky; /* name of the cookie that keeps a client with one task; "": none */
     char *hsts;   /* value of Strict-Transport-Security; "": none is added */
-    /* For basic authentication: the version of a secret with lines USER:HASH, such as "shop_users@3". */
+    /* For basic authentication: the version of a secret with lines USER:HASH, such as
+     * "shop_users@3". */
     char *auth;
     char **users; /* more lines USER:HASH, given directly */
     size_t users_n;
     char **allow; /* the client addresses and ranges that may connect; empty: everybody */
     size_t allow_n;
-    /* The version of a config with the HTML page that is shown while the site is paused or has no tasks. */
+    /* The version of a config with the HTML page that is shown while the site is paused or has no
+     * tasks. */
     char *page;
     int64_t timeout_ms;     /* how long a task may stay silent; 0: 10 min */
     int64_t max_body_bytes; /* 0: no limit */
@@ -64,12 +67,13 @@ struct route_rules {
 struct route_spec {
     char *host;     /* in lower case; "*.example.com" covers one label */
     char *path;     /* "/api", without a final slash; "": all paths */
-    bool exact; /* match only @path itself, not the paths below it */
+    bool exact;     /* match only @path itself, not the paths below it */
     char *redirect; /* send clients to this host instead of a task */
     int64_t port;
     enum route_protocol protocol;
     bool proxy_protocol; /* connections to tasks begin with a PROXY header, version 2 */
-    /* The percentage of the address's requests that this service gets. 0 means whatever the other services leave, and -1 means no requests. */
+    /* The percentage of the address's requests that this service gets. 0 means whatever the other
+     * services leave, and -1 means no requests. */
     int64_t weight;
     enum route_tls tls;
     char *certificate; /* for ROUTE_TLS_SECRET: the version of a secret with chain and key */
@@ -90,7 +94,8 @@ struct ingress_settings {
     char **proxy_protocol; /* proxies in front whose connections begin with a PROXY header */
     size_t proxy_protocol_n;
     bool syslog; /* requests are also written to each machine's system log */
-    /* The size limit for the headers of one HTTP message, including its URL. In the stored settings, 0 means the default. In a change, 0 leaves the limit as it is. */
+    /* The size limit for the headers of one HTTP message, including its URL. In the stored
+     * settings, 0 means the default. In a change, 0 leaves the limit as it is. */
     int64_t header_bytes FIELD(.since = 10);
 } RECORD(ingress_settings);
 

@@ -101,7 +101,8 @@ static int check_names(const struct spec *spec, struct err *err)
             (is_alias && check_name("names", name->cname, err) < 0))
             return err->code;
         if (is_alias && name->answer != NAME_OF_SERVICE)
-            return err_set(err, ERR_INVALID, "names: %.100s cannot have both 'cname' and 'answer'", name->name);
+            return err_set(err, ERR_INVALID, "names: %.100s cannot have both 'cname' and 'answer'",
+                           name->name);
         for (size_t k = 0; k < i; k++)
             if (str_equal(spec->names[k].name, name->name))
                 return err_set(err, ERR_INVALID, "names: %.100s is listed twice", name->name);
@@ -110,9 +111,9 @@ static int check_names(const struct spec *spec, struct err *err)
         if (check_name("domains", spec->domains[i], err) < 0)
             return err->code;
     if (spec->names_n + spec->domains_n > 0 && *str_or_empty(spec->network_of))
-        return err_set(
-            err, ERR_INVALID,
-            "cannot set 'names' or 'domains' on a service that shares another service's network: set them on the other service");
+        return err_set(err, ERR_INVALID,
+                       "cannot set 'names' or 'domains' on a service that shares another service's "
+                       "network: set them on the other service");
     return 0;
 }
 

@@ -7,7 +7,9 @@
  *
  *     cluster key ─seals─► site key ─seals─► each certificate's key, and the issuer's secrets
  *
- * When the cluster key is rotated, only the site key has to be encrypted again. A backup contains neither key in the clear, but an admin who kept a copy of the site key can supply it for a restore.
+ * When the cluster key is rotated, only the site key has to be encrypted again. A backup contains
+ * neither key in the clear, but an admin who kept a copy of the site key can supply it for a
+ * restore.
  */
 #ifndef WHERRY_STORE_NETWORK_SITE_CERTIFICATES_H
 #define WHERRY_STORE_NETWORK_SITE_CERTIFICATES_H
@@ -17,20 +19,20 @@
 enum {
     CERTIFICATES_MAX = 10000,
     CERTIFICATE_PEM_MAX = 14000, /* bytes of chain and key: one command to HAProxy holds them */
-    ISSUER_FILE_MAX = 64 << 10, /* bytes of a DNS hook script, or of a CA's certificates */
+    ISSUER_FILE_MAX = 64 << 10,  /* bytes of a DNS hook script, or of a CA's certificates */
     ISSUER_ADDRESSES_MAX = 4,
     ISSUER_WILDCARDS_MAX = 32,
 };
 
 struct acme_settings {
-    char *url; /* the URL of the CA's ACME directory; "": Let's Encrypt */
-    char *ca; /* PEM certificates to trust for @url; "": the system's */
-    char *email; /* the contact address that the CA gets */
-    char *profile; /* the ACME profile that orders ask for; "": the CA's default */
-    char *eab_id; /* the key ID of an external account (RFC 8555, section 7.3.4) */
+    char *url;      /* the URL of the CA's ACME directory; "": Let's Encrypt */
+    char *ca;       /* PEM certificates to trust for @url; "": the system's */
+    char *email;    /* the contact address that the CA gets */
+    char *profile;  /* the ACME profile that orders ask for; "": the CA's default */
+    char *eab_id;   /* the key ID of an external account (RFC 8555, section 7.3.4) */
     char *resolver; /* the IP address of the DNS resolver to use; "": the machine's */
-    char *zone; /* the DNS zone in which the nodes answer DNS-01 challenges */
-    bool has_hook; /* a script (the "hook") sets the DNS-01 records */
+    char *zone;     /* the DNS zone in which the nodes answer DNS-01 challenges */
+    bool has_hook;  /* a script (the "hook") sets the DNS-01 records */
     bool no_check;  /* order even if a name does not seem to point here */
 
     /* The DNS provider that sets the DNS-01 records, instead of a script. */
@@ -59,7 +61,7 @@ struct issuer {
 
 enum certificate_origin {
     ORIGIN_STAND_IN, /* a temporary certificate from the site CA, until the real one is issued */
-    ORIGIN_CLUSTER, /* issued by the site CA */
+    ORIGIN_CLUSTER,  /* issued by the site CA */
     ORIGIN_ACME,
     ORIGIN_SECRET, /* a validated copy of a certificate that the user provided in a secret */
 } WORDS(certificate_origin);
@@ -72,15 +74,15 @@ struct certificate {
     char *source; /* which CA, or which version of a secret */
     char *chain;  /* PEM */
     struct sealed key;
-    int64_t got_ms; /* when the certificate was obtained */
+    int64_t got_ms;   /* when the certificate was obtained */
     int64_t until_ms; /* when it expires */
     int64_t renew_ms; /* when it is due for renewal */
 
     struct sealed next_key; /* set while an order is under way */
-    char *order_url; /* set once the order is placed, so that a new leader can continue it */
-    char *thumbprint; /* for HTTP-01: nodes answer TOKEN with TOKEN.THUMBPRINT */
-    bool by_hook; /* DNS-01 uses the hook or the DNS provider, not acme_settings.zone */
-    char *txt; /* for DNS-01: the value of the TXT record */
+    char *order_url;        /* set once the order is placed, so that a new leader can continue it */
+    char *thumbprint;       /* for HTTP-01: nodes answer TOKEN with TOKEN.THUMBPRINT */
+    bool by_hook;           /* DNS-01 uses the hook or the DNS provider, not acme_settings.zone */
+    char *txt;              /* for DNS-01: the value of the TXT record */
 
     char *problem;    /* why the last try failed */
     int64_t failures; /* how many times in a row the CA has refused */
@@ -101,7 +103,8 @@ struct change_issuer_set {
 struct change_certificate_set {
     struct certificate certificate;
     bool remove;
-    /* The issuer.era that this change was planned with. The change fails with ERR_CONFLICT if the era has changed since. */
+    /* The issuer.era that this change was planned with. The change fails with ERR_CONFLICT if the
+     * era has changed since. */
     int64_t era;
 } RECORD(change_certificate_set);
 

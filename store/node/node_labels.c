@@ -53,7 +53,8 @@ static int check_key(const struct node *node, const char *key, struct err *err)
                        "invalid label '%s': names that start with 'wherry.' are reserved", key);
     if (pair_get(node->labels, node->labels_n, key))
         return err_set(err, ERR_CONFLICT,
-                       "cannot change label %s, because the daemon of %s sets it: change the daemon's --label option, or the file for 'wherry machine apply'",
+                       "cannot change label %s, because the daemon of %s sets it: change the "
+                       "daemon's --label option, or the file for 'wherry machine apply'",
                        key, node->name);
     return 0;
 }

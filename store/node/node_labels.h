@@ -3,8 +3,8 @@
  * node_labels - merge a node's labels from two sources: its daemon's options, and an operator's
  * assignments.
  *
- * node.labels has the labels of both sources, and node.assigned has only the operator's. If both sources set a key, the daemon's value wins.
- * Pure functions; any thread.
+ * node.labels has the labels of both sources, and node.assigned has only the operator's. If both
+ * sources set a key, the daemon's value wins. Pure functions; any thread.
  */
 #ifndef WHERRY_STORE_NODE_NODE_LABELS_H
 #define WHERRY_STORE_NODE_NODE_LABELS_H
@@ -32,13 +32,16 @@ struct label_edit {
     size_t remove_n;
 };
 
-/* Add the assigned labels of @from to @node. Before the call, @node must have only its daemon's labels. */
+/* Add the assigned labels of @from to @node. Before the call, @node must have only its daemon's
+ * labels. */
 void node_keep_assigned(struct node *node, const struct node *from);
 
 /* Replace the assigned labels of @node with the assigned labels of @from. */
 void node_assign(struct node *node, const struct node *from);
 
-/* Change the assigned labels of @node. Removing a key that the node does not have is not an error. Fails with ERR_INVALID if a label is invalid or reserved, or if there are too many. Fails with ERR_CONFLICT if the daemon's options set one of the keys. On failure @node is unchanged. */
+/* Change the assigned labels of @node. Removing a key that the node does not have is not an error.
+ * Fails with ERR_INVALID if a label is invalid or reserved, or if there are too many. Fails with
+ * ERR_CONFLICT if the daemon's options set one of the keys. On failure @node is unchanged. */
 int node_edit_labels(struct node *node, const struct label_edit *edit, struct err *err);
 
 /* Return the value of the label "site" of @node, or "" if it has none. The result is borrowed. */

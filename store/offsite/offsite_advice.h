@@ -9,13 +9,17 @@
 
 #include "store/offsite/offsite_items.h"
 
-/* Return the Compose line "x-wherry: {backup: ...}" to suggest for a service with @spec that runs @database (offsite_item.database). The line refers to variables, and never contains a password. The caller frees it. */
+/* Return the Compose line "x-wherry: {backup: ...}" to suggest for a service with @spec that runs
+ * @database (offsite_item.database). The line refers to variables, and never contains a password.
+ * The caller frees it. */
 char *offsite_advice_line(const char *database, const struct spec *spec);
 
-/* Return the dump command that offsite_advice_line() suggests, escaped for a Compose file, or NULL if it suggests no dump. The caller frees the command. */
+/* Return the dump command that offsite_advice_line() suggests, escaped for a Compose file, or NULL
+ * if it suggests no dump. The caller frees the command. */
 char *offsite_advice_dump(const char *database, const struct spec *spec);
 
-/* The advice for a SQLite database in WAL mode that is mounted as a single file (OFFSITE_WAL_FILE in offsite_items.h). */
+/* The advice for a SQLite database in WAL mode that is mounted as a single file (OFFSITE_WAL_FILE
+ * in offsite_items.h). */
 #define OFFSITE_WAL_ADVICE "mount its directory instead of the file, or its latest commits get lost"
 
 /*

@@ -21,17 +21,22 @@ enum data_rank {
 /* Return the rank of the mount at the path @target in the containers of @spec. */
 enum data_rank offsite_data_rank(const struct spec *spec, const char *target);
 
-/* Return the kind of database that @spec seems to keep at the path @target: "postgres", "mysql", "mariadb", "mongo",
- * "mssql", "clickhouse", "elasticsearch", "influxdb", "redis" or "". Set @is_main if no other mount of @spec has a higher rank. The result is static. */
+/* Return the kind of database that @spec seems to keep at the path @target: "postgres", "mysql",
+ * "mariadb", "mongo", "mssql", "clickhouse", "elasticsearch", "influxdb", "redis" or "". Set
+ * @is_main if no other mount of @spec has a higher rank. The result is static. */
 const char *offsite_database_at(const struct spec *spec, const char *target, bool is_main);
 
-/* Files that a container sees apart from the other files of their directory, because of a single-file mount. SQLite writes its WAL beside the path that it opened, so the database and its WAL end up in different places, and no single backup has both. */
+/* Files that a container sees apart from the other files of their directory, because of a
+ * single-file mount. SQLite writes its WAL beside the path that it opened, so the database and its
+ * WAL end up in different places, and no single backup has both. */
 struct split_files {
     char **paths; /* relative to the volume or host path */
     size_t paths_n;
 } RECORD(split_files);
 
-/* Add to @files the paths inside @storage that @service mounts individually, and the paths inside @storage that it hides with another mount. @storage is a host path, or the name of a volume on its node. */
+/* Add to @files the paths inside @storage that @service mounts individually, and the paths inside
+ * @storage that it hides with another mount. @storage is a host path, or the name of a volume on
+ * its node. */
 void offsite_find_split_files(const struct service *service, const char *storage,
                               struct split_files *files);
 

@@ -2,7 +2,10 @@
 /*
  * offsite_dump - find the command that loads a service's database dump during a restore.
  *
- * A service can specify the load command (backup_spec.restore). Otherwise the command is inferred, if the dump command is one plain call of pg_dumpall, pg_dump, mysqldump, mariadb-dump or mongodump. The inferred command uses the user, password and address of that call. Pure functions; any thread.
+ * A service can specify the load command (backup_spec.restore). Otherwise the command is inferred,
+ * if the dump command is one plain call of pg_dumpall, pg_dump, mysqldump, mariadb-dump or
+ * mongodump. The inferred command uses the user, password and address of that call. Pure functions;
+ * any thread.
  */
 #ifndef WHERRY_STORE_OFFSITE_OFFSITE_DUMP_H
 #define WHERRY_STORE_OFFSITE_OFFSITE_DUMP_H

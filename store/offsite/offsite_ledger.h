@@ -3,10 +3,14 @@
  * offsite_ledger - record which snapshots a backup target should have, so that missing ones are
  * noticed.
  *
- * This record is the "ledger". If a snapshot's file goes missing, restic regards the snapshot's data as unused, and only the ledger shows that the data is still needed. A snapshot is added when its backup is reported, or when a successful check finds it. It is removed before a prune deletes it, or when a user accepts its loss. So even after a crash, the ledger never lists a snapshot that Wherry itself has deleted.
+ * This record is the "ledger". If a snapshot's file goes missing, restic regards the snapshot's
+ * data as unused, and only the ledger shows that the data is still needed. A snapshot is added when
+ * its backup is reported, or when a successful check finds it. It is removed before a prune deletes
+ * it, or when a user accepts its loss. So even after a crash, the ledger never lists a snapshot
+ * that Wherry itself has deleted.
  *
- * A set of snapshots is stored as their short IDs, four bytes each, in ascending order. Pure functions;
- * any thread.
+ * A set of snapshots is stored as their short IDs, four bytes each, in ascending order. Pure
+ * functions; any thread.
  */
 #ifndef WHERRY_STORE_OFFSITE_OFFSITE_LEDGER_H
 #define WHERRY_STORE_OFFSITE_OFFSITE_LEDGER_H
@@ -16,11 +20,11 @@
 enum {
     SHORT_ID_BYTES = 4,
     SHORT_ID_SIZE = 2 * SHORT_ID_BYTES + 1, /* bytes of a short ID as a hex string */
-    SHORT_IDS_MAX = 50000, /* IDs in a set that is stored or reported */
+    SHORT_IDS_MAX = 50000,                  /* IDs in a set that is stored or reported */
 };
 
 struct offsite_ledger {
-    struct bytes own; /* the snapshots that this cluster made */
+    struct bytes own;       /* the snapshots that this cluster made */
     struct bytes inherited; /* snapshots of the clusters that this cluster was restored from */
     /* Expired snapshots at an append-only target, which a user may delete at any time. */
     struct bytes expired;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offsite_paths - decide which host paths are backed up. Only backup targets with the setting host_paths receive them.
+ * offsite_paths - decide which host paths are backed up. Only backup targets with the setting
+ * host_paths receive them.
  *
  * For each node that holds data at such a path (a home, see host_path.h), there is a backup item of
  * the kind OFFSITE_VOLUME. Its name is "PATH@NODE", and its storage is the path. Pure functions;
@@ -21,17 +22,20 @@ static inline bool offsite_is_host_path(const char *name)
     return name && *name == '/';
 }
 
-/* Return false if @item is a host path and @target does not back up host paths. Otherwise return true. */
+/* Return false if @item is a host path and @target does not back up host paths. Otherwise return
+ * true. */
 bool offsite_target_covers(const struct offsite_target *target, const struct offsite_item *item);
 
 /* Return true if any target backs up host paths. */
 bool offsite_paths_are_wanted(struct store *store);
 
-/* If some target backs up the host path of @mount, return that path, normalized. Otherwise return NULL. @mount is a mount of @spec. The caller frees the path. */
+/* If some target backs up the host path of @mount, return that path, normalized. Otherwise return
+ * NULL. @mount is a mount of @spec. The caller frees the path. */
 char *offsite_path_of_mount(struct store *store, const struct spec *spec,
                             const struct mount_spec *mount);
 
-/* Return true if @mount overlaps the host path @name: it mounts that path, a path inside it, or a parent of it. */
+/* Return true if @mount overlaps the host path @name: it mounts that path, a path inside it, or a
+ * parent of it. */
 bool offsite_path_is_mounted(const struct mount_spec *mount, const char *name);
 
 #endif

@@ -18,7 +18,10 @@ struct offsite_gap {
     bool is_written; /* a service without "backup: false" can write to the storage */
 } RECORD(offsite_gap);
 
-/* List the storage that is mounted but not backed up: host paths with data, and volumes on file servers. Only the services of @stack are examined, or all services if @stack is NULL. Storage that several stacks mount is listed once for each stack. Free the list with record_free_list(). */
+/* List the storage that is mounted but not backed up: host paths with data, and volumes on file
+ * servers. Only the services of @stack are examined, or all services if @stack is NULL. Storage
+ * that several stacks mount is listed once for each stack. Free the list with record_free_list().
+ */
 void offsite_gaps_list(struct store *store, const char *stack, struct offsite_gap **ret,
                        size_t *ret_n);
 

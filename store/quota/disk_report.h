@@ -24,7 +24,7 @@ struct disk_use {
 } RECORD(disk_use);
 
 struct disk_report {
-    int64_t id; /* the node's ID */
+    int64_t id;          /* the node's ID */
     bool project_quotas; /* the node's file system supports project quotas */
     struct disk_use *stacks;
     size_t stacks_n;

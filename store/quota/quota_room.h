@@ -2,8 +2,9 @@
 /*
  * quota_room - check whether a memory quota has room for a task to run twice while it moves.
  *
- * Without that room, the kernel would kill the new task or another task under the quota, although the stack is within
- * its quota. Memory use is known only per node and not per task, so the answer errs towards "no room".
+ * Without that room, the kernel would kill the new task or another task under the quota, although
+ * the stack is within its quota. Memory use is known only per node and not per task, so the answer
+ * errs towards "no room".
  */
 #ifndef WHERRY_STORE_QUOTA_QUOTA_ROOM_H
 #define WHERRY_STORE_QUOTA_QUOTA_ROOM_H
@@ -14,7 +15,8 @@
 
 struct store;
 
-/* The result for one service under a memory quota. A service under two quotas has an entry for each. */
+/* The result for one service under a memory quota. A service under two quotas has an entry for
+ * each. */
 struct quota_room {
     int64_t service_id;
     bool fits_twice; /* the quota has room for a task and its replacement at once */

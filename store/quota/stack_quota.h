@@ -14,7 +14,8 @@
 
 enum {
     QUOTA_LEVEL = 10, /* the cluster feature level that quotas require */
-    /* The feature level from which cluster-wide resources are limited (quota_shares.h), and git previews are stopped to make room (preview_yield.h). */
+    /* The feature level from which cluster-wide resources are limited (quota_shares.h), and git
+     * previews are stopped to make room (preview_yield.h). */
     QUOTA_SHARES_LEVEL = 11,
     QUOTAS_MAX = 2000,
     QUOTA_UNLIMITED = -1, /* in a change: remove this limit */
@@ -25,7 +26,8 @@ enum quota_kind {
     QUOTA_TOKEN,
 } WORDS(quota_kind);
 
-/* Either the limits of a quota, where 0 means no limit, or the amounts that count against such limits. */
+/* Either the limits of a quota, where 0 means no limit, or the amounts that count against such
+ * limits. */
 struct quota_amounts {
     int64_t memory_bytes;
     int64_t cpu_milli;
@@ -44,19 +46,21 @@ struct quota_amounts {
 /* One node's part of a quota. */
 struct quota_grant {
     int64_t node_id;
-    /* The memory limit that the node may set in its kernel. The grants of all nodes add up to at most the quota. */
+    /* The memory limit that the node may set in its kernel. The grants of all nodes add up to at
+     * most the quota. */
     int64_t memory_bytes;
     int64_t used_bytes; /* roughly the memory in use that the kernel cannot reclaim */
-    bool throttled; /* the node's tasks keep waiting for CPU time */
+    bool throttled;     /* the node's tasks keep waiting for CPU time */
     bool forks_refused; /* the node's tasks have recently reached the process limit */
-    char *error; /* why the node cannot enforce the quota; "": it can */
+    char *error;        /* why the node cannot enforce the quota; "": it can */
 } RECORD(quota_grant);
 
 struct stack_quota {
     int64_t id;
     enum quota_kind kind;
-    char *name;    /* of the stack or the token */
-    /* The stacks that the quota covers, along with their git previews. This is @name for a stack's quota, or else the token's stacks. */
+    char *name; /* of the stack or the token */
+    /* The stacks that the quota covers, along with their git previews. This is @name for a stack's
+     * quota, or else the token's stacks. */
     char **stacks;
     size_t stacks_n;
     struct quota_amounts limits;
@@ -66,7 +70,9 @@ struct stack_quota {
     int64_t modified_index;
 } RECORD(stack_quota);
 
-/* Create a quota, or change an existing one. Limits that are 0 in the change stay as they are. A limit may be lower than the current use. Fails with ERR_NOTFOUND if the token does not exist, and with ERR_CONFLICT if another token's quota covers one of the stacks. */
+/* Create a quota, or change an existing one. Limits that are 0 in the change stay as they are. A
+ * limit may be lower than the current use. Fails with ERR_NOTFOUND if the token does not exist, and
+ * with ERR_CONFLICT if another token's quota covers one of the stacks. */
 struct change_quota_set {
     enum quota_kind kind;
     char *name;
@@ -84,7 +90,9 @@ struct quota_claim {
     bool release; /* remove the grant: the node no longer runs anything under this quota */
 } RECORD(quota_claim);
 
-/* A node asks to change its grants. It gets the memory that it asks for as far as the other nodes' grants leave room. Its first grant is at least what it already uses. Before a node asks for less memory, it must have lowered the limit in its kernel. */
+/* A node asks to change its grants. It gets the memory that it asks for as far as the other nodes'
+ * grants leave room. Its first grant is at least what it already uses. Before a node asks for less
+ * memory, it must have lowered the limit in its kernel. */
 struct change_quota_claim {
     int64_t node_id;
     struct quota_claim *claims;

@@ -2,7 +2,9 @@
 /*
  * replication - the rules for which node may write to a volume that has two copies.
  *
- * DRBD moves the data. The row decides which copy is the primary, and whether the second copy is current. The invariant is that a current copy has every acknowledged write, unless its node has crashed since, which that node can tell. No rule depends on a clock:
+ * DRBD moves the data. The row decides which copy is the primary, and whether the second copy is
+ * current. The invariant is that a current copy has every acknowledged write, unless its node has
+ * crashed since, which that node can tell. No rule depends on a clock:
  *
  *  1. A write is acknowledged when both copies have it. A primary that loses its peer freezes.
  *  2. The frozen primary continues only after ALONE is committed. In a network partition, ALONE
@@ -27,10 +29,12 @@
  *     first waits for the leader to promote the second copy, if that copy is still current. The
  *     writes since the last stamp are at risk only if that is not possible.
  *
- * node/storage/copies/copy_steps.h implements the nodes' side, and tests/sim/volumes_test.c checks each rule. Pure functions; any thread.
+ * node/storage/copies/copy_steps.h implements the nodes' side, and tests/sim/volumes_test.c checks
+ * each rule. Pure functions; any thread.
  *
  * Words such as ALONE and PROMOTE are the operations of enum copy_operation (replication_state.h).
- * A volume's home is the node of its primary copy. A conversion turns an ordinary volume into one with two copies, or back.
+ * A volume's home is the node of its primary copy. A conversion turns an ordinary volume into one
+ * with two copies, or back.
  */
 #ifndef WHERRY_STORE_REPLICATION_REPLICATION_H
 #define WHERRY_STORE_REPLICATION_REPLICATION_H
@@ -43,7 +47,7 @@ struct err;
 #define NODE_LABEL_DRBD "wherry.drbd"
 
 enum {
-    REPLICATION_LEVEL = 10, /* the cluster feature level that two copies require */
+    REPLICATION_LEVEL = 10,       /* the cluster feature level that two copies require */
     REPLICATION_STAMP_LEVEL = 11, /* the feature level for rules 7 and 8 */
     /* The feature level from which a conversion copies while tasks run. */
     REPLICATION_AHEAD_LEVEL = 11,
@@ -58,19 +62,24 @@ enum {
 int replication_change(struct volume *volume, const struct change_copy *change, int64_t now_ms,
                        struct err *err);
 
-/* Begin to convert the ordinary volume @volume to two copies, on the DRBD device with the number @minor. */
+/* Begin to convert the ordinary volume @volume to two copies, on the DRBD device with the number
+ * @minor. */
 void replication_begin(struct volume *volume, int64_t minor, int64_t now_ms);
 
-/* Begin or cancel the conversion of @volume back to an ordinary volume, depending on volume->copies. @level is the cluster's feature level. */
+/* Begin or cancel the conversion of @volume back to an ordinary volume, depending on
+ * volume->copies. @level is the cluster's feature level. */
 void replication_follow_copies(struct volume *volume, int level);
 
 /* Set the phase of @r to @phase, raise its generation, and cancel any handover. */
 void replication_set_phase(struct replication *r, enum replication_phase phase);
 
-/* Block all copies of @volume until a user chooses one. Call this when the cluster state was restored from a backup or recovered from one node, because it may have missed a failover. */
+/* Block all copies of @volume until a user chooses one. Call this when the cluster state was
+ * restored from a backup or recovered from one node, because it may have missed a failover. */
 void replication_distrust(struct volume *volume);
 
-/* Update @volume because the node of its primary copy is being removed. If the volume cannot continue with its second copy, it becomes an ordinary volume. If it was still being created, the creation starts over. */
+/* Update @volume because the node of its primary copy is being removed. If the volume cannot
+ * continue with its second copy, it becomes an ordinary volume. If it was still being created, the
+ * creation starts over. */
 void replication_lose_home(struct volume *volume, int64_t now_ms);
 
 /* Return true if @volume has two copies, or is being converted to or from two copies. */
@@ -79,7 +88,8 @@ bool volume_is_replicated(const struct volume *volume);
 /* Return true while the data of @volume is in an ordinary directory on its home. */
 bool replication_uses_directory(const struct volume *volume);
 
-/* Return the number of copies that @volume is being converted to. Returns 0 if it is not being converted, if the conversion has failed, or if the only step left is to delete a copy. */
+/* Return the number of copies that @volume is being converted to. Returns 0 if it is not being
+ * converted, if the conversion has failed, or if the only step left is to delete a copy. */
 int replication_converts_to(const struct volume *volume);
 
 /* Return true while the tasks are stopped so that a conversion can copy the last changes. */
@@ -88,10 +98,12 @@ bool replication_is_in_last_pass(const struct replication *r);
 /* Return true while the volume's data is in the DRBD copies. */
 bool replication_has_data(const struct replication *r);
 
-/* Return true while a primary that was not shut down cleanly waits for the leader to decide on a handover (rule 8). */
+/* Return true while a primary that was not shut down cleanly waits for the leader to decide on a
+ * handover (rule 8). */
 bool replication_doubts_primary(const struct replication *r);
 
-/* Return true while the second copy is being compared with the primary, and becomes current once the comparison ends. */
+/* Return true while the second copy is being compared with the primary, and becomes current once
+ * the comparison ends. */
 bool replication_is_comparing(const struct replication *r);
 
 /* Return NULL if tasks may use @volume now. Otherwise return what they wait for, as words that

@@ -15,13 +15,15 @@ enum replication_lack replication_check_cluster(struct store *store, struct err 
         able += node_can_replicate(&nodes[i]);
     record_free_list(&node_type, nodes, n);
     if (store_level(store) < REPLICATION_LEVEL) {
-        err_set(err, ERR_UNSUPPORTED, "volumes with two copies require feature level %d: upgrade all nodes",
+        err_set(err, ERR_UNSUPPORTED,
+                "volumes with two copies require feature level %d: upgrade all nodes",
                 REPLICATION_LEVEL);
         return REPLICATION_LACKS_LEVEL;
     }
     if (n < REPLICATION_VOTERS_MIN) {
         err_set(err, ERR_INVALID,
-                "volumes with two copies require at least three nodes, to decide which copy may be written; "
+                "volumes with two copies require at least three nodes, to decide which copy may be "
+                "written; "
                 "the third can be a witness");
         return REPLICATION_LACKS_VOTERS;
     }
@@ -69,7 +71,8 @@ static int check_users(struct store *store, const struct volume *volume, struct 
         if (!users[i].removed && mode_is_global(users[i].spec.mode) &&
             mounts(&users[i].spec, volume->name))
             rv = err_set(err, ERR_INVALID,
-                         "the global service %s.%s mounts the volume on every node, so the volume cannot have two copies",
+                         "the global service %s.%s mounts the volume on every node, so the volume "
+                         "cannot have two copies",
                          users[i].stack, users[i].name);
     record_free_list(&service_type, users, n);
     return rv;
@@ -84,11 +87,13 @@ int replication_check_volume(struct store *store, const struct volume *volume, s
                        "only a plain named volume can have two copies, not a directory or a mount "
                        "with driver_opts");
     if (limit > 0 && limit < REPLICATION_MIN_BYTES)
-        return err_set(err, ERR_INVALID, "the size of a volume with two copies must be at least %d MiB",
+        return err_set(err, ERR_INVALID,
+                       "the size of a volume with two copies must be at least %d MiB",
                        REPLICATION_MIN_BYTES >> 20);
     if (limit > 0 && limit < volume->replication.size_bytes)
         return err_set(err, ERR_INVALID,
-                       "the volume's copies have grown to %" PRId64 " MiB and cannot shrink: set a larger "
+                       "the volume's copies have grown to %" PRId64
+                       " MiB and cannot shrink: set a larger "
                        "size",
                        volume->replication.size_bytes >> 20);
     return check_users(store, volume, err);
@@ -100,7 +105,8 @@ static int check_home(struct store *store, const struct volume *volume, struct e
     if (store_get(store, TABLE_NODE, volume->home_node_id, &home) < 0 || node_can_replicate(&home))
         return 0;
     return err_set(err, ERR_INVALID,
-                   "the volume's node %s has no DRBD, which two copies require: run 'wherry machine check' there, or move the volume",
+                   "the volume's node %s has no DRBD, which two copies require: run 'wherry "
+                   "machine check' there, or move the volume",
                    home.name);
 }
 

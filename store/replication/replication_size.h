@@ -9,7 +9,8 @@
 
 #include "store/model.h"
 
-/* The minimum and maximum size that the Compose file sets for a volume. 0 means no bound. If they conflict, the maximum wins. */
+/* The minimum and maximum size that the Compose file sets for a volume. 0 means no bound. If they
+ * conflict, the maximum wins. */
 struct copy_bounds {
     int64_t min_bytes, limit_bytes;
 };
@@ -24,11 +25,13 @@ struct copy_bounds copy_bounds_of(const struct volume *volume);
 int64_t copy_first_size(int64_t used_bytes, struct copy_bounds bounds);
 
 /*
- * Return the size that a volume of @size_bytes should have now, within @bounds. The size grows when the volume's free space, @free_bytes, runs low.
+ * Return the size that a volume of @size_bytes should have now, within @bounds. The size grows when
+ * the volume's free space, @free_bytes, runs low.
  */
 int64_t copy_next_size(int64_t size_bytes, int64_t free_bytes, struct copy_bounds bounds);
 
-/* Return the size in bytes of each copy of the replicated @volume. If no size is set yet, return the size that an empty volume gets. */
+/* Return the size in bytes of each copy of the replicated @volume. If no size is set yet, return
+ * the size that an empty volume gets. */
 int64_t copy_planned_size(const struct volume *volume);
 
 #endif

@@ -28,7 +28,8 @@ const char *replication_state_text(const struct replication *r);
 /* Append @ms as "2026-01-31 14:02:00 UTC". */
 void replication_put_time(int64_t ms, struct buf *out);
 
-/* Append to @out how far the second copy lags, for a copy that is not current. Examples are "behind since 2026-01-31 14:02:00 UTC, and catching up (61%)" and "not complete yet". */
+/* Append to @out how far the second copy lags, for a copy that is not current. Examples are "behind
+ * since 2026-01-31 14:02:00 UTC, and catching up (61%)" and "not complete yet". */
 void replication_put_lag(const struct replication *r, struct buf *out);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * secret_lookup - find versions of secrets without reading their data. Call these functions from the thread that owns the store.
+ * secret_lookup - find versions of secrets without reading their data. Call these functions from
+ * the thread that owns the store.
  */
 #ifndef WHERRY_STORE_SECRET_SECRET_LOOKUP_H
 #define WHERRY_STORE_SECRET_SECRET_LOOKUP_H
@@ -8,7 +9,9 @@
 #include "store/store.h"
 
 /*
- * Read into @ret the newest version of the secret @base whose value the cluster generated. @base is the secret's name without a version. Free @ret with record_release(). Returns ERR_NOTFOUND if there is no such version.
+ * Read into @ret the newest version of the secret @base whose value the cluster generated. @base is
+ * the secret's name without a version. Free @ret with record_release(). Returns ERR_NOTFOUND if
+ * there is no such version.
  */
 int store_generated_secret(struct store *store, const char *base, struct content *ret);
 

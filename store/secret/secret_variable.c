@@ -86,7 +86,8 @@ static int render_list(const struct content_ref *ref, const char *text, size_t l
     }
     if (out->len == 0 || out->len >= VARIABLE_BYTES_MAX)
         return err_set(err, ERR_INVALID,
-                       "the secret for the variables %.64s must contain at least one line NAME=VALUE, and be smaller than %d KiB",
+                       "the secret for the variables %.64s must contain at least one line "
+                       "NAME=VALUE, and be smaller than %d KiB",
                        ref->variable, VARIABLE_BYTES_MAX >> 10);
     return 0;
 }

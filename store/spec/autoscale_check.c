@@ -64,7 +64,8 @@ static const char *check_service(const struct spec *spec)
     if (has_static_address(spec))
         return "a service with a static IP or MAC address cannot be autoscaled";
     if (spec->autoscale.requests_milli > 0 && !has_site(spec))
-        return "cannot scale by requests, because only ingress requests are counted and this service has no site; add x-wherry.ingress, or scale by cpu";
+        return "cannot scale by requests, because only ingress requests are counted and this "
+               "service has no site; add x-wherry.ingress, or scale by cpu";
     if (spec->limits.cpu_milli > 0 && spec->autoscale.cpu_percent > AUTOSCALE_CPU_OF_LIMIT_MAX)
         return "cpu is a percentage of the service's CPU limit and must be at most 90, so that a "
                "task can exceed it";

@@ -3,7 +3,10 @@
  * dependencies - list a service's dependencies: the services that it starts after, and stops
  * before.
  *
- * The dependencies are the services in its depends_on, plus the dependencies of its migrations. A migration is a service that it waits for with service_completed_successfully. Compose files often make only the migration depend on the database. The migration has ended by the next stop or restart, so it cannot keep the order by itself.
+ * The dependencies are the services in its depends_on, plus the dependencies of its migrations. A
+ * migration is a service that it waits for with service_completed_successfully. Compose files often
+ * make only the migration depend on the database. The migration has ended by the next stop or
+ * restart, so it cannot keep the order by itself.
  *
  * Pure, except that needs_read() is for the store's thread.
  */
@@ -20,7 +23,8 @@ struct needs {
     size_t list_n;
 } RECORD(needs);
 
-/* A callback that looks up the service @name in the same stack. If the service exists, the callback calls needs_add() with @to and that service's spec. */
+/* A callback that looks up the service @name in the same stack. If the service exists, the callback
+ * calls needs_add() with @to and that service's spec. */
 typedef void (*needs_find_cb)(const void *arg, const char *name, struct needs *to);
 
 /* Append the depends_on of @spec to @to. */
@@ -32,7 +36,8 @@ void needs_add(struct needs *to, const struct spec *spec);
  */
 struct needs needs_of(const struct spec *spec, needs_find_cb find, const void *arg);
 
-/* Like needs_of(), for a service of @stack with @spec. The stack's other services are read from @store. */
+/* Like needs_of(), for a service of @stack with @spec. The stack's other services are read from
+ * @store. */
 struct needs needs_read(struct store *store, const char *stack, const struct spec *spec);
 
 #endif

@@ -13,7 +13,8 @@ enum {
     PROBE_HEADER_MAX = 4096, /* bytes of a header's value */
 };
 
-/* Check that @header can be sent unchanged in the request of an HTTP probe. Fails with ERR_INVALID. */
+/* Check that @header can be sent unchanged in the request of an HTTP probe. Fails with ERR_INVALID.
+ */
 int probe_header_check(const struct pair *header, struct err *err);
 
 /*

@@ -3,7 +3,9 @@
  * lifecycle - validate and interpret the settings in lifecycle_spec.h: deploy hooks, early sidecars
  * and rollout behavior. Pure functions; any thread.
  *
- * A deploy hook is a job that runs before or after the other services of a deploy, like a Helm hook. An early sidecar starts before the service that it belongs to, and stops after that service.
+ * A deploy hook is a job that runs before or after the other services of a deploy, like a Helm
+ * hook. An early sidecar starts before the service that it belongs to, and stops after that
+ * service.
  */
 #ifndef WHERRY_STORE_SPEC_LIFECYCLE_H
 #define WHERRY_STORE_SPEC_LIFECYCLE_H
@@ -17,13 +19,17 @@ enum {
     LISTED_SIDECARS_MAX = 64, /* entries in lifecycle.early_sidecars or lifecycle.ready_with */
 };
 
-/* Validate spec->lifecycle. Fails with ERR_INVALID. The message begins with @object, which names the service. */
+/* Validate spec->lifecycle. Fails with ERR_INVALID. The message begins with @object, which names
+ * the service. */
 int lifecycle_validate(const struct spec *spec, const char *object, struct err *err);
 
-/* Remove from @spec the settings that a cluster below LIFECYCLE_LEVEL does not know. Returns true if @spec had any. */
+/* Remove from @spec the settings that a cluster below LIFECYCLE_LEVEL does not know. Returns true
+ * if @spec had any. */
 bool lifecycle_drop(struct spec *spec);
 
-/* Return a shallow copy of @old that takes from @new the settings whose change needs no new revision. These include a job's restart backoff if @old has none, because release 0.10.0 read the same Kubernetes manifest without a backoff. */
+/* Return a shallow copy of @old that takes from @new the settings whose change needs no new
+ * revision. These include a job's restart backoff if @old has none, because release 0.10.0 read the
+ * same Kubernetes manifest without a backoff. */
 struct spec lifecycle_adopt(const struct spec *old, const struct spec *new);
 
 /* Return true if @spec is a deploy hook. */
@@ -35,7 +41,8 @@ bool hook_turn_is_post(enum hook_turn turn);
 /* Return how many dependencies @spec has: its depends_on, and the hooks that it awaits. */
 size_t spec_dependencies_n(const struct spec *spec);
 
-/* Return dependency number @i of @spec, where @i is below spec_dependencies_n(). The result borrows from @spec. */
+/* Return dependency number @i of @spec, where @i is below spec_dependencies_n(). The result borrows
+ * from @spec. */
 struct depends_spec spec_dependency(const struct spec *spec, size_t i);
 
 /* Return the entry for the early sidecar @name in the spec @host, or NULL. */

@@ -3,17 +3,18 @@
  * lifecycle_spec - the settings for how a service's tasks start, and for when its rollouts count as
  * failed. Part of model.h.
  *
- * Changing these settings creates no revision and replaces no task. The change applies to tasks that start later.
- * lifecycle.h has the functions.
+ * Changing these settings creates no revision and replaces no task. The change applies to tasks
+ * that start later. lifecycle.h has the functions.
  */
 #ifndef WHERRY_STORE_SPEC_LIFECYCLE_SPEC_H
 #define WHERRY_STORE_SPEC_LIFECYCLE_SPEC_H
 
 #include "base/record/record.h"
 
-/* When a hook runs, as decided by the last deploy (store/apply/service/deploy_hooks.h). A hook is a job that runs before or after the other services of a deploy, like a Helm hook. */
+/* When a hook runs, as decided by the last deploy (store/apply/service/deploy_hooks.h). A hook is a
+ * job that runs before or after the other services of a deploy, like a Helm hook. */
 enum hook_turn {
-    TURN_NONE, /* nothing was decided, so the hook runs like any other job */
+    TURN_NONE,    /* nothing was decided, so the hook runs like any other job */
     TURN_SKIPPED, /* the hook does not run in this deploy */
     TURN_PRE_INSTALL,
     TURN_POST_INSTALL,
@@ -33,7 +34,7 @@ struct deploy_hook {
 
 /* A sidecar that starts before the service that it belongs to, and stops after that service. */
 struct early_sidecar {
-    char *service; /* the sidecar's service name, without the stack */
+    char *service;       /* the sidecar's service name, without the stack */
     int64_t after_steps; /* how many of the init containers run before the sidecar starts */
 } RECORD(early_sidecar);
 

@@ -41,8 +41,8 @@ static int check_mount(const struct spec *spec, const struct mount_spec *m, stru
         return err_set(err, ERR_INVALID,
                        "volumes: %.100s refers to a pre_start step that does not exist", target);
     if (owns && m->kind != MOUNT_VOLUME)
-        return err_set(err, ERR_INVALID, "volumes: %.100s: uid, gid and mode can be set only for a volume",
-                       target);
+        return err_set(err, ERR_INVALID,
+                       "volumes: %.100s: uid, gid and mode can be set only for a volume", target);
     if (!is_id(m->uid) || !is_id(m->gid) || m->mode < 0 || m->mode > 07777)
         return err_set(err, ERR_INVALID,
                        "volumes: %.100s: uid and gid must be numeric, and mode at most 07777",
@@ -87,7 +87,9 @@ static int check_scratch(const struct spec *spec, size_t index, struct err *err)
     if (subpath[1] && (subpath[1] == '/' || !option_ok(OPTION_PATH, subpath)))
         return err_set(err, ERR_INVALID, "subpath '%.100s' must be a relative path without '..'",
                        subpath + 1);
-    if (s->size_bytes < 0 || s->size_bytes > MEMORY_BYTES_MAX || (s->size_bytes && !s->memory))
+    if (s->size_bytes < 0 || s->size_bytes > MEMORY_BYTES_MAX)
+        return err_set(err, ERR_INVALID, "%s: the size is out of range", name);
+    if (s->size_bytes && !s->memory)
         return err_set(err, ERR_INVALID, "%s: a size requires 'memory: true'", name);
     if (!is_id(s->gid) || !is_step(spec, s->step))
         return err_set(err, ERR_INVALID,
@@ -98,7 +100,9 @@ static int check_scratch(const struct spec *spec, size_t index, struct err *err)
         return err_set(err, ERR_INVALID, "duplicate mount point %.100s", target);
     for (size_t i = 0; i < index; i++)
         if (str_equal(spec->scratch[i].name, name) && spec->scratch[i].memory != s->memory)
-            return err_set(err, ERR_INVALID, "%s: 'memory: true' must be set on all mounts of this scratch directory, or on none",
+            return err_set(err, ERR_INVALID,
+                           "%s: 'memory: true' must be set on all mounts of this scratch "
+                           "directory, or on none",
                            name);
     return 0;
 }

@@ -2,7 +2,10 @@
 /*
  * pod_spec - a task's init containers and scratch directories. Part of model.h.
  *
- * The init containers of a task are its steps, numbered from 1; step 0 is the main container. The mounts of a step are in the lists of the service's spec, marked with the step's number. So placement, permissions and backups cover those mounts without knowing about steps. pre_start.h has the functions.
+ * The init containers of a task are its steps, numbered from 1; step 0 is the main container. The
+ * mounts of a step are in the lists of the service's spec, marked with the step's number. So
+ * placement, permissions and backups cover those mounts without knowing about steps. pre_start.h
+ * has the functions.
  */
 #ifndef WHERRY_STORE_SPEC_POD_SPEC_H
 #define WHERRY_STORE_SPEC_POD_SPEC_H
@@ -46,16 +49,17 @@ struct pre_start {
     int64_t memory_bytes;
 } RECORD(pre_start);
 
-/* A mount of a scratch directory, like a Kubernetes emptyDir. A task shares the directory with its init containers and sidecars, and the directory is deleted with the task. */
+/* A mount of a scratch directory, like a Kubernetes emptyDir. A task shares the directory with its
+ * init containers and sidecars, and the directory is deleted with the task. */
 struct scratch_mount {
     char *name;
     char *target;
     char *subpath;
     bool read_only;
-    bool memory; /* the directory is a tmpfs */
+    bool memory;        /* the directory is a tmpfs */
     int64_t size_bytes; /* the size of the tmpfs; 0: the memory limit, or else half of the RAM */
-    char *gid; /* the group of new files; "": the group of their creator */
-    int64_t step; /* the container that has this mount; 0: the main container */
+    char *gid;          /* the group of new files; "": the group of their creator */
+    int64_t step;       /* the container that has this mount; 0: the main container */
 } RECORD_AS(scratch_mount, "scratch");
 
 #endif

@@ -18,19 +18,23 @@ struct task;
  * to find those that @step gets. */
 void pre_start_spec(const struct spec *spec, int64_t step, struct spec *ret_spec);
 
-/* Return true if @step gets the mount or file at @target that is declared for the step @owner. A step's own mount hides a mount that the step would inherit at the same path. */
+/* Return true if @step gets the mount or file at @target that is declared for the step @owner. A
+ * step's own mount hides a mount that the step would inherit at the same path. */
 bool pre_start_has(const struct spec *spec, int64_t step, int64_t owner, const char *target);
 
 /* Return true if @step gets the config or secret @ref, which may be a file or a variable. */
 bool pre_start_has_content(const struct spec *spec, int64_t step, const struct content_ref *ref);
 
-/* Remove the init containers from @spec, along with the mounts, configs and secrets that only they use. */
+/* Remove the init containers from @spec, along with the mounts, configs and secrets that only they
+ * use. */
 void pre_start_drop(struct spec *spec);
 
 /* Return true if @step runs in only one task of a revision, on behalf of all of them. */
 bool pre_start_is_shared(const struct spec *spec, int64_t step);
 
-/* Return a spec that has only the image of @step and its pull settings, borrowed from @spec. The image is NULL if the step uses the service's image. For step 0, return a shallow copy of all of @spec. */
+/* Return a spec that has only the image of @step and its pull settings, borrowed from @spec. The
+ * image is NULL if the step uses the service's image. For step 0, return a shallow copy of all of
+ * @spec. */
 struct spec pre_start_image(const struct spec *spec, size_t step);
 
 /* True when the main container of @task runs, or has run and is about to be restarted. */
@@ -42,7 +46,8 @@ void pre_start_title(const struct spec *spec, int64_t step, char *out, size_t si
 /* Return true if @name is a valid name for a step or a scratch directory. */
 bool pod_name_is_valid(const char *name);
 
-/* Validate the steps and scratch directories of @spec, and the uid, gid and mode of its mounts (pod_check.c). */
+/* Validate the steps and scratch directories of @spec, and the uid, gid and mode of its mounts
+ * (pod_check.c). */
 int pod_validate(const struct spec *spec, struct err *err);
 
 #endif

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sidecars - find the sidecars of a service. A sidecar (spec.sidecar) is a service that belongs to another service, its "partner", and shares the partner's network.
+ * sidecars - find the sidecars of a service. A sidecar (spec.sidecar) is a service that belongs to
+ * another service, its "partner", and shares the partner's network.
  *
  * A sidecar has a row, revisions and tasks of its own, but always the replica count of its partner.
  * It is stopped, started, rolled back and removed with the partner
- * (store/apply/service/apply_sidecars.h). The functions only read the store, so they may be called while a change is applied.
+ * (store/apply/service/apply_sidecars.h). The functions only read the store, so they may be called
+ * while a change is applied.
  */
 #ifndef WHERRY_STORE_SPEC_SIDECARS_H
 #define WHERRY_STORE_SPEC_SIDECARS_H
@@ -30,7 +32,8 @@ struct sidecars sidecars_of(struct store *store, const struct service *partner);
 /* Free the list that sidecars_of() returned. */
 void sidecars_release(struct sidecars *sidecars);
 
-/* Return the revision that @sidecar had when @revision of @partner was replaced, or 0 if the sidecar's revision has not changed since. */
+/* Return the revision that @sidecar had when @revision of @partner was replaced, or 0 if the
+ * sidecar's revision has not changed since. */
 int64_t sidecar_revision_with(struct store *store, const struct service *sidecar,
                               const struct service *partner, int64_t revision);
 

@@ -5,7 +5,8 @@
  *
  * These are records, with the units and defaults that model.h describes.
  *
- * A task is one container of a service. A slot is one replica's position in its service, and stays when the task is replaced. A revision is one version of a spec.
+ * A task is one container of a service. A slot is one replica's position in its service, and stays
+ * when the task is replaced. A revision is one version of a spec.
  */
 #ifndef WHERRY_STORE_SPEC_SPEC_H
 #define WHERRY_STORE_SPEC_SPEC_H
@@ -39,7 +40,8 @@ struct port_spec {
     enum port_mode mode;
     /* Listen only on this address, which is in its shortest form. "" means all addresses. */
     char *host_ip FIELD(.since = 9);
-    /* If the Compose file gave no port number, @published is picked from this range, and is 0 until then. */
+    /* If the Compose file gave no port number, @published is picked from this range, and is 0 until
+     * then. */
     int64_t pick_from FIELD(.since = 9);
     int64_t pick_to FIELD(.since = 9);
 } RECORD_AS(port_spec, "port");
@@ -54,7 +56,7 @@ struct service_port {
 
 enum name_scope {
     NAME_OF_SERVICE WORD("service"), /* the name resolves to the service's address */
-    NAME_OF_TASKS WORD("tasks"), /* it resolves to the addresses of the healthy tasks */
+    NAME_OF_TASKS WORD("tasks"),     /* it resolves to the addresses of the healthy tasks */
     /* It resolves to the addresses of all tasks, even unhealthy or unstarted ones. */
     NAME_OF_ALL_TASKS WORD("all-tasks"),
 } WORDS(name_scope);
@@ -68,21 +70,25 @@ struct service_name {
 
 /* A network that the tasks are in. */
 struct attachment {
-    /* The short name of a network of the same stack, such as "default". If @full is set, this is the network's full name. */
+    /* The short name of a network of the same stack, such as "default". If @full is set, this is
+     * the network's full name. */
     char *network;
     char **aliases; /* more names in that network's DNS */
     size_t aliases_n;
-    bool full; /* @network is a full name */
-    char *address; /* a fixed IPv4 address for the service's only task; "": one is assigned */
+    bool full;      /* @network is a full name */
+    char *address;  /* a fixed IPv4 address for the service's only task; "": one is assigned */
     char *address6; /* a fixed IPv6 address; "": one is assigned */
     char *mac FIELD(.since = 10); /* "02:42:ac:11:00:02"; "": one is generated */
 } RECORD(attachment);
 
 /* How off-site backups treat the volumes that a service writes to. */
 struct backup_spec {
-    /* The cron schedule (base/time/cron.h) or "off", for volumes that have no schedule of their own. If it is "", the backup target's schedule applies. */
+    /* The cron schedule (base/time/cron.h) or "off", for volumes that have no schedule of their
+     * own. If it is "", the backup target's schedule applies. */
     char *schedule;
-    /* Commands that run in a task's container. @dump writes a database dump to stdout, and @restore reads the dump from stdin. A string in the Compose file becomes "/bin/sh", "-c" and that string. */
+    /* Commands that run in a task's container. @dump writes a database dump to stdout, and @restore
+     * reads the dump from stdin. A string in the Compose file becomes "/bin/sh", "-c" and that
+     * string. */
     char **dump;
     size_t dump_n;
     char **restore;
@@ -92,7 +98,8 @@ struct backup_spec {
 
 enum mount_kind {
     MOUNT_VOLUME, /* a named volume; source is its full name, "stack_data"; "" is anonymous */
-    /* An absolute path on the task's node, or project files that are copied to the node (mount_travels()). */
+    /* An absolute path on the task's node, or project files that are copied to the node
+     * (mount_travels()). */
     MOUNT_BIND,
     MOUNT_FILES, /* a relative path that the Compose reader has not resolved; never stored */
 } WORDS(mount_kind);
@@ -102,10 +109,11 @@ struct mount_spec {
     char *source;
     char *target; /* absolute path in the container */
     bool read_only;
-    char *propagation; /* for a bind mount: "rshared", "rslave" and so on; "": rprivate */
+    char *propagation;  /* for a bind mount: "rshared", "rslave" and so on; "": rprivate */
     bool create_source; /* for a bind mount: create the directory on the node if it is missing */
-    char *subpath; /* for a volume: mount only this subdirectory; "": the whole volume */
-    /* Used instead of @source: the name of a per-replica volume (stateful.h) of this task, or of the replica whose network this task shares. */
+    char *subpath;      /* for a volume: mount only this subdirectory; "": the whole volume */
+    /* Used instead of @source: the name of a per-replica volume (stateful.h) of this task, or of
+     * the replica whose network this task shares. */
     char *per_replica FIELD(.since = 10);
     bool no_copy; /* an empty volume is not filled with what the image has at @target */
     /* The owner and mode to give a volume's directory (runtime/container/mounts/mount_owner.h). ""
@@ -113,9 +121,11 @@ struct mount_spec {
     char *uid FIELD(.since = 10);
     char *gid FIELD(.since = 10);
     int64_t mode FIELD(.since = 10);
-    /* The number of the init container that has this mount (pod_spec.h); 0 means the main container. */
+    /* The number of the init container that has this mount (pod_spec.h); 0 means the main
+     * container. */
     int64_t step FIELD(.since = 10);
-    /* For project files that are copied to the node, the digest of those files (base/fs/fileset.h). For a volume, a value that changes when a deploy changes files in the volume. */
+    /* For project files that are copied to the node, the digest of those files (base/fs/fileset.h).
+     * For a volume, a value that changes when a deploy changes files in the volume. */
     char *digest FIELD(.since = 9);
     bool in_place FIELD(.since = 9); /* the volume is a user's own directory (volume.folder) */
 } RECORD_AS(mount_spec, "mount");
@@ -127,7 +137,8 @@ struct content_ref {
     char *uid;    /* "": 0 */
     char *gid;    /* "": 0 */
     int64_t mode; /* permission bits; 0: 0444 */
-    /* For a variable, these replace @target: the variable's name, and the text around the secret (secret_variable.h). */
+    /* For a variable, these replace @target: the variable's name, and the text around the secret
+     * (secret_variable.h). */
     char *variable FIELD(.since = 10);
     char *format FIELD(.since = 10);
     int64_t step FIELD(.since = 10); /* the init container that gets it, as in mount_spec.step */
@@ -143,7 +154,7 @@ struct restart_policy {
     enum restart_condition condition;
     int64_t delay_ms;     /* before the first restart; it doubles each time. 0: 1 s */
     int64_t max_attempts; /* 0: no limit */
-    int64_t window_ms; /* a run this long resets the attempts and the delay. 0: 10 s */
+    int64_t window_ms;    /* a run this long resets the attempts and the delay. 0: 10 s */
     int64_t max_delay_ms FIELD(.since = 11); /* 0: 60 s */
     bool implicit FIELD(.since = 11); /* the Compose file has no restart setting (run_once.h) */
 } RECORD_AS(restart_policy, "restart");
@@ -193,16 +204,16 @@ struct health_spec {
     int64_t interval_ms;       /* 0: 30 s */
     int64_t timeout_ms;        /* 0: 30 s */
     int64_t retries;           /* 0: 3 */
-    int64_t start_period_ms; /* failures in this period after the start do not count */
+    int64_t start_period_ms;   /* failures in this period after the start do not count */
     int64_t start_interval_ms; /* between checks until the first success. 0: 1 s */
     enum probe_kind probe;
-    int64_t port; /* for PROBE_HTTP, PROBE_TCP and PROBE_GRPC, at the task's own address */
-    char *path; /* for PROBE_HTTP; "": "/" */
-    char *host; /* for PROBE_HTTP: the Host header; "": the task's address */
+    int64_t port;  /* for PROBE_HTTP, PROBE_TCP and PROBE_GRPC, at the task's own address */
+    char *path;    /* for PROBE_HTTP; "": "/" */
+    char *host;    /* for PROBE_HTTP: the Host header; "": the task's address */
     char *service; /* for PROBE_GRPC: the service to ask about; "": the whole server */
     enum unhealthy_action on_unhealthy;
     enum image_check_use image_check FIELD(.since = 9);
-    bool https FIELD(.since = 10); /* for PROBE_HTTP; the certificate is not verified */
+    bool https FIELD(.since = 10);           /* for PROBE_HTTP; the certificate is not verified */
     struct pair *headers FIELD(.since = 10); /* for PROBE_HTTP */
     size_t headers_n;
     int64_t delay_ms FIELD(.since = 10);  /* from the start of a run to its first check */
@@ -215,13 +226,13 @@ enum service_mode {
     MODE_REPLICATED,
     MODE_GLOBAL,         /* one task on every node that fits */
     MODE_REPLICATED_JOB, /* `replicas` tasks, each runs to success once */
-    MODE_GLOBAL_JOB, /* one task on every node that fits, each runs to success once */
+    MODE_GLOBAL_JOB,     /* one task on every node that fits, each runs to success once */
 } WORDS(service_mode);
 
 enum endpoint_mode {
     ENDPOINT_DEFAULT,
     ENDPOINT_DNSRR, /* the service's name resolves to the addresses of its tasks */
-    ENDPOINT_VIP, /* the service's name resolves to one virtual IP address */
+    ENDPOINT_VIP,   /* the service's name resolves to one virtual IP address */
 } WORDS(endpoint_mode);
 
 /* A placement constraint, such as "node.labels.zone == a". */
@@ -269,14 +280,15 @@ enum update_order {
 /* How the tasks of a new revision replace the old ones. */
 struct update_policy {
     int64_t parallelism; /* 0: 1 */
-    int64_t delay_ms; /* the pause between two batches of tasks */
+    int64_t delay_ms;    /* the pause between two batches of tasks */
     enum update_failure failure;
     /* A task that fails within this time after it came up counts as a failed update. 0: 5 s. */
     int64_t monitor_ms;
     /* The rollout fails if more than this many thousandths of the slots fail. */
     int64_t max_failure_permille;
     enum update_order order;
-    /* The Compose file sets no order, so the new task starts first where that is safe (scheduler/rollout/replace.h). */
+    /* The Compose file sets no order, so the new task starts first where that is safe
+     * (scheduler/rollout/replace.h). */
     bool prefers_start_first FIELD(.since = 11);
 } RECORD_AS(update_policy, "update");
 
@@ -301,7 +313,7 @@ struct job_spec {
 enum pull_policy {
     PULL_MISSING, /* pull only if the node does not have the image */
     PULL_ALWAYS,  /* each deploy asks the registry what the name stands for */
-    PULL_NEVER, /* the image must already be on a node */
+    PULL_NEVER,   /* the image must already be on a node */
 } WORDS(pull_policy);
 
 enum {
@@ -331,15 +343,16 @@ struct built_image {
 /* Set when a service is a standalone container, as `docker run` makes it (docker_run.h). */
 struct solo_spec {
     char *name;
-    char *id;                /* 64 hexadecimal digits */
+    char *id;    /* 64 hexadecimal digits */
     int64_t run; /* the number of the start that was last requested; 0: stay stopped */
-    /* The timeout of the last stop request. 0 means spec.stop_grace_ms, and -1 kills the container at once. */
+    /* The timeout of the last stop request. 0 means spec.stop_grace_ms, and -1 kills the container
+     * at once. */
     int64_t grace_ms;
-    int64_t remove_ms; /* remove the container this long after it exits (--rm); 0: keep it */
+    int64_t remove_ms;       /* remove the container this long after it exits (--rm); 0: keep it */
     struct port_spec *ports; /* spec.ports has these only while the container runs */
     size_t ports_n;
     bool stdin_once; /* Docker's StdinOnce */
-    char *given; /* JSON from the Docker client, kept so that the API can return it */
+    char *given;     /* JSON from the Docker client, kept so that the API can return it */
 } RECORD_AS(solo_spec, "solo");
 
 /* What a mounted docker.sock allows (docker_access.h). */
@@ -432,10 +445,11 @@ struct spec {
     int64_t lease_ms;
     /* How long to wait for a lost node before its tasks are replaced. 0: no wait; -1: forever. */
     int64_t failover_ms;
-    /* The time between removing a task from DNS and published ports, and sending its stop signal. 0: the default; -1: no wait. */
+    /* The time between removing a task from DNS and published ports, and sending its stop signal.
+     * 0: the default; -1: no wait. */
     int64_t drain_ms;
     int64_t rollout_deadline_ms; /* a rollout fails after this long without progress. 0: 10 min */
-    bool no_rebalance; /* never move a running task to balance the nodes */
+    bool no_rebalance;           /* never move a running task to balance the nodes */
     int64_t restarts;            /* counts manual restarts, each of which is a rollout */
     struct content_ref *configs;
     size_t configs_n;
@@ -448,21 +462,26 @@ struct spec {
      * in the same slot, and joins its network namespace. */
     char *network_of;
     struct solo_spec solo FIELD(.since = 9);
-    /* The service is not tied to the node where it wrote to a host path, and is not placed together with other services or their volumes. */
+    /* The service is not tied to the node where it wrote to a host path, and is not placed together
+     * with other services or their volumes. */
     bool no_affinity FIELD(.since = 10);
     enum docker_role docker FIELD(.since = 10);
     /* Another name for the service's task in Docker's API. */
     char *container_name FIELD(.since = 10);
-    /* The stack of @network_of, or "" for the service's own stack. A deploy request may have SPEC_ANY_STACK. */
+    /* The stack of @network_of, or "" for the service's own stack. A deploy request may have
+     * SPEC_ANY_STACK. */
     char *network_stack FIELD(.since = 10);
-    /* The service is a sidecar of the service @network_of, and is scaled and stopped with it (sidecars.h). */
+    /* The service is a sidecar of the service @network_of, and is scaled and stopped with it
+     * (sidecars.h). */
     bool sidecar FIELD(.since = 10);
     /* Where its tasks may connect (base/net/egress_rule.h); empty: anywhere. */
     char **egress FIELD(.since = 10);
     size_t egress_n;
-    /* Like @network_of, but each task keeps its own network. The task runs beside the partner's task only to join the namespaces in @pid_of or @ipc_of. */
+    /* Like @network_of, but each task keeps its own network. The task runs beside the partner's
+     * task only to join the namespaces in @pid_of or @ipc_of. */
     char *partner FIELD(.since = 10);
-    /* The container whose PID or IPC namespace each task joins. This is a container ID on the node ("t42"), SPEC_NETWORK_TASK, SPEC_PARTNER_TASK, or "" for none. */
+    /* The container whose PID or IPC namespace each task joins. This is a container ID on the node
+     * ("t42"), SPEC_NETWORK_TASK, SPEC_PARTNER_TASK, or "" for none. */
     char *pid_of FIELD(.since = 10);
     char *ipc_of FIELD(.since = 10);
     char **exposed FIELD(.since = 10); /* "80/tcp": Compose's expose, for Docker's API */
@@ -470,10 +489,12 @@ struct spec {
     struct backup_spec backup FIELD(.since = 10);
     struct autoscale autoscale FIELD(.since = 10);
     struct stateful stateful FIELD(.since = 10);
-    /* The container is restarted when @liveness or @startup fails. The other checks wait until @startup has passed. */
+    /* The container is restarted when @liveness or @startup fails. The other checks wait until
+     * @startup has passed. */
     struct health_spec liveness FIELD(.since = 10);
     struct health_spec startup FIELD(.since = 10);
-    /* The task's node expands $(NAME) in @environment, @entrypoint and @command (task_variables.h). */
+    /* The task's node expands $(NAME) in @environment, @entrypoint and @command (task_variables.h).
+     */
     bool expand FIELD(.since = 10);
     struct sleep_spec sleep FIELD(.since = 10);
     /* Connections prefer tasks on nodes with the same label "site" as the client's node. */
@@ -487,7 +508,8 @@ struct spec {
 #define SPEC_NETWORK_TASK "network" /* the task of spec.network_of in the same slot */
 #define SPEC_PARTNER_TASK "partner" /* the task of spec.partner in the same slot */
 
-/* Return the service that the tasks of @spec run beside (network_of or partner), or "". The result is borrowed. */
+/* Return the service that the tasks of @spec run beside (network_of or partner), or "". The result
+ * is borrowed. */
 static inline const char *spec_beside(const struct spec *spec)
 {
     return spec->network_of && *spec->network_of ? spec->network_of : spec->partner ?: "";

@@ -71,7 +71,8 @@ static int check_settings(const struct spec *spec, const char *object, struct er
         return err_set(err, ERR_INVALID, "%s: only a replicated service can be stateful", object);
     if (*str_or_empty(spec->network_of))
         return err_set(err, ERR_INVALID,
-                       "%s: a service that shares the network of another cannot be stateful; make the other service stateful instead",
+                       "%s: a service that shares the network of another cannot be stateful; make "
+                       "the other service stateful instead",
                        object);
     if (spec->failover_ms > 0 && !spec->single)
         return err_set(err, ERR_INVALID,

@@ -24,7 +24,8 @@ struct path_writers {
  * to that node because it may write there (host_path.h). */
 struct path_writers path_writers_of(struct store *store, int64_t node_id);
 
-/* Return true if any entry of @writers is for @path, which must be normalized by host_path_clean(). */
+/* Return true if any entry of @writers is for @path, which must be normalized by host_path_clean().
+ */
 bool path_writers_have(const struct path_writers *writers, const char *path);
 
 /* Free the list and zero it. */

@@ -24,22 +24,29 @@ enum storage_class {
     STORAGE_COPY,   /* files from the project, copied to every node that runs a task */
 };
 
-/* Return the class of the named volume @volume: STORAGE_VOLUME, STORAGE_REMOTE or STORAGE_MEMORY. */
+/* Return the class of the named volume @volume: STORAGE_VOLUME, STORAGE_REMOTE or STORAGE_MEMORY.
+ */
 enum storage_class storage_of_volume(const struct volume *volume);
 
-/* Return the class of @mount. @volume is the named volume that it mounts. If @volume is NULL, any named volume counts as STORAGE_VOLUME. */
+/* Return the class of @mount. @volume is the named volume that it mounts. If @volume is NULL, any
+ * named volume counts as STORAGE_VOLUME. */
 enum storage_class storage_of_mount(const struct mount_spec *mount, const struct volume *volume);
 
 /* True when a task of @spec can write to a volume or to data at a host path. */
 bool spec_writes_storage(const struct spec *spec);
 
-/* If tasks of both @a and @b can write to the same storage, return its name for a message ("volume app_data" or a host path) as a new string. Otherwise return NULL. */
+/* If tasks of both @a and @b can write to the same storage, return its name for a message ("volume
+ * app_data" or a host path) as a new string. Otherwise return NULL. */
 char *storage_written_by_both(const struct spec *a, const struct spec *b);
 
-/* Return true if the volumes @a and @b have the same driver options "type", "device" and "o". Unset options count as equal. */
+/* Return true if the volumes @a and @b have the same driver options "type", "device" and "o". Unset
+ * options count as equal. */
 bool storage_same_mount(const struct volume *a, const struct volume *b);
 
-/* Return the key under which a node remembers that the storage of @mount has held data (storage_mark.h). For a host path, a project directory or a volume that binds a directory, the key is the absolute path. For other volumes it is the volume's name. Returns NULL for storage that is not tracked in this way. The caller frees the key. */
+/* Return the key under which a node remembers that the storage of @mount has held data
+ * (storage_mark.h). For a host path, a project directory or a volume that binds a directory, the
+ * key is the absolute path. For other volumes it is the volume's name. Returns NULL for storage
+ * that is not tracked in this way. The caller frees the key. */
 char *storage_key(const struct mount_spec *mount, const struct volume *volume);
 
 /* Like storage_key(), for the named volume @volume. */

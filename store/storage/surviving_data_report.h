@@ -2,7 +2,11 @@
 /*
  * surviving_data_report - the data that the nodes of a restored cluster still have on their disks.
  *
- * A cluster may lose its state while the nodes' disks survive. So before volumes are restored from backups, each node reports which data it still has. This is the "survey". store/apply/refound/surviving_data.h then decides which data is used instead of a backup. Until that decision, the survey is stored in the restore row of the cluster's state (restored_cluster.h).
+ * A cluster may lose its state while the nodes' disks survive. So before volumes are restored from
+ * backups, each node reports which data it still has. This is the "survey".
+ * store/apply/refound/surviving_data.h then decides which data is used instead of a backup. Until
+ * that decision, the survey is stored in the restore row of the cluster's state
+ * (restored_cluster.h).
  */
 #ifndef WHERRY_STORE_STORAGE_SURVIVING_DATA_REPORT_H
 #define WHERRY_STORE_STORAGE_SURVIVING_DATA_REPORT_H
@@ -23,8 +27,8 @@ enum found_kind {
 
 struct found_data {
     enum found_kind kind;
-    char *name; /* the volume's name on its node, or a written_file_name() */
-    char *digest; /* for a file: the deployed version that was changed */
+    char *name;         /* the volume's name on its node, or a written_file_name() */
+    char *digest;       /* for a file: the deployed version that was changed */
     int64_t changed_ms; /* when the data was last changed */
 } RECORD(found_data);
 
@@ -46,13 +50,15 @@ struct names_note {
 
 struct disk_survey {
     bool wanted; /* this restore includes a survey */
-    bool begun; /* a user has started the restore, so the nodes now examine their disks */
-    /* The old cluster's volumes and per-replica data. In each volume, home_name is the node that held the data. */
+    bool begun;  /* a user has started the restore, so the nodes now examine their disks */
+    /* The old cluster's volumes and per-replica data. In each volume, home_name is the node that
+     * held the data. */
     struct volume *volumes;
     size_t volumes_n;
     struct slot_data *slots;
     size_t slots_n;
-    /* The first lines of the restore row's note. They were written on the assumption that all disks are empty. */
+    /* The first lines of the restore row's note. They were written on the assumption that all disks
+     * are empty. */
     struct names_note *notes;
     size_t notes_n;
     struct change_data_found *reports;

@@ -3,14 +3,15 @@
  * volume_move - find the services that have to move with a volume to another node.
  *
  * A move is a restore (offsite.h) from ORIGIN_MOVE, which the volume's new node (its new home)
- * carries out. In each phase, a move waits at 100 percent until all moves of its group (the volumes that move together) have reached 100 percent:
+ * carries out. In each phase, a move waits at 100 percent until all moves of its group (the volumes
+ * that move together) have reached 100 percent:
  *
  *     FETCHING   the volume is copied while its tasks run
  *     EXCHANGING the tasks are kept stopped, and the last changes are copied
  *     DONE       the volume has its new home, and its tasks are replaced
  *
- * The old copy is never changed, so after a failure the tasks only have to start again. A move is given up as soon
- * as one of its two nodes is down. Pure functions; the store's thread.
+ * The old copy is never changed, so after a failure the tasks only have to start again. A move is
+ * given up as soon as one of its two nodes is down. Pure functions; the store's thread.
  */
 #ifndef WHERRY_STORE_STORAGE_VOLUME_MOVE_H
 #define WHERRY_STORE_STORAGE_VOLUME_MOVE_H
@@ -33,10 +34,13 @@ struct moving_services {
  */
 void volume_move_services(struct store *store, const char *volume, struct moving_services *ret);
 
-/* Return true if a move would interrupt @service, because it has a running task that is not being stopped. */
+/* Return true if a move would interrupt @service, because it has a running task that is not being
+ * stopped. */
 bool volume_move_interrupts(struct store *store, const struct service *service);
 
-/* Return the name of a service that a move or conversion of @volume has to wait for, because it is running a job, a migration or other work that must not be repeated (run_once.h). Returns NULL if there is none. The caller frees the name. */
+/* Return the name of a service that a move or conversion of @volume has to wait for, because it is
+ * running a job, a migration or other work that must not be repeated (run_once.h). Returns NULL if
+ * there is none. The caller frees the name. */
 char *volume_move_awaited_work(struct store *store, const char *volume);
 
 #endif

@@ -9,14 +9,17 @@
 #include "base/reason.h"
 #include "store/model.h"
 
-/* Return true if the reason code @reason (base/reason.h) says that a task is stopped for a backup, a restore or a volume move. */
+/* Return true if the reason code @reason (base/reason.h) says that a task is stopped for a backup,
+ * a restore or a volume move. */
 static inline bool reason_is_hold(int reason)
 {
     return reason == REASON_HELD_FOR_BACKUP || reason == REASON_RESTORING ||
            reason == REASON_VOLUME_MOVING;
 }
 
-/* Return true if @reason says that a task is stopped for a backup, a restore, a volume move or the shutdown of its node. A task that reports such a reason while it still runs gets no new requests, but finishes the requests in progress. */
+/* Return true if @reason says that a task is stopped for a backup, a restore, a volume move or the
+ * shutdown of its node. A task that reports such a reason while it still runs gets no new requests,
+ * but finishes the requests in progress. */
 static inline bool reason_withdraws(int reason)
 {
     return reason_is_hold(reason) || reason == REASON_NODE_SHUTTING_DOWN;

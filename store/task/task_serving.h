@@ -2,7 +2,9 @@
 /*
  * task_serving - whether a task can take requests, as far as its node can tell.
  *
- * If the task has a health check, the check decides. Otherwise the task must listen on its published and ingress ports. Many programs never open some of these ports, so a task is compared with the task that it replaces. Pure functions.
+ * If the task has a health check, the check decides. Otherwise the task must listen on its
+ * published and ingress ports. Many programs never open some of these ports, so a task is compared
+ * with the task that it replaces. Pure functions.
  */
 #ifndef WHERRY_STORE_TASK_TASK_SERVING_H
 #define WHERRY_STORE_TASK_TASK_SERVING_H
@@ -11,11 +13,12 @@
 
 enum {
     TASK_PORTS_LEVEL = 11, /* the feature level from which nodes report task.ports */
-    TASK_STEADY_MS = 700, /* how long a task without a health check must run to count as started */
+    TASK_STEADY_MS = 700,  /* how long a task without a health check must run to count as started */
 };
 
 /* Return the time from which the healthy @task has shown that its program does not exit at once.
- * This is a point in time, not a duration. If the task has a health check, the result is 1, which is always in the past. */
+ * This is a point in time, not a duration. If the task has a health check, the result is 1, which
+ * is always in the past. */
 int64_t task_steady_ms(const struct task *task);
 
 /* Return true if new requests may be sent to @task: it runs, and is not about to stop. */
@@ -24,7 +27,8 @@ bool task_takes_requests(const struct task *task);
 /* Return true if @task has passed a health check or listens on a port. */
 bool task_is_known_to_serve(const struct task *task);
 
-/* Return true if @task is healthy, and has recovered from its last failure. Health alone is not enough, because a task that keeps crashing also runs now and then. */
+/* Return true if @task is healthy, and has recovered from its last failure. Health alone is not
+ * enough, because a task that keeps crashing also runs now and then. */
 bool task_works(const struct task *task);
 
 /* Return true if @task has ports to listen on, and has opened none of them. */

@@ -3,8 +3,9 @@
  * task_standing - classify a task as current, outdated or history, compared with its service.
  *
  * The scheduler, `wherry status` and the APIs all use this module. Clients get the result in
- * task_info.standing, and must not compare revisions themselves. That would go wrong, because the tasks of a job's finished runs
- * are kept for their logs, with the revision and the desired state that they had. Pure.
+ * task_info.standing, and must not compare revisions themselves. That would go wrong, because the
+ * tasks of a job's finished runs are kept for their logs, with the revision and the desired state
+ * that they had. Pure.
  */
 #ifndef WHERRY_STORE_TASK_TASK_STANDING_H
 #define WHERRY_STORE_TASK_TASK_STANDING_H
@@ -22,10 +23,12 @@ enum task_standing {
 enum task_standing task_standing(const struct service *service, const struct job_run *last_run,
                                  const struct task *task);
 
-/* Return true if task_standing() of @task is STANDING_OUTDATED. This does not depend on the job's runs, so it needs no @last_run. */
+/* Return true if task_standing() of @task is STANDING_OUTDATED. This does not depend on the job's
+ * runs, so it needs no @last_run. */
 bool task_is_outdated(const struct service *service, const struct task *task);
 
-/* Return true if @service wants no task in @slot (a replica's position, from 1), because the service is stopped, removed or scaled down. */
+/* Return true if @service wants no task in @slot (a replica's position, from 1), because the
+ * service is stopped, removed or scaled down. */
 bool slot_is_unwanted(const struct service *service, int64_t slot);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * task_summary - describe what a task is doing now, together with why it last failed. Pure functions.
+ * task_summary - describe what a task is doing now, together with why it last failed. Pure
+ * functions.
  */
 #ifndef WHERRY_STORE_TASK_TASK_SUMMARY_H
 #define WHERRY_STORE_TASK_TASK_SUMMARY_H
@@ -16,7 +17,8 @@ struct task;
  */
 char *task_summary(const struct task *task, const char *now);
 
-/* Return true if the last pull of the image of @task has failed. This stays true while the pull is retried. */
+/* Return true if the last pull of the image of @task has failed. This stays true while the pull is
+ * retried. */
 bool task_cannot_pull(const struct task *task);
 
 #endif

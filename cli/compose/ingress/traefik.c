@@ -68,10 +68,10 @@ static void read_balancer(struct reader *r, const char *router, struct entry *en
     struct traefik_label cookie = traefik_find(draft, "%s.sticky.cookie.name", prefix);
     route->port = compose_only_port(r, draft);
     if (name && !traefik_find(draft, "%s.*", prefix).key)
-        traefik_refuse(
-            r, service,
-            "Traefik service '%.64s' is not defined in this service's labels; put the router on the service that handles the requests",
-            name);
+        traefik_refuse(r, service,
+                       "Traefik service '%.64s' is not defined in this service's labels; put the "
+                       "router on the service that handles the requests",
+                       name);
     else if (!name && has_several_ports(draft))
         traefik_refuse(r, entry->rule,
                        "the service has several ports; select one with " ROUTERS "%.64s.service",
@@ -80,7 +80,8 @@ static void read_balancer(struct reader *r, const char *router, struct entry *en
         traefik_refuse(r, port, "invalid port '%.64s'", port.value);
     else if (route->port == 0)
         traefik_refuse(r, entry->rule,
-                       "the router has no port to send requests to; add the label " SERVICES "%.64s.loadbalancer.server.port",
+                       "the router has no port to send requests to; add the label " SERVICES
+                       "%.64s.loadbalancer.server.port",
                        name ? name : router);
     while (scheme.key && route->protocol < ROUTE_HTTPS &&
            strcasecmp(scheme.value, route_protocol_names[route->protocol]) != 0)
@@ -159,8 +160,9 @@ static void read_service(struct reader *r, const struct compose_draft *draft, st
         router[strcspn(router, ".")] = '\0';
         struct traefik_label rule = traefik_find(draft, ROUTERS "%s.rule", router);
         if (!rule.key)
-            traefik_refuse(r, label,
-                           "this label's router has no rule; add one, such as Host(`shop.example.com`)");
+            traefik_refuse(
+                r, label,
+                "this label's router has no rule; add one, such as Host(`shop.example.com`)");
         else if (rule.key == label.key)
             read_router(r, rule, router, all);
     }
@@ -178,7 +180,8 @@ static void check_priority(struct reader *r, const struct entry *wide, const str
                                            ? atoll(narrow->priority.value)
                                            : (long long)strlen(narrow->rule.value)))
         traefik_refuse(r, wide->priority,
-                       "cannot take priority over the router for %.100s, because the longest path always wins; remove that router or this label",
+                       "cannot take priority over the router for %.100s, because the longest path "
+                       "always wins; remove that router or this label",
                        narrow->route.path);
 }
 

@@ -65,7 +65,8 @@ static void fill_list(struct applying *a, struct traefik_label label, char ***li
     cleanup_free char *copy = str_copy(label.value);
     if (*n > 0)
         traefik_refuse(a->reader, label,
-                       "a router can have only one list of users and one list of allowed addresses; merge the lists");
+                       "a router can have only one list of users and one list of allowed "
+                       "addresses; merge the lists");
     for (char *rest = copy, *item; (item = traefik_next(&rest));)
         compose_strings_add(list, n, str_copy(item));
     if (*n == 0)

@@ -36,7 +36,8 @@ static void read_requests(struct reader *r, const struct yaml *value, void *obje
         return;
     const double rate = strtod(text, &end);
     if (*end || !(rate >= 0.001 && rate <= AUTOSCALE_REQUESTS_MAX))
-        compose_error(r, value, "must be a number of requests per second for each task, from 0.001 to %d",
+        compose_error(r, value,
+                      "must be a number of requests per second for each task, from 0.001 to %d",
                       AUTOSCALE_REQUESTS_MAX);
     else
         ((struct autoscale *)object)->requests_milli = (int64_t)(rate * 1000 + 0.0005);
@@ -103,7 +104,8 @@ static void settle(struct reader *r, const struct compose_draft *d, const struct
             name, companion->name);
     if ((d->replicas || d->scale) && first != spec->replicas)
         compose_error(r, d->replicas ? d->replicas : d->scale,
-                      "services.%s: with autoscale, replicas sets the initial count, and must be between min and max",
+                      "services.%s: with autoscale, replicas sets the initial count, and must be "
+                      "between min and max",
                       name);
     if (shared)
         compose_warn(r, at,

@@ -70,15 +70,17 @@ static void read_text(struct reader *r, const struct yaml *value, char ***ret, s
     if (at && rest && is_shell_operator(word) && start > text + strspn(text, BLANKS)) {
         cleanup_free char *before = str_printf("%.*s", (int)(start - text), text);
         if (split(r, value, before, ret, ret_n) && split(r, value, start, rest, rest_n))
-            compose_warn(r, value,
-                         "the command is not run in a shell, so it ends before '%.20s', as in Docker "
-                         "Compose; " SHELL_ADVICE,
-                         word);
+            compose_warn(
+                r, value,
+                "the command is not run in a shell, so it ends before '%.20s', as in Docker "
+                "Compose; " SHELL_ADVICE,
+                word);
     } else if (text && split(r, value, text, ret, ret_n) && at) {
-        compose_warn(r, value,
-                     "the command is not run in a shell, so '%c' is passed as an argument or a part of "
-                     "one; quote it if that is meant, or " SHELL_ADVICE,
-                     *at);
+        compose_warn(
+            r, value,
+            "the command is not run in a shell, so '%c' is passed as an argument or a part of "
+            "one; quote it if that is meant, or " SHELL_ADVICE,
+            *at);
     }
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * compose_egress - read x-wherry.egress, the rule that limits a service's outgoing connections. The rule is set on a service, or at the top level as the default for the whole file.
+ * compose_egress - read x-wherry.egress, the rule that limits a service's outgoing connections. The
+ * rule is set on a service, or at the top level as the default for the whole file.
  */
 #ifndef WHERRY_CLI_COMPOSE_KEYS_COMPOSE_EGRESS_H
 #define WHERRY_CLI_COMPOSE_KEYS_COMPOSE_EGRESS_H
@@ -10,7 +11,8 @@
 /* Read a service's rule. @object is the struct compose_draft of the service that is being read. */
 void compose_read_egress(struct reader *r, const struct yaml *value, void *object);
 
-/* Read the top-level rule, and copy it to each service that has no rule of its own. Call this after the services have been read. @object is unused. */
+/* Read the top-level rule, and copy it to each service that has no rule of its own. Call this after
+ * the services have been read. @object is unused. */
 void compose_read_stack_egress(struct reader *r, const struct yaml *value, void *object);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * compose_init_and_scratch - read the Compose keys for init containers (pre_start), scratch directories (like a Kubernetes emptyDir) and the owner of a volume.
+ * compose_init_and_scratch - read the Compose keys for init containers (pre_start), scratch
+ * directories (like a Kubernetes emptyDir) and the owner of a volume.
  */
 #ifndef WHERRY_CLI_COMPOSE_KEYS_COMPOSE_INIT_AND_SCRATCH_H
 #define WHERRY_CLI_COMPOSE_KEYS_COMPOSE_INIT_AND_SCRATCH_H
@@ -20,10 +21,14 @@ struct compose_owner {
  * @r. */
 void compose_read_owner(struct reader *r, const struct yaml *value, struct compose_owner *ret);
 
-/* Read @value, a service's x-wherry.scratch, and add the listed directories to the service's spec. @object is the struct compose_draft of the service that is being read. Mistakes are reported to @r. */
+/* Read @value, a service's x-wherry.scratch, and add the listed directories to the service's spec.
+ * @object is the struct compose_draft of the service that is being read. Mistakes are reported to
+ * @r. */
 void compose_read_scratch(struct reader *r, const struct yaml *value, void *object);
 
-/* Read the init containers under the pre_start key of the service @draft (compose_pre_start.c). This appends to the service's mounts, configs and secrets, so call it after these lists and the service's environment are complete. */
+/* Read the init containers under the pre_start key of the service @draft (compose_pre_start.c).
+ * This appends to the service's mounts, configs and secrets, so call it after these lists and the
+ * service's environment are complete. */
 void compose_settle_pre_start(struct reader *r, struct compose_draft *draft);
 
 #endif

@@ -5,7 +5,9 @@
 
 struct reader;
 
-/* Store the MAC addresses in the services' specs. Call this after all networks are read. An address that cannot be honored causes a warning, never an error, because earlier releases accept any value. */
+/* Store the MAC addresses in the services' specs. Call this after all networks are read. An address
+ * that cannot be honored causes a warning, never an error, because earlier releases accept any
+ * value. */
 void compose_settle_macs(struct reader *r);
 
 #endif

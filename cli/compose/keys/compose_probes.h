@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * compose_probes - read the health checks under a service's x-wherry key: probe, readiness, liveness and startup. The last three correspond to the Kubernetes probes of the same names.
+ * compose_probes - read the health checks under a service's x-wherry key: probe, readiness,
+ * liveness and startup. The last three correspond to the Kubernetes probes of the same names.
  *
  * In each function, @object or @draft is the struct compose_draft of the service being read.
  */

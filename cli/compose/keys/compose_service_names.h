@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * compose_service_names - read the x-wherry keys for a service's ports and DNS names inside the cluster: service-ports, names and domains.
+ * compose_service_names - read the x-wherry keys for a service's ports and DNS names inside the
+ * cluster: service-ports, names and domains.
  *
  * In each function, @object or @draft is the struct compose_draft of the service being read.
  */
@@ -9,16 +10,19 @@
 
 #include "cli/compose/compose_reader.h"
 
-/* Read x-wherry.service-ports, which maps the ports that clients connect to onto container ports. The value is one entry or a list. */
+/* Read x-wherry.service-ports, which maps the ports that clients connect to onto container ports.
+ * The value is one entry or a list. */
 void compose_read_service_ports(struct reader *r, const struct yaml *value, void *object);
 
 /* Read x-wherry.names, the service's additional DNS names. The value is one entry or a list. */
 void compose_read_service_names(struct reader *r, const struct yaml *value, void *object);
 
-/* Read x-wherry.domains, the DNS domains that are tried first when the service's tasks look up a name. The value is one domain or a list. */
+/* Read x-wherry.domains, the DNS domains that are tried first when the service's tasks look up a
+ * name. The value is one domain or a list. */
 void compose_read_service_domains(struct reader *r, const struct yaml *value, void *object);
 
-/* Check the three keys against each other and against the service's other settings. Call this after all keys of the service are read. */
+/* Check the three keys against each other and against the service's other settings. Call this after
+ * all keys of the service are read. */
 void compose_settle_service_names(struct reader *r, const struct compose_draft *draft);
 
 #endif

@@ -60,7 +60,9 @@ static void read_value(struct reader *r, const struct yaml *value, struct sleep_
     }
     compose_section(r, value, keys, ARRAY_SIZE(keys), sleep);
     if (!yaml_get(value, "after"))
-        compose_error(r, value, "requires the key 'after' with the time without traffic, such as 'after: 10m'");
+        compose_error(
+            r, value,
+            "requires the key 'after' with the time without traffic, such as 'after: 10m'");
     if (sleep->after_ms == 0) {
         record_release(&sleep_spec_type, sleep);
         *sleep = (struct sleep_spec){0};

@@ -111,7 +111,9 @@ static void check_service(struct reader *r, const struct compose_draft *draft)
                       "%s: the hostname of a stateful service cannot contain a dot; use domainname",
                       path);
     if (spec->update.order == ORDER_START_FIRST || spec->rollback.order == ORDER_START_FIRST)
-        compose_warn(r, at, "%s: 'order: start-first' is ignored: two copies of a stateful replica never run at once",
+        compose_warn(r, at,
+                     "%s: 'order: start-first' is ignored: two copies of a stateful replica never "
+                     "run at once",
                      path);
     warn_of_shared_volume(r, at, path, spec);
 }

@@ -9,7 +9,9 @@
 
 struct yaml_error;
 
-/* If the line of @error in @text, or the next line with content, is wrongly indented, rewrite @error to say so. The new message quotes the line's key but not its value, which may be a password. @first_line is the line number at which @text starts in its file. */
+/* If the line of @error in @text, or the next line with content, is wrongly indented, rewrite
+ * @error to say so. The new message quotes the line's key but not its value, which may be a
+ * password. @first_line is the line number at which @text starts in its file. */
 void yaml_indentation_explain(const char *text, int first_line, struct yaml_error *error);
 
 #endif

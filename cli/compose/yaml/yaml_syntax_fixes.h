@@ -15,7 +15,9 @@ struct yaml_error;
  * quote, such as "a no-break space (U+00A0)". Returns NULL if there is none. */
 const char *text_encoding_lookalike(const char *text);
 
-/* If @error is about syntax that only Docker Compose accepts, rewrite that spot of @text as valid YAML 1.2 and return true. There are three such cases: a comment without a space before it, a lone '-' in brackets, and \' in double quotes. */
+/* If @error is about syntax that only Docker Compose accepts, rewrite that spot of @text as valid
+ * YAML 1.2 and return true. There are three such cases: a comment without a space before it, a lone
+ * '-' in brackets, and \' in double quotes. */
 bool text_encoding_fix(struct buf *text, const struct yaml_error *error);
 
 #endif

@@ -8,9 +8,9 @@
 struct buf;
 struct yaml;
 
-/* Append the mapping @root to @out as YAML, in a form from which yaml_parse() reads back the same values. Scalars that are
- * marked as plain are printed as they are; other scalars get quotes if they could be read as something
- * other than a string. */
+/* Append the mapping @root to @out as YAML, in a form from which yaml_parse() reads back the same
+ * values. Scalars that are marked as plain are printed as they are; other scalars get quotes if
+ * they could be read as something other than a string. */
 void yaml_write(const struct yaml *root, struct buf *out);
 
 #endif

@@ -176,7 +176,8 @@ static void apply_middlewares(struct applying *a, const struct yaml *value)
 static void apply_satisfy(struct applying *a, const struct yaml *value)
 {
     if (!str_equal(value->text, "all"))
-        kube_warn(a->k, value, "is ignored: Wherry always requires a client to pass all access checks");
+        kube_warn(a->k, value,
+                  "is ignored: Wherry always requires a client to pass all access checks");
 }
 
 /* Wherry's forward auth sends the X-Forwarded headers that such snippets are for. */
@@ -186,7 +187,8 @@ static void apply_auth_snippet(struct applying *a, const struct yaml *value)
     for (char *rest = copy, *line; (line = strsep(&rest, ";"));)
         if (!kube_matches(line + strspn(line, " \t\r\n"), " proxy_set_header?X-Forwarded-*")) {
             kube_error(a->k, value,
-                       "nginx configuration is not supported, and ignoring it could leave the site unprotected");
+                       "nginx configuration is not supported, and ignoring it could leave the site "
+                       "unprotected");
             return;
         }
 }
@@ -206,7 +208,8 @@ static void apply_snippet(struct applying *a, const struct yaml *value)
         directive += strspn(directive, " \t\r\n");
         if (*directive && !kube_matches(directive, harmless)) {
             kube_error(a->k, value,
-                       "is not supported, and ignoring it could leave the site unprotected; remove it if it does not restrict access");
+                       "is not supported, and ignoring it could leave the site unprotected; remove "
+                       "it if it does not restrict access");
             return;
         }
     }
@@ -364,7 +367,8 @@ static void apply_one(struct applying *a, const char *key, const struct yaml *va
         kube_no_effect_named(a->k, NULL, "annotations for other tools");
     else if (kube_matches(key, PROTECTIVE) && !str_equal(value->text, "false"))
         kube_error(a->k, value,
-                   "is not supported, and ignoring it could leave the site unprotected; remove it if it does not restrict access");
+                   "is not supported, and ignoring it could leave the site unprotected; remove it "
+                   "if it does not restrict access");
     else if (kube_matches(key, "*/scheme") && str_equal(value->text, "internal"))
         a->route->private_at = value;
     else

@@ -111,7 +111,9 @@ static void read_filter(struct kube_sites *sites, const struct yaml *filter,
              kube_is_empty(kube_get(k, filter, "requestHeaderModifier.remove")))
         kube_warn(k, filter, "%.64s is not supported, and is ignored", type);
     else
-        kube_error(k, filter, "%.64s is not supported, and ignoring it could leave the site unprotected", type);
+        kube_error(k, filter,
+                   "%.64s is not supported, and ignoring it could leave the site unprotected",
+                   type);
 }
 
 static void read_timeouts(struct kube *k, const struct yaml *rule, struct kube_route *route)

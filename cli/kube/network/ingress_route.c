@@ -83,9 +83,9 @@ static void read_tls(struct kube *k, const struct yaml *tls, bool managed, struc
     route->certificate =
         kube_site_certificate(k, kube_get(k, tls, "secretName"), route->object->namespace, managed);
     if (!kube_is_empty(options))
-        kube_error(
-            k, options,
-            "is not supported, and ignoring it could skip a check of client certificates; remove it if the site needs no such check");
+        kube_error(k, options,
+                   "is not supported, and ignoring it could skip a check of client certificates; "
+                   "remove it if the site needs no such check");
 }
 
 void kube_read_ingress_routes(struct kube_sites *sites)
@@ -100,7 +100,9 @@ void kube_read_ingress_routes(struct kube_sites *sites)
         kube_route_note_class(&route, kube_get(k, spec, "ingressClassName"),
                               kube_text(k, spec, "ingressClassName"));
         if (!kube_is_empty(kube_accept(k, spec, "parentRefs")))
-            kube_error(k, spec, "parentRefs is not supported, and ignoring the parent route could leave the site unprotected");
+            kube_error(k, spec,
+                       "parentRefs is not supported, and ignoring the parent route could leave the "
+                       "site unprotected");
         for (size_t i = 0; i < kube_count(entry_points); i++)
             if (kube_required(k, entry_points->items[i], ""))
                 kube_apply_entry_point(k, entry_points->items[i], entry_points->items[i]->text,

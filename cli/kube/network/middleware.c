@@ -121,7 +121,8 @@ static void apply_headers(const struct applying *a, const struct yaml *map)
             a->route->strip_auth = true;
         else if (kube_is_empty(request->pairs[i].value))
             kube_error(k, request->pairs[i].value,
-                       "removing a request header is not supported, and ignoring this would let clients set the header");
+                       "removing a request header is not supported, and ignoring this would let "
+                       "clients set the header");
     }
 }
 
@@ -212,7 +213,8 @@ static void apply_named(struct applying a, const struct yaml *at, const char *na
     a.object = find_middleware(a.k, namespace, name);
     if (!a.object) {
         kube_error(a.k, at,
-                   "Middleware %.100s is not in this input, and ignoring it could leave the site unprotected; add it, or "
+                   "Middleware %.100s is not in this input, and ignoring it could leave the site "
+                   "unprotected; add it, or "
                    "remove this reference",
                    name);
         return;

@@ -352,9 +352,9 @@ static void report(const struct policies *p, const struct kube_object *policy)
     if (gaps.text.len)
         kube_warn(k, policy->root, "is not enforced in full: %s", gaps.text.data);
     if (gaps.off_cluster || gaps.no_lookups)
-        kube_warn(k, policy->root, "the pods that this policy selects are cut off from other stacks%s",
-                  gaps.no_lookups ? ", and reach the allowed ranges only by address, not by name"
-                                  : "");
+        kube_warn(
+            k, policy->root, "the pods that this policy selects are cut off from other stacks%s",
+            gaps.no_lookups ? ", and reach the allowed ranges only by address, not by name" : "");
     buf_release(&gaps.text);
 }
 

@@ -59,7 +59,8 @@ static void publish(struct publishing *p, const struct yaml *at, struct publishe
     }
     if (other) {
         kube_warn(k, at,
-                  "port %" PRId64 " is already published for %s, so this Service is published on a free port from 30000 on",
+                  "port %" PRId64 " is already published for %s, so this Service is published on a "
+                                  "free port from 30000 on",
                   port.port, other->pod->name);
         port.port = 0;
     }
@@ -104,12 +105,12 @@ static void publish_own_port(struct publishing *p, const struct kube_service *se
     if (str_equal(port->protocol, "tcp") && (port->port == HTTP_PORT || port->port == HTTPS_PORT)) {
         if (has_node_port && port->node_port == port->port)
             return;
-        kube_warn(p->k, port->at, "the ingress needs port %" PRId64 ", so this Service port is published %s",
-                  port->port,
-                  has_node_port
-                      ? "only on its nodePort"
-                      : "on a free port from 30000 on; set nodePort to choose the number, "
-                        "or add an Ingress");
+        kube_warn(
+            p->k, port->at,
+            "the ingress needs port %" PRId64 ", so this Service port is published %s", port->port,
+            has_node_port ? "only on its nodePort"
+                          : "on a free port from 30000 on; set nodePort to choose the number, "
+                            "or add an Ingress");
         if (!has_node_port)
             publish(p, port->at, to);
         return;

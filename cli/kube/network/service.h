@@ -2,7 +2,8 @@
 /*
  * service - Kubernetes' Services, with the pods that they select and the ports that they lead to.
  *
- * Ingress routes, published ports and DNS names are all made from these Services. All memory belongs to the struct kube.
+ * Ingress routes, published ports and DNS names are all made from these Services. All memory
+ * belongs to the struct kube.
  */
 #ifndef WHERRY_CLI_KUBE_NETWORK_SERVICE_H
 #define WHERRY_CLI_KUBE_NETWORK_SERVICE_H
@@ -13,7 +14,8 @@
 
 enum {
     KUBE_SHORT_LIST_MAX = 256, /* the most items that kube_short_list() accepts */
-    /* The most ports of all Services together. A port counts once for every workload that its Service selects. */
+    /* The most ports of all Services together. A port counts once for every workload that its
+     * Service selects. */
     KUBE_PORTS_MAX = 4096,
 };
 
@@ -26,9 +28,9 @@ enum kube_service_type {
 
 struct kube_service_port {
     const struct yaml *at;
-    const char *name; /* may be NULL */
+    const char *name;         /* may be NULL */
     const char *app_protocol; /* may be NULL */
-    const char *protocol; /* "tcp" or "udp" */
+    const char *protocol;     /* "tcp" or "udp" */
     int64_t port;
     int64_t node_port;       /* 0: none */
     int64_t target;          /* the container port, or 0 if @target_name gives it */
@@ -61,7 +63,8 @@ struct kube_services kube_services_read(struct kube *k);
 struct kube_service *kube_service_find(const struct kube_services *services, const char *namespace,
                                        const char *name);
 
-/* Return the container port of @pod that the Service port @port leads to. Returns 0 if the target is given by name and @pod has no port of that name. */
+/* Return the container port of @pod that the Service port @port leads to. Returns 0 if the target
+ * is given by name and @pod has no port of that name. */
 int64_t kube_service_target(const struct kube_service_port *port, const struct kube_pod *pod);
 
 /* Return the value of @key in @annotations, or NULL if it is missing. @annotations may be NULL. */
@@ -70,23 +73,29 @@ const char *kube_annotation(const struct yaml *annotations, const char *key);
 /* True if @text matches one of the blank-separated @patterns (fnmatch(3)), ignoring case. */
 bool kube_matches(const char *text, const char *patterns);
 
-/* Like kube_list(), but a list of more than KUBE_SHORT_LIST_MAX items is reported as an error and treated as missing.
+/* Like kube_list(), but a list of more than KUBE_SHORT_LIST_MAX items is reported as an error and
+ * treated as missing.
  */
 const struct yaml *kube_short_list(struct kube *k, const struct yaml *node, const char *path);
 
 /* True if @pod runs as a job, and so has no service address. */
 bool kube_pod_is_job(const struct kube_pod *pod);
 
-/* Publish the ports of NodePort and LoadBalancer Services, and of Services with externalIPs (publish.c). */
+/* Publish the ports of NodePort and LoadBalancer Services, and of Services with externalIPs
+ * (publish.c). */
 void kube_publish_services(struct kube *k, const struct kube_services *services);
 
-/* Give the Compose services the DNS names and ports of the Services that select them (service_dns_names.c). This reads kube_service.exposed, so call it after routes and published ports are translated. */
+/* Give the Compose services the DNS names and ports of the Services that select them
+ * (service_dns_names.c). This reads kube_service.exposed, so call it after routes and published
+ * ports are translated. */
 void kube_name_services(struct kube *k, const struct kube_services *services);
 
-/* Translate the Services that have no selector, using their Endpoints and EndpointSlices (endpoints.c). */
+/* Translate the Services that have no selector, using their Endpoints and EndpointSlices
+ * (endpoints.c). */
 void kube_read_endpoints(struct kube *k, const struct kube_services *services);
 
-/* Translate the NetworkPolicies into the networks and egress rules of all pods (network_policy.c). Call this after the other functions here. */
+/* Translate the NetworkPolicies into the networks and egress rules of all pods (network_policy.c).
+ * Call this after the other functions here. */
 void kube_read_policies(struct kube *k, const struct kube_services *services);
 
 #endif

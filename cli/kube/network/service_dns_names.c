@@ -107,7 +107,9 @@ static void name_ports(struct naming *n, const struct kube_service *service,
         if (!target || !*str_or_empty(port->name) || has_port_name(pod, port->name, port->protocol))
             continue;
         if (claim && claim->target != target) {
-            kube_warn(n->k, port->at, "gets no SRV record, because Service %s maps this port number to another targetPort",
+            kube_warn(n->k, port->at,
+                      "gets no SRV record, because Service %s maps this port number to another "
+                      "targetPort",
                       claim->service->object->name);
             continue;
         }
@@ -142,7 +144,8 @@ static bool may_translate(struct naming *n, const struct kube_service *service,
     const struct claim *other = find_conflict(n, service, pod);
     if (pod->host_network || kube_pod_is_job(pod)) {
         kube_warn(n->k, port->at,
-                  "is not forwarded to its targetPort for %s: clients that use the Service's name must connect to "
+                  "is not forwarded to its targetPort for %s: clients that use the Service's name "
+                  "must connect to "
                   "port %" PRId64,
                   pod->host_network ? "hostNetwork" : "a job", kube_service_target(port, pod));
         return true;
@@ -199,7 +202,8 @@ static void name_external(struct kube *k, const struct kube_service *service)
     const char *target = kube_required(k, service->spec, "externalName");
     if (target && k->pods_n == 0)
         kube_warn(k, service->spec,
-                  "is ignored, because the input has no workloads: deploy this ExternalName Service together with the workloads that use it");
+                  "is ignored, because the input has no workloads: deploy this ExternalName "
+                  "Service together with the workloads that use it");
     if (!target || k->pods_n == 0)
         return;
     struct yaml *item = kube_add_map(k, list_of(k, k->pods[0], "names"), service->object->root);

@@ -177,8 +177,10 @@ static bool settle_address(struct kube *k, struct kube_route *route)
         const char *prefix = route->prefixes.items[i];
         route->strip = str_starts(prefix, path) && kube_matches(prefix + strlen(path), " /");
         if (!route->strip && (str_starts(prefix, path) || str_starts(path, prefix))) {
-            kube_error(k, route->at, "cannot strip the prefix '%.64s': only the route's whole path can be stripped",
-                       prefix);
+            kube_error(
+                k, route->at,
+                "cannot strip the prefix '%.64s': only the route's whole path can be stripped",
+                prefix);
             return false;
         }
     }
@@ -330,7 +332,8 @@ static void put_guard(struct kube_sites *sites, struct kube_route *route, struct
             kube_words_add(sites->k, &guard.allow, private_ranges[i]);
         if (route->private_at != sites->warned_at)
             kube_warn(sites->k, route->private_at,
-                      "this name suggests a private network, but Wherry has one ingress for all sites, so the route is limited to clients with private addresses");
+                      "this name suggests a private network, but Wherry has one ingress for all "
+                      "sites, so the route is limited to clients with private addresses");
         sites->warned_at = route->private_at;
     }
     kube_guard_put(sites->k, &guard, map);
@@ -345,10 +348,10 @@ static void warn_of_endings(const struct kube_sites *sites, const struct kube_ro
     for (const struct kube_route *r = sites->routes; r < sites->routes + sites->routes_n; r++)
         if (r->pod == route->pod && !r->exact && str_equal(r->host, route->host) &&
             str_starts(route->path, r->path) && !kube_guard_equal(&r->guard, &route->guard)) {
-            kube_warn(
-                sites->k, route->at,
-                "the access rules protect %.100s and the paths below it, but not longer names such as %.100s.php; add rules for those paths",
-                route->path, route->path);
+            kube_warn(sites->k, route->at,
+                      "the access rules protect %.100s and the paths below it, but not longer "
+                      "names such as %.100s.php; add rules for those paths",
+                      route->path, route->path);
             return;
         }
 }

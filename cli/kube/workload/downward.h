@@ -7,7 +7,10 @@
 
 #include "cli/kube/workload/workload.h"
 
-/* Return the value that the fieldRef or resourceFieldRef in @source asks for. The value may contain "$(NAME)", which the node replaces when it starts the container (variable_template.h). The caller does not free the value. If there is no value, reports the reason with kube_error() and returns NULL. */
+/* Return the value that the fieldRef or resourceFieldRef in @source asks for. The value may contain
+ * "$(NAME)", which the node replaces when it starts the container (variable_template.h). The caller
+ * does not free the value. If there is no value, reports the reason with kube_error() and returns
+ * NULL. */
 const char *downward_template(struct kube_container *c, const struct yaml *source);
 
 #endif

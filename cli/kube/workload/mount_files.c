@@ -147,7 +147,8 @@ static void list_projected(struct listing *l, const struct yaml *source)
             list_data(l, secret, true, "name");
         list_downward(l, kube_map(k, item, "downwardAPI"));
         if (token)
-            kube_warn(k, token, "the token is not mounted: there is no Kubernetes API server to issue it");
+            kube_warn(k, token,
+                      "the token is not mounted: there is no Kubernetes API server to issue it");
         l->incomplete |= token != NULL;
     }
 }

@@ -76,10 +76,14 @@ void mount_host_path(const struct kube_mount *m, const struct yaml *source, bool
     if (!path)
         return;
     if (belongs_to_kubernetes(path))
-        kube_error(k, source, "cannot mount /%.100s, which exists only on Kubernetes nodes; remove this volume",
-                   path);
+        kube_error(
+            k, source,
+            "cannot mount /%.100s, which exists only on Kubernetes nodes; remove this volume",
+            path);
     if (str_equal(type, "FileOrCreate"))
-        kube_warn(k, source, "FileOrCreate does not create the file in Wherry: the pod waits for a node that has /%.100s",
+        kube_warn(k, source,
+                  "FileOrCreate does not create the file in Wherry: the pod waits for a node that "
+                  "has /%.100s",
                   path);
     struct yaml *entry = add_entry(
         m, "bind", kube_printf(k, "/%s%s%s", path, *path && *m->subpath ? "/" : "", m->subpath));

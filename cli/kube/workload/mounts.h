@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * mounts - translate a Kubernetes container's volumeMounts, and the pod's volumes that they name, into Compose mounts.
+ * mounts - translate a Kubernetes container's volumeMounts, and the pod's volumes that they name,
+ * into Compose mounts.
  *
  * mounts.c reads each mount and hands it to the file for its kind of volume.
  */
@@ -24,27 +25,34 @@ struct kube_mount {
 /* Translate the mounts of @c. */
 void mounts_translate(struct kube_container *c);
 
-/* Mark the volumes that no container of @w mounts as read, so that they cause no warning. Call it after all containers are translated. */
+/* Mark the volumes that no container of @w mounts as read, so that they cause no warning. Call it
+ * after all containers are translated. */
 void mounts_finish(struct workload *w);
 
-/* Return true if the container spec @container has a writable mount of a PersistentVolumeClaim or claim template. Reports no errors. */
+/* Return true if the container spec @container has a writable mount of a PersistentVolumeClaim or
+ * claim template. Reports no errors. */
 bool mounts_write_to_claim(const struct workload *w, const struct yaml *container);
 
 /* --- helpers for each kind of volume --------------------------------------------------------- */
 
-/* Return @path without empty and "." parts, and without a '/' at either end. If @path contains "..", reports an error at @at and returns NULL. */
+/* Return @path without empty and "." parts, and without a '/' at either end. If @path contains
+ * "..", reports an error at @at and returns NULL. */
 const char *mount_clean_path(struct kube *k, const struct yaml *at, const char *path);
 
-/* Mount the Compose volume @key. If the volume is @local (not on a file server) and the mount is writable, it gets mode 0777 and the pod's fsGroup, as Helm charts expect. */
+/* Mount the Compose volume @key. If the volume is @local (not on a file server) and the mount is
+ * writable, it gets mode 0777 and the pod's fsGroup, as Helm charts expect. */
 void mount_volume(const struct kube_mount *m, const char *key, bool local);
 
-/* Mount the hostPath or local volume @source. With @create, a missing path is created if @source has no type. */
+/* Mount the hostPath or local volume @source. With @create, a missing path is created if @source
+ * has no type. */
 void mount_host_path(const struct kube_mount *m, const struct yaml *source, bool create);
 
-/* Mount a temporary directory (like an emptyDir) that is named after the volume. Returns its entry in x-wherry.scratch. */
+/* Mount a temporary directory (like an emptyDir) that is named after the volume. Returns its entry
+ * in x-wherry.scratch. */
 struct yaml *mount_scratch(const struct kube_mount *m);
 
-/* Declare the Compose volume @key as the NFS export @path of @server. @options is the list of mount options, or NULL. */
+/* Declare the Compose volume @key as the NFS export @path of @server. @options is the list of mount
+ * options, or NULL. */
 void mount_declare_nfs(struct kube *k, const char *key, const struct yaml *at, const char *server,
                        const char *path, const struct yaml *options);
 

@@ -65,7 +65,10 @@ static void constrain(struct workload *w, const struct yaml *at, const char *key
         return;
     }
     if (!*value && equal)
-        kube_warn(k, at, "Wherry cannot select nodes by an empty label value; give the nodes the label %.100s=true", key);
+        kube_warn(k, at,
+                  "Wherry cannot select nodes by an empty label value; give the nodes the label "
+                  "%.100s=true",
+                  key);
     const char *text = kube_printf(k, "%s %s %.255s", constraint_key(k, key),
                                    equal ? "==" : "!=", *value ? value : "true");
     add_to(k, w->pod->service, at, text);
@@ -101,10 +104,10 @@ static void require_presence(struct workload *w, const struct yaml *at, const ch
                     is_label(key, "kubernetes.io/arch")))
         return;
     if (!is_role(key))
-        kube_warn(
-            w->k, at,
-            "Wherry tests for the label %.100s=true instead; a node with another value counts as not having the label",
-            key);
+        kube_warn(w->k, at,
+                  "Wherry tests for the label %.100s=true instead; a node with another value "
+                  "counts as not having the label",
+                  key);
     constrain(w, at, key, present, "true");
 }
 

@@ -70,7 +70,8 @@ static void add_container(struct workload *w, const struct yaml *spec, enum cont
     struct kube *k = w->k;
     if (role == ROLE_SIDECAR && w->mode == WORKLOAD_JOB) {
         kube_error(k, spec,
-                   "a job can run only one container at a time; make this container an init container, or move it to a Deployment");
+                   "a job can run only one container at a time; make this container an init "
+                   "container, or move it to a Deployment");
         kube_accept(k, spec, "");
         return;
     }

@@ -10,7 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Parse @text, and set *@ret_milli to the amount in thousandths, rounded up. Returns false if the amount is invalid, negative, or over 1 Pi. */
+/* Parse @text, and set *@ret_milli to the amount in thousandths, rounded up. Returns false if the
+ * amount is invalid, negative, or over 1 Pi. */
 bool quantity_parse(const char *text, int64_t *ret_milli);
 
 /* @amount divided by @divisor, rounded up. */

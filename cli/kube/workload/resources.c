@@ -86,8 +86,10 @@ static void translate_device(struct kube_container *c, const char *resource, con
                                                                 : NULL;
     if (!device && !driver) {
         kube_error(k, at,
-                   "is not supported, because it requires a Kubernetes device plugin; remove it, and mount the device as a "
-                   "hostPath of a privileged container, or convert the manifests to Compose and use 'devices:'");
+                   "is not supported, because it requires a Kubernetes device plugin; remove it, "
+                   "and mount the device as a "
+                   "hostPath of a privileged container, or convert the manifests to Compose and "
+                   "use 'devices:'");
     } else if (c->role == ROLE_INIT) {
         kube_warn(k, at, "is ignored: an init container gets no devices");
     } else if (device) {

@@ -57,7 +57,8 @@ static void translate_user(struct kube_container *c)
     else /* "user: :GROUP" would replace the image's user with root */
         add_group(c, group);
     if (kube_bool(k, non_root, "", false) && user == 0)
-        kube_error(k, non_root, "container '%.63s' must not run as root, but has runAsUser 0", c->name);
+        kube_error(k, non_root, "container '%.63s' must not run as root, but has runAsUser 0",
+                   c->name);
     else if (kube_bool(k, non_root, "", false) && user < 0)
         kube_no_effect_named(k, non_root, "runAsNonRoot without runAsUser");
     add_group(c, c->workload->fs_group);

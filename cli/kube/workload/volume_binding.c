@@ -86,7 +86,8 @@ static void bind_fitting(struct workloads *all, struct claim *claim)
                    any_n);
     else if (rival)
         kube_error(k, claim->object->root,
-                   "PersistentVolume %.100s fits both this claim and %.100s; name it in the spec.volumeName of one of the claims",
+                   "PersistentVolume %.100s fits both this claim and %.100s; name it in the "
+                   "spec.volumeName of one of the claims",
                    chosen->name, rival->name);
     claim->bound = chosen;
 }

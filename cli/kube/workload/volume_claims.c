@@ -38,7 +38,8 @@ static void check_class(struct workloads *all, const struct yaml *spec)
     } else if (!all->told_of_copies) {
         all->told_of_copies = true;
         kube_warn(k, kube_get(k, spec, "storageClassName"),
-                  "is ignored: the volume is not replicated unless you first run 'wherry cluster set copies=2'; volumeClaimTemplates are never replicated");
+                  "is ignored: the volume is not replicated unless you first run 'wherry cluster "
+                  "set copies=2'; volumeClaimTemplates are never replicated");
     }
 }
 
@@ -51,7 +52,8 @@ static void check_spec(struct workloads *all, const struct yaml *spec, bool boun
         data = kube_get(k, spec, "dataSourceRef");
     if (!kube_is_empty(data))
         kube_error(k, data,
-                   "is not supported, so the volume would start empty; remove this field, and copy the data in with "
+                   "is not supported, so the volume would start empty; remove this field, and copy "
+                   "the data in with "
                    "'wherry volume import'");
     if (str_equal(kube_text(k, spec, "volumeMode"), "Block"))
         kube_error(k, kube_get(k, spec, "volumeMode"), "raw block volumes are not supported");
@@ -159,7 +161,8 @@ static bool mount_bound(struct kube_mount *m, const struct claim *claim, const c
     if (!nfs) {
         if (!claim->used)
             kube_error(k, csi ? csi : claim->bound->root,
-                       "only hostPath, local and nfs PersistentVolumes are supported; remove this PersistentVolume, and copy its data in with 'wherry volume import'");
+                       "only hostPath, local and nfs PersistentVolumes are supported; remove this "
+                       "PersistentVolume, and copy its data in with 'wherry volume import'");
         return false;
     }
     const char *path = kube_required(k, nfs, csi ? "share" : "path");

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * volume_claims - translate PersistentVolumeClaims, their PersistentVolumes, and the volumeClaimTemplates of StatefulSets into Compose volumes.
+ * volume_claims - translate PersistentVolumeClaims, their PersistentVolumes, and the
+ * volumeClaimTemplates of StatefulSets into Compose volumes.
  *
- * A volume's name depends only on its claim's name, so that a claim keeps its data when the manifests change. If two claims would get the same volume name, the manifests are refused.
+ * A volume's name depends only on its claim's name, so that a claim keeps its data when the
+ * manifests change. If two claims would get the same volume name, the manifests are refused.
  */
 #ifndef WHERRY_CLI_KUBE_WORKLOAD_VOLUME_CLAIMS_H
 #define WHERRY_CLI_KUBE_WORKLOAD_VOLUME_CLAIMS_H
@@ -27,7 +29,8 @@ bool claims_has_template(const struct workload *w, const char *name);
 /* Mount the volume of the claim template m->name. Each replica gets its own volume. */
 void claims_mount_template(const struct kube_mount *m);
 
-/* Return a valid key for the volumes: section of the Compose document, made of @name and @suffix. The same arguments always give the same key. */
+/* Return a valid key for the volumes: section of the Compose document, made of @name and @suffix.
+ * The same arguments always give the same key. */
 const char *claims_key(struct kube *k, const char *name, const char *suffix);
 
 #endif

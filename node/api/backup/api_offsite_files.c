@@ -38,9 +38,10 @@ static int reply_files(struct listing *l)
 {
     cleanup_of(backup_files_reply) struct backup_files_reply reply = {0};
     if (l->entries_n > RECORD_LIST_MAX)
-        return err_set(&l->err, ERR_TOOBIG,
-                       "the directory has too many entries to list: give a longer path, or use 'wherry "
-                       "backup get'");
+        return err_set(
+            &l->err, ERR_TOOBIG,
+            "the directory has too many entries to list: give a longer path, or use 'wherry "
+            "backup get'");
     backup_search_describe(&l->search, &reply.backup);
     reply.files = mem_alloc(l->entries_n, sizeof(*reply.files));
     for (struct restic_entry *e = l->entries; reply.files_n < l->entries_n; e++)
@@ -82,8 +83,10 @@ static int start_download(struct listing *l)
     reply.is_directory = str_equal(found->type, "dir");
     reply.size_bytes = reply.is_directory ? 0 : found->size_bytes;
     if (!reply.is_directory && !str_equal(found->type, "file"))
-        return err_set(&l->err, ERR_INVALID, "cannot download %.120s, because it is a %.20s: download its directory instead", name,
-                       found->type);
+        return err_set(
+            &l->err, ERR_INVALID,
+            "cannot download %.120s, because it is a %.20s: download its directory instead", name,
+            found->type);
     backup_search_describe(&l->search, &reply.backup);
     if (backup_download_start(l->call->daemon, &l->search, l->entry, &reply.id, &l->err) < 0)
         return l->err.code;

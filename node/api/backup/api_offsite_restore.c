@@ -303,7 +303,8 @@ static int read_request(struct restoring *w, const struct volume_restore_request
         .entry = restore_call_clean_path(r->path)};
     if (kind != OFFSITE_VOLUME || source_kind != OFFSITE_VOLUME)
         return err_set(&w->err, ERR_INVALID,
-                       "cannot restore a project file as a volume: download it with 'wherry backup get', and deploy it");
+                       "cannot restore a project file as a volume: download it with 'wherry backup "
+                       "get', and deploy it");
     if (*str_or_empty(r->node) &&
         store_find(w->call->daemon->store, TABLE_NODE, r->node, &node) < 0)
         return err_set_reason(&w->err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, r->node,

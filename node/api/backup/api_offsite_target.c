@@ -153,12 +153,14 @@ static void note_refusal(struct setting *s, const char *node, const struct err *
     bool is_other = err.code == 0 || err.reason == REASON_NO_REPOSITORY;
     if (is_other && *s->access.url == '/')
         err_set_reason(&err, ERR_FAILED, REASON_NO_REPOSITORY, node,
-                       "the node sees a different directory at this path than node %s does: mount one file server there on "
+                       "the node sees a different directory at this path than node %s does: mount "
+                       "one file server there on "
                        "every node, or use S3 or SFTP",
                        s->call->daemon->name);
     else if (is_other)
         err_set_reason(&err, ERR_FAILED, REASON_NO_REPOSITORY, node,
-                       "the node reaches a different server at this URL than node %s does", s->call->daemon->name);
+                       "the node reaches a different server at this URL than node %s does",
+                       s->call->daemon->name);
     s->reply.bytes_cut = true;
     if (s->force)
         LIST_ADD(s->reply.warnings) = str_printf("backups of node %s will fail: %s", node, err.msg);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offsite_target_probe - open an off-site backup repository from a node, and measure what that node would back up.
+ * offsite_target_probe - open an off-site backup repository from a node, and measure what that node
+ * would back up.
  *
  * The callback comes exactly once, perhaps before the function returns. Loop thread.
  */

@@ -9,11 +9,13 @@
 
 struct api_call;
 
-/* If this node is a witness (a node that only votes, and cannot read backups), pass the call @c with its @request on to another
- * node and return true. If it returns false, the caller still has to answer @c. */
+/* If this node is a witness (a node that only votes, and cannot read backups), pass the call @c
+ * with its @request on to another node and return true. If it returns false, the caller still has
+ * to answer @c. */
 bool restore_call_is_forwarded(struct api_call *c, const void *request);
 
-/* Return @path without leading slashes and "." components, for use as a path in a volume. The caller frees the result. */
+/* Return @path without leading slashes and "." components, for use as a path in a volume. The
+ * caller frees the result. */
 char *restore_call_clean_path(const char *path);
 
 /* Fill *@ret with the API's description of the restore @row. The caller frees it with

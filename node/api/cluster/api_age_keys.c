@@ -151,11 +151,11 @@ static int refuse_key(struct api_call *c, struct err *err)
     cleanup_free char *source = git_preview_source(c->daemon->store, stack);
     cleanup_free char *shared = source ? git_previews_name(source) : NULL;
     if (shared)
-        return err_set(
-            err, ERR_DENIED,
-            "previews cannot decrypt this sops file: give them their own .env.preview, encrypted for "
-            "'wherry secret key --stack %s'",
-            shared);
+        return err_set(err, ERR_DENIED,
+                       "previews cannot decrypt this sops file: give them their own .env.preview, "
+                       "encrypted for "
+                       "'wherry secret key --stack %s'",
+                       shared);
     return err_set(err, ERR_DENIED,
                    "this token can only decrypt files for its own stacks: add the recipient that "
                    "'wherry secret key --stack %s' prints",
@@ -171,7 +171,8 @@ static int unwrap_with(struct api_call *c, const struct content *key, const char
         return refuse_key(c, err);
     if (is_lost(key))
         return err_set(err, ERR_DENIED,
-                       "the age key for this sops file was lost when the cluster was restored from a backup file: add the "
+                       "the age key for this sops file was lost when the cluster was restored from "
+                       "a backup file: add the "
                        "recipient that 'wherry secret key' prints, with 'sops updatekeys'");
     if (keys_current(c->daemon->trust->keys, &cluster_key, err) < 0 ||
         content_open(cluster_key, key, &private_key, err) < 0)
@@ -195,11 +196,13 @@ static int unwrap(struct api_call *c, const struct age_unwrap_request *r, struct
     struct content *keys;
     size_t n;
     if (r->keys_n > RECIPIENTS_MAX)
-        return err_set(err, ERR_TOOBIG, "the sops file has too many recipients (limit %d)", RECIPIENTS_MAX);
+        return err_set(err, ERR_TOOBIG, "the sops file has too many recipients (limit %d)",
+                       RECIPIENTS_MAX);
     store_age_keys(c->daemon->store, &keys, &n);
-    int rv = err_set(err, n == 0 ? ERR_NOTFOUND : ERR_DENIED,
-                     "the sops file is not encrypted for this cluster: add the recipient that 'wherry secret "
-                     "key' prints, with 'sops updatekeys'");
+    int rv = err_set(
+        err, n == 0 ? ERR_NOTFOUND : ERR_DENIED,
+        "the sops file is not encrypted for this cluster: add the recipient that 'wherry secret "
+        "key' prints, with 'sops updatekeys'");
     for (size_t i = 0; i < n && rv < 0; i++) {
         const char *armored = pair_get(r->keys, r->keys_n, keys[i].recipient);
         if (armored)

@@ -33,7 +33,8 @@ static int check_link(struct daemon *d, const char *token, struct err *err)
         return err_set(err, ERR_UNSUPPORTED, ASSETS_MISSING);
     if (!d->page->listen || str_starts(d->page->listen, "unix:"))
         return err_set(err, ERR_UNSUPPORTED,
-                       "cannot open the web UI, because %.63s has no HTTP port: start its daemon with a free port, such as --http "
+                       "cannot open the web UI, because %.63s has no HTTP port: start its daemon "
+                       "with a free port, such as --http "
                        "127.0.0.1:7480",
                        d->name);
     int rv = token ? caller_from_token(d->store, token, daemon_now_ms(d), &holder, err) : 0;

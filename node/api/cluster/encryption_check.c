@@ -61,7 +61,8 @@ static int check_port(struct daemon *d, enum encryption mode, struct err *err)
             const struct port_spec *port = &services[i].spec.ports[k];
             if (port->protocol == PROTOCOL_UDP && port->published == d->port)
                 rv = err_set_reason(err, ERR_CONFLICT, REASON_PORT_IN_USE, NULL,
-                                    "cannot turn encryption on, because %s.%s publishes port %d/udp, which encryption needs: publish "
+                                    "cannot turn encryption on, because %s.%s publishes port "
+                                    "%d/udp, which encryption needs: publish "
                                     "a different port first",
                                     services[i].stack, services[i].name, d->port);
         }

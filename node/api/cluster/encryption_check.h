@@ -9,7 +9,9 @@
 struct api_call;
 struct change_cluster_set;
 
-/* Propose @change, which is copied, and answer @c. A setting that makes encryption mandatory is refused with ERR_UNSUPPORTED if some node still has no WireGuard after all nodes have been asked to look for it again. */
+/* Propose @change, which is copied, and answer @c. A setting that makes encryption mandatory is
+ * refused with ERR_UNSUPPORTED if some node still has no WireGuard after all nodes have been asked
+ * to look for it again. */
 void encryption_check_and_propose(struct api_call *c, const struct change_cluster_set *change);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_docker_run - the API calls for standalone containers, which `docker run` creates in the cluster (store/spec/docker_run.h). Loop
- * thread.
+ * api_docker_run - the API calls for standalone containers, which `docker run` creates in the
+ * cluster (store/spec/docker_run.h). Loop thread.
  */
 #ifndef WHERRY_NODE_API_CONTAINER_API_DOCKER_RUN_H
 #define WHERRY_NODE_API_CONTAINER_API_DOCKER_RUN_H
@@ -12,7 +12,9 @@
  * out. */
 void docker_run_act(struct api_call *c, const struct change_solo_act *change);
 
-/* Complete the @spec of a new container: set its id, name and host name, and pin it to a node if the scheduler must not choose freely. Fails with ERR_EXISTS if this node already has a container with the same name, and with ERR_INVALID if the label SOLO_NODE_LABEL names an unknown node. */
+/* Complete the @spec of a new container: set its id, name and host name, and pin it to a node if
+ * the scheduler must not choose freely. Fails with ERR_EXISTS if this node already has a container
+ * with the same name, and with ERR_INVALID if the label SOLO_NODE_LABEL names an unknown node. */
 int docker_run_prepare(struct daemon *d, struct spec *spec, struct err *err);
 
 /* Handle the API method container.create: create a standalone container from @r, and answer @c. */

@@ -179,8 +179,9 @@ static int take_key(struct setting *s, const char *key, struct err *err)
         return err_set(err, ERR_INVALID,
                        "the SSH key is not a private key; use the file without '.pub'");
     if (body ? !str_starts(body + strlen(openssh), no_cipher) : strstr(key, "ENCRYPTED") != NULL)
-        return err_set(err, ERR_INVALID,
-                       "cannot use an SSH key that has a passphrase; omit --ssh-key to have a key generated");
+        return err_set(
+            err, ERR_INVALID,
+            "cannot use an SSH key that has a passphrase; omit --ssh-key to have a key generated");
     for (const char *c = begin; *c; c++)
         if (*c != '\r')
             buf_putc(&clean, *c);
@@ -321,8 +322,9 @@ static int prepare_webhook(struct setting *s, const struct git_webhook_request *
         store_find(d->store, TABLE_GIT_SOURCE, name, row) < 0)
         return no_such_source(name, err);
     if (!is_admin(&s->call->caller) && row->owner_id != s->call->caller.token.id)
-        return err_set(err, ERR_DENIED,
-                       "only an admin or the token that set up git source %s can change its webhook", name);
+        return err_set(
+            err, ERR_DENIED,
+            "only an admin or the token that set up git source %s can change its webhook", name);
     if (git_credentials_open(d, row, &s->credentials, err) < 0)
         return err->code;
     s->change.expected_revision = row->revision;

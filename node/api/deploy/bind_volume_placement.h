@@ -3,9 +3,9 @@
  * bind_volume_placement - chooses the home node of a new volume that binds a host directory through
  * driver_opts.
  *
- * The scheduler does not look at a volume's device, so the deploy chooses a node on which the directory exists. The
- * scheduler still places volumes that are the same on all nodes, and the volumes of services that
- * are global or have constraints.
+ * The scheduler does not look at a volume's device, so the deploy chooses a node on which the
+ * directory exists. The scheduler still places volumes that are the same on all nodes, and the
+ * volumes of services that are global or have constraints.
  *
  * The loop's thread.
  *
@@ -18,14 +18,16 @@
 
 struct store;
 
-/* If the deploy has to choose a home for @volume of @request, return the host directory that the volume binds, as a new string. Otherwise return NULL. */
+/* If the deploy has to choose a home for @volume of @request, return the host directory that the
+ * volume binds, as a new string. Otherwise return NULL. */
 char *bind_homes_directory(struct store *store, const struct deploy_request *request,
                            const struct deploy_volume *volume);
 
 /* Return true if the deploy has to choose a home for any volume of @request. */
 bool bind_homes_are_needed(struct store *store, const struct deploy_request *request);
 
-/* Choose a home for each volume of @request that needs one, using the nodes' reports in @survey. A node that has data in the bound directory is preferred to a node where the directory is empty. */
+/* Choose a home for each volume of @request that needs one, using the nodes' reports in @survey. A
+ * node that has data in the bound directory is preferred to a node where the directory is empty. */
 void bind_homes_choose(struct store *store, const struct path_survey *survey,
                        struct deploy_request *request);
 

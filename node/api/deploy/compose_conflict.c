@@ -63,7 +63,8 @@ int compose_conflict_check_container(struct store *store, const struct spec *spe
     if (!service)
         return 0;
     return err_set(err, ERR_EXISTS,
-                   "cannot create the container: %s.%s is a Wherry service, and a second copy would share its volumes; use 'wherry deploy', or run 'wherry rm %s' first",
+                   "cannot create the container: %s.%s is a Wherry service, and a second copy "
+                   "would share its volumes; use 'wherry deploy', or run 'wherry rm %s' first",
                    project, service, project);
 }
 
@@ -97,7 +98,8 @@ int compose_conflict_check_deploy(struct store *store, const struct deploy_reque
             service ? find_service(store, request->name, &containers[i].spec) : NULL;
         if (service && !deployed)
             rv = err_set(err, ERR_EXISTS,
-                         "cannot deploy %s.%s: Docker Compose has a container for it, and a second copy would share "
+                         "cannot deploy %s.%s: Docker Compose has a container for it, and a second "
+                         "copy would share "
                          "its volumes; run 'docker compose down' first, which keeps named volumes",
                          request->name, service);
     }

@@ -2,8 +2,9 @@
 /*
  * compose_conflict - keeps a service from running both in a stack and through Docker Compose.
  *
- * Wherry and Docker Compose give a project's volumes and networks the same names, and neither replaces the other's containers. A
- * second copy of a database would write to the volume of the first, and take over its DNS name.
+ * Wherry and Docker Compose give a project's volumes and networks the same names, and neither
+ * replaces the other's containers. A second copy of a database would write to the volume of the
+ * first, and take over its DNS name.
  *
  * Loop thread.
  */
@@ -15,7 +16,9 @@ struct err;
 struct spec;
 struct store;
 
-/* Check the @spec of a container that Docker Compose wants to create. Fails with ERR_EXISTS if a stack with the name of the Compose project already has the same service. The containers of 'docker compose run' are allowed. */
+/* Check the @spec of a container that Docker Compose wants to create. Fails with ERR_EXISTS if a
+ * stack with the name of the Compose project already has the same service. The containers of
+ * 'docker compose run' are allowed. */
 int compose_conflict_check_container(struct store *store, const struct spec *spec, struct err *err);
 
 /* Fails with ERR_EXISTS if @request creates a service for which Docker Compose has a container,

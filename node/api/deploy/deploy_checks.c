@@ -135,7 +135,8 @@ static int take_findings(struct deploying *w, struct err *err)
 {
     struct deploy_files *files = &w->request.files;
     if (files->unset_n > STACK_INPUTS_MAX || files->unselected_n > STACK_INPUTS_MAX)
-        return err_set(err, ERR_TOOBIG, "too many unset variables or unselected services in the deploy (limit %d)",
+        return err_set(err, ERR_TOOBIG,
+                       "too many unset variables or unselected services in the deploy (limit %d)",
                        STACK_INPUTS_MAX);
     for (size_t i = 0; i < files->findings_n; i++)
         record_copy(&deploy_finding_type, &files->findings[i], &LIST_ADD(w->plan.findings));

@@ -2,9 +2,9 @@
 /*
  * deploy_checks - the one list of checks that every deploy and every plan goes through.
  *
- * A plan is a dry run of a deploy. A check may complete the request, refuse the request, or add findings (structured warnings for the user). The command line, git, the web UI
- * and Docker's API all come through here, and a plan differs only in what it does afterwards.
- * Loop thread.
+ * A plan is a dry run of a deploy. A check may complete the request, refuse the request, or add
+ * findings (structured warnings for the user). The command line, git, the web UI and Docker's API
+ * all come through here, and a plan differs only in what it does afterwards. Loop thread.
  */
 #ifndef WHERRY_NODE_API_DEPLOY_DEPLOY_CHECKS_H
 #define WHERRY_NODE_API_DEPLOY_DEPLOY_CHECKS_H
@@ -27,8 +27,8 @@ struct deploying {
     size_t added; /* how many of @adds have been stored so far */
     /* The remaining fields are used only by the checks. */
     struct path_survey survey; /* what the nodes have at the request's host paths */
-    struct plan_facts facts; /* the nodes' disk space, images and volumes */
-    size_t check; /* the index of the check that is running */
+    struct plan_facts facts;   /* the nodes' disk space, images and volumes */
+    size_t check;              /* the index of the check that is running */
     /* How many warnings have been copied to the findings, and vice versa. */
     size_t warnings_seen, findings_seen;
     struct store *state; /* a copy of the cluster state, while a thread simulates the deploy */
@@ -36,11 +36,14 @@ struct deploying {
     void (*on_passed)(struct deploying *w);
 };
 
-/* Run all checks on a copy of @request. If they pass, @on_passed is called with the result, and must answer @c and call deploying_free(). Otherwise @c fails. Either may happen before this function returns. */
+/* Run all checks on a copy of @request. If they pass, @on_passed is called with the result, and
+ * must answer @c and call deploying_free(). Otherwise @c fails. Either may happen before this
+ * function returns. */
 void deploy_checks_run(struct api_call *c, const struct deploy_request *request, bool is_plan,
                        void (*on_passed)(struct deploying *w));
 
-/* Return the change that carries out @w in @store. The caller frees the change's array of services. Everything else in the change is borrowed from @w. */
+/* Return the change that carries out @w in @store. The caller frees the change's array of services.
+ * Everything else in the change is borrowed from @w. */
 struct change_stack_deploy deploying_change(const struct deploying *w, struct store *store);
 
 /* Free @w. */

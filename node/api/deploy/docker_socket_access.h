@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * docker_socket_access - decide which Docker socket each service of a deploy gets, and tell the user.
+ * docker_socket_access - decide which Docker socket each service of a deploy gets, and tell the
+ * user.
  *
  * A service that mounts docker.sock gets either the admin socket, which gives full access to the
  * cluster, or the read-only viewer socket.
@@ -18,7 +19,8 @@ struct store;
  * spec. An error names the service. Call this function before the other two. */
 int socket_access_resolve(struct store *store, struct deploy_request *request, struct err *err);
 
-/* Add a warning to @reply for each service that gets the admin socket by default, because it did not choose a role. */
+/* Add a warning to @reply for each service that gets the admin socket by default, because it did
+ * not choose a role. */
 void socket_access_warn(const struct deploy_request *request, struct deploy_reply *reply);
 
 /* Add an item to @plan for each service that gets a socket. Pure. */

@@ -19,7 +19,9 @@ struct path_survey {
     size_t reports_n;
 };
 
-/* Ask the nodes about the host paths of @request, put their reports into the zeroed @survey, and call @cb. If there is nothing to ask, @cb is called before this function returns. A node that does not answer within a few seconds is left out. */
+/* Ask the nodes about the host paths of @request, put their reports into the zeroed @survey, and
+ * call @cb. If there is nothing to ask, @cb is called before this function returns. A node that
+ * does not answer within a few seconds is left out. */
 void path_survey_run(struct daemon *d, const struct deploy_request *request,
                      struct path_survey *survey, void (*cb)(void *arg), void *arg);
 

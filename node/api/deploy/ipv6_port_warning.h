@@ -9,8 +9,8 @@ struct deploy_reply;
 struct deploy_request;
 struct store;
 
-/* If the cluster has a node with only IPv6, add a warning to @reply for each service of @request that publishes
- * ports and is in no network with IPv6. */
+/* If the cluster has a node with only IPv6, add a warning to @reply for each service of @request
+ * that publishes ports and is in no network with IPv6. */
 void ipv6_note_warn(struct store *store, const struct deploy_request *request,
                     struct deploy_reply *reply);
 

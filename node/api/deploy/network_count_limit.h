@@ -2,7 +2,9 @@
 /*
  * network_count_limit - refuses a container with more networks than a node can connect it to.
  *
- * The limit is checked by the node that receives the API call, not when the change is applied. Existing Raft logs may contain services over the limit, and must replay with the same result. Loop thread.
+ * The limit is checked by the node that receives the API call, not when the change is applied.
+ * Existing Raft logs may contain services over the limit, and must replay with the same result.
+ * Loop thread.
  */
 #ifndef WHERRY_NODE_API_DEPLOY_NETWORK_COUNT_LIMIT_H
 #define WHERRY_NODE_API_DEPLOY_NETWORK_COUNT_LIMIT_H
@@ -17,7 +19,8 @@ struct store;
 int address_limit_check_deploy(struct store *store, const struct deploy_request *request,
                                struct err *err);
 
-/* Check a standalone container that would be in the networks of both @current and @added. Fails with ERR_INVALID if it needs too many addresses or macvlan networks. */
+/* Check a standalone container that would be in the networks of both @current and @added. Fails
+ * with ERR_INVALID if it needs too many addresses or macvlan networks. */
 int address_limit_check_container(struct store *store, const struct spec *current,
                                   const struct spec *added, struct err *err);
 

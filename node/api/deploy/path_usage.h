@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * path_usage - lists the host paths that services write to, and the project paths from which a deploy copied files for services to mount.
+ * path_usage - lists the host paths that services write to, and the project paths from which a
+ * deploy copied files for services to mount.
  */
 #ifndef WHERRY_NODE_API_DEPLOY_PATH_USAGE_H
 #define WHERRY_NODE_API_DEPLOY_PATH_USAGE_H

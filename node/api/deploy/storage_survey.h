@@ -12,8 +12,8 @@
 
 struct daemon;
 
-/* Ask the nodes, put their answers into the zeroed @facts, and call @cb, perhaps before this function returns. A node that does
- * not answer within a few seconds is left out. */
+/* Ask the nodes, put their answers into the zeroed @facts, and call @cb, perhaps before this
+ * function returns. A node that does not answer within a few seconds is left out. */
 void storage_survey_run(struct daemon *d, const struct deploy_request *deploy,
                         struct plan_facts *facts, void (*cb)(void *arg), void *arg);
 

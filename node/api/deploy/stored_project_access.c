@@ -44,7 +44,8 @@ static int open_for(struct api_call *c, const struct stack *stack, struct buf *o
 {
     if (stack->stored.for_admins && caller_is_deployer(&c->caller))
         return err_set(err, ERR_DENIED,
-                       "reading the stack's files requires the admin role, because one of its services has access to the host");
+                       "reading the stack's files requires the admin role, because one of its "
+                       "services has access to the host");
     return stored_projects_open(c->daemon, stack, out, err);
 }
 

@@ -3,14 +3,18 @@
  * stored_project_access - controls who may read and update the stored project of a stack
  * (stored_project.h).
  *
- * The stored project is an encrypted copy of the files that the stack was deployed from. It contains the stack's secrets, and whoever can edit it can reveal them. A user with the deployer role may read these secrets anyway, and so gets access. But if a service of the stack has access to the host, only admins may read the project. Loop thread.
+ * The stored project is an encrypted copy of the files that the stack was deployed from. It
+ * contains the stack's secrets, and whoever can edit it can reveal them. A user with the deployer
+ * role may read these secrets anyway, and so gets access. But if a service of the stack has access
+ * to the host, only admins may read the project. Loop thread.
  */
 #ifndef WHERRY_NODE_API_DEPLOY_STORED_PROJECT_ACCESS_H
 #define WHERRY_NODE_API_DEPLOY_STORED_PROJECT_ACCESS_H
 
 #include "node/cluster/call/call.h"
 
-/* Encrypt the project files of @request into the empty @ret, to be stored with the stack. Nothing is stored for a deploy from git, whose files are edited in git. */
+/* Encrypt the project files of @request into the empty @ret, to be stored with the stack. Nothing
+ * is stored for a deploy from git, whose files are edited in git. */
 void stored_files_seal(struct daemon *d, const struct deploy_request *request,
                        struct sealed_project *ret);
 
@@ -21,7 +25,9 @@ void stored_files_describe(struct api_call *c, const struct stack *stack,
                            struct pasted_source *source);
 
 /* Decrypt the stored project of the stack that order->request names into order->stored, and set
- * order->project. @order owns both. Fails with ERR_NOTFOUND for an unknown stack, ERR_CONFLICT if the stack was deployed again after the request's revision, and ERR_DENIED if only admins may read the project. */
+ * order->project. @order owns both. Fails with ERR_NOTFOUND for an unknown stack, ERR_CONFLICT if
+ * the stack was deployed again after the request's revision, and ERR_DENIED if only admins may read
+ * the project. */
 int stored_files_open(struct api_call *c, struct pasted_order *order, struct err *err);
 
 #endif

@@ -86,12 +86,15 @@ static int find_path(struct daemon *d, const char *to, const struct netpath **re
         return err_set(err, ERR_INVALID,
                        "a check needs two different nodes to test the network between them");
     if (!d->task->netsync || node.witness)
-        return err_set(err, ERR_INVALID, "cannot check the network: %s is a witness and has no network for containers",
-                       node.witness ? node.name : d->name);
+        return err_set(
+            err, ERR_INVALID,
+            "cannot check the network: %s is a witness and has no network for containers",
+            node.witness ? node.name : d->name);
     *ret_path = netsync_path(d->task->netsync, node.id);
     if (!*ret_path || (*ret_path)->full == 0)
         return err_set(err, ERR_UNAVAILABLE,
-                       "cannot run the check: %s has not set up its network to %s yet (see 'wherry network status')",
+                       "cannot run the check: %s has not set up its network to %s yet (see 'wherry "
+                       "network status')",
                        d->name, node.name);
     return 0;
 }

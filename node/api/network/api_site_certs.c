@@ -211,11 +211,14 @@ void api_site_renew(struct api_call *c, const void *request)
     cleanup_free char *certificate = find_route(c, str_or_empty(r->name), &site);
     if (certificate && !str_equal(certificate, r->name))
         api_fail_with(c, ERR_INVALID,
-                      "cannot renew %.80s alone, because it shares a wildcard certificate: run 'wherry ingress renew \"%.80s\"'",
+                      "cannot renew %.80s alone, because it shares a wildcard certificate: run "
+                      "'wherry ingress renew \"%.80s\"'",
                       r->name, certificate);
     else if (row.origin == ORIGIN_SECRET && !row.problem)
-        api_fail_with(c, ERR_INVALID, "cannot renew %.100s, because it uses a custom certificate: deploy a new certificate",
-                      row.host);
+        api_fail_with(
+            c, ERR_INVALID,
+            "cannot renew %.100s, because it uses a custom certificate: deploy a new certificate",
+            row.host);
     else
         api_propose(c, CHANGE_CERTIFICATE_RENEW,
                     &(struct change_certificate_renew){.host = r->name});

@@ -124,7 +124,8 @@ bool api_remove_replicated(struct api_call *c, const struct volume_remove_reques
         return false;
     if (node.id != 0 && node.id == volume.replication.second_node_id)
         api_fail_with(c, ERR_CONFLICT,
-                      "cannot remove only the second copy, on %s, of volume %.100s: deploy the volume with 'copies: 1' instead",
+                      "cannot remove only the second copy, on %s, of volume %.100s: deploy the "
+                      "volume with 'copies: 1' instead",
                       node.name, volume.name);
     else if (*str_or_empty(request->node) && (node.id == 0 || node.id != volume.home_node_id))
         return false;
@@ -267,7 +268,8 @@ static void done_find(void *arg)
         err_set(&err, ERR_UNAVAILABLE, "%s is shutting down", d->name);
     else if (restored && p->usable)
         err_set(&err, ERR_CONFLICT,
-                "cannot promote: %s has volume %.60s both as a directory and as an image in volumes/.copies; move the unwanted one out of the data directory",
+                "cannot promote: %s has volume %.60s both as a directory and as an image in "
+                "volumes/.copies; move the unwanted one out of the data directory",
                 d->name, p->volume.name);
     else if (!restored && !p->info.exists)
         err_set(&err, ERR_NOTFOUND, "%s has no copy of volume %.100s", d->name, p->volume.name);
@@ -298,7 +300,9 @@ static int check_promotion(const struct daemon *d, const struct volume *volume, 
     if (r->phase == REPLICATION_UNDECIDED)
         return 0;
     if (!replication_has_data(r))
-        return err_set(err, ERR_INVALID, "cannot promote a copy: volume %.130s does not have two copies", volume->name);
+        return err_set(err, ERR_INVALID,
+                       "cannot promote a copy: volume %.130s does not have two copies",
+                       volume->name);
     if (r->second_node_id == d->id && r->second_state == COPY_CURRENT)
         return err_set(err, ERR_CONFLICT,
                        "no need to promote the copy on %s, which is up to date: run 'wherry volume "
@@ -306,11 +310,11 @@ static int check_promotion(const struct daemon *d, const struct volume *volume, 
                        d->name, volume->name, d->name);
     if (store_get(d->store, TABLE_NODE, volume->home_node_id, &home) == 0 &&
         home.status == NODE_UP && !r->primary.failed)
-        return err_set(
-            err, ERR_CONFLICT,
-            "cannot promote a copy of volume %.100s, because its primary copy is on %s, which is up: use 'wherry volume "
-            "move'",
-            volume->name, home.name);
+        return err_set(err, ERR_CONFLICT,
+                       "cannot promote a copy of volume %.100s, because its primary copy is on %s, "
+                       "which is up: use 'wherry volume "
+                       "move'",
+                       volume->name, home.name);
     return 0;
 }
 

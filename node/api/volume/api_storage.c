@@ -287,8 +287,10 @@ static bool send_on(struct api_call *c, const struct start_empty_request *r,
         return call_elsewhere(c, r->node, r, FORWARD_MS);
     int64_t node_id = volume->home_node_id ? volume->home_node_id : find_waiting_node(d, key);
     if (node_id < 0) {
-        api_fail_with(c, ERR_INVALID,
-                      "tasks on several nodes wait for the data of %.150s: choose a node with --node", r->name);
+        api_fail_with(
+            c, ERR_INVALID,
+            "tasks on several nodes wait for the data of %.150s: choose a node with --node",
+            r->name);
         return true;
     }
     if (node_id == 0 && (node_id = find_path_home(c, key)) < 0)

@@ -145,7 +145,8 @@ static int add_named(struct beginning *b, const char *name, struct change_volume
     cleanup_of(slot_data) struct slot_data slot = {0};
     if (slot_volume_is_name(name) && offsite_restore_find_slot(store, name, &slot) == 0)
         return err_set(&b->err, ERR_INVALID,
-                       "cannot move this volume by itself, because it moves with its task: run 'wherry service move %s %s'",
+                       "cannot move this volume by itself, because it moves with its task: run "
+                       "'wherry service move %s %s'",
                        slot.name, b->to.name);
     if (store_find(store, TABLE_VOLUME, name, &volume) == 0 || !add_volumes_of(store, name, named))
         LIST_ADD(named->volumes) = str_copy(name);
@@ -166,7 +167,8 @@ static int read_move(struct beginning *b, const struct volume_move_request *r)
         if (add_named(b, str_or_empty(r->names[i]), &named) < 0)
             return b->err.code;
     if (named.volumes_n == 0)
-        return err_set(&b->err, ERR_INVALID, "nothing to move: %.100s has no named volumes on nodes other than %s",
+        return err_set(&b->err, ERR_INVALID,
+                       "nothing to move: %.100s has no named volumes on nodes other than %s",
                        r->names[0], b->to.name);
     for (size_t i = 0; i < named.volumes_n; i++) {
         cleanup_of(volume) struct volume volume = {0};
@@ -298,10 +300,11 @@ static int place_old_data(struct store *store, const struct node *node,
     if (store_get(store, TABLE_NODE, volume.home_node_id, &home) < 0)
         change->node_id = node->id;
     else if (home.status != NODE_UP)
-        return err_set_reason(err, ERR_CONFLICT, REASON_VOLUME_UNAVAILABLE, volume.name,
-                              "cannot restore: volume %.60s is on %.40s, which is down; if that node is lost, run "
-                              "'wherry node rm %.40s' first",
-                              volume.name, home.name, home.name);
+        return err_set_reason(
+            err, ERR_CONFLICT, REASON_VOLUME_UNAVAILABLE, volume.name,
+            "cannot restore: volume %.60s is on %.40s, which is down; if that node is lost, run "
+            "'wherry node rm %.40s' first",
+            volume.name, home.name, home.name);
     return 0;
 }
 

@@ -17,19 +17,23 @@ struct daemon;
 struct slot_volumes;
 struct volume_info;
 
-/* Return a copy of the services, tasks and slot data in the cluster state of @d. The copy is empty if the node is in no cluster. */
+/* Return a copy of the services, tasks and slot data in the cluster state of @d. The copy is empty
+ * if the node is in no cluster. */
 struct slot_volumes *slot_volumes_read(struct daemon *d);
 
 /* Free @volumes, which may be NULL. */
 void slot_volumes_free(struct slot_volumes *volumes);
 
-/* If @info describes a slot volume, fill in its slot, stack and service. Set info->home if it is the volume that the slot currently uses. */
+/* If @info describes a slot volume, fill in its slot, stack and service. Set info->home if it is
+ * the volume that the slot currently uses. */
 void slot_volumes_describe(const struct slot_volumes *volumes, struct volume_info *info);
 
-/* Return true if @name is a slot volume that a service needs. While this node's state may be out of date, every slot volume counts as needed. */
+/* Return true if @name is a slot volume that a service needs. While this node's state may be out of
+ * date, every slot volume counts as needed. */
 bool slot_volumes_needed(const struct slot_volumes *volumes, const char *name);
 
-/* Return true if @name holds earlier data that its slot had to start without, and that `wherry status` offers to recover. */
+/* Return true if @name holds earlier data that its slot had to start without, and that `wherry
+ * status` offers to recover. */
 bool slot_volumes_await_recovery(const struct slot_volumes *volumes, const char *name);
 
 /* Return why the slot volume @name, which no service needs, may have data that is nowhere else.

@@ -6,8 +6,9 @@
  *     load_meter_ask()          for each node, to build its question
  *     load_meter_sample()       with their answers
  *
- * If a counter is missing from one answer, the meter keeps its last value, so the next sample covers the gap. Each request that stays open counts as at least one request per second, so that long downloads count as load.
- * Pure functions; a zeroed meter is empty.
+ * If a counter is missing from one answer, the meter keeps its last value, so the next sample
+ * covers the gap. Each request that stays open counts as at least one request per second, so that
+ * long downloads count as load. Pure functions; a zeroed meter is empty.
  */
 #ifndef WHERRY_NODE_AUTOMATION_AUTOSCALE_LOAD_METER_H
 #define WHERRY_NODE_AUTOMATION_AUTOSCALE_LOAD_METER_H
@@ -15,7 +16,8 @@
 #include "node/automation/autoscale/load_reading.h"
 #include "scheduler/autoscale.h"
 
-/* A node that is up and runs containers. @reading first holds the question for the node, and later the node's answer. */
+/* A node that is up and runs containers. @reading first holds the question for the node, and later
+ * the node's answer. */
 struct load_node {
     int64_t id;
     char name[64];
@@ -26,7 +28,7 @@ struct load_node {
 struct meter_task {
     int64_t id, node_id, slot, run; /* copied from struct task */
     bool healthy;
-    int64_t healthy_ms; /* when the task became healthy */
+    int64_t healthy_ms;               /* when the task became healthy */
     int64_t cpu_run, cpu_ns, time_ns; /* the last CPU reading; time_ns is 0 if there is none yet */
 };
 
@@ -40,7 +42,8 @@ struct meter_ingress {
 
 struct load_meter {
     bool started; /* load_meter_set_tasks() has been called */
-    /* The caller sets this if the service's idle containers are stopped and later started again, while their tasks count as healthy. */
+    /* The caller sets this if the service's idle containers are stopped and later started again,
+     * while their tasks count as healthy. */
     bool stops_to_sleep;
     struct meter_task *tasks;
     size_t tasks_n;
@@ -49,7 +52,9 @@ struct load_meter {
     char missing[128]; /* why the last sample was SAMPLE_MISSING */
 };
 
-/* Tell @meter that the service now has these @n @tasks. @now_ms is on the same clock as the samples. @wall_ms is the wall-clock time, which only the first call uses, to work out how long the tasks have been healthy. */
+/* Tell @meter that the service now has these @n @tasks. @now_ms is on the same clock as the
+ * samples. @wall_ms is the wall-clock time, which only the first call uses, to work out how long
+ * the tasks have been healthy. */
 void load_meter_set_tasks(struct load_meter *meter, const struct task *tasks, size_t n,
                           int64_t now_ms, int64_t wall_ms);
 

@@ -2,8 +2,8 @@
 /*
  * load_reading - the counters that a node reads for the leader's autoscaler.
  *
- * The counters only grow, and the leader turns them into rates, so a node keeps nothing between questions.
- * They come from cgroup files and from HAProxy: no task is contacted, and none is woken.
+ * The counters only grow, and the leader turns them into rates, so a node keeps nothing between
+ * questions. They come from cgroup files and from HAProxy: no task is contacted, and none is woken.
  * Loop thread.
  */
 #ifndef WHERRY_NODE_AUTOMATION_AUTOSCALE_LOAD_READING_H
@@ -18,7 +18,7 @@ struct daemon;
 struct load_counter {
     int64_t task_id;
     int64_t value; /* nanoseconds of CPU, or requests; -1: it could not be read */
-    int64_t run; /* the number of the container run that used the CPU; 0: not running */
+    int64_t run;   /* the number of the container run that used the CPU; 0: not running */
     int64_t open;  /* requests that are under way now */
 } RECORD(load_counter);
 
@@ -29,7 +29,8 @@ enum load_ingress {
     LOAD_INGRESS_READ,
 } WORDS(load_ingress);
 
-/* Both the leader's question and a node's answer. In a question, only the task ids are set, in ascending order in each list. The answer fills in the other fields. */
+/* Both the leader's question and a node's answer. In a question, only the task ids are set, in
+ * ascending order in each list. The answer fills in the other fields. */
 struct load_reading {
     struct load_counter *cpu; /* the CPU time of tasks on this node */
     size_t cpu_n;
@@ -43,7 +44,9 @@ struct load_reading {
 /* Receives the answer in @reading, which is borrowed. */
 typedef void (*load_reading_cb)(void *arg, const struct load_reading *reading);
 
-/* Read the counters that @question (copied) asks for, on a worker thread. @cb is called later, exactly once. Do not call this on a witness (a node that only votes), or once the daemon is stopping. */
+/* Read the counters that @question (copied) asks for, on a worker thread. @cb is called later,
+ * exactly once. Do not call this on a witness (a node that only votes), or once the daemon is
+ * stopping. */
 void load_reading_take(struct daemon *d, const struct load_reading *question, load_reading_cb cb,
                        void *arg);
 

@@ -23,13 +23,13 @@ struct git_task {
     struct git_task *next;
     struct gitops *gitops;
     atomic_bool cancel;
-    struct git_order order; /* the input of the child process */
-    struct git_answer answer; /* the result of the child process */
-    int64_t token_id; /* the id of the API token of a deploy, once the deploy has begun */
+    struct git_order order;     /* the input of the child process */
+    struct git_answer answer;   /* the result of the child process */
+    int64_t token_id;           /* the id of the API token of a deploy, once the deploy has begun */
     struct git_source *sources; /* the sources that a poll covers, as they were when it began */
     size_t sources_n;
     size_t proposals; /* the number of proposals that have not finished */
-    bool is_yield; /* the task runs no child, and only stops a preview to free quota */
+    bool is_yield;    /* the task runs no child, and only stops a preview to free quota */
 };
 
 /* When the work for the row @id is due next, by clock_boot_ms(). */
@@ -59,7 +59,8 @@ void git_task_run(struct git_task *t, job_done_cb done);
 /* Propose a change of @kind with @body. @t is freed when all of its proposals have finished. */
 void git_task_propose(struct git_task *t, enum change_kind kind, const void *body);
 
-/* If @result is an unexpected failure of a proposal, log it and pause the steps briefly, so that the proposal is not repeated at once. */
+/* If @result is an unexpected failure of a proposal, log it and pause the steps briefly, so that
+ * the proposal is not repeated at once. */
 void git_task_note(struct git_task *t, const struct change_result *result);
 
 /* Free @t and request a step. Does nothing while @t has unfinished proposals. */
@@ -71,19 +72,23 @@ bool git_task_is_canceled(const struct git_task *t);
 /* Count the tasks that are polls if @polls is true, and all other tasks if it is false. */
 size_t git_task_count(const struct gitops *g, bool polls);
 
-/* Return a pointer to the time at which work for row @id is due, which is 0 at first. The pointer is valid until the next call. */
+/* Return a pointer to the time at which work for row @id is due, which is 0 at first. The pointer
+ * is valid until the next call. */
 int64_t *gitops_due(struct gitops *g, int64_t id);
 
 /* Return true if the time @at_ms has been reached. Otherwise schedule a step for that time. */
 bool gitops_is_due(struct gitops *g, int64_t at_ms);
 
-/* Start the polls that are due among @sources. All of @sources must be active, that is, not paused and with a valid token. */
+/* Start the polls that are due among @sources. All of @sources must be active, that is, not paused
+ * and with a valid token. */
 void git_polls_step(struct gitops *g, const struct git_source *sources, size_t n);
 
-/* Stop one of the previews among @rows if production needs the quota that it uses (store/quota/preview_yield.h). */
+/* Stop one of the previews among @rows if production needs the quota that it uses
+ * (store/quota/preview_yield.h). */
 void git_previews_yield(struct gitops *g, const struct git_stack *rows, size_t n);
 
-/* Start, cancel or finish the work for @row. @source is the row's git source, or NULL if the source is not active. */
+/* Start, cancel or finish the work for @row. @source is the row's git source, or NULL if the source
+ * is not active. */
 void git_stack_step(struct gitops *g, const struct git_source *source, const struct git_stack *row);
 
 #endif

@@ -2,11 +2,13 @@
 /*
  * gitops - the leader polls the git sources, deploys their commits, and removes old previews.
  *
- * A git source is a repository that the cluster deploys from, and a preview is a temporary stack for one of its branches.
+ * A git source is a repository that the cluster deploys from, and a preview is a temporary stack
+ * for one of its branches.
  *
- * The loop is level-triggered: each step compares the cluster state (store/git/git_source.h) with the child processes that run on this node, so a new leader simply carries on. The child processes do everything that reads a
- * repository (cli/git/git_job.c). Without sources there is no timer, and a poll that finds nothing
- * new proposes nothing. Loop thread.
+ * The loop is level-triggered: each step compares the cluster state (store/git/git_source.h) with
+ * the child processes that run on this node, so a new leader simply carries on. The child processes
+ * do everything that reads a repository (cli/git/git_job.c). Without sources there is no timer, and
+ * a poll that finds nothing new proposes nothing. Loop thread.
  */
 #ifndef WHERRY_NODE_AUTOMATION_GIT_GITOPS_H
 #define WHERRY_NODE_AUTOMATION_GIT_GITOPS_H

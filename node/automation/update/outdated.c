@@ -49,11 +49,14 @@ int outdated_ref(const struct spec *spec, struct image_ref *ret, struct err *err
     if (image_ref_parse(image, ret, err) < 0)
         return err->code;
     if (*str_or_empty(spec->built.source))
-        return err_set(err, ERR_UNSUPPORTED, "no registry to check: the image was built by the cluster");
+        return err_set(err, ERR_UNSUPPORTED,
+                       "no registry to check: the image was built by the cluster");
     if (spec->pull_policy == PULL_NEVER)
-        return err_set(err, ERR_UNSUPPORTED, "no registry to check: the service's pull_policy is never");
+        return err_set(err, ERR_UNSUPPORTED,
+                       "no registry to check: the service's pull_policy is never");
     if (!*ret->tag || image_digest_valid(image))
-        return err_set(err, ERR_UNSUPPORTED, "no tag to check: the image is referenced by digest only");
+        return err_set(err, ERR_UNSUPPORTED,
+                       "no tag to check: the image is referenced by digest only");
     if (running)
         str_fill(ret->digest, sizeof(ret->digest), running + 1);
     return 0;
@@ -206,7 +209,8 @@ static void add_service(struct inquiry *q, const struct service *s, bool cached,
     if (outdated_ref(&s->spec, &ref, &err) == 0 &&
         !(survey = survey_of(q->call->daemon, s, &ref, cached, may_ask)))
         err_set(&err, ERR_UNSUPPORTED,
-                "not checked, because the image may come from 'docker load'; run 'wherry image outdated %s.%s' to query %.100s",
+                "not checked, because the image may come from 'docker load'; run 'wherry image "
+                "outdated %s.%s' to query %.100s",
                 s->stack, s->name, ref.registry);
     q->awaited[q->reply.images_n] = survey;
     q->reply.images[q->reply.images_n++] =

@@ -25,7 +25,8 @@ int item_source_read(struct daemon *d, const struct offsite_item *item,
         return err_set(err, ERR_NOTFOUND, "the data to back up no longer exists");
     if (item->kind == OFFSITE_FILE)
         return offsite_file_find(d->store, item->item, &ret->file) < 0
-                   ? err_set(err, ERR_NOTFOUND, "cannot back up the file, because no service mounts it any more")
+                   ? err_set(err, ERR_NOTFOUND,
+                             "cannot back up the file, because no service mounts it any more")
                    : 0;
     for (size_t i = 0; i < item->writers_n; i++) {
         cleanup_of(service) struct service writer = {0};
@@ -37,7 +38,8 @@ int item_source_read(struct daemon *d, const struct offsite_item *item,
         return 0;
     if (is_path && host_paths_overlap(item->storage, d->data_dir))
         return err_set(err, ERR_UNSUPPORTED,
-                       "cannot back up a path that overlaps Wherry's own directory: mount it read-only, or set 'backup: "
+                       "cannot back up a path that overlaps Wherry's own directory: mount it "
+                       "read-only, or set 'backup: "
                        "false' on its service");
     char *key = is_path ? str_copy(item->storage) : storage_key_of_volume(&ret->volume);
     ret->use = storage_use_of(d, key);
@@ -105,7 +107,8 @@ int item_source_open(struct runtime *rt, struct item_source *s, struct err *err)
     if (s->is_file)
         return 0;
     if (found.kind != PROBED_DIRECTORY && found.kind != PROBED_MISSING)
-        return err_set(err, ERR_UNSUPPORTED, "cannot back up %s, because it is not a directory", s->path);
+        return err_set(err, ERR_UNSUPPORTED, "cannot back up %s, because it is not a directory",
+                       s->path);
     const char *entry = str_or_empty(s->item->entry);
     cleanup_free char *content = str_printf("%s%s%s", s->path, *entry ? "/" : "", entry);
     bool missing = found.kind == PROBED_MISSING || (*entry && !file_exists(content));
@@ -117,8 +120,9 @@ int item_source_open(struct runtime *rt, struct item_source *s, struct err *err)
     s->is_new =
         missing || (may_be_new && !directory_has_data(s->path, -1) && !has_held_data(rt, s));
     if (s->is_new && s->was_saved && is_disk(s))
-        return err_set_reason(err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, s->item->item,
-                              "the volume was not backed up, because its disk has held data but is empty now");
+        return err_set_reason(
+            err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, s->item->item,
+            "the volume was not backed up, because its disk has held data but is empty now");
     return 0;
 }
 

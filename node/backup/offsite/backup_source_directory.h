@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * backup_source_directory - finds the directory to back up for an item on this node, and checks that the directory still has its data. An item is a volume, a host path, or a project file that a container has changed.
+ * backup_source_directory - finds the directory to back up for an item on this node, and checks
+ * that the directory still has its data. An item is a volume, a host path, or a project file that a
+ * container has changed.
  *
  *     item_source_read()     loop thread
  *     item_source_open()     a worker thread, before the backup reads the directory
@@ -19,7 +21,7 @@ struct daemon;
 
 struct item_source {
     const struct offsite_item *item;
-    struct volume volume; /* set if the item is a named volume, and otherwise zeroed */
+    struct volume volume;            /* set if the item is a named volume, and otherwise zeroed */
     struct change_file_written file; /* set if the item is a changed file, and otherwise zeroed */
     /* Used to detect that the data has vanished; that check is skipped if use.key is NULL. */
     struct storage_use use;
@@ -28,22 +30,26 @@ struct item_source {
     bool was_saved; /* this volume, not an earlier one of the same name, has a backup with files */
     /* Set by item_source_open(). */
     char *path;
-    bool is_new; /* the directory is empty or missing and never held data, so nothing is saved */
+    bool is_new;  /* the directory is empty or missing and never held data, so nothing is saved */
     bool is_file; /* @path is a regular file, which is possible only for a host path */
     struct directory_id id; /* identifies the directory, so that a replacement is noticed */
 };
 
-/* Fill @ret with what the cluster state says about @item, which is borrowed. @good is the item's last successful backup. Fails if the item's data is on a lost node. Release @ret even after a failure. */
+/* Fill @ret with what the cluster state says about @item, which is borrowed. @good is the item's
+ * last successful backup. Fails if the item's data is on a lost node. Release @ret even after a
+ * failure. */
 int item_source_read(struct daemon *d, const struct offsite_item *item,
                      const struct offsite_run *good, struct item_source *ret, struct err *err);
 
-/* Find the directory of @source, and mount its disk if needed. Fails with REASON_STORAGE_MISSING if the data is not there. */
+/* Find the directory of @source, and mount its disk if needed. Fails with REASON_STORAGE_MISSING if
+ * the data is not there. */
 int item_source_open(struct runtime *rt, struct item_source *source, struct err *err);
 
 /* Fails if the directory was replaced or removed since item_source_open(). */
 int item_source_verify(const struct item_source *source, struct err *err);
 
-/* Fails if the cluster state says that the volume has been removed, moved, or converted to or from a replicated volume since item_source_read(). Loop thread. */
+/* Fails if the cluster state says that the volume has been removed, moved, or converted to or from
+ * a replicated volume since item_source_read(). Loop thread. */
 int item_source_check_row(struct daemon *d, const struct item_source *source, struct err *err);
 
 /* Free what @source holds. */

@@ -200,7 +200,8 @@ static int check_dump(struct claim *claim, struct err *err)
     cleanup_of(dump_loader) struct dump_loader loader = {0};
     struct stat st;
     if (!offsite_dump_loader(&drill->service.spec.backup, &loader))
-        return err_set(err, ERR_UNSUPPORTED, "the volume's service has no 'restore' command to load the dump");
+        return err_set(err, ERR_UNSUPPORTED,
+                       "the volume's service has no 'restore' command to load the dump");
     if (!drill->container)
         return err_set(err, ERR_UNSUPPORTED, "the volume's service is not running");
     if (check_room(claim, 2 * drill->backup.good.bytes, err) < 0 ||

@@ -112,18 +112,21 @@ int due_jobs_check(const struct due_query *q, const struct offsite_item *item, s
     cleanup_of(offsite_restore) struct offsite_restore restore = {0};
     cleanup_of(volume) struct volume volume = {0};
     if (item->kind == OFFSITE_STATE && read_restores(q).held)
-        return err_set_reason(err, ERR_BUSY, REASON_RESTORING, NULL,
-                              "cannot back up the cluster's state while the cluster is still being restored");
+        return err_set_reason(
+            err, ERR_BUSY, REASON_RESTORING, NULL,
+            "cannot back up the cluster's state while the cluster is still being restored");
     if (store_find(q->store, TABLE_OFFSITE_RESTORE, name, &restore) == 0 &&
         offsite_restore_data_is_incomplete(&restore))
-        return err_set_reason(err, ERR_BUSY, REASON_RESTORING, item->item, "cannot back up data while it is being restored");
+        return err_set_reason(err, ERR_BUSY, REASON_RESTORING, item->item,
+                              "cannot back up data while it is being restored");
     if (item->kind != OFFSITE_VOLUME || item->node_id == 0 ||
         store_find(q->store, TABLE_VOLUME, str_or_empty(item->storage), &volume) < 0 ||
         replication_uses_directory(&volume))
         return 0;
     if (replication_holds_tasks(&volume) || !q->is_mounted(q->arg, &volume))
-        return err_set_reason(err, ERR_UNAVAILABLE, REASON_VOLUME_UNAVAILABLE, item->item,
-                              "cannot back up the volume while it is being moved, converted or mounted");
+        return err_set_reason(
+            err, ERR_UNAVAILABLE, REASON_VOLUME_UNAVAILABLE, item->item,
+            "cannot back up the volume while it is being moved, converted or mounted");
     return 0;
 }
 

@@ -53,7 +53,8 @@ int inner_mounts_check(const char *item, const struct offsite_run *before,
     for (size_t i = 0; i < before->mounts_n; i++)
         if (!has_mount(now, before->mounts[i]))
             return err_set_reason(err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, item,
-                                  "backup refused: subdirectory %.50s is no longer mounted; mount it, or skip it with 'wherry backup now --accept-loss %.80s'",
+                                  "backup refused: subdirectory %.50s is no longer mounted; mount "
+                                  "it, or skip it with 'wherry backup now --accept-loss %.80s'",
                                   before->mounts[i], item);
     return 0;
 }

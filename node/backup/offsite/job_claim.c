@@ -208,7 +208,8 @@ static void watch(struct claim *claim)
                            "an admin canceled the backup job");
         else
             err_set_reason(&err, ERR_CANCELED, REASON_BACKUP_INTERRUPTED, NULL,
-                           "the backup job was canceled, because the cluster no longer records it as running on this node");
+                           "the backup job was canceled, because the cluster no longer records it "
+                           "as running on this node");
         claim_cancel(claim, &err);
     }
     if (claim->data && claim->ops->watch)

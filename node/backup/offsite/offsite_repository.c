@@ -22,7 +22,8 @@ static int create(struct daemon *d, const struct offsite_access *access, int64_t
                   struct offsite_repository **ret, struct err *err)
 {
     if (!d->runtime)
-        return err_set(err, ERR_UNSUPPORTED, "%s is a witness and cannot access backups: use another node", d->name);
+        return err_set(err, ERR_UNSUPPORTED,
+                       "%s is a witness and cannot access backups: use another node", d->name);
     if (d->stopping)
         return err_set(err, ERR_UNAVAILABLE, "node %s is shutting down", d->name);
     struct offsite_repository *r = mem_alloc(1, sizeof(*r));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * prune_choice - decides what a prune (the cleanup of a backup repository) removes in addition to the snapshots that the retention policy expires. Pure functions; any thread.
+ * prune_choice - decides what a prune (the cleanup of a backup repository) removes in addition to
+ * the snapshots that the retention policy expires. Pure functions; any thread.
  */
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_PRUNE_CHOICE_H
 #define WHERRY_NODE_BACKUP_OFFSITE_PRUNE_CHOICE_H
@@ -10,14 +11,17 @@
 
 /* What the decisions are based on. All pointers are borrowed. */
 struct prune_view {
-    const char *cluster; /* this cluster's UUID */
+    const char *cluster;              /* this cluster's UUID */
     const struct offsite_item *items; /* the volumes, files and images that exist now */
     size_t items_n;
     const struct restic_snapshot *snapshots; /* the snapshots of all clusters, oldest first */
     size_t snapshots_n;
 };
 
-/* Return true if @snapshot is this cluster's backup of an image, and nothing needs it any more. A backup of any cluster's state that uses the image needs the image's newest snapshot that is not later than the state. The newest snapshot of all is needed as long as any backed-up state or any current service uses the image. */
+/* Return true if @snapshot is this cluster's backup of an image, and nothing needs it any more. A
+ * backup of any cluster's state that uses the image needs the image's newest snapshot that is not
+ * later than the state. The newest snapshot of all is needed as long as any backed-up state or any
+ * current service uses the image. */
 bool prune_is_unused_image(const struct prune_view *view, const struct restic_snapshot *snapshot);
 
 /* True when the cluster should forget the backup job @job: what it backs up no longer exists, or

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restic_lock_holder - builds the host name that restic writes into its locks (the "holder"), and uses it to tell whether a lock is stale.
+ * restic_lock_holder - builds the host name that restic writes into its locks (the "holder"), and
+ * uses it to tell whether a lock is stale.
  *
- * The holder names the cluster, the node and the claimed run. Work without a claim, such as a restore, has
- * run index 0, so its locks stay until its node is removed or they are 30 minutes old.
+ * The holder names the cluster, the node and the claimed run. Work without a claim, such as a
+ * restore, has run index 0, so its locks stay until its node is removed or they are 30 minutes old.
  *
  * A run is "claimed" when a node has reserved its backup job in the cluster's state (job_claim.h).
  */
@@ -25,7 +26,7 @@ struct lock_node {
 /* What the state says about holders, copied so that a worker thread can use it. */
 struct lock_holders {
     char *cluster;
-    int64_t index; /* the Raft index at which the state was copied */
+    int64_t index;        /* the Raft index at which the state was copied */
     int64_t last_node_id; /* the highest node id that has been assigned */
     struct lock_node *nodes;
     size_t nodes_n;
@@ -38,7 +39,10 @@ struct lock_holders {
 /* Fill @ret from @store, on the thread that owns the store. Release @ret with record_release(). */
 void lock_holders_read(struct store *store, const char *cluster, struct lock_holders *ret);
 
-/* Return true if the run that @holder names has ended, so that its locks are stale. This is a restic_has_ended_cb, and @holders is a struct lock_holders. A node that is down may only be cut off from the cluster, so its runs count as ended only if the node itself reported their end. Any thread. */
+/* Return true if the run that @holder names has ended, so that its locks are stale. This is a
+ * restic_has_ended_cb, and @holders is a struct lock_holders. A node that is down may only be cut
+ * off from the cluster, so its runs count as ended only if the node itself reported their end. Any
+ * thread. */
 bool lock_holder_has_ended(void *holders, const char *holder);
 
 #endif

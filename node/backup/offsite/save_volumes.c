@@ -317,11 +317,14 @@ static int check_hold(const struct saving *s, struct err *err)
 {
     int64_t held_ms = s->hold ? clock_boot_ms() - s->held_ms : 0;
     if (s->stage == STAGE_HOLD && held_ms > QUIET_WAIT_MS)
-        return err_set(err, ERR_TIMEOUT, "the services or jobs that write to the volume did not stop within %d minutes",
-                       QUIET_WAIT_MS / 60000);
+        return err_set(
+            err, ERR_TIMEOUT,
+            "the services or jobs that write to the volume did not stop within %d minutes",
+            QUIET_WAIT_MS / 60000);
     if (held_ms > HOLD_MAX_MS)
         return err_set(err, ERR_TIMEOUT,
-                       "the backup was canceled after keeping its services stopped for %d minutes: set a 'dump' command, or free "
+                       "the backup was canceled after keeping its services stopped for %d minutes: "
+                       "set a 'dump' command, or free "
                        "enough space on the node for a copy of the volume",
                        HOLD_MAX_MS / 60000);
     return 0;

@@ -3,7 +3,10 @@
  * volume_capture_steps - the blocking steps of a backup of volumes. save_volumes.c says when each
  * runs.
  *
- * Each volume is backed up by the first of these methods that applies: take a reflink snapshot, run the service's dump command, stop the services that write to the volume, or read the files while they are in use. With the last method, SQLite databases are replaced by consistent copies (saved_databases.h).
+ * Each volume is backed up by the first of these methods that applies: take a reflink snapshot, run
+ * the service's dump command, stop the services that write to the volume, or read the files while
+ * they are in use. With the last method, SQLite databases are replaced by consistent copies
+ * (saved_databases.h).
  *
  * A "claim" (job_claim.h) is a group of backup jobs that this node has taken on, and a "capture" is
  * the state of one of them. Call capture_wake() and capture_inspect() first. capture_dump() and
@@ -30,26 +33,31 @@ struct capture {
     struct err err; /* the code is not 0 if this capture has failed */
     enum offsite_method method;
     bool needs_hold; /* the services that write to the volume must be stopped */
-    /* No local copy can be made, usually for lack of space, so those services stay stopped until the upload ends. */
+    /* No local copy can be made, usually for lack of space, so those services stay stopped until
+     * the upload ends. */
     bool in_place;
-    int64_t bytes; /* the size of the files; 0: not known */
+    int64_t bytes;   /* the size of the files; 0: not known */
     int64_t time_ms; /* the moment whose data the backup contains */
-    char *copy; /* the directory with a local copy of the volume, or NULL */
+    char *copy;      /* the directory with a local copy of the volume, or NULL */
     /* The inode numbers and change times of the files that @copy was made from. */
     struct file_stamps originals;
     char *dump; /* the path of the dump file, or NULL */
 };
 
-/* Wake the frozen containers @sleepers, and let them run for a few seconds. A program that saves on a timer, as Redis does, has not saved since it was frozen for being idle. */
+/* Wake the frozen containers @sleepers, and let them run for a few seconds. A program that saves on
+ * a timer, as Redis does, has not saved since it was frozen for being idle. */
 void capture_wake(struct claim *claim, char *const *sleepers, size_t n);
 
-/* Open the source directory of each capture, and choose its method. Fails if a method would stop a service although the backup target cannot be reached. Any other failure is stored in the err field of its capture. */
+/* Open the source directory of each capture, and choose its method. Fails if a method would stop a
+ * service although the backup target cannot be reached. Any other failure is stored in the err
+ * field of its capture. */
 int capture_inspect(struct claim *claim, struct capture *captures, size_t n, struct err *err);
 
 /* Run the dump of @capture in its container. */
 int capture_dump(struct claim *claim, struct capture *capture, struct err *err);
 
-/* Take the reflink snapshots, and copy the volumes whose services were stopped. A failure is stored in the err field of its capture. */
+/* Take the reflink snapshots, and copy the volumes whose services were stopped. A failure is stored
+ * in the err field of its capture. */
 void capture_copy(struct claim *claim, struct capture *captures, size_t n);
 
 /* Save @capture in the repository. */

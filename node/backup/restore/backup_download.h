@@ -2,7 +2,8 @@
 /*
  * backup_download - streams a file or directory of a snapshot to a client.
  *
- * restic writes to a pipe that the client's calls drain, so nothing is stored on this node. A download is canceled if the client does not read from it for a while. Loop thread.
+ * restic writes to a pipe that the client's calls drain, so nothing is stored on this node. A
+ * download is canceled if the client does not read from it for a while. Loop thread.
  */
 #ifndef WHERRY_NODE_BACKUP_RESTORE_BACKUP_DOWNLOAD_H
 #define WHERRY_NODE_BACKUP_RESTORE_BACKUP_DOWNLOAD_H
@@ -11,7 +12,9 @@
 
 struct api_call;
 
-/* Begin to send @entry of the snapshot that @search has found. On success, take ownership of the contents of @search and zero it, and set *@ret_id to the download's id, which the caller frees. */
+/* Begin to send @entry of the snapshot that @search has found. On success, take ownership of the
+ * contents of @search and zero it, and set *@ret_id to the download's id, which the caller frees.
+ */
 int backup_download_start(struct daemon *d, struct backup_search *search, const char *entry,
                           char **ret_id, struct err *err);
 

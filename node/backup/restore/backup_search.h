@@ -6,7 +6,8 @@
  *     backup_search_run()       a worker thread, which may then use the repository
  *     backup_search_release()   loop thread
  *
- * The target with the latest backup is asked first. If a target fails or has no matching backup, the next target is asked.
+ * The target with the latest backup is asked first. If a target fails or has no matching backup,
+ * the next target is asked.
  */
 #ifndef WHERRY_NODE_BACKUP_RESTORE_BACKUP_SEARCH_H
 #define WHERRY_NODE_BACKUP_RESTORE_BACKUP_SEARCH_H
@@ -22,14 +23,16 @@ struct backup_search {
     /* The repositories to ask, in order. */
     struct offsite_repository *candidates[OFFSITE_TARGETS_MAX];
     size_t candidates_n;
-    /* The result. In a search for the cluster state, @snapshots lists the snapshots of all items, not only of @path. */
+    /* The result. In a search for the cluster state, @snapshots lists the snapshots of all items,
+     * not only of @path. */
     struct offsite_repository *repository;
     struct restic_snapshot *snapshots;
     size_t snapshots_n;
     const struct restic_snapshot *found;
 };
 
-/* Return the name under which the volume or project file @name is backed up (its "item", see store/offsite/offsite_items.h), as a new string. Set *@ret_kind to the item's kind. Pure. */
+/* Return the name under which the volume or project file @name is backed up (its "item", see
+ * store/offsite/offsite_items.h), as a new string. Set *@ret_kind to the item's kind. Pure. */
 char *backup_search_item(const char *name, enum offsite_kind *ret_kind);
 
 /* Prepare the zeroed @search to look for the backup of @item, of @kind, that @selector chooses. The
@@ -42,7 +45,8 @@ int backup_search_init(struct backup_search *search, struct daemon *d,
 /* Ask the targets, and fill in the result fields of @search. Blocks. */
 int backup_search_run(struct backup_search *search, struct err *err);
 
-/* Return the snapshot of @path for the time @at_ms, which offsite_choose() picks from search->snapshots. Returns NULL if there is none. */
+/* Return the snapshot of @path for the time @at_ms, which offsite_choose() picks from
+ * search->snapshots. Returns NULL if there is none. */
 const struct restic_snapshot *backup_search_choose(const struct backup_search *search,
                                                    const char *path, int64_t at_ms);
 

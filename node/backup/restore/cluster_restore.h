@@ -14,15 +14,18 @@
 struct daemon;
 struct store;
 
-/* Called when the restore has ended. If err->code is 0, the callback may take ownership of the contents of @info by copying the struct and zeroing the original. */
+/* Called when the restore has ended. If err->code is 0, the callback may take ownership of the
+ * contents of @info by copying the struct and zeroing the original. */
 typedef void (*cluster_restore_cb)(void *arg, const struct err *err,
                                    struct cluster_restore_info *info);
 
-/* Start to restore a cluster as @request (copied) describes. @cb is called exactly once, perhaps before this function returns. */
+/* Start to restore a cluster as @request (copied) describes. @cb is called exactly once, perhaps
+ * before this function returns. */
 void cluster_restore_begin(struct daemon *d, const struct cluster_restore_request *request,
                            cluster_restore_cb cb, void *arg);
 
-/* Fill *@ret with a description of the restore that created the cluster in @store. Fails with ERR_NOTFOUND if the state records no such restore. */
+/* Fill *@ret with a description of the restore that created the cluster in @store. Fails with
+ * ERR_NOTFOUND if the state records no such restore. */
 int cluster_restore_describe(struct store *store, struct cluster_restore_info *ret,
                              struct err *err);
 

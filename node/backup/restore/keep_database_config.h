@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * keep_database_config - preserves the configuration files in a database's data directory when the database is restored from a dump, which does not contain them.
+ * keep_database_config - preserves the configuration files in a database's data directory when the
+ * database is restored from a dump, which does not contain them.
  *
- * The files are set aside before the directory is emptied. Once the dump is loaded they are put back,
- * unless the server might not start with them. Blocking; any thread.
+ * The files are set aside before the directory is emptied. Once the dump is loaded they are put
+ * back, unless the server might not start with them. Blocking; any thread.
  */
 #ifndef WHERRY_NODE_BACKUP_RESTORE_KEEP_DATABASE_CONFIG_H
 #define WHERRY_NODE_BACKUP_RESTORE_KEEP_DATABASE_CONFIG_H
@@ -14,7 +15,10 @@
  * new directory @kept, durably. */
 int dump_settings_keep(const char *top, const char *database, const char *kept, struct err *err);
 
-/* Copy the files in @kept that differ from the current ones back into the directory @database below @top, and make PostgreSQL in the container of @load reload them. Returns a sentence for the user that names the files and says whether they were put back, or NULL if no file differs. The caller frees the sentence. */
+/* Copy the files in @kept that differ from the current ones back into the directory @database below
+ * @top, and make PostgreSQL in the container of @load reload them. Returns a sentence for the user
+ * that names the files and says whether they were put back, or NULL if no file differs. The caller
+ * frees the sentence. */
 char *dump_settings_restore(const struct dump_load *load, const char *top, const char *database,
                             const char *kept);
 

@@ -2,9 +2,13 @@
 /*
  * restore_run - runs one restore (store/offsite/offsite.h) on this node.
  *
- * The restore's "row" is its record in the cluster state, and the row's phase says which step (restore_work.h) is due. A step runs as a job on a worker thread. Its result is then proposed to the cluster, which accepts it only if the row has not changed in the meantime. This module keeps nothing on disk.
+ * The restore's "row" is its record in the cluster state, and the row's phase says which step
+ * (restore_work.h) is due. A step runs as a job on a worker thread. Its result is then proposed to
+ * the cluster, which accepts it only if the row has not changed in the meantime. This module keeps
+ * nothing on disk.
  *
- * A restore that replaces existing data is undone after a few failures. A restore with no data to fall back on (row->fresh) is retried until a user cancels or replaces it. Loop thread.
+ * A restore that replaces existing data is undone after a few failures. A restore with no data to
+ * fall back on (row->fresh) is retried until a user cancels or replaces it. Loop thread.
  */
 #ifndef WHERRY_NODE_BACKUP_RESTORE_RESTORE_RUN_H
 #define WHERRY_NODE_BACKUP_RESTORE_RESTORE_RUN_H
@@ -20,7 +24,8 @@ typedef void (*restore_wake_cb)(struct daemon *d);
 struct restore_run *restore_run_new(struct daemon *d, const struct offsite_restore *row,
                                     restore_wake_cb wake);
 
-/* Start or report the step that is due. @row is the current version of the run's row. If @may_fetch is false, no download is started. Call this about once a second. */
+/* Start or report the step that is due. @row is the current version of the run's row. If @may_fetch
+ * is false, no download is started. Call this about once a second. */
 void restore_run_step(struct restore_run *run, const struct offsite_restore *row, bool may_fetch);
 
 /* Return the name of the work directory of @run. The string is borrowed. */
@@ -29,13 +34,15 @@ const char *restore_run_name(const struct restore_run *run);
 /* Return true while @run downloads from a backup target. */
 bool restore_run_is_fetching(const struct restore_run *run);
 
-/* Cancel the job of @run, because this node is no longer responsible for the restore. Returns true if @run has been freed. Otherwise call this again after the next call of the wake callback. */
+/* Cancel the job of @run, because this node is no longer responsible for the restore. Returns true
+ * if @run has been freed. Otherwise call this again after the next call of the wake callback. */
 bool restore_run_end(struct restore_run *run);
 
 /* Cancel the job, and free @run once it is idle. Call this when the daemon stops. */
 void restore_run_abandon(struct restore_run *run);
 
-/* Update @row after its step has failed with @err: count the failure, and set the phase so that the restore is retried, undone or given up. Pure. */
+/* Update @row after its step has failed with @err: count the failure, and set the phase so that the
+ * restore is retried, undone or given up. Pure. */
 void restore_run_apply_failure(struct offsite_restore *row, const struct err *err);
 
 #endif

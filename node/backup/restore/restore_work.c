@@ -253,7 +253,9 @@ static int fetch_volume(struct restore_work *work, const struct restic_snapshot 
         return err->code;
     struct stat st;
     if (lstat(dir, &st) < 0 || !S_ISDIR(st.st_mode))
-        return err_set(err, ERR_INVALID, "cannot restore this backup in place, because it is a single file: download it with 'wherry backup get'");
+        return err_set(err, ERR_INVALID,
+                       "cannot restore this backup in place, because it is a single file: download "
+                       "it with 'wherry backup get'");
     if (!*str_or_empty(work->in.row.service))
         return mark(work, FETCHED, "", err);
     const size_t databases = dump_load_find_databases(dir, &database);
@@ -393,12 +395,14 @@ static int check_entry(const struct restore_input *in, struct err *err)
         return 0;
     if (!*entry)
         return err_set(err, ERR_NOTFOUND,
-                       "cannot restore volume %.100s, a single file that no service mounts: deploy its service again, or "
+                       "cannot restore volume %.100s, a single file that no service mounts: deploy "
+                       "its service again, or "
                        "name the file with --path",
                        in->volume.name);
     if (in->entry && !str_equal(entry, in->entry))
         return err_set(err, ERR_NOTFOUND,
-                       "volume %.80s is the single file %.60s, so no other file can be restored into it: use 'wherry backup get'",
+                       "volume %.80s is the single file %.60s, so no other file can be restored "
+                       "into it: use 'wherry backup get'",
                        in->volume.name, in->entry);
     return 0;
 }
@@ -459,7 +463,8 @@ static int open_volume(const struct restore_work *work, char **ret_dir, struct e
         return err->code;
     }
     if (!replication_uses_directory(v) && !volume_is_mounted(dir))
-        return err_set(err, ERR_UNAVAILABLE, "cannot restore volume %.100s, because it is not mounted", v->name);
+        return err_set(err, ERR_UNAVAILABLE,
+                       "cannot restore volume %.100s, because it is not mounted", v->name);
     *ret_dir = steal(&dir);
     return 0;
 }

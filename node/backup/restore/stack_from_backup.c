@@ -126,7 +126,8 @@ static int copy_content(struct copying *c, enum content_kind kind, char **source
     cleanup_of(content) struct content row = {0};
     cleanup_secret struct buf data = BUF_INIT;
     if (store_find(c->state, TABLE_CONTENT, name, &row) < 0)
-        return err_set(err, ERR_CORRUPT, "cannot restore the stack: %.150s is missing from the backup", name);
+        return err_set(err, ERR_CORRUPT,
+                       "cannot restore the stack: %.150s is missing from the backup", name);
     if (content_open(c->key, &row, &data, err) < 0)
         return err->code;
     const bool is_own = *str_or_empty(row.stack);

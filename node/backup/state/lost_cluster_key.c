@@ -44,7 +44,8 @@ int old_key_find(struct store *store, const char *text, struct seal_key *ret, st
     return found
                ? 0
                : err_set(err, ERR_DENIED,
-                         "the file given with --old-key does not match the backup: expected %s from the "
+                         "the file given with --old-key does not match the backup: expected %s "
+                         "from the "
                          "time of the backup",
                          cluster.keys.locked ? "the unlock key" : "a node's identity/cluster.key");
 }

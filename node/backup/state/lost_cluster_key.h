@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * lost_cluster_key - recovers the key of a lost cluster, which decrypts the secrets in its backup files.
+ * lost_cluster_key - recovers the key of a lost cluster, which decrypts the secrets in its backup
+ * files.
  *
  * The user gives the content of a node's identity/cluster.key (cluster/pki/keyring.h), or the
  * unlock key if the cluster was locked. Any thread that owns the store.
@@ -11,8 +12,9 @@
 #include "cluster/pki/seal.h"
 #include "store/store.h"
 
-/* Derive the key of the cluster whose state is @store from @text, which is the content of cluster.key or the unlock key, and put the result into *@ret. The caller wipes it with seal_key_wipe(). Fails with ERR_DENIED if @text does
- * not match that cluster. */
+/* Derive the key of the cluster whose state is @store from @text, which is the content of
+ * cluster.key or the unlock key, and put the result into *@ret. The caller wipes it with
+ * seal_key_wipe(). Fails with ERR_DENIED if @text does not match that cluster. */
 int old_key_find(struct store *store, const char *text, struct seal_key *ret, struct err *err);
 
 #endif

@@ -3,7 +3,9 @@
  * offsite_file - saves and restores a changed project file (store/storage/changed_project_file.h)
  * in an off-site snapshot.
  *
- * This is a single file of a Compose project that a container has written to. The entry "data" of the snapshot is the directory that contains the file. The snapshot's tag "version" is the digest of the file as it was deployed, before the container changed it.
+ * This is a single file of a Compose project that a container has written to. The entry "data" of
+ * the snapshot is the directory that contains the file. The snapshot's tag "version" is the digest
+ * of the file as it was deployed, before the container changed it.
  */
 #ifndef WHERRY_NODE_BACKUP_STATE_OFFSITE_FILE_H
 #define WHERRY_NODE_BACKUP_STATE_OFFSITE_FILE_H
@@ -14,10 +16,13 @@ struct err;
 struct runtime;
 struct store;
 
-/* Get the stack, source and deployed version of the file @item (written_file_name()); ret->node_id is left 0. Returns ERR_NOTFOUND if no service mounts the file writable. Call it on the thread that owns the store. */
+/* Get the stack, source and deployed version of the file @item (written_file_name()); ret->node_id
+ * is left 0. Returns ERR_NOTFOUND if no service mounts the file writable. Call it on the thread
+ * that owns the store. */
 int offsite_file_find(struct store *store, const char *item, struct change_file_written *ret);
 
-/* Get the directory of this node's changed copy of @file, to back it up. Fails with ERR_NOTFOUND if this node has no changed copy. The caller frees *@ret_dir. Blocks. */
+/* Get the directory of this node's changed copy of @file, to back it up. Fails with ERR_NOTFOUND if
+ * this node has no changed copy. The caller frees *@ret_dir. Blocks. */
 int offsite_file_locate(struct runtime *rt, const struct change_file_written *file, char **ret_dir,
                         struct err *err);
 

@@ -47,7 +47,8 @@ int offsite_state_write(struct offsite_state_copy *copy, struct err *err);
 /* Delete the files, wipe the key, and zero @copy. @copy may already be zeroed. Any thread. */
 void offsite_state_copy_release(struct offsite_state_copy *copy);
 
-/* Delete the files that a killed daemon left. Call this only while no struct offsite_state_copy is in use. Any thread. */
+/* Delete the files that a killed daemon left. Call this only while no struct offsite_state_copy is
+ * in use. Any thread. */
 void offsite_state_sweep(const struct daemon *d);
 
 /* A cluster state that was read from a snapshot. Only one thread may use it at a time. */
@@ -57,7 +58,8 @@ struct offsite_state {
     struct seal_key key; /* decrypts the secrets in @store */
 };
 
-/* Read and check the state in @snapshot. Nothing is written to disk. Fails with ERR_CORRUPT if the backup is damaged, and with ERR_UNSUPPORTED if a newer release made it. Blocks. */
+/* Read and check the state in @snapshot. Nothing is written to disk. Fails with ERR_CORRUPT if the
+ * backup is damaged, and with ERR_UNSUPPORTED if a newer release made it. Blocks. */
 int offsite_state_fetch(const struct restic *r, const struct restic_snapshot *snapshot,
                         struct offsite_state *ret, struct err *err);
 

@@ -2,7 +2,8 @@
 /*
  * audit_log - logs each API call that changes something, once this node has answered it.
  *
- * Each call has a number. A forwarded call keeps its number, so the logs of both nodes show the same number, and a retry has the number of the first try. Read-only calls and the pieces of a
+ * Each call has a number. A forwarded call keeps its number, so the logs of both nodes show the
+ * same number, and a retry has the number of the first try. Read-only calls and the pieces of a
  * transfer are not logged. Loop thread.
  */
 #ifndef WHERRY_NODE_CLUSTER_CALL_AUDIT_LOG_H

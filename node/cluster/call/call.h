@@ -24,28 +24,29 @@ struct api_call {
     struct daemon *daemon;
     /* Set by api.c: sends @reply and frees @c. */
     void (*answer)(struct api_call *c, struct reply *reply);
-    /* The client call that gets the reply. If it is NULL, the reply goes to @http or to node @from. */
+    /* The client call that gets the reply. If it is NULL, the reply goes to @http or to node @from.
+     */
     struct server_call *server;
     struct http_request *http;
     /* Sends the reply to a call that came over HTTP. */
     void (*http_reply)(struct api_call *c, const struct reply *reply);
     void (*http_end)(struct api_call *c); /* if set, it is called when the call ends */
-    const char *http_source; /* the address of the HTTP client */
-    int64_t from; /* the node that forwarded the call; 0: none */
-    int64_t id; /* the id from the request, which the reply repeats */
+    const char *http_source;              /* the address of the HTTP client */
+    int64_t from;                         /* the node that forwarded the call; 0: none */
+    int64_t id;                           /* the id from the request, which the reply repeats */
     bool has_request_id;
     unsigned char request_id[16]; /* stays the same when the client retries the request */
-    uint32_t number; /* identifies the call in the logs (audit_log.h) */
-    int64_t begun_ms; /* when the call arrived, by clock_boot_ms() */
+    uint32_t number;              /* identifies the call in the logs (audit_log.h) */
+    int64_t begun_ms;             /* when the call arrived, by clock_boot_ms() */
     /* The state's Raft index before the request's first try; 0 if this is the first try. */
     int64_t begin;
     const struct verb *verb; /* the API method */
     void *work;              /* the handler's state, until the call is answered */
-    struct caller caller; /* the identity and role of the caller */
-    bool local; /* the call came over this machine's own socket */
-    bool parts; /* the caller accepts a long answer in several parts */
-    bool brief; /* the caller wants only the fields of a list that its tables show */
-    bool counted; /* the call counts toward the limit on open calls of node @from */
+    struct caller caller;    /* the identity and role of the caller */
+    bool local;              /* the call came over this machine's own socket */
+    bool parts;              /* the caller accepts a long answer in several parts */
+    bool brief;              /* the caller wants only the fields of a list that its tables show */
+    bool counted;            /* the call counts toward the limit on open calls of node @from */
     bool bulk; /* the answer goes to node @from over the connection for large transfers */
     bool over; /* the call was aborted, so a later answer is dropped */
     /* Set while the call is in the list of callers.c, linked by @next and @prev. */
@@ -66,7 +67,8 @@ void api_fail(struct api_call *c, const struct err *err);
 void api_fail_with(struct api_call *c, int code, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Like api_fail_with(), but the error also has a @reason (enum reason) and the name of the @object, which may be NULL. */
+/* Like api_fail_with(), but the error also has a @reason (enum reason) and the name of the @object,
+ * which may be NULL. */
 void api_fail_reason(struct api_call *c, int code, int reason, const char *object, const char *fmt,
                      ...) __attribute__((format(printf, 5, 6)));
 
@@ -77,7 +79,8 @@ struct object_name {
     char *service;
     int64_t slot;
 };
-/* Split @text into *@ret, which the caller releases. Fails with ERR_INVALID and a message that shows the expected form. */
+/* Split @text into *@ret, which the caller releases. Fails with ERR_INVALID and a message that
+ * shows the expected form. */
 int object_name_parse(const char *text, struct object_name *ret, struct err *err);
 /* Free the parts of @name, and zero it. */
 void object_name_release(struct object_name *name);

@@ -2,9 +2,9 @@
 /*
  * announcer - answers the multicast DNS queries of 'wherry node join' and 'wherry node discover'.
  *
- * A daemon that is in no cluster answers that it is waiting to join. A node of a cluster answers with its address, but only
- * while its cluster has a valid join token. At all other times there is no socket and no timer.
- * Packets are sent only in response to a query. Loop thread.
+ * A daemon that is in no cluster answers that it is waiting to join. A node of a cluster answers
+ * with its address, but only while its cluster has a valid join token. At all other times there is
+ * no socket and no timer. Packets are sent only in response to a query. Loop thread.
  */
 #ifndef WHERRY_NODE_CLUSTER_DISCOVERY_ANNOUNCER_H
 #define WHERRY_NODE_CLUSTER_DISCOVERY_ANNOUNCER_H

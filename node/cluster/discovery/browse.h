@@ -18,9 +18,11 @@ struct err;
 struct browse_config {
     enum mdns_kind kind; /* which kind of daemon to search for */
     int64_t duration_ms;
-    /* Called for each answer, possibly several times for the same daemon. The callback must not call browse_cancel(). */
+    /* Called for each answer, possibly several times for the same daemon. The callback must not
+     * call browse_cancel(). */
     void (*on_found)(void *arg, const struct mdns_service *service);
-    /* Called when the time is over or the daemon stops. The struct browse must no longer be used. */
+    /* Called when the time is over or the daemon stops. The struct browse must no longer be used.
+     */
     void (*on_end)(void *arg);
     void *arg;
 };
@@ -31,7 +33,8 @@ struct browse_config {
 int browse_start(struct daemon *d, const struct browse_config *config, struct browse **ret,
                  struct err *err);
 
-/* Return the name of the network interface that @b searches on, or of the first interface if there are several. The string is borrowed. */
+/* Return the name of the network interface that @b searches on, or of the first interface if there
+ * are several. The string is borrowed. */
 const char *browse_link(const struct browse *b);
 
 /* End the search and free @b, without calling on_end. @b may be NULL. */

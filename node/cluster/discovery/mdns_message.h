@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * mdns_message - reads and writes the packets with which daemons find each other: DNS-SD (RFC 6763) over multicast DNS (RFC 6762).
+ * mdns_message - reads and writes the packets with which daemons find each other: DNS-SD (RFC 6763)
+ * over multicast DNS (RFC 6762).
  *
  *     _wherry._tcp.local                 PTR  wherry-ID._wherry._tcp.local
  *     wherry-ID._wherry._tcp.local       SRV  0 0 7400 wherry-ID.local
@@ -19,7 +20,7 @@ struct buf;
 
 enum {
     MDNS_PACKET_MAX = 9000, /* RFC 6762, section 17 */
-    MDNS_WORD = 64, /* the buffer size for a DNS label or TXT value, including the final 0 */
+    MDNS_WORD = 64,      /* the buffer size for a DNS label or TXT value, including the final 0 */
     MDNS_HINT_BYTES = 8, /* a "hint" is this many leading bytes of the hash of a cluster's CA */
     MDNS_HINTS_MAX = 3,
 };
@@ -45,11 +46,14 @@ struct mdns_service {
 /* Append a query for all services of @kind to @out. */
 void mdns_write_query(enum mdns_kind kind, struct buf *out);
 
-/* Append to @out a response to the untrusted @query that announces @own. If @legacy is true, the response is for a plain DNS client (RFC 6762, section 6.7). Returns false, and appends nothing, if the query needs no response. */
+/* Append to @out a response to the untrusted @query that announces @own. If @legacy is true, the
+ * response is for a plain DNS client (RFC 6762, section 6.7). Returns false, and appends nothing,
+ * if the query needs no response. */
 bool mdns_write_response(const struct mdns_service *own, const void *query, size_t len, bool legacy,
                          struct buf *out);
 
-/* Read up to @max complete services of @kind from the untrusted response @packet into @ret. Returns how many were read. */
+/* Read up to @max complete services of @kind from the untrusted response @packet into @ret. Returns
+ * how many were read. */
 size_t mdns_read_response(enum mdns_kind kind, const void *packet, size_t len,
                           struct mdns_service *ret, size_t max);
 

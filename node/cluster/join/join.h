@@ -2,9 +2,9 @@
 /*
  * join - creates a cluster on this machine, or joins the machine to an existing one.
  *
- * To join, the new machine connects to the bus (the TLS connections between nodes) of any node as an unknown peer (a "stranger"), and
- * presents its token and key. That node asks the leader to add it. The answer has the cluster's CA,
- * the new node's id and the addresses of the other nodes.
+ * To join, the new machine connects to the bus (the TLS connections between nodes) of any node as
+ * an unknown peer (a "stranger"), and presents its token and key. That node asks the leader to add
+ * it. The answer has the cluster's CA, the new node's id and the addresses of the other nodes.
  */
 #ifndef WHERRY_NODE_CLUSTER_JOIN_JOIN_H
 #define WHERRY_NODE_CLUSTER_JOIN_JOIN_H
@@ -22,11 +22,14 @@ struct err;
 /* Called when creating or joining has ended. err->code is 0 on success. @err is borrowed. */
 typedef void (*join_cb)(void *arg, const struct err *err);
 
-/* Create a cluster with this machine as node 1. @pool is the address range for all networks, or "" for the default. @encryption is as in struct init_request. */
+/* Create a cluster with this machine as node 1. @pool is the address range for all networks, or ""
+ * for the default. @encryption is as in struct init_request. */
 void join_found(struct daemon *d, const char *pool, enum encryption encryption, join_cb cb,
                 void *arg);
 
-/* Join the cluster of the node at @address with @token. If @address is "", search the local network for a node. If @replace is true, take the place of a node that has this machine's name and is down. */
+/* Join the cluster of the node at @address with @token. If @address is "", search the local network
+ * for a node. If @replace is true, take the place of a node that has this machine's name and is
+ * down. */
 void join_cluster(struct daemon *d, const char *address, const char *token, bool replace,
                   join_cb cb, void *arg);
 

@@ -2,9 +2,9 @@
 /*
  * join_nearby - sends a join request to a node that multicast DNS finds on this machine's link.
  *
- * The nodes that announce the CA of the join token are tried in turn. The request, which has the token, is sent
- * only after TLS has shown that the CA certified the node, so a false answer costs only time.
- * Loop thread.
+ * The nodes that announce the CA of the join token are tried in turn. The request, which has the
+ * token, is sent only after TLS has shown that the CA certified the node, so a false answer costs
+ * only time. Loop thread.
  */
 #ifndef WHERRY_NODE_CLUSTER_JOIN_JOIN_NEARBY_H
 #define WHERRY_NODE_CLUSTER_JOIN_JOIN_NEARBY_H

@@ -128,7 +128,8 @@ void repair_manually(struct daemon *d, repair_cb cb, void *arg)
         err_set(&err, ERR_UNAVAILABLE, "this node is not part of a cluster");
     else if (!daemon_is_synced(d))
         err_set(&err, ERR_UNAVAILABLE,
-                "cannot discard this node's Raft log, which may still be needed: the node has no contact with a leader");
+                "cannot discard this node's Raft log, which may still be needed: the node has no "
+                "contact with a leader");
     else if (members_can_spare(d, d->id, &err) == 0)
         members_begin_own_turn(d->member->members, &err);
     if (err.code != 0) {

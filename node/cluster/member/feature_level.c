@@ -62,7 +62,8 @@ int feature_level_check(struct daemon *d, const struct change *change, struct er
     if (level <= active)
         return 0;
     has_laggard(d, level, who, sizeof(who));
-    return err_set(err, ERR_UNAVAILABLE, "cannot use this feature until all nodes support it: %s", who);
+    return err_set(err, ERR_UNAVAILABLE, "cannot use this feature until all nodes support it: %s",
+                   who);
 }
 
 static void on_raised(void *arg, const struct change_result *result)

@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * leader_latency - decides whether another Raft voter would be a better leader, because it is nearer to the
- * majority.
+ * leader_latency - decides whether another Raft voter would be a better leader, because it is
+ * nearer to the majority.
  *
- * Every change and every read waits for the leader's round trip to a majority. A node's "distance" is its round trip to a majority, plus a penalty for each node that it reaches only through a relay. Every node works
- * out its own distance in the same way, whether it leads or not, so two nodes never hand the leadership back and forth.
+ * Every change and every read waits for the leader's round trip to a majority. A node's "distance"
+ * is its round trip to a majority, plus a penalty for each node that it reaches only through a
+ * relay. Every node works out its own distance in the same way, whether it leads or not, so two
+ * nodes never hand the leadership back and forth.
  *
- * The leader hands over once the same voter was clearly nearer for NEARNESS_STEADY_MS. It then makes no further handover during a pause, which doubles as long as handovers keep occurring. Pure.
+ * The leader hands over once the same voter was clearly nearer for NEARNESS_STEADY_MS. It then
+ * makes no further handover during a pause, which doubles as long as handovers keep occurring.
+ * Pure.
  */
 #ifndef WHERRY_NODE_CLUSTER_MEMBER_LEADER_LATENCY_H
 #define WHERRY_NODE_CLUSTER_MEMBER_LEADER_LATENCY_H
@@ -16,7 +20,8 @@
 
 enum {
     NEARNESS_RELAY_MS = 50, /* what a relayed node adds to the distance */
-    /* To be "clearly nearer", a voter's distance must be shorter by at least this much, and by at least a third. */
+    /* To be "clearly nearer", a voter's distance must be shorter by at least this much, and by at
+     * least a third. */
     NEARNESS_GAIN_MS = 15,
     /* This is long because two followers exchange a message only every ten seconds. */
     NEARNESS_STEADY_MS = 30000,

@@ -3,8 +3,10 @@
  * unreachable - decides on the leader whether a node that is up is cut off from container traffic.
  *
  * Each heartbeat lists the nodes that do not answer its sender's pings. A node is unreachable when
- * no other node reaches it, while two others reach each other. So no node is marked as unreachable in a cluster of two, or when no node reaches any other. A verdict changes only after the reports have contradicted
- * it for a while without a break. A new leader starts from the verdicts in the cluster state. Pure.
+ * no other node reaches it, while two others reach each other. So no node is marked as unreachable
+ * in a cluster of two, or when no node reaches any other. A verdict changes only after the reports
+ * have contradicted it for a while without a break. A new leader starts from the verdicts in the
+ * cluster state. Pure.
  */
 #ifndef WHERRY_NODE_CLUSTER_MEMBER_UNREACHABLE_H
 #define WHERRY_NODE_CLUSTER_MEMBER_UNREACHABLE_H
@@ -14,7 +16,7 @@
 enum {
     UNREACHABLE_LEVEL = 11, /* the feature level (store/level.h) that these verdicts require */
     UNREACHABLE_AFTER_MS = 15000, /* how long a node must look cut off before it is marked */
-    REACHABLE_AFTER_MS = 60000, /* how long it must look reachable before the mark is removed */
+    REACHABLE_AFTER_MS = 60000,   /* how long it must look reachable before the mark is removed */
 };
 
 struct silent_peer {
@@ -34,7 +36,8 @@ struct unreachable {
     size_t pingers_n;
 };
 
-/* Store @report as the latest report of node @id. Takes ownership of its contents, and zeroes @report. */
+/* Store @report as the latest report of node @id. Takes ownership of its contents, and zeroes
+ * @report. */
 void unreachable_take_report(struct unreachable *u, int64_t id, struct ping_report *report);
 
 /* Return what node.unreachable should be for @node, which is one of the cluster's @n @nodes. Call

@@ -11,11 +11,12 @@
 struct daemon;
 
 struct reach_parts {
-    struct forward *forward; /* calls other nodes and waits for their replies */
+    struct forward *forward;     /* calls other nodes and waits for their replies */
     struct addresses *addresses; /* tracks the addresses at which the other nodes can be reached */
     /* Lets a read wait until this node's state has caught up with the leader's. */
     struct read_barrier *read;
-    /* Return true if this node's copy of the state is recent enough to say which nodes are down. The heartbeat module sets this pointer. */
+    /* Return true if this node's copy of the state is recent enough to say which nodes are down.
+     * The heartbeat module sets this pointer. */
     bool (*is_synced)(const struct daemon *d);
 };
 

@@ -18,7 +18,8 @@ struct who {
     char text[96];
 };
 
-/* Return the text for node @id, such as "alpha (id n3)". The text is "n3" if the node's name is also "n3", and "id n3" if this node's copy of the state does not know the node. */
+/* Return the text for node @id, such as "alpha (id n3)". The text is "n3" if the node's name is
+ * also "n3", and "id n3" if this node's copy of the state does not know the node. */
 struct who node_label(const struct daemon *d, int64_t id);
 
 #endif

@@ -15,7 +15,7 @@
 
 enum {
     SILENCE_MS = 4000,       /* how long a node that was called may stay silent */
-    SILENCE_ASK_MS = 1500, /* how long a node may stay silent before it is pinged */
+    SILENCE_ASK_MS = 1500,   /* how long a node may stay silent before it is pinged */
     SILENCE_AGAIN_MS = 1000, /* replaces SILENCE_MS for a node that timed out last time */
 };
 
@@ -24,15 +24,15 @@ struct unresponsive {
         int64_t id;
         int64_t since_ms; /* when the node was called or last heard from */
         int64_t asked_ms; /* when the node was last pinged */
-        size_t calls; /* the number of calls that wait for the node */
-        bool silent; /* the node timed out, and has not been heard from since */
+        size_t calls;     /* the number of calls that wait for the node */
+        bool silent;      /* the node timed out, and has not been heard from since */
     } * members;
     size_t n;
 };
 
 enum silence_verdict {
     SILENCE_FINE, /* keep waiting */
-    SILENCE_ASK, /* ping the node now */
+    SILENCE_ASK,  /* ping the node now */
     SILENCE_LONG, /* the node has been silent for too long, so give up the call */
 };
 
@@ -45,7 +45,8 @@ void unresponsive_end(struct unresponsive *s, int64_t id);
 /* Record that a message has arrived from node @id. */
 void unresponsive_heard(struct unresponsive *s, int64_t id, int64_t now_ms);
 
-/* Decide what to do about node @id, for which a call is waiting. @slack_ms is extra time to allow for a slow link to the node. */
+/* Decide what to do about node @id, for which a call is waiting. @slack_ms is extra time to allow
+ * for a slow link to the node. */
 enum silence_verdict unresponsive_poll(struct unresponsive *s, int64_t id, int64_t now_ms,
                                        int64_t slack_ms);
 

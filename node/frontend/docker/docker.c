@@ -78,7 +78,8 @@ static int open_port(struct docker *docker, struct err *err)
     /* With the names of the HTTP API, both share one certificate. */
     bool shared = o->http && !str_equal(o->http, "off") && !http_is_local_address(o->http);
     if (str_starts(o->docker_tls, "unix:") || http_check_address(o->docker_tls, err) < 0)
-        return err_set(err, ERR_INVALID, "invalid --docker-tls: expected an address like 0.0.0.0:2376");
+        return err_set(err, ERR_INVALID,
+                       "invalid --docker-tls: expected an address like 0.0.0.0:2376");
     if (server_name_new(docker->daemon, shared ? o->http : "0.0.0.0:0", &docker->site, err) < 0)
         return err->code;
     server_name_use_members(docker->site);
@@ -91,7 +92,9 @@ static int open_socket(struct docker *docker, const char *path, struct http **re
 {
     cleanup_free char *address = str_printf("unix:%s", path);
     if (str_equal(path, "/run/docker.sock"))
-        return err_set(err, ERR_EXISTS, "cannot create the socket %s, because that path belongs to Docker: use a separate directory for --run",
+        return err_set(err, ERR_EXISTS,
+                       "cannot create the socket %s, because that path belongs to Docker: use a "
+                       "separate directory for --run",
                        path);
     if (listen_at(docker, address, ret, err) < 0)
         return err->code;

@@ -8,7 +8,9 @@
  *     http_request.c     hands requests and their data to the caller
  *     http_answer.c      formats responses as bytes
  *
- * Socket events and API calls only put a connection in a queue. All its work and callbacks happen in its "turn", when it reaches the head of the queue. Turns use only a few milliseconds per iteration of the event loop, because Raft runs on the same loop.
+ * Socket events and API calls only put a connection in a queue. All its work and callbacks happen
+ * in its "turn", when it reaches the head of the queue. Turns use only a few milliseconds per
+ * iteration of the event loop, because Raft runs on the same loop.
  */
 #ifndef WHERRY_NODE_FRONTEND_HTTP_HTTP_INTERNAL_H
 #define WHERRY_NODE_FRONTEND_HTTP_HTTP_INTERNAL_H
@@ -24,8 +26,8 @@ struct http {
     struct http_config config; /* without its strings */
     char *path;                /* of a unix socket, or NULL */
     struct acceptor acceptor;
-    uv_idle_t turns; /* active while @queue is not empty */
-    int handles; /* libuv handles that are not closed yet */
+    uv_idle_t turns;                     /* active while @queue is not empty */
+    int handles;                         /* libuv handles that are not closed yet */
     struct http_connection *connections; /* sorted by last activity, oldest first */
     struct http_connection *queue;
     size_t connections_n, connections_max;
@@ -41,11 +43,11 @@ struct http_connection {
     struct ssl_st *tls;
     uv_poll_t poll;
     uv_timer_t patience; /* the timeout; active while we wait for the client */
-    int handles; /* libuv handles that are not closed yet */
-    int polled; /* the events that @poll waits for */
+    int handles;         /* libuv handles that are not closed yet */
+    int polled;          /* the events that @poll waits for */
     struct buf in, out;
-    size_t sent; /* how many bytes of @out have been sent */
-    size_t held_bytes; /* bytes in the buffers of this connection and its request */
+    size_t sent;                  /* how many bytes of @out have been sent */
+    size_t held_bytes;            /* bytes in the buffers of this connection and its request */
     struct http_request *request; /* NULL between requests */
     bool readable;
     bool tls_writes; /* the handshake waits for room in the socket */
@@ -53,7 +55,7 @@ struct http_connection {
     bool at_end;     /* the client has finished sending */
     bool last;       /* no further request is read */
     bool shut;       /* everything is sent, and the sending side is shut down */
-    bool broken; /* the connection has failed and must be closed */
+    bool broken;     /* the connection has failed and must be closed */
 };
 
 /* How the response to a request is being sent. */
@@ -62,7 +64,7 @@ enum http_mode {
     HTTP_MODE_CHUNKED,
     HTTP_MODE_PLAIN,  /* a stream for HTTP/1.0, which ends with the connection */
     HTTP_MODE_SILENT, /* a stream for a HEAD request, whose body is not sent */
-    HTTP_MODE_RAW, /* the connection has been upgraded, and carries raw bytes */
+    HTTP_MODE_RAW,    /* the connection has been upgraded, and carries raw bytes */
 };
 
 /* The kind of line that the parser expects next. */
@@ -122,20 +124,25 @@ void http_forget(struct http_connection *c);
 /* Return a new connection for the socket @fd. Takes ownership of @fd. */
 struct http_connection *http_connection_new(struct http *http, int fd);
 
-/* Run one turn of @c: a bounded amount of reading, callbacks and writing. Returns false if @c must be closed. */
+/* Run one turn of @c: a bounded amount of reading, callbacks and writing. Returns false if @c must
+ * be closed. */
 bool http_connection_turn(struct http_connection *c);
 
-/* Send as much pending output as the socket accepts without blocking, close @c, and call on_close if its request is watched. */
+/* Send as much pending output as the socket accepts without blocking, close @c, and call on_close
+ * if its request is watched. */
 void http_connection_close(struct http_connection *c);
 
-/* Process the input in c->in, making one callback at most. Returns false if there was nothing to do. */
+/* Process the input in c->in, making one callback at most. Returns false if there was nothing to
+ * do. */
 bool http_request_step(struct http_connection *c);
 
 /* Prepare the zeroed request @r for http_parse(). */
 void http_parse_init(struct http_request *r);
 
-/* Parse the next @len bytes into @r, and stop at the end of the request: *@ret_used is set to the number of bytes that belong to the request. The result does not depend on how the input is split. The caller limits r->body.
- * Returns ERR_INVALID if the request is malformed, and ERR_TOOBIG if the headers are too long. Do not call again after an error.
+/* Parse the next @len bytes into @r, and stop at the end of the request: *@ret_used is set to the
+ * number of bytes that belong to the request. The result does not depend on how the input is split.
+ * The caller limits r->body. Returns ERR_INVALID if the request is malformed, and ERR_TOOBIG if the
+ * headers are too long. Do not call again after an error.
  */
 int http_parse(struct http_request *r, const char *data, size_t len, size_t *ret_used);
 

@@ -146,7 +146,8 @@ void compose_upload_start(struct api_call *c, const struct pasted_order *order)
         n++;
     if (c->caller.trusted) {
         api_fail_with(c, ERR_INVALID,
-                      "cannot plan or deploy uploaded Compose files without a token: send a token, or use 'wherry deploy'");
+                      "cannot plan or deploy uploaded Compose files without a token: send a token, "
+                      "or use 'wherry deploy'");
         return;
     }
     if (n >= JOBS_MAX) {

@@ -4,8 +4,8 @@
  *
  * The daemon does not parse them itself. It starts its own binary as `wherry pasted`, which enters
  * a sandbox with the caller's files (cli/compose_upload.c) and then calls this node like any remote
- * command line, with the caller's token. So the messages and permission checks are the same as for `wherry deploy`. Loop
- * thread.
+ * command line, with the caller's token. So the messages and permission checks are the same as for
+ * `wherry deploy`. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_UI_COMPOSE_UPLOAD_H
 #define WHERRY_NODE_FRONTEND_UI_COMPOSE_UPLOAD_H
@@ -13,7 +13,8 @@
 #include "node/cluster/call/call.h"
 
 /* Handle the call @c of the API method compose.start: begin a background job for the files in
- * @order, whose host and token are filled in here. The call fails with ERR_INVALID if the caller has no token, or ERR_BUSY if too many jobs are running. */
+ * @order, whose host and token are filled in here. The call fails with ERR_INVALID if the caller
+ * has no token, or ERR_BUSY if too many jobs are running. */
 void compose_upload_start(struct api_call *c, const struct pasted_order *order);
 
 /* Handle the call @c of compose.progress: answer with the progress of request->job, after waiting

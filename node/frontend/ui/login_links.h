@@ -2,7 +2,9 @@
 /*
  * login_links - single-use login tickets that can be exchanged for a token within a few minutes.
  *
- * A login link ends up in a terminal's scrollback and a browser's history, so it contains a ticket and not the token itself. Tickets live in the memory of the node that made them. The caller supplies the time.
+ * A login link ends up in a terminal's scrollback and a browser's history, so it contains a ticket
+ * and not the token itself. Tickets live in the memory of the node that made them. The caller
+ * supplies the time.
  */
 #ifndef WHERRY_NODE_FRONTEND_UI_LOGIN_LINKS_H
 #define WHERRY_NODE_FRONTEND_UI_LOGIN_LINKS_H
@@ -27,7 +29,8 @@ void login_links_free(struct login_links *links);
 void login_links_add(struct login_links *links, const char *token, int64_t now_ms,
                      char ret_ticket[LINK_TICKET]);
 
-/* Invalidate @ticket and return its token, which the caller frees. Returns NULL if the ticket is unknown or has expired. @links may be NULL. */
+/* Invalidate @ticket and return its token, which the caller frees. Returns NULL if the ticket is
+ * unknown or has expired. @links may be NULL. */
 char *login_links_take(struct login_links *links, const char *ticket, int64_t now_ms);
 
 #endif

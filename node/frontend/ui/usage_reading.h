@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * usage_reading - reads the kernel's CPU, memory, network and disk counters for this machine and its tasks.
+ * usage_reading - reads the kernel's CPU, memory, network and disk counters for this machine and
+ * its tasks.
  */
 #ifndef WHERRY_NODE_FRONTEND_UI_USAGE_READING_H
 #define WHERRY_NODE_FRONTEND_UI_USAGE_READING_H
@@ -30,7 +31,9 @@ struct reading {
     size_t tasks_n;
 };
 
-/* Initialize @reading with the tasks that run here. @before is the previous reading, or a zeroed struct. If the cluster's state has not changed since @before, the task list is copied from @before, so that an idle node does not have to load SQLite's pages into memory. Loop thread. */
+/* Initialize @reading with the tasks that run here. @before is the previous reading, or a zeroed
+ * struct. If the cluster's state has not changed since @before, the task list is copied from
+ * @before, so that an idle node does not have to load SQLite's pages into memory. Loop thread. */
 void usage_reading_init(struct reading *reading, const struct reading *before, struct daemon *d);
 
 /* Fill in the counters. Blocking. */

@@ -16,8 +16,8 @@ struct daemon;
 struct sampler;
 
 /* Fill @ret with the current use and the history of the stack or service request->name, or of the
- * machine if the name is empty. Stacks that @caller may not see are left out. The caller releases @ret
- * with record_release(). */
+ * machine if the name is empty. Stacks that @caller may not see are left out. The caller releases
+ * @ret with record_release(). */
 void usage_sampler_ask(struct daemon *d, const struct caller *caller,
                        const struct usage_request *request, struct usage_reply *ret);
 

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * usage_samples - stores the history of one service's or machine's resource use: the last hour in fine time steps, and the last day in coarse steps.
+ * usage_samples - stores the history of one service's or machine's resource use: the last hour in
+ * fine time steps, and the last day in coarse steps.
  *
- * The history is two ring buffers of fixed size, 20 kB together. Steps count from the Unix epoch, so the steps of different nodes line up. A step without a sample is a gap, not a zero. Pure; a zeroed struct is empty.
+ * The history is two ring buffers of fixed size, 20 kB together. Steps count from the Unix epoch,
+ * so the steps of different nodes line up. A step without a sample is a gap, not a zero. Pure; a
+ * zeroed struct is empty.
  */
 #ifndef WHERRY_NODE_FRONTEND_UI_USAGE_SAMPLES_H
 #define WHERRY_NODE_FRONTEND_UI_USAGE_SAMPLES_H

@@ -43,7 +43,8 @@ int csrf_check(const struct site *site, const struct http_request *r, struct err
     if (may_be_browser(r) && !is_for_any_host(site, r) && !netip_parse(host, &address) &&
         !server_name_has_name(site, host))
         return err_set(err, ERR_DENIED,
-                       "this node does not accept the host name in the URL: use the node's IP address, or start the node with --http-name %.100s",
+                       "this node does not accept the host name in the URL: use the node's IP "
+                       "address, or start the node with --http-name %.100s",
                        host);
     bool reads = str_equal(http_method(r), "GET") || str_equal(http_method(r), "HEAD");
     if ((!reads || http_wants_upgrade(r, "websocket")) && is_from_elsewhere(r))

@@ -16,7 +16,8 @@ struct err;
 struct http_request;
 struct site;
 
-/* Return ERR_DENIED if the request @r breaks one of the rules above, and otherwise 0. @site has this server's names. */
+/* Return ERR_DENIED if the request @r breaks one of the rules above, and otherwise 0. @site has
+ * this server's names. */
 int csrf_check(const struct site *site, const struct http_request *r, struct err *err);
 
 #endif

@@ -111,7 +111,8 @@ static bool refuse_if_unavailable(const struct daemon *d, struct http_request *r
     const bool unavailable = d->stopping || !d->waiters || d->witness;
     if (unavailable)
         http_refuse(r, 503, ERR_UNAVAILABLE,
-                    "this node cannot accept webhooks, because it is a witness, or is starting or stopping: use another node");
+                    "this node cannot accept webhooks, because it is a witness, or is starting or "
+                    "stopping: use another node");
     return unavailable;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * metrics_offsite - the metrics of off-site backups. Every node exports these metrics for the whole cluster.
+ * metrics_offsite - the metrics of off-site backups. Every node exports these metrics for the whole
+ * cluster.
  */
 #ifndef WHERRY_NODE_FRONTEND_WEB_METRICS_OFFSITE_H
 #define WHERRY_NODE_FRONTEND_WEB_METRICS_OFFSITE_H

@@ -2,7 +2,11 @@
 /*
  * server_name - the host names and the TLS certificate of this node's HTTP server.
  *
- * If the user gives a certificate (--http-cert), the server uses it, and reloads it when its files change. Otherwise the node's certificate is signed again with the server's names and addresses added. The result is kept in DATA/http.crt, so that a browser's security exception survives a restart. A node without the CA's key (a voting-only witness, or a node whose keys are still locked) presents its node certificate unchanged. Loop thread.
+ * If the user gives a certificate (--http-cert), the server uses it, and reloads it when its files
+ * change. Otherwise the node's certificate is signed again with the server's names and addresses
+ * added. The result is kept in DATA/http.crt, so that a browser's security exception survives a
+ * restart. A node without the CA's key (a voting-only witness, or a node whose keys are still
+ * locked) presents its node certificate unchanged. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_WEB_SERVER_NAME_H
 #define WHERRY_NODE_FRONTEND_WEB_SERVER_NAME_H
@@ -32,7 +36,8 @@ void server_name_use_members(struct site *site);
  * its address. */
 bool server_name_has_tls(const struct site *site);
 
-/* Return false while the server needs a certificate and has none, for example before the machine joins a cluster. */
+/* Return false while the server needs a certificate and has none, for example before the machine
+ * joins a cluster. */
 bool server_name_is_ready(struct site *site);
 
 /* Return a new OpenSSL session with the newest certificate, which the caller owns. Call it only if

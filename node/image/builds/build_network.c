@@ -20,7 +20,8 @@ int build_network_check(struct store *store, const char *name, struct err *err)
     if (network.lan.on)
         return err_set(
             err, ERR_UNSUPPORTED,
-            "a build cannot join the macvlan network %.100s, because a node cannot reach its macvlan containers; connect them to a bridge network too, and build in that network",
+            "a build cannot join the macvlan network %.100s, because a node cannot reach its "
+            "macvlan containers; connect them to a bridge network too, and build in that network",
             name);
     return 0;
 }

@@ -2,7 +2,10 @@
 /*
  * build_network - lets a build reach the containers of one network: docker build --network NAME.
  *
- * The node makes a build's connections on its behalf (runtime/builder/sandbox_net.h), so the build gets no address in the network. Instead, the build's connection filter allows the network's subnet, and its /etc/hosts lists the names that exist in the network when the build is requested. Loop thread.
+ * The node makes a build's connections on its behalf (runtime/builder/sandbox_net.h), so the build
+ * gets no address in the network. Instead, the build's connection filter allows the network's
+ * subnet, and its /etc/hosts lists the names that exist in the network when the build is requested.
+ * Loop thread.
  */
 #ifndef WHERRY_NODE_IMAGE_BUILDS_BUILD_NETWORK_H
 #define WHERRY_NODE_IMAGE_BUILDS_BUILD_NETWORK_H

@@ -38,7 +38,8 @@ bool builds_admit(struct api_call *c, const char *stack)
         api_fail_with(c, ERR_UNAVAILABLE, "this node is shutting down");
     else if (!c->daemon->runtime)
         api_fail_with(c, ERR_UNSUPPORTED,
-                      "cannot build on %s, which is a witness and has no images: use another node (-H ADDRESS)",
+                      "cannot build on %s, which is a witness and has no images: use another node "
+                      "(-H ADDRESS)",
                       c->daemon->name);
     else if (store_level(c->daemon->store) < BUILD_LEVEL)
         api_fail_with(c, ERR_UNSUPPORTED, "builds require version 0.9 or later on all nodes");

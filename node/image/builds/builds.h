@@ -22,7 +22,8 @@ void builds_start(struct api_call *c, const void *request);
 /* Answer build.read, once the build has new output or has ended. */
 void builds_read(struct api_call *c, const void *request);
 
-/* Remove, in the background, what builds left behind when the daemon last ran. Call this when the daemon starts. */
+/* Remove, in the background, what builds left behind when the daemon last ran. Call this when the
+ * daemon starts. */
 void builds_sweep(struct daemon *d);
 
 /* Return true if the caller of @c may build for @stack on this node now. Otherwise answer @c with

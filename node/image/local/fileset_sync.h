@@ -2,7 +2,11 @@
 /*
  * fileset_sync - fetches and keeps the file sets (base/fs/fileset.h) that this node must have.
  *
- * A file set is a tree of files that a deploy has sent, identified by a digest. The first FILES_KEEPERS nodes that are up fetch every set that a service, an earlier revision or a volume refers to. When one of those nodes is lost, the next node replaces it. The node that stores a volume also merges the volume's newest set into the volume. imagecare.c decides when this work runs.
+ * A file set is a tree of files that a deploy has sent, identified by a digest. The first
+ * FILES_KEEPERS nodes that are up fetch every set that a service, an earlier revision or a volume
+ * refers to. When one of those nodes is lost, the next node replaces it. The node that stores a
+ * volume also merges the volume's newest set into the volume. imagecare.c decides when this work
+ * runs.
  */
 #ifndef WHERRY_NODE_IMAGE_LOCAL_FILESET_SYNC_H
 #define WHERRY_NODE_IMAGE_LOCAL_FILESET_SYNC_H
@@ -16,7 +20,7 @@ struct store;
 struct fileset_sync {
     char **digests; /* the digests of the sets that the cluster's state refers to */
     size_t digests_n;
-    bool keeper; /* this node is one of the FILES_KEEPERS that fetch every set */
+    bool keeper;            /* this node is one of the FILES_KEEPERS that fetch every set */
     struct volume *volumes; /* the volumes on this node that a set is merged into */
     size_t volumes_n;
 };
@@ -24,7 +28,8 @@ struct fileset_sync {
 /* Add the sets that @spec mounts to care->digests. */
 void fileset_sync_add_spec(struct fileset_sync *care, const struct spec *spec);
 
-/* Add the sets of all volumes to care->digests, and fill in care->keeper and care->volumes. Loop thread. */
+/* Add the sets of all volumes to care->digests, and fill in care->keeper and care->volumes. Loop
+ * thread. */
 void fileset_sync_plan(struct fileset_sync *care, struct daemon *d);
 
 /* Do the planned work. Returns false if something failed and should be tried again. Blocks. */
@@ -33,7 +38,9 @@ bool fileset_sync_work(const struct fileset_sync *care, struct daemon *d);
 /* Free what @care holds and zero it. */
 void fileset_sync_release(struct fileset_sync *care);
 
-/* Set *@ret_names to the names of the nodes that are up, oldest first, without witnesses (nodes that only vote). The caller frees the names. Returns the number of all nodes that are not witnesses, including nodes that are down. Loop thread. */
+/* Set *@ret_names to the names of the nodes that are up, oldest first, without witnesses (nodes
+ * that only vote). The caller frees the names. Returns the number of all nodes that are not
+ * witnesses, including nodes that are down. Loop thread. */
 size_t fileset_sync_members(struct store *store, char ***ret_names, size_t *ret_n);
 
 #endif

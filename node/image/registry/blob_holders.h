@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * blob_holders - finds the nodes that have an image blob (its "holders"), and reads the blob from any of them without keeping a copy.
+ * blob_holders - finds the nodes that have an image blob (its "holders"), and reads the blob from
+ * any of them without keeping a copy.
  *
  * The functions block, so call them from background jobs.
  */
@@ -24,15 +25,17 @@ struct held_blob {
     size_t copies;  /* how many nodes were found to have it */
 };
 
-/* Find a node that has @blob, trying the local node first, and set blob->holder and blob->size. Returns
- * 0, or ERR_NOTFOUND if no available node has it. */
+/* Find a node that has @blob, trying the local node first, and set blob->holder and blob->size.
+ * Returns 0, or ERR_NOTFOUND if no available node has it. */
 int holders_find(struct daemon *d, struct held_blob *blob, struct err *err);
 
-/* Count the copies of each of the @n @blobs, which may be at most BLOB_HAVE_MAX. Returns how many nodes answered, including the local node. */
+/* Count the copies of each of the @n @blobs, which may be at most BLOB_HAVE_MAX. Returns how many
+ * nodes answered, including the local node. */
 size_t holders_count(struct daemon *d, struct held_blob *blobs, size_t n);
 
 /* Append to @out the bytes of @blob from @offset up to @end, but at most BLOB_PIECE_MAX. Call
- * holders_find() first. If the holder fails, another holder is tried. Returns 0, or ERR_UNAVAILABLE if that attempt fails too. */
+ * holders_find() first. If the holder fails, another holder is tried. Returns 0, or ERR_UNAVAILABLE
+ * if that attempt fails too. */
 int holders_read(struct daemon *d, struct held_blob *blob, int64_t offset, int64_t end,
                  struct buf *out, struct err *err);
 

@@ -32,7 +32,7 @@ struct notice {
 
 /* One finding that this node has seen, with the first and the last time that it saw it. */
 struct sighting {
-    char *key; /* identifies the problem by its severity, object and reason */
+    char *key;        /* identifies the problem by its severity, object and reason */
     char *legacy_key; /* matches alerts that older releases stored without a reason */
     int64_t first_ms;
     int64_t last_ms;
@@ -46,7 +46,9 @@ struct sightings {
 } RECORD(sightings);
 
 /* Record the findings of @health in @sightings. Append to the zeroed @notice the new and the
- * resolved problems that @notifier must be sent now, and to the zeroed @open the problems that stay unresolved. The caller releases both. If @quiet is set (during quiet hours), only findings of the severity FINDING_BROKEN are sent, and only if the notifier's rules.wake is set. */
+ * resolved problems that @notifier must be sent now, and to the zeroed @open the problems that stay
+ * unresolved. The caller releases both. If @quiet is set (during quiet hours), only findings of the
+ * severity FINDING_BROKEN are sent, and only if the notifier's rules.wake is set. */
 void alerts_judge(const struct notifier *notifier, const struct health_reply *health,
                   int64_t now_ms, bool quiet, struct sightings *sightings, struct notice *notice,
                   struct delivery *open);

@@ -234,7 +234,8 @@ static int judge_mail(const struct http_client_response *answer,
     outcome->partial = answer->body.len > 0;
     if (!outcome->partial)
         return 0;
-    return err_set(err, ERR_FAILED, "the mail was sent, but the server refused recipients: %.200s", answer->body.data);
+    return err_set(err, ERR_FAILED, "the mail was sent, but the server refused recipients: %.200s",
+                   answer->body.data);
 }
 
 static int judge_answer(const struct http_client_response *answer,

@@ -30,8 +30,9 @@ void notify_describe(const struct notifier *n, int64_t now_ms, struct notifier_i
     if (notifier_check_address(n, &err) == 0 && info.state == DELIVERY_SENDING &&
         llabs(now_ms - info.at_ms) >
             SENDING_MAX_MS + (delivery_waits_long(n) ? NOTICE_MAIL_RETRY_TIMEOUT_MS : 0))
-        err_set(&err, ERR_UNKNOWN,
-                "the notification may not have been delivered: the node that was sending it was lost");
+        err_set(
+            &err, ERR_UNKNOWN,
+            "the notification may not have been delivered: the node that was sending it was lost");
     if (err.code != 0) {
         info.state = DELIVERY_FAILED;
         info.problem = err.msg;

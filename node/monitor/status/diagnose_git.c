@@ -82,8 +82,8 @@ static void judge_stack(struct store *store, const struct git_stack *row, struct
     if (row->held && *str_or_empty(row->error)) {
         cleanup_free char *accept = str_printf("push a fix, or see 'wherry git log %s'", row->name);
         diagnose_add(to, REASON_GIT_COMMIT_HELD, is_note ? FINDING_NOTE : FINDING_WARNING, KIND,
-                     row->name, accept, "commit %.7s is held back from deployment: %s", str_or_empty(row->commit),
-                     row->error);
+                     row->name, accept, "commit %.7s is held back from deployment: %s",
+                     str_or_empty(row->commit), row->error);
         return;
     }
     cleanup_free char *rollback = git_stack_setback(store, row);

@@ -7,11 +7,13 @@
 
 #include "node/monitor/status/diagnose.h"
 
-/* Add a finding to @to if the last run of @job failed or was missed, or if its runs are replaced before they finish. Returns true if a finding was added. */
+/* Add a finding to @to if the last run of @job failed or was missed, or if its runs are replaced
+ * before they finish. Returns true if a finding was added. */
 bool diagnose_job_result(const struct view *view, const struct service *job,
                          struct health_reply *to);
 
-/* Add a finding to @to if a run of @job takes unusually long and keeps later runs from starting. Returns true if a finding was added. */
+/* Add a finding to @to if a run of @job takes unusually long and keeps later runs from starting.
+ * Returns true if a finding was added. */
 bool diagnose_job_overrun(const struct view *view, const struct service *job,
                           struct health_reply *to);
 

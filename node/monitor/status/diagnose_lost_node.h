@@ -10,7 +10,9 @@
 
 struct store;
 
-/* Extend the advice in @findings, which come from diagnose_service(). If a service lacks data that has a good off-site backup, add the backup's age and the command that restores it. Call this on the thread that owns @store. */
+/* Extend the advice in @findings, which come from diagnose_service(). If a service lacks data that
+ * has a good off-site backup, add the backup's age and the command that restores it. Call this on
+ * the thread that owns @store. */
 void diagnose_lost(struct store *store, int64_t now_ms, struct health_reply *findings);
 
 #endif

@@ -12,10 +12,13 @@ struct node;
 struct service;
 struct view;
 
-/* Add a finding to @to for each of these cases: the OS image of @node is outdated at @now_ms; the node has booted a new image on trial, and has not yet decided to keep it; an update has failed, and the node has returned to its previous image. */
+/* Add a finding to @to for each of these cases: the OS image of @node is outdated at @now_ms; the
+ * node has booted a new image on trial, and has not yet decided to keep it; an update has failed,
+ * and the node has returned to its previous image. */
 void diagnose_os_image(const struct node *node, int64_t now_ms, struct health_reply *to);
 
-/* Add at most one finding to @to if a task of @service can write to a host path that the node's OS image keeps only in memory, so that the data is lost at a reboot. */
+/* Add at most one finding to @to if a task of @service can write to a host path that the node's OS
+ * image keeps only in memory, so that the data is lost at a reboot. */
 void diagnose_os_image_paths(const struct view *view, const struct service *service,
                              struct health_reply *to);
 

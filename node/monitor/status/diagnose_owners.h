@@ -9,7 +9,8 @@ struct token;
 
 #include <stddef.h>
 
-/* Add a note to @to for each volume whose owning stack is unknown, but whose name suggests a stack to which one of the @n @tokens is limited. Such tokens may not use the volume. */
+/* Add a note to @to for each volume whose owning stack is unknown, but whose name suggests a stack
+ * to which one of the @n @tokens is limited. Such tokens may not use the volume. */
 void diagnose_owners(struct store *store, const struct token *tokens, size_t n,
                      struct health_reply *to);
 

@@ -23,11 +23,12 @@ static int64_t judge_nodes(struct store *store, const struct stack_quota *quota,
         used += grant->used_bytes;
         if (*str_or_empty(grant->error))
             diagnose_add(to, REASON_QUOTA_NOT_ENFORCED, FINDING_WARNING, KIND, title,
-                         "run 'wherry machine check' on that node", "%s cannot enforce this quota: %s",
-                         node.name, grant->error);
+                         "run 'wherry machine check' on that node",
+                         "%s cannot enforce this quota: %s", node.name, grant->error);
         if (grant->forks_refused)
             diagnose_add(to, REASON_QUOTA_REACHED, FINDING_WARNING, KIND, title, raise,
-                         "tasks on %s are at this quota's process limit, so they cannot start more processes",
+                         "tasks on %s are at this quota's process limit, so they cannot start more "
+                         "processes",
                          node.name);
         if (grant->throttled)
             diagnose_add(to, REASON_QUOTA_REACHED, FINDING_NOTE, KIND, title, raise,
@@ -48,11 +49,13 @@ static void judge(struct store *store, const struct stack_quota *quota, struct h
     cleanup_buf struct buf excess = BUF_INIT;
     if (quota_excess_text(&quota->limits, &declared, NULL, &excess))
         diagnose_add(to, REASON_OVER_QUOTA, FINDING_WARNING, KIND, title, raise,
-                     "the services under this quota declare %s; they keep running, but cannot grow", excess.data);
+                     "the services under this quota declare %s; they keep running, but cannot grow",
+                     excess.data);
     buf_reset(&excess);
     if (quota_excess_text(&quota->limits, &used, NULL, &excess))
         diagnose_add(to, REASON_OVER_QUOTA, FINDING_WARNING, KIND, title, raise,
-                     "the tasks under this quota use %s; they keep running, but are killed if they take much more",
+                     "the tasks under this quota use %s; they keep running, but are killed if they "
+                     "take much more",
                      excess.data);
     /* So that a notifier of that stack reports them. */
     for (size_t i = first; i < to->findings_n && quota->stacks_n == 1; i++)

@@ -10,7 +10,8 @@ struct caller;
 struct health_reply;
 struct store;
 
-/* Add to @to the findings about the quotas that @caller may see. If @stack is not NULL, consider only the quotas that cover that stack. */
+/* Add to @to the findings about the quotas that @caller may see. If @stack is not NULL, consider
+ * only the quotas that cover that stack. */
 void diagnose_quotas(struct store *store, const struct caller *caller, const char *stack,
                      struct health_reply *to);
 

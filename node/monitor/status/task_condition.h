@@ -15,8 +15,8 @@ enum task_condition {
     CONDITION_AWAY,     /* the task is unfinished, and its node is down */
     CONDITION_DEGRADED, /* the task is serving, but not with all its ports or processes */
     CONDITION_NO_DATA,  /* the task waits for storage that held its data and is now unavailable */
-    CONDITION_FAILING, /* the task does not work, but has not been given up */
-    CONDITION_FAILED, /* the task has failed and will not be restarted */
+    CONDITION_FAILING,  /* the task does not work, but has not been given up */
+    CONDITION_FAILED,   /* the task has failed and will not be restarted */
 };
 
 enum {
@@ -32,10 +32,12 @@ enum task_condition task_condition(const struct view *view, const struct task *t
 /* Return the word that users see for @condition, such as "failing". */
 const char *task_condition_word(enum task_condition condition);
 
-/* Append to @out why @task is degraded or worse, including the task's last failure. Returns the reason code of that cause (base/reason.h). */
+/* Append to @out why @task is degraded or worse, including the task's last failure. Returns the
+ * reason code of that cause (base/reason.h). */
 int task_condition_cause(const struct view *view, const struct task *task, struct buf *out);
 
-/* Return advice on how to fix @task, given the @reason from task_condition_cause(). The caller frees it. */
+/* Return advice on how to fix @task, given the @reason from task_condition_cause(). The caller
+ * frees it. */
 char *task_condition_advice(const struct view *view, const struct task *task, int reason);
 
 #endif

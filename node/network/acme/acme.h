@@ -52,13 +52,16 @@ int acme_login(struct acme *acme, struct err *err);
 /* Send an unsigned GET request to @url, which may point into the last response. */
 int acme_get(struct acme *acme, const char *url, struct err *err);
 
-/* Send a signed POST request to @url. @payload is borrowed. If @payload is NULL, the request only reads the resource (POST-as-GET). */
+/* Send a signed POST request to @url. @payload is borrowed. If @payload is NULL, the request only
+ * reads the resource (POST-as-GET). */
 int acme_post(struct acme *acme, const char *url, const json_t *payload, struct err *err);
 
-/* Return the string member @key of @object, or "" if the object or the member is missing. Borrowed. */
+/* Return the string member @key of @object, or "" if the object or the member is missing. Borrowed.
+ */
 const char *acme_text(const json_t *object, const char *key);
 
-/* Set @err to @code, with a message taken from the CA's problem document @problem (RFC 7807). Returns @code. */
+/* Set @err to @code, with a message taken from the CA's problem document @problem (RFC 7807).
+ * Returns @code. */
 int acme_problem(const json_t *problem, int code, struct err *err);
 
 /* Free what @acme owns. */

@@ -14,7 +14,8 @@
 
 struct daemon;
 
-/* Fill the zeroed @order with the site keys, the stored certificate of @host (order->row) and the nodes' addresses. Aborts if sites_open() fails, so the caller must check that first. */
+/* Fill the zeroed @order with the site keys, the stored certificate of @host (order->row) and the
+ * nodes' addresses. Aborts if sites_open() fails, so the caller must check that first. */
 void cert_work_prepare(struct daemon *d, const char *host, struct order *order);
 
 /* Carry out @chore on order->row, in memory only. @want describes the certificate that the routes
@@ -23,7 +24,8 @@ void cert_work_prepare(struct daemon *d, const char *host, struct order *order);
 int cert_work_run(struct daemon *d, enum chore chore, const struct want *want, struct order *order,
                   struct err *err);
 
-/* Record the error @err of @chore as the certificate's problem in order->row. The first few failures of an order are not recorded if they are likely to be temporary. */
+/* Record the error @err of @chore as the certificate's problem in order->row. The first few
+ * failures of an order are not recorded if they are likely to be temporary. */
 void cert_work_note_problem(struct order *order, enum chore chore, const struct err *err);
 
 /* Wipe and free what @order owns. */

@@ -146,7 +146,8 @@ static int check_zone(const struct order *o, bool no_check, struct err *err)
     cleanup_free char *name = str_printf("_acme-challenge.%s", base_name(o));
     cleanup_free char *target = str_printf("%s.%s", base_name(o), s->zone);
     if (look_dns(s->resolver, name, "CNAME", target) != SIGHT_RIGHT)
-        return err_set(err, ERR_NOTFOUND, "DNS-01 is not set up; add this DNS record: %s. CNAME %s.", name, target);
+        return err_set(err, ERR_NOTFOUND,
+                       "DNS-01 is not set up; add this DNS record: %s. CNAME %s.", name, target);
     if (!no_check && look_dns(s->resolver, s->zone, "TXT", o->cluster) != SIGHT_RIGHT)
         return err_set(err, ERR_UNAVAILABLE,
                        "DNS queries for %.80s do not reach this cluster: add NS records that point "

@@ -46,8 +46,8 @@ static int read_line(char *line, struct site_secrets *secrets, struct err *err)
         if (*c < ' ' || *c > '~')
             return err_set(err, ERR_INVALID, "the value of %s is not printable ASCII", line);
     if (str_ends(line, "_FILE"))
-        return err_set(err, ERR_INVALID, "cannot read %s from a file; give the value itself, without _FILE",
-                       line);
+        return err_set(err, ERR_INVALID,
+                       "cannot read %s from a file; give the value itself, without _FILE", line);
     if (str_starts(line, "LD_") || str_starts(line, "LEGO_"))
         return err_set(err, ERR_INVALID, "%s is not a setting of a DNS provider", line);
     if (secrets->dns_credentials_n == CREDENTIALS_MAX)

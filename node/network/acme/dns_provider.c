@@ -37,12 +37,15 @@ int dns_provider_check(const struct site_keys *keys, struct err *err)
         return 0;
     if (!*name || name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-")] || *name == '-')
         return err_set(err, ERR_INVALID,
-                       "invalid DNS provider: expected cloudflare, rfc2136, or a name that 'lego dnshelp' lists");
+                       "invalid DNS provider: expected cloudflare, rfc2136, or a name that 'lego "
+                       "dnshelp' lists");
     if (str_equal(name, "exec") || str_equal(name, "manual"))
-        return err_set(err, ERR_INVALID, "this provider is not supported; to run a script, use --dns-hook");
-    if (keys->secrets.dns_credentials_n == 0)
         return err_set(err, ERR_INVALID,
-                       "this provider requires --dns-credentials; 'lego dnshelp -c %.40s' lists their names",
-                       name);
+                       "this provider is not supported; to run a script, use --dns-hook");
+    if (keys->secrets.dns_credentials_n == 0)
+        return err_set(
+            err, ERR_INVALID,
+            "this provider requires --dns-credentials; 'lego dnshelp -c %.40s' lists their names",
+            name);
     return lego_check_installed(err);
 }

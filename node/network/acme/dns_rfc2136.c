@@ -51,7 +51,8 @@ static int check_credentials(const struct site_secrets *secrets, struct err *err
     const char *secret = setting(secrets, "TSIG_SECRET");
     if (!address || !name || !secret)
         return err_set(err, ERR_INVALID,
-                       "this provider requires --dns-credentials with RFC2136_NAMESERVER, RFC2136_TSIG_KEY and "
+                       "this provider requires --dns-credentials with RFC2136_NAMESERVER, "
+                       "RFC2136_TSIG_KEY and "
                        "RFC2136_TSIG_SECRET");
     if (hostport_port(address) < 0 || strpbrk(address, " /"))
         return err_set(err, ERR_INVALID, "RFC2136_NAMESERVER must be HOST or HOST:PORT");
@@ -197,9 +198,10 @@ static int update(const struct server *server, const char *zone, const char *nam
     ldns_pkt_free(answer);
     if (code == LDNS_RCODE_NOERROR)
         return 0;
-    return err_set(err, ERR_FAILED,
-                   "the name server refused the update (%s): allow the key to update the TXT record %.100s",
-                   word, name);
+    return err_set(
+        err, ERR_FAILED,
+        "the name server refused the update (%s): allow the key to update the TXT record %.100s",
+        word, name);
 }
 
 /* --- records ---------------------------------------------------------------------------------- */

@@ -22,10 +22,12 @@ struct store;
 /* Create the zone's server, which listens whenever the ACME settings name a zone. */
 struct acme_zone *acme_zone_new(struct daemon *d);
 
-/* If the server should be listening but cannot, return the reason. Otherwise return NULL. Borrowed. */
+/* If the server should be listening but cannot, return the reason. Otherwise return NULL. Borrowed.
+ */
 const char *acme_zone_problem(const struct acme_zone *zone);
 
-/* Append to @out the DNS response to the untrusted @query, for the zone named @apex. @cluster is the cluster's id. Appends nothing if @query is malformed or is not a standard query. */
+/* Append to @out the DNS response to the untrusted @query, for the zone named @apex. @cluster is
+ * the cluster's id. Appends nothing if @query is malformed or is not a standard query. */
 void acme_zone_answer(struct store *store, const char *apex, const char *cluster, const void *query,
                       size_t len, struct buf *out);
 

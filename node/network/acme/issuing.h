@@ -4,7 +4,8 @@
  *
  * It compares the routes with the stored certificates (wanted_certs.h), takes the next action for
  * each host, such as signing or ordering one, stores the result and looks again. A failure is only
- * recorded, and the old certificate is still served. The loop uses background threads only while it talks to a CA, and sets no timer if there are no https hosts. Loop thread.
+ * recorded, and the old certificate is still served. The loop uses background threads only while it
+ * talks to a CA, and sets no timer if there are no https hosts. Loop thread.
  */
 #ifndef WHERRY_NODE_NETWORK_ACME_ISSUING_H
 #define WHERRY_NODE_NETWORK_ACME_ISSUING_H
@@ -15,7 +16,8 @@ struct issuing;
 /* Create the loop, which does nothing until it is woken. The daemon stops and frees it. */
 struct issuing *issuing_new(struct daemon *d);
 
-/* Make the loop check all certificates again soon. Call this when the routes, the certificates or the leader have changed. */
+/* Make the loop check all certificates again soon. Call this when the routes, the certificates or
+ * the leader have changed. */
 void issuing_wake(struct issuing *issuing);
 
 #endif

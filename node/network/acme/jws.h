@@ -11,7 +11,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Return the SHA-256 of @text in base64url. Hashing the result of jws_public_key() gives the key's thumbprint (RFC 7638). */
+/* Return the SHA-256 of @text in base64url. Hashing the result of jws_public_key() gives the key's
+ * thumbprint (RFC 7638). */
 char *jws_hash(const char *text);
 
 /* Return the public half of @key as a JWK, in the form that RFC 7638 hashes. */

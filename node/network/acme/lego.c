@@ -154,8 +154,10 @@ static int explain(const struct order *o, int status, struct buf *said, struct e
     const char *names = strstr(said->data, missing);
     if (names) {
         names += strlen(missing);
-        return err_set(err, ERR_FAILED, "the ACME client lego needs settings that are missing from --dns-credentials: %.*s",
-                       (int)strspn(names, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_,"), names);
+        return err_set(
+            err, ERR_FAILED,
+            "the ACME client lego needs settings that are missing from --dns-credentials: %.*s",
+            (int)strspn(names, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_,"), names);
     }
     if (strstr(said->data, "unrecognized DNS provider"))
         return err_set(err, ERR_FAILED,

@@ -216,12 +216,14 @@ static int install(struct order *o, const char *pem, struct err *err)
     if (str_equal(source, ACME_STAGING) &&
         site_cert_loses_trust(o->row.chain, cert.chain, order_now_ms(o)))
         return err_set(err, ERR_DENIED,
-                       "the test certificate from Let's Encrypt staging was issued but not installed, because browsers trust only the old one; "
+                       "the test certificate from Let's Encrypt staging was issued but not "
+                       "installed, because browsers trust only the old one; "
                        "switch back with 'wherry ingress set --acme letsencrypt'");
     if (str_equal(o->row.source, source) &&
         site_cert_loses_trust(o->row.chain, cert.chain, order_now_ms(o)))
         return err_set(err, ERR_DENIED,
-                       "the new certificate was not installed, because the leader trusts only the old one; check that the leader's ca-certificates package is up to date");
+                       "the new certificate was not installed, because the leader trusts only the "
+                       "old one; check that the leader's ca-certificates package is up to date");
     order_install(o, &cert, ORIGIN_ACME, source);
     return 0;
 }

@@ -2,8 +2,9 @@
 /*
  * order - get one certificate from a CA, a step at a time.
  *
- * Each step updates the certificate's row in the cluster's state, and the leader stores the row before it takes the next step. So
- * all nodes know a challenge before the CA asks, and a new leader finishes the same order.
+ * Each step updates the certificate's row in the cluster's state, and the leader stores the row
+ * before it takes the next step. So all nodes know a challenge before the CA asks, and a new leader
+ * finishes the same order.
  *
  *     the row has      the step
  *     no order         checks DNS, chooses a challenge, makes a key
@@ -39,13 +40,16 @@ struct order {
     int64_t retry_after_ms; /* set by a step: the pause that the CA asks for */
 };
 
-/* Take the next step of @order. If the CA refuses, count the failure in order->row and set the time for the next attempt there. */
+/* Take the next step of @order. If the CA refuses, count the failure in order->row and set the time
+ * for the next attempt there. */
 int order_step(struct order *order, struct err *err);
 
-/* Ask the CA when to renew the certificate (RFC 9773), and set order->row.renew_ms if the CA suggests a time. */
+/* Ask the CA when to renew the certificate (RFC 9773), and set order->row.renew_ms if the CA
+ * suggests a time. */
 int order_ask_renewal(struct order *order, struct err *err);
 
-/* Put @cert into order->row as the certificate to serve, and clear the row's pending order and recorded problem. */
+/* Put @cert into order->row as the certificate to serve, and clear the row's pending order and
+ * recorded problem. */
 void order_install(struct order *order, const struct site_cert *cert,
                    enum certificate_origin origin, const char *source);
 

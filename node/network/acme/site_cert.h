@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * site_cert - X.509 certificates for web sites (RFC 5280). Validates certificates from a user or a CA, and issues certificates with the "site CA", which is the cluster's own CA for web sites.
+ * site_cert - X.509 certificates for web sites (RFC 5280). Validates certificates from a user or a
+ * CA, and issues certificates with the "site CA", which is the cluster's own CA for web sites.
  *
  * Text is PEM, and the caller frees what is returned. Any thread.
  */
@@ -25,11 +26,13 @@ struct site_cert {
 void site_cert_release(struct site_cert *cert);
 #define cleanup_site_cert __attribute__((cleanup(site_cert_release)))
 
-/* Parse a certificate chain and its key, in any order, from the untrusted text @pem into @ret. Returns ERR_INVALID, with the reason in @err, if they cannot be served for @host at @now_ms. */
+/* Parse a certificate chain and its key, in any order, from the untrusted text @pem into @ret.
+ * Returns ERR_INVALID, with the reason in @err, if they cannot be served for @host at @now_ms. */
 int site_cert_read(const char *pem, const char *host, int64_t now_ms, struct site_cert *ret,
                    struct err *err);
 
-/* Return true if, one day after @now_ms, this machine's root certificates will trust the chain @old but not the chain @fresh. Reads the root certificates from disk. */
+/* Return true if, one day after @now_ms, this machine's root certificates will trust the chain @old
+ * but not the chain @fresh. Reads the root certificates from disk. */
 bool site_cert_loses_trust(const char *old, const char *fresh, int64_t now_ms);
 
 /* Generate and return an ECDSA P-256 private key. */
@@ -45,7 +48,8 @@ int site_cert_issue(const char *ca, const char *ca_key, const char *host, int64_
 /* Append to @out a certificate signing request (RFC 2986) for @host, in DER. */
 int site_cert_request(const char *key, const char *host, struct buf *out, struct err *err);
 
-/* Return the identifier under which a CA offers renewal information (ARI, RFC 9773, section 4.1) for the first certificate of @chain. Returns NULL if the certificate has no such identifier. */
+/* Return the identifier under which a CA offers renewal information (ARI, RFC 9773, section 4.1)
+ * for the first certificate of @chain. Returns NULL if the certificate has no such identifier. */
 char *site_cert_ari_id(const char *chain);
 
 #endif

@@ -14,7 +14,7 @@ struct dns;
 
 enum {
     DNS_REFUSALS_MAX = 2048,
-    DNS_REFUSALS_EACH_MAX = 16, /* entries for one service */
+    DNS_REFUSALS_EACH_MAX = 16,   /* entries for one service */
     DNS_REFUSAL_MS = 3600 * 1000, /* how long an entry is kept */
 };
 
@@ -25,11 +25,12 @@ struct dns_refusal {
     char name[EGRESS_NAME_SIZE];
 };
 
-/* Count a refused lookup of @name by @service_id at @now_ms, on the boot clock. If the list is full, a
- * new entry replaces the oldest. */
+/* Count a refused lookup of @name by @service_id at @now_ms, on the boot clock. If the list is
+ * full, a new entry replaces the oldest. */
 void dns_refusals_add(struct dns *dns, int64_t service_id, const char *name, int64_t now_ms);
 
-/* Return the entries of the last hour, and set *@ret_n to their number. The array is borrowed until the caller returns to the event loop. If @dns is NULL, there are no entries. */
+/* Return the entries of the last hour, and set *@ret_n to their number. The array is borrowed until
+ * the caller returns to the event loop. If @dns is NULL, there are no entries. */
 const struct dns_refusal *dns_refusals(struct dns *dns, int64_t now_ms, size_t *ret_n);
 
 #endif

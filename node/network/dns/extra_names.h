@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * extra_names - resolves the additional DNS names that a service's spec gives it (spec.names). Only for use inside node/network/dns.
+ * extra_names - resolves the additional DNS names that a service's spec gives it (spec.names). Only
+ * for use inside node/network/dns.
  *
  *     NAME                  the service's address, its tasks, or a CNAME, as the entry says
  *     HOSTNAME.NAME         one numbered replica
  *     _PORT._PROTO.NAME     SRV records for a named service port
  *
- * The "asker" is the task that sent the query. A lookup tries the asker's search domains (spec.domains) first, and then the name as it is. Services of
- * one stack may share a name. If several stacks have the name, the asker's own stack wins, or else
- * the stack with the oldest such service. Two applications that both have a "db" must never reach each other's database.
+ * The "asker" is the task that sent the query. A lookup tries the asker's search domains
+ * (spec.domains) first, and then the name as it is. Services of one stack may share a name. If
+ * several stacks have the name, the asker's own stack wins, or else the stack with the oldest such
+ * service. Two applications that both have a "db" must never reach each other's database.
  */
 #ifndef WHERRY_NODE_NETWORK_DNS_EXTRA_NAMES_H
 #define WHERRY_NODE_NETWORK_DNS_EXTRA_NAMES_H
@@ -25,7 +27,7 @@ struct service_extras {
     size_t ports_n;
     char **domains;
     size_t domains_n;
-    char *replica_prefix; /* start of a stateful service's hostnames, such as "db-"; else NULL */
+    char *replica_prefix;  /* start of a stateful service's hostnames, such as "db-"; else NULL */
     int64_t first_replica; /* the number in the first replica's hostname */
     bool host_network;
     bool by_deployer; /* the service's stack was deployed with a token of the deployer role */
@@ -40,8 +42,8 @@ struct extra_name {
 
 enum extra_question {
     EXTRA_ADDRESSES, /* the addresses that the name stands for */
-    EXTRA_TASKS, /* the addresses of the individual tasks, instead of the service's address */
-    EXTRA_PORTS, /* SRV records */
+    EXTRA_TASKS,     /* the addresses of the individual tasks, instead of the service's address */
+    EXTRA_PORTS,     /* SRV records */
 };
 
 /* Fill @extras from @row. The lists of names, ports and domains are moved out of @row. */
@@ -50,13 +52,17 @@ void service_extras_init(struct service_extras *extras, struct store *store, str
 /* Free what @extras holds, but not @extras itself. */
 void service_extras_release(struct service_extras *extras);
 
-/* Return the slot (the replica's number, counted from 1) of the replica whose hostname is the @host_len bytes at @host. The byte after them must not be a digit. Returns 0 if the service is not stateful or has no such hostname. */
+/* Return the slot (the replica's number, counted from 1) of the replica whose hostname is the
+ * @host_len bytes at @host. The byte after them must not be a digit. Returns 0 if the service is
+ * not stateful or has no such hostname. */
 int64_t service_extras_slot(const struct service_extras *extras, const char *host, size_t host_len);
 
 /* Build the index names->extras. Call this after names->services has been sorted. */
 void extra_names_index(struct names *names);
 
-/* Resolve @name for @asker, and add the results to @ret. @name is in lower case, without the final dot. @asker is NULL if a node is asking. Returns false if @name is not an extra name that @asker can see. */
+/* Resolve @name for @asker, and add the results to @ret. @name is in lower case, without the final
+ * dot. @asker is NULL if a node is asking. Returns false if @name is not an extra name that @asker
+ * can see. */
 bool extra_names_find(const struct names *names, const struct named_task *asker, const char *name,
                       enum extra_question question, struct name_answer *ret);
 

@@ -57,7 +57,8 @@ static void add_check(struct routes *routes, struct daemon *d, const char *servi
                 "the site is closed, because its forward-auth service %s does not exist", service);
     else if (share->tasks_n == 0)
         err_set(&site->problem, ERR_UNAVAILABLE,
-                "the site is closed, because its forward-auth service %s has no healthy task", service);
+                "the site is closed, because its forward-auth service %s has no healthy task",
+                service);
 }
 
 static void add_callback(struct routes *routes, struct daemon *d, const char *service,

@@ -4,8 +4,9 @@
  * whether to admit each request to a site.
  *
  * Each auth service gets a route for its checks, which no client can reach. Its host is
- * "STACK.SERVICE:PORT". Each site with a callback path gets a route from that path to the auth service, unless the site has such a route itself. While the auth service does not exist, both kinds of route have no tasks.
- * Loop thread.
+ * "STACK.SERVICE:PORT". Each site with a callback path gets a route from that path to the auth
+ * service, unless the site has such a route itself. While the auth service does not exist, both
+ * kinds of route have no tasks. Loop thread.
  */
 #ifndef WHERRY_NODE_NETWORK_INGRESS_AUTH_ROUTES_H
 #define WHERRY_NODE_NETWORK_INGRESS_AUTH_ROUTES_H

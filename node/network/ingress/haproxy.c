@@ -178,7 +178,9 @@ pid_t haproxy_pid(const struct runtime *rt, struct err *err)
     const char *line = strstr(str_or_empty(info.data), "\nPid: ");
     pid_t pid = line ? atoi(line + strlen("\nPid: ")) : 0;
     if (pid <= 0 || !cgroup_contains(group, pid)) /* root is going to signal it */
-        return err_set(err, ERR_CORRUPT, "cannot manage HAProxy (pid %d), because it is not in cgroup %s", pid, group);
+        return err_set(err, ERR_CORRUPT,
+                       "cannot manage HAProxy (pid %d), because it is not in cgroup %s", pid,
+                       group);
     return pid;
 }
 

@@ -2,13 +2,17 @@
 /*
  * haproxy_error_response - sends a 502 response for failures that HAProxy would leave unanswered.
  *
- * Most such failures are handled by the "relay", a second frontend through which requests reach a task on a new connection (haproxy_retry_relay.h). This file covers the rest.
+ * Most such failures are handled by the "relay", a second frontend through which requests reach a
+ * task on a new connection (haproxy_retry_relay.h). This file covers the rest.
  *
  * HAProxy 2.6 drops a request without a response if the server closes while the body is being sent
- * (http_request_forward_body in http_ana.c). Every version does the same for a gRPC call, which cannot go through the relay. The client then sees REFUSED_STREAM, and sends the request again.
+ * (http_request_forward_body in http_ana.c). Every version does the same for a gRPC call, which
+ * cannot go through the relay. The client then sees REFUSED_STREAM, and sends the request again.
  *
- * No HAProxy rule runs in those cases, but a filter's end_analyze callback does, before the client's side is shut. So a Lua filter sends the response from that callback. It adds a quarter to the CPU time of a relayed request, and
- * HAProxy cannot attach a filter by condition. So only these backends have the filter, where N is the number of a route's backends:
+ * No HAProxy rule runs in those cases, but a filter's end_analyze callback does, before the
+ * client's side is shut. So a Lua filter sends the response from that callback. It adds a quarter
+ * to the CPU time of a relayed request, and HAProxy cannot attach a filter by condition. So only
+ * these backends have the filter, where N is the number of a route's backends:
  *
  *     rN       if the route's tasks may speak HTTP/2, as gRPC needs
  *     uN       otherwise: rN's rules and the relay, for requests whose body has not fully arrived
@@ -25,7 +29,8 @@
 #define HAPROXY_BAD_GATEWAY                                                                        \
     "The site sent no valid response. It may have processed the request all the same."
 
-/* The value of txn.task that marks a line of the access log as a duplicate, because the script has logged the request already. */
+/* The value of txn.task that marks a line of the access log as a duplicate, because the script has
+ * logged the request already. */
 #define HAPROXY_LOGGED "logged"
 
 /* The text of the script "answer.lua", which implements the filter. */
@@ -37,7 +42,8 @@ void haproxy_answer_put_global(struct buf *out);
 /* Append the lines that attach the filter to a backend. */
 void haproxy_answer_put_filter(struct buf *out);
 
-/* Append the lines that send uploads to the backends uN. They must come before the frontend's other use_backend lines. */
+/* Append the lines that send uploads to the backends uN. They must come before the frontend's other
+ * use_backend lines. */
 void haproxy_answer_put_uploads(struct buf *out);
 
 /* Append the line of relay.map that says that the backend u@number exists. */

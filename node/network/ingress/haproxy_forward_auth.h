@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * haproxy_forward_auth - single sign-on: HAProxy asks an auth service whether to admit each request to a route.
+ * haproxy_forward_auth - single sign-on: HAProxy asks an auth service whether to admit each request
+ * to a route.
  *
- * In the diagram, rN is the route's backend, tM is the auth service's backend, and the relay is an internal frontend (haproxy_retry_relay.h).
+ * In the diagram, rN is the route's backend, tM is the auth service's backend, and the relay is an
+ * internal frontend (haproxy_retry_relay.h).
  *
  *     backend rN ─ lua.forward_auth ─► relay ─► backend tM ─► a task of the auth service
  *        ├ 2xx: its identity headers go to the task, and its cookies to the client
@@ -24,7 +26,8 @@
 /* The text of the script "forward_auth.lua", which asks the auth service. */
 extern const char haproxy_forward_auth_script[];
 
-/* Append the lines of the global section that load the script, if one of @routes uses forward-auth. These lines set the variable proc.forward_auth if HAProxy can run the script. */
+/* Append the lines of the global section that load the script, if one of @routes uses forward-auth.
+ * These lines set the variable proc.forward_auth if HAProxy can run the script. */
 void haproxy_forward_auth_put_global(const struct routes *routes, struct buf *out);
 
 /* Append the rules of @route's backend that remove identity headers and ask the auth service.

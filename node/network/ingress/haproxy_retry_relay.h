@@ -7,22 +7,24 @@
  * sends REFUSED_STREAM, and logs nothing. The client then sends the request again. Version 2.6.12
  * does so for HTTP/2 and for all but the first request of a connection, 3.0 whenever it has reused
  * the server's connection (abort_keep_alive in http_ana.c). No option turns that off. So the last
- * attempt of every request has a new HTTP/1.1 connection on both sides, through a second frontend, the "relay". Each route has two backends, rN and tN, where N is a number:
+ * attempt of every request has a new HTTP/1.1 connection on both sides, through a second frontend,
+ * the "relay". Each route has two backends, rN and tN, where N is a number:
  *
  *     frontend ─► backend rN ─ GET, HEAD, OPTIONS: first attempt, pooled ─────────────► task
  *                     └ their retry, and all other requests ─► relay ─► backend tN ─► task
  *
  * rN has the route's rules, log and counters. Its tasks have weight 0, so that a retry can only go
- * to the relay; the first attempt goes to the task whose "turn" it is in a weighted round robin, which turns.map lists. tN balances by weight, and tries
- * another task only if it cannot connect.
+ * to the relay; the first attempt goes to the task whose "turn" it is in a weighted round robin,
+ * which turns.map lists. tN balances by weight, and tries another task only if it cannot connect.
  *
- * With "prefer: site", tasks at other sites (locations of nodes) are backups. They have no turns, and weight 1 in tN,
- * whose first attempt then goes by turns too. So only a failed connection leads to them. A sticky
- * route's backups have weight 0 instead, because HAProxy sets no cookie after use-server.
+ * With "prefer: site", tasks at other sites (locations of nodes) are backups. They have no turns,
+ * and weight 1 in tN, whose first attempt then goes by turns too. So only a failed connection leads
+ * to them. A sticky route's backups have weight 0 instead, because HAProxy sets no cookie after
+ * use-server.
  *
  * gRPC takes the relay only when it cannot connect: HTTP/1.1 loses the status of a call that fails
- * before its first message. haproxy_error_response.h handles failed gRPC calls, and failures in the middle of an
- * upload.
+ * before its first message. haproxy_error_response.h handles failed gRPC calls, and failures in the
+ * middle of an upload.
  *
  * After a reload, the old process's requests reach the new process's relay, where backends have
  * other numbers. So the PROXY header names the route by a digest of its address (relay.map). Pure.
@@ -41,7 +43,8 @@
 /* Append the lines that each public frontend needs. They set txn.task for a relayed request. */
 void haproxy_relay_put_sender(struct buf *out);
 
-/* Append the relay's frontend, and the stick table "streams". The table has a key "TASK:PORT" for each connection to a task that carries a websocket or server-sent events. */
+/* Append the relay's frontend, and the stick table "streams". The table has a key "TASK:PORT" for
+ * each connection to a task that carries a websocket or server-sent events. */
 void haproxy_relay_put_frontend(const struct haproxy_machine *machine, struct buf *out);
 
 /* Append the lines of backend r@number that choose between a task and the relay. @spec is NULL for
@@ -60,14 +63,16 @@ int haproxy_relay_backup_weight(const struct route_spec *spec);
 void haproxy_relay_put_timeout(const struct route_spec *spec, const char *condition,
                                struct buf *out);
 
-/* Append the server line by which a backend reaches the relay. @jailed says whether HAProxy runs in its chroot. */
+/* Append the server line by which a backend reaches the relay. @jailed says whether HAProxy runs in
+ * its chroot. */
 void haproxy_relay_put_server(bool jailed, struct buf *out);
 
 /* Append the lines of relay.map for backend @number, which serves @address. */
 void haproxy_relay_put_address(const char *address, size_t number, struct buf *out);
 
 /* Append the lines of turns.map for backend @number: "rN COUNT", then "TURN:rN SERVER". Each of
- * the @n servers has turns in proportion to its weight, spread evenly, except for backups. If a backup has a nonzero weight, the line "tN COUNT" follows. */
+ * the @n servers has turns in proportion to its weight, spread evenly, except for backups. If a
+ * backup has a nonzero weight, the line "tN COUNT" follows. */
 void haproxy_relay_put_turns(const struct haproxy_server *servers, size_t n, size_t number,
                              struct buf *out);
 

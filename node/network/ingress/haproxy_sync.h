@@ -4,8 +4,9 @@
  *
  * A reload cuts no connection, but leaves the old process behind until its last websocket closes.
  * So most changes go through the socket instead: tasks, weights, certificates, challenges, pauses,
- * redirects, removed routes, and new routes without rules, which take one of the spare backends that each process starts with. Only new
- * rules or settings, or running out of spares, start a new process.
+ * redirects, removed routes, and new routes without rules, which take one of the spare backends
+ * that each process starts with. Only new rules or settings, or running out of spares, start a new
+ * process.
  *
  * The file "backends" says which route each backend of the running process has. Blocks; one thread
  * at a time.
@@ -17,7 +18,8 @@
 #include "node/network/ingress/haproxy_usage.h"
 
 enum haproxy_map {
-    /* Maps are updated in this order. The first two must know a new route before the other maps send requests to it. */
+    /* Maps are updated in this order. The first two must know a new route before the other maps
+     * send requests to it. */
     HAPROXY_ADDRESSES,
     HAPROXY_TURNS,
     HAPROXY_ROUTES,
@@ -41,7 +43,7 @@ struct haproxy_certificate {
 
 /* One backend of the running process. */
 struct haproxy_backend {
-    char rules[HAPROXY_MARK]; /* a digest of the backend's configuration, without its servers */
+    char rules[HAPROXY_MARK];  /* a digest of the backend's configuration, without its servers */
     char *address;             /* such as "shop.example.com/api"; NULL for a spare backend */
     bool in_use;               /* the backend had a route at the last sync */
     const struct route *route; /* set during a sync; NULL if the backend has no route now */
@@ -54,20 +56,25 @@ struct haproxy_backends {
     size_t n;
 };
 
-/* Start HAProxy if necessary, and give it @routes and the ACME HTTP-01 @challenges (lines of the form "HOST THUMBPRINT"). After a failure, HAProxy still serves as much as possible. Fills the empty @usage as haproxy_sync_servers() does. */
+/* Start HAProxy if necessary, and give it @routes and the ACME HTTP-01 @challenges (lines of the
+ * form "HOST THUMBPRINT"). After a failure, HAProxy still serves as much as possible. Fills the
+ * empty @usage as haproxy_sync_servers() does. */
 int haproxy_sync(const struct runtime *rt, struct haproxy_memory *memory,
                  const struct routes *routes, const struct buf *challenges,
                  struct haproxy_usage *usage, struct err *err);
 
-/* Make HAProxy serve exactly the @n certificates in @wanted. If HAProxy refuses a certificate, the host keeps its previous one. */
+/* Make HAProxy serve exactly the @n certificates in @wanted. If HAProxy refuses a certificate, the
+ * host keeps its previous one. */
 int haproxy_sync_certificates(const struct runtime *rt, const struct haproxy_certificate *wanted,
                               size_t n, struct err *err);
 
-/* Set the servers of each backend to the tasks of its route. A server that is no longer wanted may finish its open requests, which are counted in @usage. @usage must be empty. */
+/* Set the servers of each backend to the tasks of its route. A server that is no longer wanted may
+ * finish its open requests, which are counted in @usage. @usage must be empty. */
 int haproxy_sync_servers(const struct runtime *rt, const struct haproxy_backends *backends,
                          const struct routes *routes, struct haproxy_usage *usage, struct err *err);
 
-/* Fill @backends from the file "backends". If the file is missing, the list is empty. Any thread. */
+/* Fill @backends from the file "backends". If the file is missing, the list is empty. Any thread.
+ */
 void haproxy_backends_init(struct haproxy_backends *backends, const struct runtime *rt);
 
 /* Free what @backends owns. */

@@ -4,7 +4,8 @@
  *
  *     store ─► routes (loop) ─► haproxy_sync (a thread of its own) ─► HAProxy ─► tasks anywhere
  *
- * HAProxy runs while a service has a route and no service publishes port 80 or 443 itself. Otherwise the ingress uses no thread, no timer and no file. Loop thread.
+ * HAProxy runs while a service has a route and no service publishes port 80 or 443 itself.
+ * Otherwise the ingress uses no thread, no timer and no file. Loop thread.
  */
 #ifndef WHERRY_NODE_NETWORK_INGRESS_INGRESS_H
 #define WHERRY_NODE_NETWORK_INGRESS_INGRESS_H
@@ -19,17 +20,22 @@ struct ingress;
 /* Start the ingress. Do not call this on a witness (a node that only votes). */
 void ingress_start(struct daemon *d);
 
-/* Schedule an update of HAProxy because the store's @tables (a set of TABLE_BIT()) have changed. Pass 0 if the set of reachable nodes may have changed. This function and the functions below accept a NULL @ingress. */
+/* Schedule an update of HAProxy because the store's @tables (a set of TABLE_BIT()) have changed.
+ * Pass 0 if the set of reachable nodes may have changed. This function and the functions below
+ * accept a NULL @ingress. */
 void ingress_on_change(struct ingress *ingress, uint64_t tables);
 
-/* Fill @answer with the requests and streams that this node still has open with the task in @question. Returns false if HAProxy has not yet been updated to the state at question->index. This is a drain_ingress_cb (node/task/agent/task_drain.h). */
+/* Fill @answer with the requests and streams that this node still has open with the task in
+ * @question. Returns false if HAProxy has not yet been updated to the state at question->index.
+ * This is a drain_ingress_cb (node/task/agent/task_drain.h). */
 bool ingress_answer_drain(struct daemon *d, const struct drain_message *question,
                           struct drain_message *answer);
 
 /* Return true while HAProxy runs on this node. */
 bool ingress_serves(const struct ingress *ingress);
 
-/* Return the error that keeps this node from serving all routes as configured, or "" if there is none. Borrowed. */
+/* Return the error that keeps this node from serving all routes as configured, or "" if there is
+ * none. Borrowed. */
 const char *ingress_problem(const struct ingress *ingress);
 
 #endif

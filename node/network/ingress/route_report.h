@@ -17,7 +17,8 @@ struct store;
  * negative code with @err set if one is unusable. Pure. */
 int route_report_check(const struct deploy_request *request, struct err *err);
 
-/* If no route can be served because a service publishes port 80 or 443, return a message that names the service. The caller frees the message. Otherwise return NULL. */
+/* If no route can be served because a service publishes port 80 or 443, return a message that names
+ * the service. The caller frees the message. Otherwise return NULL. */
 char *route_report_blocked(struct store *store);
 
 /* Append to @to the problems of this node's HAProxy, and of the routes that @caller may see. Loop

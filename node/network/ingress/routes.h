@@ -2,9 +2,12 @@
 /*
  * routes - every web address of the cluster, with the tasks that answer it as this node sees them.
  *
- * The routes are read from the store on the loop thread. The result owns everything that it points to, so a background job may use it.
+ * The routes are read from the store on the loop thread. The result owns everything that it points
+ * to, so a background job may use it.
  *
- * Several services can split the requests of one route, and each one's part is a "share". With forward-auth, an auth service decides about each request (auth_routes.h), and names the user in "identity headers".
+ * Several services can split the requests of one route, and each one's part is a "share". With
+ * forward-auth, an auth service decides about each request (auth_routes.h), and names the user in
+ * "identity headers".
  */
 #ifndef WHERRY_NODE_NETWORK_INGRESS_ROUTES_H
 #define WHERRY_NODE_NETWORK_INGRESS_ROUTES_H
@@ -23,12 +26,13 @@ enum {
 
 /* A healthy task that this node reaches. */
 struct route_task {
-    int64_t id, slot, node_id; /* the slot is the replica's number */
+    int64_t id, slot, node_id;      /* the slot is the replica's number */
     char address[INET6_ADDRSTRLEN]; /* IPv6 only for a task that uses the host's network */
     bool silent;                    /* its node does not answer pings */
-    /* The task's service has "prefer: site", and the task runs at the same location as this node. */
+    /* The task's service has "prefer: site", and the task runs at the same location as this node.
+     */
     bool near;
-    int weight; /* Relative to all tasks of the route. With 0, the task gets no new requests. */
+    int weight;  /* Relative to all tasks of the route. With 0, the task gets no new requests. */
     bool backup; /* it has weight 0 only because other tasks of its service are near */
 };
 
@@ -36,7 +40,7 @@ struct route_task {
 struct route_share {
     const struct service *service;
     const struct route_spec *spec;
-    int64_t weight; /* as in the spec, unless it is overridden */
+    int64_t weight;  /* as in the spec, unless it is overridden */
     int64_t percent; /* the percentage of the route's requests that this service gets */
     struct route_task *tasks;
     size_t tasks_n;
@@ -50,7 +54,7 @@ struct route {
     bool whole_host;    /* this route serves every path of its host */
     bool guarded;       /* the host has several routes, and at least one restricts access */
     struct buf users;   /* the valid "USER:HASH\n" lines for basic authentication */
-    struct buf page; /* the maintenance page, if there is one */
+    struct buf page;    /* the maintenance page, if there is one */
     struct err problem; /* an error in the users, the page or the auth service; code 0 if none */
 
     /* With forward-auth, the host of the internal route that leads to the auth service. */
@@ -58,7 +62,7 @@ struct route {
     bool check_stops_to_sleep; /* route_stops_to_sleep() is true for that internal route */
     /* The route's tasks may trust identity headers, so these are removed from clients' requests. */
     bool has_identity;
-    const char **identity;     /* the identity headers that the forward-auth settings name */
+    const char **identity; /* the identity headers that the forward-auth settings name */
     size_t identity_n;
 };
 
@@ -86,13 +90,18 @@ void routes_init(struct routes *routes, struct daemon *d);
 void routes_release(struct routes *routes);
 #define cleanup_routes __attribute__((cleanup(routes_release)))
 
-/* Return route number @i of all routes that HAProxy serves, counting routes->items first and then routes->auth. Returns NULL if @i is past the last route. */
+/* Return route number @i of all routes that HAProxy serves, counting routes->items first and then
+ * routes->auth. Returns NULL if @i is past the last route. */
 const struct route *routes_at(const struct routes *routes, size_t i);
 
-/* Set share->tasks to the tasks of the share's service that can take requests. The caller frees share->tasks. */
+/* Set share->tasks to the tasks of the share's service that can take requests. The caller frees
+ * share->tasks. */
 void route_find_tasks(struct daemon *d, struct route_share *share);
 
-/* Set the percent of each share and the weight of each task. A service's percentage does not depend on its number of tasks, but the percentage of a service without tasks goes to the other services. Tasks on silent nodes are removed from the shares, unless no other task would get requests. If a share has near tasks, they get all of its percentage. Pure. */
+/* Set the percent of each share and the weight of each task. A service's percentage does not depend
+ * on its number of tasks, but the percentage of a service without tasks goes to the other services.
+ * Tasks on silent nodes are removed from the shares, unless no other task would get requests. If a
+ * share has near tasks, they get all of its percentage. Pure. */
 void route_weigh(struct route *route);
 
 /* Return true if a request to @route may have to wait until a sleeping task has started. Pure. */
@@ -104,7 +113,9 @@ static inline bool route_stops_to_sleep(const struct route *route)
     return false;
 }
 
-/* Parse the @len bytes of an htpasswd file at @text, and append its users to @out, one per line. Returns ERR_INVALID with the number of the first invalid line; the valid lines are still appended. Pure. */
+/* Parse the @len bytes of an htpasswd file at @text, and append its users to @out, one per line.
+ * Returns ERR_INVALID with the number of the first invalid line; the valid lines are still
+ * appended. Pure. */
 int route_read_users(const char *text, size_t len, struct buf *out, struct err *err);
 
 #endif

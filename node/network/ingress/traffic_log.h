@@ -2,8 +2,8 @@
 /*
  * traffic_log - reads the latest requests and the traffic counters from this machine's HAProxy.
  *
- * Both are kept in HAProxy's memory, are reset when HAProxy is reloaded, and cost the daemon nothing until they
- * are asked for. Blocks; any thread.
+ * Both are kept in HAProxy's memory, are reset when HAProxy is reloaded, and cost the daemon
+ * nothing until they are asked for. Blocks; any thread.
  */
 #ifndef WHERRY_NODE_NETWORK_INGRESS_TRAFFIC_LOG_H
 #define WHERRY_NODE_NETWORK_INGRESS_TRAFFIC_LOG_H
@@ -20,7 +20,8 @@ struct runtime;
 int traffic_log(const struct runtime *rt, const char *after, struct ingress_log_reply *reply,
                 struct err *err);
 
-/* Append HAProxy's metrics to @out in Prometheus' text format. Appends nothing if HAProxy was never started on this node. */
+/* Append HAProxy's metrics to @out in Prometheus' text format. Appends nothing if HAProxy was never
+ * started on this node. */
 void traffic_metrics(const struct runtime *rt, struct buf *out);
 
 #endif

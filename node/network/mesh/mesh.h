@@ -7,9 +7,12 @@
  *     handshakes ───┤                      ├─► netsync, which moves the VXLAN traffic
  *     peers' reports┘                      └─► reports to the peers
  *
- * routing.h decides how a peer is reached, and peer_encryption_state.h decides whether its traffic is encrypted. Neither needs a leader or the cluster's state, because the bus may need the tunnels first. While no pair uses a tunnel, there is no WireGuard device and no timer.
+ * routing.h decides how a peer is reached, and peer_encryption_state.h decides whether its traffic
+ * is encrypted. Neither needs a leader or the cluster's state, because the bus may need the tunnels
+ * first. While no pair uses a tunnel, there is no WireGuard device and no timer.
  *
- * A "pair" is this node and one peer. The "bus" is the control connection between nodes, and the "address book" lists their signed addresses. A "witness" is a node that only votes.
+ * A "pair" is this node and one peer. The "bus" is the control connection between nodes, and the
+ * "address book" lists their signed addresses. A "witness" is a node that only votes.
  *
  * Loop thread. Every function accepts a NULL mesh.
  */
@@ -33,7 +36,8 @@ struct mesh_view {
     uint16_t mtu;   /* of packets inside the tunnel; 0 unless encrypted */
 };
 
-/* Create and start the mesh. The bus and the address book must exist. @on_change is called when the result of mesh_view() changes. Pass NULL on a witness, which has no container network. */
+/* Create and start the mesh. The bus and the address book must exist. @on_change is called when the
+ * result of mesh_view() changes. Pass NULL on a witness, which has no container network. */
 struct mesh *mesh_new(struct daemon *d, void (*on_change)(struct daemon *d));
 
 /* Tell the mesh that the bus connection to node @id came up or went down. */
@@ -42,7 +46,8 @@ void mesh_on_peer(struct mesh *m, int64_t id, bool up);
 /* Handle an untrusted BUS_MESH message from node @from. */
 void mesh_on_message(struct mesh *m, int64_t from, const void *data, size_t len);
 
-/* Make the mesh check the WireGuard device soon. Call this if the device may be broken, or if this node's addresses have changed. */
+/* Make the mesh check the WireGuard device soon. Call this if the device may be broken, or if this
+ * node's addresses have changed. */
 void mesh_check(struct mesh *m);
 
 /* True while the container network needs the rules and routes of the mesh. */
@@ -56,19 +61,23 @@ int64_t mesh_generation(const struct mesh *m);
 /* Tell the mesh that the kernel now has the changes up to @generation, from mesh_generation(). */
 void mesh_on_applied(struct mesh *m, int64_t generation);
 
-/* Tell the mesh that another firewall drops packets from the WireGuard device until an admin runs @command. Pass "" if no firewall does. While packets are dropped, an unencrypted pair stays unencrypted, unless the tunnel is its only path. */
+/* Tell the mesh that another firewall drops packets from the WireGuard device until an admin runs
+ * @command. Pass "" if no firewall does. While packets are dropped, an unencrypted pair stays
+ * unencrypted, unless the tunnel is its only path. */
 void mesh_on_firewall(struct mesh *m, const char *command);
 
 /* Return the id of the node that relays our packets to node @id, or 0 if there is no relay. */
 int64_t mesh_relay_of(const struct mesh *m, int64_t id);
 
-/* Append to the empty @names the names of the nodes that cannot run WireGuard, except for witnesses. */
+/* Append to the empty @names the names of the nodes that cannot run WireGuard, except for
+ * witnesses. */
 void mesh_list_unable(const struct mesh *m, struct buf *names);
 
 /* Make every node check again whether it can run WireGuard. */
 void mesh_probe_all(struct mesh *m);
 
-/* Add the WireGuard status of this node to @reply, and the status of each tunnel to the peer's entry in reply->ways. */
+/* Add the WireGuard status of this node to @reply, and the status of each tunnel to the peer's
+ * entry in reply->ways. */
 void mesh_describe(const struct mesh *m, struct network_status_reply *reply);
 
 #endif

@@ -4,8 +4,10 @@
  *
  * A "card" has what others need for a tunnel to a node, such as its public key. A "knock" is a TCP
  * connection through a tunnel, which proves that packets cross it both ways. A "pair" is this node
- * and one peer (peer_encryption_state.h). The "bus" is the control connection between nodes, and the
- * "book" is the list of their signed addresses. The "device" is the WireGuard interface, which a background "job" configures and reads. The "file" is described in mesh_file.h. A "witness" is a node that only votes. Times are on the boot clock.
+ * and one peer (peer_encryption_state.h). The "bus" is the control connection between nodes, and
+ * the "book" is the list of their signed addresses. The "device" is the WireGuard interface, which
+ * a background "job" configures and reads. The "file" is described in mesh_file.h. A "witness" is a
+ * node that only votes. Times are on the boot clock.
  */
 #ifndef WHERRY_NODE_NETWORK_MESH_MESH_INTERNAL_H
 #define WHERRY_NODE_NETWORK_MESH_MESH_INTERNAL_H
@@ -50,13 +52,14 @@ struct mesh_peer {
     bool present;            /* set during a refresh if the node still exists */
     struct tunnel_card card; /* from the book; has no key until the peer's card arrives */
     struct mesh_route route;
-    bool listed;                             /* the peer should be configured on the device */
-    bool installed;                          /* the peer was on the device at the last read */
-    struct wireguard_peer_status status;     /* as last read; zero unless installed */
+    bool listed;                         /* the peer should be configured on the device */
+    bool installed;                      /* the peer was on the device at the last read */
+    struct wireguard_peer_status status; /* as last read; zero unless installed */
     /* the last endpoint that the device had for the peer */
     struct wireguard_endpoint last_endpoint;
-    int64_t listed_ms;                       /* since when the peer has been listed with this key */
-    /* The tunnel is kept until this time, for packets in flight. INT64_MAX while it carries traffic. */
+    int64_t listed_ms; /* since when the peer has been listed with this key */
+    /* The tunnel is kept until this time, for packets in flight. INT64_MAX while it carries
+     * traffic. */
     int64_t drained_ms;
 
     struct pair_facts facts;
@@ -66,8 +69,8 @@ struct mesh_peer {
     struct pair_report report; /* the last report from the peer */
     bool reported;             /* @report is valid */
     struct pair_report told;   /* the last report that we sent on this connection */
-    bool has_told; /* @told is valid */
-    struct mesh_knock *knock; /* the knock in progress, or NULL */
+    bool has_told;             /* @told is valid */
+    struct mesh_knock *knock;  /* the knock in progress, or NULL */
 };
 
 struct mesh {
@@ -94,7 +97,8 @@ struct mesh {
         changed_ms;     /* the last change of a peer's key, or of which peers are listed */
     int64_t poll_ms;    /* when the device is read again; 0 for never */
     int64_t publish_ms; /* a new key is not published before this time */
-    /* The values of mesh_generation(): the current one, the last one that was announced through @on_change, and the last one that was passed to mesh_on_applied(). */
+    /* The values of mesh_generation(): the current one, the last one that was announced through
+     * @on_change, and the last one that was passed to mesh_on_applied(). */
     int64_t generation, announced_generation, applied_generation;
     bool active;   /* see mesh_is_active() */
     bool stale;    /* the book or the state has changed since the peers were refreshed */
@@ -108,13 +112,15 @@ struct mesh {
 /* Return the peer with @id, or NULL if there is none. */
 struct mesh_peer *mesh_find(const struct mesh *m, int64_t id);
 
-/* Schedule a step of the mesh, which makes all decisions again and starts a job if the device must change. */
+/* Schedule a step of the mesh, which makes all decisions again and starts a job if the device must
+ * change. */
 void mesh_wake(struct mesh *m);
 
 /* True if the tunnel to @peer has a session that WireGuard still uses. */
 bool mesh_has_session(const struct mesh_peer *peer);
 
-/* Return false while another firewall blocks the tunnel, so that traffic to @peer must stay unencrypted. */
+/* Return false while another firewall blocks the tunnel, so that traffic to @peer must stay
+ * unencrypted. */
 bool mesh_admits(const struct mesh *m, const struct mesh_peer *peer);
 
 /* mesh_peers.c: bring the list of peers, their cards and their facts up to date. */
@@ -125,13 +131,15 @@ void mesh_peers_release(struct mesh *m);
 void mesh_publish_card(struct mesh *m);
 
 /* mesh_device.c: start a job that stores the file, configures the device and reads it, if there is
- * anything to change or if @poll is true. Returns true if a job was started. The job ends with mesh_wake(). */
+ * anything to change or if @poll is true. Returns true if a job was started. The job ends with
+ * mesh_wake(). */
 bool mesh_device_sync(struct mesh *m, bool poll);
 
 enum tunnel_support mesh_support_of(enum wireguard_kind kind);
 
 /* mesh_reachability_probe.c: knock through the tunnel to @peer, unless a knock is under way or
- * answered. An answer sets peer->facts.answered and wakes the mesh. A failed knock is not repeated until this is called again.
+ * answered. An answer sets peer->facts.answered and wakes the mesh. A failed knock is not repeated
+ * until this is called again.
  */
 void mesh_knock(struct mesh *m, struct mesh_peer *peer);
 

@@ -3,7 +3,8 @@
  * peer_encryption_state - whether the container traffic between this node and one peer is
  * encrypted.
  *
- * The two nodes are a "pair". Both run this state machine, and send each other a report at every change. In the table, "wanted" means that at least one of them wants encryption.
+ * The two nodes are a "pair". Both run this state machine, and send each other a report at every
+ * change. In the table, "wanted" means that at least one of them wants encryption.
  *
  *     PLAIN     -> ENCRYPTED   wanted, and the peer has answered through the tunnel or left PLAIN
  *     ENCRYPTED -> SEALED      wanted, and the peer has left PLAIN
@@ -14,10 +15,12 @@
  * exception is a pair that must never be plain: it goes straight to SEALED.
  *
  * A handshake does not show that the tunnel works. The peer may have lost the session since, and
- * after two handshakes have crossed, wireguard-go may have a session that carries nothing for 15 s. So a
- * node knocks through the tunnel once the peer has reported that it is ready under this setting.
+ * after two handshakes have crossed, wireguard-go may have a session that carries nothing for 15 s.
+ * So a node knocks through the tunnel once the peer has reported that it is ready under this
+ * setting.
  *
- * A pair that is encrypted under auto, on or wan is "locked": it stays encrypted until the setting is changed to off, or to wan if the nodes share a link. Pure.
+ * A pair that is encrypted under auto, on or wan is "locked": it stays encrypted until the setting
+ * is changed to off, or to wan if the nodes share a link. Pure.
  *
  * A pair is "sealed" when it also refuses plain text. A "knock" is a TCP connection through the
  * tunnel: any answer proves that packets cross it both ways. The "setting" is the cluster's
@@ -56,25 +59,29 @@ struct pair_facts {
     enum encryption setting;
     int64_t setting_ms; /* when the setting was made */
     bool known;         /* the cluster's state has arrived, so @same_link and @predates are valid */
-    bool same_link; /* both nodes are on the same local network */
-    bool predates;  /* both nodes joined before the setting was made */
-    bool witness;   /* one of the nodes only votes, so there is no container traffic */
-    bool kernels;   /* both kernels have WireGuard */
-    bool needed;    /* the tunnel is needed because there is no direct IPv4 path */
-    bool handshake; /* the tunnel has a session */
-    bool answered;  /* a knock that was sent after the peer's last report has been answered */
+    bool same_link;     /* both nodes are on the same local network */
+    bool predates;      /* both nodes joined before the setting was made */
+    bool witness;       /* one of the nodes only votes, so there is no container traffic */
+    bool kernels;       /* both kernels have WireGuard */
+    bool needed;        /* the tunnel is needed because there is no direct IPv4 path */
+    bool handshake;     /* the tunnel has a session */
+    bool answered;      /* a knock that was sent after the peer's last report has been answered */
 };
 
 /* True if the setting forbids plain text between these nodes. */
 bool pair_is_required(const struct pair_facts *facts);
 
-/* Return true if the pair must be sealed at once, instead of staying plain until its tunnel works. That applies if the setting requires encryption, and was already in force when one of the nodes joined or left their common link. */
+/* Return true if the pair must be sealed at once, instead of staying plain until its tunnel works.
+ * That applies if the setting requires encryption, and was already in force when one of the nodes
+ * joined or left their common link. */
 bool pair_seals_at_once(const struct pair_state *pair, const struct pair_facts *facts);
 
 /* True if this node has a reason of its own to encrypt. */
 bool pair_wants(const struct pair_state *pair, const struct pair_facts *facts);
 
-/* Return true if a plain pair needs only the answer to a knock to become encrypted. An answer counts only if this function has returned true ever since the knock was sent. @report is as for pair_step(). */
+/* Return true if a plain pair needs only the answer to a knock to become encrypted. An answer
+ * counts only if this function has returned true ever since the knock was sent. @report is as for
+ * pair_step(). */
 bool pair_awaits_answer(const struct pair_state *pair, const struct pair_facts *facts,
                         const struct pair_report *report);
 

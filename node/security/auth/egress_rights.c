@@ -55,7 +55,9 @@ int egress_rights_check_enter(struct store *store, const struct caller *caller, 
     egress_rules_init(&due, store, stack, NULL, true);
     if (now.policy || !due.admin.restricts)
         return 0;
-    return err_set(err, ERR_DENIED,
-                   "cannot enter containers of stack %.63s, because the deployer role's egress rule does not cover it: deploy the stack with this token, or ask an admin to give the stack a rule",
-                   stack);
+    return err_set(
+        err, ERR_DENIED,
+        "cannot enter containers of stack %.63s, because the deployer role's egress rule does not "
+        "cover it: deploy the stack with this token, or ask an admin to give the stack a rule",
+        stack);
 }

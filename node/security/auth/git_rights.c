@@ -30,7 +30,8 @@ int git_rights_check_previews(struct store *store, const struct token *token,
                        "all nodes");
     if (store_find(store, TABLE_STACK, shared, &stack) == 0 && !token_lists(token, shared))
         return err_set(err, ERR_DENIED,
-                       "cannot enable previews: they need the name %.80s, which another stack has; rename that stack "
+                       "cannot enable previews: they need the name %.80s, which another stack has; "
+                       "rename that stack "
                        "or the git source",
                        shared);
     return address_rights_check_domain(store, token, source->name, hosts, err);

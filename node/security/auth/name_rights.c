@@ -236,10 +236,10 @@ int name_rights_check_volumes(struct store *store, const struct change_stack_dep
         const struct owner owner = owner_of(store, OWNED_VOLUME, name);
         if (owner.kind == OWNER_STACK && !str_equal(owner.stack, stack) &&
             has_tenant(store, owner.stack, stack) && !is_mounted_by(store, name, stack))
-            return err_set_reason(
-                err, ERR_EXISTS, REASON_NOT_OWNER, name,
-                "cannot use volume %.60s: it belongs to stack %.40s, whose token could read the data; rename the volume, or declare it external",
-                name, owner.stack);
+            return err_set_reason(err, ERR_EXISTS, REASON_NOT_OWNER, name,
+                                  "cannot use volume %.60s: it belongs to stack %.40s, whose token "
+                                  "could read the data; rename the volume, or declare it external",
+                                  name, owner.stack);
     }
     return 0;
 }

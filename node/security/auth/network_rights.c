@@ -66,7 +66,8 @@ static int check_join(struct store *store, const struct caller *caller,
         name_rights_check(store, caller, stack, OWNED_NETWORK, name, NULL) == 0)
         return 0;
     return err_set(err, ERR_DENIED,
-                   "service %.40s: network %.60s belongs to another stack; make it 'attachable: true' in that stack, or %s",
+                   "service %.40s: network %.60s belongs to another stack; make it 'attachable: "
+                   "true' in that stack, or %s",
                    service, name, rights_grant_advice(store, stack));
 }
 

@@ -26,7 +26,9 @@ int offsite_rights_check(struct store *store, const struct caller *caller,
     size_t n;
     int rv = 0;
     if (change->jobs_n == 0)
-        return err_set(err, ERR_DENIED, "cannot start a backup: the request names nothing that this token can back up");
+        return err_set(
+            err, ERR_DENIED,
+            "cannot start a backup: the request names nothing that this token can back up");
     offsite_items_list(store, &items, &n);
     for (size_t i = 0; i < change->jobs_n && rv == 0; i++) {
         const struct offsite_job_key *job = &change->jobs[i];

@@ -10,7 +10,9 @@ int stack_access_check(const struct caller *caller, const char *stack, struct er
     if (caller_holds(caller, stack))
         return 0;
     if (caller_sees(caller, stack))
-        return err_set(err, ERR_DENIED, "cannot change stack %.63s directly, because it is a preview of a git branch: push to that branch",
+        return err_set(err, ERR_DENIED,
+                       "cannot change stack %.63s directly, because it is a preview of a git "
+                       "branch: push to that branch",
                        stack);
     for (size_t i = 0; i < caller->token.stacks_n; i++)
         buf_printf(&allowed, "%s%s", i ? ", " : "; it is limited to ", caller->token.stacks[i]);

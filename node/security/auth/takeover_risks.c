@@ -156,7 +156,8 @@ static int check_sign_in(struct store *store, const char *stack, const char *ser
     for (size_t i = 0; i < n && rv == 0; i++)
         if (signs_in_at(&sites[i], title) && is_guarded(store, &sites[i].spec))
             rv = err_set(err, ERR_DENIED,
-                         "service %.63s handles logins (forward-auth) for a service that has access to the host: this requires the admin role",
+                         "service %.63s handles logins (forward-auth) for a service that has "
+                         "access to the host: this requires the admin role",
                          service);
     record_free_list(&service_type, sites, n);
     return rv;
@@ -345,11 +346,11 @@ int shared_access_check_new_types(struct store *store, const struct deploy_reque
         volume_users_list(store, name, &users, &n);
         for (size_t k = 0; k < n && rv == 0; k++)
             if (stays(request, &users[k], name) && !is_for_admins(store, &users[k]))
-                rv = err_set_reason(
-                    err, ERR_INVALID, REASON_IN_USE, name,
-                    "cannot change the driver_opts of volume %.40s, which %.30s.%.30s also mounts: remove "
-                    "that service first, or label the volume " SHARED_LABEL "=true",
-                    name, users[k].stack, users[k].name);
+                rv = err_set_reason(err, ERR_INVALID, REASON_IN_USE, name,
+                                    "cannot change the driver_opts of volume %.40s, which "
+                                    "%.30s.%.30s also mounts: remove "
+                                    "that service first, or label the volume " SHARED_LABEL "=true",
+                                    name, users[k].stack, users[k].name);
         record_free_list(&service_type, users, n);
     }
     return rv;

@@ -12,7 +12,7 @@ struct trust_parts {
     struct keychange *keychange; /* the change of keys that is under way, or NULL */
     struct certs *certs;
     struct issuing *issuing; /* obtains HTTPS certificates; NULL on a witness */
-    struct acme_zone *zone; /* serves DNS records for ACME challenges; NULL on a witness */
+    struct acme_zone *zone;  /* serves DNS records for ACME challenges; NULL on a witness */
     struct registries *registries;
 };
 

@@ -329,14 +329,17 @@ int kept_secrets_merge(struct kept_secret *secrets, size_t n, struct err *err)
             match_words(&m, &secrets[i], true);
         }
     if (m.replacements_n > KEPT_VALUES_MAX || m.words_n > WORDS_MAX)
-        return err_set(err, ERR_TOOBIG,
-                       "cannot keep the stored values of the changed secrets: too many differ (limits: %d values, %d random words); use --replace-secret for the largest secrets",
-                       KEPT_VALUES_MAX, WORDS_MAX);
+        return err_set(
+            err, ERR_TOOBIG,
+            "cannot keep the stored values of the changed secrets: too many differ (limits: %d "
+            "values, %d random words); use --replace-secret for the largest secrets",
+            KEPT_VALUES_MAX, WORDS_MAX);
     for (size_t i = 0; i < n; i++) {
         fill_result(&m, &secrets[i]);
         if (secrets[i].result.len > CONTENT_BYTES_MAX)
             return err_set(err, ERR_TOOBIG,
-                           "a secret is too large once its stored passwords are put back into it (limit %d bytes)",
+                           "a secret is too large once its stored passwords are put back into it "
+                           "(limit %d bytes)",
                            CONTENT_BYTES_MAX);
     }
     return 0;

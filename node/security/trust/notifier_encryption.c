@@ -19,10 +19,10 @@ int notifier_check_address(const struct notifier *notifier, struct err *err)
 {
     if (notifier->address.data.len > 0)
         return 0;
-    return err_set(
-        err, ERR_UNAVAILABLE,
-        "the notifier's URL was not restored from the backup: run 'wherry cluster notify add --name %s URL'",
-        notifier->name);
+    return err_set(err, ERR_UNAVAILABLE,
+                   "the notifier's URL was not restored from the backup: run 'wherry cluster "
+                   "notify add --name %s URL'",
+                   notifier->name);
 }
 
 int notifier_open(struct daemon *d, const struct notifier *notifier, struct notify_address *ret,

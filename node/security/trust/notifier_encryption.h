@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * notifier_encryption - encrypts and decrypts the addresses of notifiers with the cluster key,
- * because a webhook's URL works like a password. A notifier is a destination for the cluster's alerts. Loop thread.
+ * because a webhook's URL works like a password. A notifier is a destination for the cluster's
+ * alerts. Loop thread.
  */
 #ifndef WHERRY_NODE_SECURITY_TRUST_NOTIFIER_ENCRYPTION_H
 #define WHERRY_NODE_SECURITY_TRUST_NOTIFIER_ENCRYPTION_H

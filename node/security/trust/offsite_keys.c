@@ -64,7 +64,8 @@ static int shared_key(struct daemon *d, const struct offsite_target *targets, si
             return err->code;
         if (!str_equal(key, first))
             return err_set(err, ERR_INVALID,
-                           "targets %s and %s have different recovery keys: specify which target's key you want",
+                           "targets %s and %s have different recovery keys: specify which target's "
+                           "key you want",
                            targets[0].name, targets[i].name);
     }
     *ret_key = steal(&first);

@@ -52,7 +52,8 @@ int stored_projects_open(struct daemon *d, const struct stack *stack, struct buf
         return err->code;
     if (!open_key(key, stack, &own))
         return err_set(err, ERR_UNAVAILABLE,
-                       "cannot decrypt the stack's files: they were encrypted with another cluster key, as happens after a restore");
+                       "cannot decrypt the stack's files: they were encrypted with another cluster "
+                       "key, as happens after a restore");
     int rv = seal_open(&own, "project", stack->name, &stack->stored.data, out, err);
     seal_key_wipe(&own);
     return rv < 0

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * project_encryption - encrypts and decrypts the "project" of a stack: the copy of its Compose files that the cluster stores (stored_project.h).
+ * project_encryption - encrypts and decrypts the "project" of a stack: the copy of its Compose
+ * files that the cluster stores (stored_project.h).
  *
- * Like a secret, a project is encrypted with its own key, and that key is encrypted with the cluster key. Both ciphertexts are bound to the stack's name. Loop thread.
+ * Like a secret, a project is encrypted with its own key, and that key is encrypted with the
+ * cluster key. Both ciphertexts are bound to the stack's name. Loop thread.
  */
 #ifndef WHERRY_NODE_SECURITY_TRUST_PROJECT_ENCRYPTION_H
 #define WHERRY_NODE_SECURITY_TRUST_PROJECT_ENCRYPTION_H
@@ -12,11 +14,14 @@
 
 struct daemon;
 
-/* Encrypt @plain, the project of @stack, into the empty @ret. @ret stays empty if @plain is empty, if this node has no cluster key, or if the cluster cannot store projects yet. A deploy works without a stored project. */
+/* Encrypt @plain, the project of @stack, into the empty @ret. @ret stays empty if @plain is empty,
+ * if this node has no cluster key, or if the cluster cannot store projects yet. A deploy works
+ * without a stored project. */
 void stored_projects_seal(struct daemon *d, const char *stack, const struct bytes *plain,
                           struct sealed_project *ret);
 
-/* Decrypt the project of @stack and append it to @out, which the caller wipes. On failure, @err says why the project is not available. */
+/* Decrypt the project of @stack and append it to @out, which the caller wipes. On failure, @err
+ * says why the project is not available. */
 int stored_projects_open(struct daemon *d, const struct stack *stack, struct buf *out,
                          struct err *err);
 

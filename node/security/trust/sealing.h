@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sealing - encrypts and decrypts the confidential values in the cluster's state with the cluster key. store/secret/sealed_values.h lists their kinds.
- * Any thread that owns the store may call these functions.
+ * sealing - encrypts and decrypts the confidential values in the cluster's state with the cluster
+ * key. store/secret/sealed_values.h lists their kinds. Any thread that owns the store may call
+ * these functions.
  */
 #ifndef WHERRY_NODE_SECURITY_TRUST_SEALING_H
 #define WHERRY_NODE_SECURITY_TRUST_SEALING_H
@@ -9,11 +10,13 @@
 #include "cluster/pki/seal.h"
 #include "store/secret/sealed_values.h"
 
-/* Encrypt the @len bytes at @data into @ret. The result is bound to @kind and to @name, the name of the row that will store it. */
+/* Encrypt the @len bytes at @data into @ret. The result is bound to @kind and to @name, the name of
+ * the row that will store it. */
 void sealing_close(const struct seal_key *key, enum sealed_kind kind, const char *name,
                    const void *data, size_t len, struct sealed *ret);
 
-/* Decrypt a @value that sealing_close() made with the same @kind and @name, and append it to @out, which the caller wipes. Returns ERR_DENIED if it cannot be decrypted. */
+/* Decrypt a @value that sealing_close() made with the same @kind and @name, and append it to @out,
+ * which the caller wipes. Returns ERR_DENIED if it cannot be decrypted. */
 int sealing_open(const struct seal_key *key, enum sealed_kind kind, const char *name,
                  const struct sealed *value, struct buf *out, struct err *err);
 

@@ -103,8 +103,9 @@ static int survey(struct copy_work *w, struct err *err)
         return err->code;
     w->needed_bytes = copy_next_size(w->facts.drbd.bytes, usage.free_bytes, w->bounds);
     if (w->needed_bytes <= w->facts.drbd.bytes && usage.free_bytes < FULL_BYTES)
-        return err_set(err, ERR_NOSPACE,
-                       "the volume is full: delete files, or raise its size in driver_opts and deploy");
+        return err_set(
+            err, ERR_NOSPACE,
+            "the volume is full: delete files, or raise its size in driver_opts and deploy");
     return 0;
 }
 

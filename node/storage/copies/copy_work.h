@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * copy_work - the blocking part of a step (copy_steps.h). It runs on a worker thread, and uses only the data in its struct copy_work.
+ * copy_work - the blocking part of a step (copy_steps.h). It runs on a worker thread, and uses only
+ * the data in its struct copy_work.
  *
  * A "step" is one action on this node's copy of a replicated volume, such as attaching or mounting
  * it.
@@ -22,7 +23,8 @@ struct copy_work {
     struct copy_facts facts;
     struct drbd_peer peer;
     struct copy_bounds bounds; /* the least and the greatest size of the copy */
-    /* The conversion to or from an ordinary volume, which a step on the file system may create or free. */
+    /* The conversion to or from an ordinary volume, which a step on the file system may create or
+     * free. */
     struct conversion *conversion;
     /* Results. */
     struct err err;
@@ -31,10 +33,11 @@ struct copy_work {
     struct drbd_stamp stamp;
     bool mounted;
     bool has_target; /* the directory or mount that receives a conversion's files exists */
-    int percent; /* the progress of COPY_AHEAD */
+    int percent;     /* the progress of COPY_AHEAD */
 };
 
-/* Perform @work->step, and then inspect the copy to fill in the results. COPY_STEP_NONE only inspects. The step is skipped if @work->err is already set. */
+/* Perform @work->step, and then inspect the copy to fill in the results. COPY_STEP_NONE only
+ * inspects. The step is skipped if @work->err is already set. */
 void copy_work_run(struct copy_work *work);
 
 #endif

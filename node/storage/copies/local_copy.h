@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * local_copy - runs one copy of a replicated volume on this node. It reads the state of the disk and of DRBD, takes the steps that are due (copy_steps.h), and reports failures to the cluster.
+ * local_copy - runs one copy of a replicated volume on this node. It reads the state of the disk
+ * and of DRBD, takes the steps that are due (copy_steps.h), and reports failures to the cluster.
  *
  * Loop thread.
  *
  * A "step" is one action on the copy, such as attaching or mounting it. The DRBD device and the
  * file system each have a "lane", which runs one step at a time. The "row" is the volume's record
- * in the cluster's state. A "stamp" is a counter that is raised on the disk now and then, to detect a disk that went back to a snapshot. A "conversion" copies the files from or to an ordinary volume, in passes.
+ * in the cluster's state. A "stamp" is a counter that is raised on the disk now and then, to detect
+ * a disk that went back to a snapshot. A "conversion" copies the files from or to an ordinary
+ * volume, in passes.
  */
 #ifndef WHERRY_NODE_STORAGE_COPIES_LOCAL_COPY_H
 #define WHERRY_NODE_STORAGE_COPIES_LOCAL_COPY_H
@@ -18,7 +21,7 @@ struct daemon;
 struct lane {
     bool busy;
     enum copy_step last;   /* the step that began last */
-    int64_t repeat_ms; /* boot time before which @last is not repeated */
+    int64_t repeat_ms;     /* boot time before which @last is not repeated */
     enum copy_step failed; /* the step that failed; if it is COPY_STEP_NONE, @error is "" */
     int failures;
     int64_t retry_ms; /* boot time before which @failed is not tried again */
@@ -35,12 +38,13 @@ struct local_copy {
     /* The number of copies on this node; with many, each is stamped and compared less often. */
     int64_t copies_here;
 
-    struct volume row; /* zeroed if the volume has no row */
-    bool inspected; /* the disk was inspected at least once */
+    struct volume row;  /* zeroed if the volume has no row */
+    bool inspected;     /* the disk was inspected at least once */
     int64_t inspect_ms; /* boot time of the next check that the image file exists */
     struct copy_facts facts;
     struct lane lanes[COPY_LANES];
-    /* The earliest boot times for the next stamp, and for comparing the next slice of the two copies. */
+    /* The earliest boot times for the next stamp, and for comparing the next slice of the two
+     * copies. */
     int64_t stamp_ms, slice_ms;
     int64_t slice_began_ms;
     /* DRBD's count of KiB written and the row's generation, both at the last stamp. */
@@ -49,10 +53,10 @@ struct local_copy {
     /* Boot times at which the next pass and the next check of free space are due. */
     int64_t caught_up_ms, survey_ms;
     int copied_percent; /* the highest progress of any pass of @conversion */
-    bool at_rest; /* nothing is to be done until @due_ms or until DRBD's status changes */
-    int64_t due_ms; /* boot time of the next step while at rest */
-    bool reporting; /* a report to the cluster is under way */
-    int64_t report_ms; /* the earliest boot time for the next report */
+    bool at_rest;       /* nothing is to be done until @due_ms or until DRBD's status changes */
+    int64_t due_ms;     /* boot time of the next step while at rest */
+    bool reporting;     /* a report to the cluster is under way */
+    int64_t report_ms;  /* the earliest boot time for the next report */
 };
 
 /* Track the copy @drbd_copy. @d must outlive the result. */

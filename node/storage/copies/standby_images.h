@@ -13,7 +13,8 @@
 struct daemon;
 struct standby_images;
 
-/* Create the fetcher, and schedule its first pass. A pass downloads the images that are missing. @d must outlive the fetcher. */
+/* Create the fetcher, and schedule its first pass. A pass downloads the images that are missing. @d
+ * must outlive the fetcher. */
 struct standby_images *standby_images_new(struct daemon *d);
 
 /* Free @images, which must not be NULL, now or when its running download has ended. */

@@ -154,9 +154,11 @@ int data_dir_check(const char *path, struct err *err)
     free(entries);
     if (names.len == 0)
         return 0;
-    return err_set(err, ERR_INVALID,
-                   "cannot use %s as the data directory: Wherry could delete files that are already there (%s); move them, or set the daemon's --data to an empty directory",
-                   path, names.data);
+    return err_set(
+        err, ERR_INVALID,
+        "cannot use %s as the data directory: Wherry could delete files that are already there "
+        "(%s); move them, or set the daemon's --data to an empty directory",
+        path, names.data);
 }
 
 int data_dir_claim(const char *path, struct err *err)

@@ -2,7 +2,9 @@
 /*
  * transfer - copy a volume from another node, in passes (base/tree/tree_reader.h).
  *
- * The receiving node requests numbered pieces, a few at a time, over the connection between the nodes. The source node keeps the most recent pieces, so a transfer survives a lost connection, but not a restart of either daemon. Each pass after the first copies only what has changed.
+ * The receiving node requests numbered pieces, a few at a time, over the connection between the
+ * nodes. The source node keeps the most recent pieces, so a transfer survives a lost connection,
+ * but not a restart of either daemon. Each pass after the first copies only what has changed.
  *
  *     transfer_new() → transfer_catch_up() ... → (the writers stop) → transfer_finish()
  *
@@ -33,20 +35,25 @@ struct transfer_watch {
 int transfer_new(struct runtime *rt, struct exchanges *exchanges, int64_t node_id,
                  const char *volume, const char *path, struct transfer **ret, struct err *err);
 
-/* Declare that the source volume is a leftover copy that its node has kept. Such a copy may be the disk image of a replicated volume instead of a directory. */
+/* Declare that the source volume is a leftover copy that its node has kept. Such a copy may be the
+ * disk image of a replicated volume instead of a directory. */
 void transfer_expect_old_data(struct transfer *transfer);
 
-/* Copy the volume while tasks still write to it. Passes are repeated until another one would hardly reduce what is left for transfer_finish(). Fails at
- * once if there is no room, the volume has lost its data, or a standalone container uses it. After
- * any failure, the transfer can only be freed. */
+/* Copy the volume while tasks still write to it. Passes are repeated until another one would hardly
+ * reduce what is left for transfer_finish(). Fails at once if there is no room, the volume has lost
+ * its data, or a standalone container uses it. After any failure, the transfer can only be freed.
+ */
 int transfer_catch_up(struct transfer *transfer, const struct transfer_watch *watch,
                       struct err *err);
 
-/* Copy the rest, durably. Fails if a container runs on the volume. If @operation_id names a move of the volume (store/offsite/offsite.h), the source first waits until that move has stopped the volume's tasks. */
+/* Copy the rest, durably. Fails if a container runs on the volume. If @operation_id names a move of
+ * the volume (store/offsite/offsite.h), the source first waits until that move has stopped the
+ * volume's tasks. */
 int transfer_finish(struct transfer *transfer, int64_t operation_id,
                     const struct transfer_watch *watch, struct err *err);
 
-/* Free @transfer, which may be NULL, without blocking. If @tells_source is set, the source node is told that the transfer is over. Set it unless the daemon is stopping. */
+/* Free @transfer, which may be NULL, without blocking. If @tells_source is set, the source node is
+ * told that the transfer is over. Set it unless the daemon is stopping. */
 void transfer_free(struct transfer *transfer, bool tells_source);
 
 #endif

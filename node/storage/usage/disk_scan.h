@@ -2,7 +2,11 @@
 /*
  * disk_scan - measure what one stack has on this node's disk, and set the kernel's limit for it.
  *
- * A stack's data is a set of "parts": its volumes, and each container's writable layer, logs and files from the Compose directory. If the file system has project quotas (as XFS and ext4 do), volumes and layers "join" the stack's quota project just before a task starts on them, and the kernel counts them. All other parts are measured by walking their directories. The project's limit is the stack's allowance minus the size of those other parts.
+ * A stack's data is a set of "parts": its volumes, and each container's writable layer, logs and
+ * files from the Compose directory. If the file system has project quotas (as XFS and ext4 do),
+ * volumes and layers "join" the stack's quota project just before a task starts on them, and the
+ * kernel counts them. All other parts are measured by walking their directories. The project's
+ * limit is the stack's allowance minus the size of those other parts.
  *
  * Blocking; any thread.
  */
@@ -23,12 +27,12 @@ struct scanned_task {
 struct disk_part {
     char *path;
     struct tree_size size; /* zero if the part has joined the project */
-    int64_t *writers; /* the IDs of the tasks that can write to it */
+    int64_t *writers;      /* the IDs of the tasks that can write to it */
     size_t writers_n;
     bool may_join; /* it is the stack's own volume, or a layer */
     bool is_layer;
     bool in_use, awaited; /* a running task uses it; a waiting task will write to it */
-    bool joined; /* it is in the stack's quota project */
+    bool joined;          /* it is in the stack's quota project */
 };
 
 struct disk_parts {
@@ -47,11 +51,12 @@ struct disk_scan {
     size_t volumes_n;
     uint32_t project; /* the ID of the stack's quota project; 0 if the stack has no quota */
     struct disk_amount allowance; /* how much the stack may use on this node */
-    struct disk_amount margin; /* no part joins unless this much of the allowance is free */
-    /* The scan is skipped if the total CPU time of the tasks still equals this value. Set it to -1 to force a scan. The scan stores the current CPU time here. */
+    struct disk_amount margin;    /* no part joins unless this much of the allowance is free */
+    /* The scan is skipped if the total CPU time of the tasks still equals this value. Set it to -1
+     * to force a scan. The scan stores the current CPU time here. */
     int64_t cpu_ns;
 
-    bool skipped; /* the scan was skipped, so the fields below are not set */
+    bool skipped;        /* the scan was skipped, so the fields below are not set */
     bool project_quotas; /* the file system has project quotas */
     /* A running task can write to a part, other than its logs, that the kernel does not limit. */
     bool watched;

@@ -19,8 +19,8 @@ struct task_observation;
 struct agent_owner {
     /* The owner creates the container, so the agent skips its phases FETCH and CREATE. */
     bool creates_container;
-    /* Return the gates that this owner's agents must pass, in order, followed by NULL. A gate is a check that can
-     * delay a task or stop its run (gate.h). */
+    /* Return the gates that this owner's agents must pass, in order, followed by NULL. A gate is a
+     * check that can delay a task or stop its run (gate.h). */
     const struct gate *const *(*gates)(void);
     /* Each of these three begins a job on a worker thread, as agent_run_start(), agent_run_look()
      * and agent_run_remove() do. start() begins run a->run of the container, which must end at
@@ -29,13 +29,14 @@ struct agent_owner {
     void (*start)(struct agent *a);
     void (*look)(struct agent *a);
     void (*remove)(struct agent *a);
-    /* Record a change of the task's status, for example in the cluster's state. This callback may be NULL. */
+    /* Record a change of the task's status, for example in the cluster's state. This callback may
+     * be NULL. */
     void (*report)(struct agent *a, const struct task_observation *observation);
-    /* Ask the owner to end the task, because its container has --rm and has finished. The agent repeats this call
-     * until the task has ended. */
+    /* Ask the owner to end the task, because its container has --rm and has finished. The agent
+     * repeats this call until the task has ended. */
     void (*request_end)(struct agent *a);
-    /* Called after each step of the agent. The next step is due at agent_due_ms(). Do not free the agent
-     * here. */
+    /* Called after each step of the agent. The next step is due at agent_due_ms(). Do not free the
+     * agent here. */
     void (*on_stepped)(struct agent *a);
     /* Called when the agent's container has been removed. Do not free the agent here. */
     void (*on_removed)(struct agent *a);

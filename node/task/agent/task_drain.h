@@ -2,12 +2,16 @@
 /*
  * task_drain - a task that is being replaced finishes its requests before it gets its stop signal.
  *
- * This wait is called a "drain". The task's node asks every node whether it has stopped sending to the task, and how many requests its ingress (HTTP proxy) still has open with the task. For published ports and service addresses, the node watches the task's own
- * connections (open_requests.h). The drain is over when nothing is left, or after OPEN_REQUEST_MS.
+ * This wait is called a "drain". The task's node asks every node whether it has stopped sending to
+ * the task, and how many requests its ingress (HTTP proxy) still has open with the task. For
+ * published ports and service addresses, the node watches the task's own connections
+ * (open_requests.h). The drain is over when nothing is left, or after OPEN_REQUEST_MS.
  *
- * A task that autoscaling or rebalancing removes gets DRAIN_PATIENT_MS instead, as long as nothing is waiting for that task to end.
+ * A task that autoscaling or rebalancing removes gets DRAIN_PATIENT_MS instead, as long as nothing
+ * is waiting for that task to end.
  *
- * If the service sets a fixed drain time, open requests are not counted. That time starts when all nodes have stopped sending.
+ * If the service sets a fixed drain time, open requests are not counted. That time starts when all
+ * nodes have stopped sending.
  *
  * Nodes keep no state for a question: it is repeated until the answer is final. Loop thread.
  */
@@ -28,21 +32,25 @@ enum {
 struct drain_message {
     bool is_answer;
     int64_t task_id;
-    int64_t index; /* question: the Raft log index at which the task was told to end */
+    int64_t index;             /* question: the Raft log index at which the task was told to end */
     bool sending;              /* answer: the node has not stopped sending to the task yet */
-    int64_t requests; /* answer: the number of open requests through the node's ingress */
+    int64_t requests;          /* answer: the number of open requests through the node's ingress */
     struct bytes stream_ports; /* answer: client ports of its websockets and event streams, each in
                                 * two bytes, the high one first */
 } RECORD(drain_message);
 
-/* Fill @answer with the requests and streams that this node's ingress has open with the task. Returns false if the ingress has not yet applied the cluster's state at @question->index. */
+/* Fill @answer with the requests and streams that this node's ingress has open with the task.
+ * Returns false if the ingress has not yet applied the cluster's state at @question->index. */
 typedef bool (*drain_ingress_cb)(struct daemon *d, const struct drain_message *question,
                                  struct drain_message *answer);
 
-/* Begin to drain the task of @a, which the cluster has told to end. @a is the agent, the state machine that runs the task. Sets a->drain. */
+/* Begin to drain the task of @a, which the cluster has told to end. @a is the agent, the state
+ * machine that runs the task. Sets a->drain. */
 void task_drain_begin(struct agent *a);
 
-/* Advance the drain. Returns true when the task may be stopped, or if task_drain_begin() was not called. Otherwise it has set a->due_ms to the time of the next call, or has started a job on a worker thread. */
+/* Advance the drain. Returns true when the task may be stopped, or if task_drain_begin() was not
+ * called. Otherwise it has set a->due_ms to the time of the next call, or has started a job on a
+ * worker thread. */
 bool task_drain_step(struct agent *a);
 
 /* Free a->drain, if there is one. No job may be under way. */

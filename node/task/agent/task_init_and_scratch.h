@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * task_init_and_scratch - starts a task's init containers and creates its scratch directories (store/spec/pod_spec.h).
+ * task_init_and_scratch - starts a task's init containers and creates its scratch directories
+ * (store/spec/pod_spec.h).
  *
- * A "step" is an init container, numbered from 1. Step 0 is the main container. A "scratch directory" is a temporary directory that a task's containers share, like emptyDir in Kubernetes.
+ * A "step" is an init container, numbered from 1. Step 0 is the main container. A "scratch
+ * directory" is a temporary directory that a task's containers share, like emptyDir in Kubernetes.
  *
  * These functions block, and any thread may call them, except where it says otherwise.
  */
@@ -11,11 +13,13 @@
 
 #include "node/task/agent/task_container.h"
 
-/* Find the step that container @id runs next, or 0 if it is the main container's turn. If @skips_shared is set, steps that run only once for all replicas are skipped. */
+/* Find the step that container @id runs next, or 0 if it is the main container's turn. If
+ * @skips_shared is set, steps that run only once for all replicas are skipped. */
 int task_pod_next_step(struct runtime *rt, const char *id, const struct spec *spec,
                        bool skips_shared, int64_t *ret_step, struct err *err);
 
-/* Start the init container from->step of the service from->spec. @run is the number of this start of the container. */
+/* Start the init container from->step of the service from->spec. @run is the number of this start
+ * of the container. */
 int task_pod_start_step(struct runtime *rt, const struct container_of *from, int64_t run,
                         struct err *err);
 
@@ -27,7 +31,8 @@ void task_pod_add_scratch(struct runtime *rt, const struct container_of *from,
 int task_pod_prepare_scratch(struct runtime *rt, const char *owner, const struct spec *spec,
                              int64_t step, struct err *err);
 
-/* Make the scratch mounts of @sidecar refer to the directories of the same names in @partner, the service that it runs beside. This copies the partner's choice between memory and disk. Pure. */
+/* Make the scratch mounts of @sidecar refer to the directories of the same names in @partner, the
+ * service that it runs beside. This copies the partner's choice between memory and disk. Pure. */
 void task_pod_follow_scratch(struct spec *sidecar, const struct spec *partner);
 
 #endif

@@ -3,8 +3,8 @@
  * task_variables - computes variables such as $(task.address), which a task with spec.expand can
  * use in its command and environment.
  *
- * The runtime substitutes these values, together with the values of the task's secrets (runtime/container/expand_variables.h).
- * Pure; any thread.
+ * The runtime substitutes these values, together with the values of the task's secrets
+ * (runtime/container/expand_variables.h). Pure; any thread.
  */
 #ifndef WHERRY_NODE_TASK_AGENT_TASK_VARIABLES_H
 #define WHERRY_NODE_TASK_AGENT_TASK_VARIABLES_H
@@ -20,7 +20,8 @@ struct task_facts {
 /* A task and where it runs. All fields are borrowed. */
 struct task_place {
     const struct task *task;
-    /* The task that owns the network namespace: @task itself, unless it has joined another task's. */
+    /* The task that owns the network namespace: @task itself, unless it has joined another task's.
+     */
     const struct task *owner;
     const struct spec *owner_spec;
     const char *node_name;

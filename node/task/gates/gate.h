@@ -2,8 +2,10 @@
 /*
  * gate - a check by which a feature delays a task or stops its run.
  *
- * A gate only answers whether a task may proceed, and cannot change the task. The agent (agent.h), which is the state machine that runs the task, asks the gates in the order of the table GATES. Only the agent decides what follows from a verdict.
- * To add a gate, write one file and add one line to that table. Loop thread.
+ * A gate only answers whether a task may proceed, and cannot change the task. The agent (agent.h),
+ * which is the state machine that runs the task, asks the gates in the order of the table GATES.
+ * Only the agent decides what follows from a verdict. To add a gate, write one file and add one
+ * line to that table. Loop thread.
  *
  * A gate is "open" when it answers GATE_GO, and "closed" otherwise. Its answer, with the cause, is
  * a "ruling". A "run" lasts from one start of the task's container to its exit. A "step" is one
@@ -33,27 +35,29 @@ enum verdict {
     GATE_WAIT, /* valid at every stage but STAGE_RUN; the verdicts below are for STAGE_RUN only */
     GATE_RESTART, /* stop the run, which has failed: the restart policy applies */
     GATE_SUSPEND, /* stop the run without counting a failure; restart when the gates allow */
-    GATE_KILL, /* like GATE_SUSPEND, but without hooks, stop signal or grace period */
+    GATE_KILL,    /* like GATE_SUSPEND, but without hooks, stop signal or grace period */
 };
 
 /* A verdict and its cause. Zeroed, it is GATE_GO. */
 struct ruling {
     enum verdict verdict;
-    bool by_person; /* a user asked for this, and not Wherry itself */
-    bool is_urgent; /* suspend even a task that must run only once, which then fails */
-    bool skips_hooks; /* stop without waiting for other tasks, open requests or pre_stop */
+    bool by_person;        /* a user asked for this, and not Wherry itself */
+    bool is_urgent;        /* suspend even a task that must run only once, which then fails */
+    bool skips_hooks;      /* stop without waiting for other tasks, open requests or pre_stop */
     unsigned short reason; /* a REASON_ code of base/reason.h */
-    char text[240]; /* the task's status message; if it is "", the wait is not reported */
+    char text[240];        /* the task's status message; if it is "", the wait is not reported */
 };
 
-/* Each function is optional. ask() returns the gate's ruling at @stage. The other functions maintain the gate's own state, and never set the agent's phase.
+/* Each function is optional. ask() returns the gate's ruling at @stage. The other functions
+ * maintain the gate's own state, and never set the agent's phase.
  */
 struct gate {
     struct ruling (*ask)(const struct agent *a, enum gate_stage stage);
     /* Called at each step before any gate is asked. It may start a job, which makes the agent busy.
      */
     void (*step)(struct agent *a);
-    /* Called while the agent waits for this gate, to do whatever will open the gate. This may start a job too. */
+    /* Called while the agent waits for this gate, to do whatever will open the gate. This may start
+     * a job too. */
     void (*on_wait)(struct agent *a);
     /* Called when all gates are open, and a run is about to be counted and started. */
     void (*on_start)(struct agent *a);
@@ -61,7 +65,8 @@ struct gate {
     void (*on_running)(struct agent *a);
 };
 
-/* All gates, each with its purpose. Only the first closed gate is shown in the task's status, and only its on_wait() is called. */
+/* All gates, each with its purpose. Only the first closed gate is shown in the task's status, and
+ * only its on_wait() is called. */
 #define GATES(X)                                                                                   \
     X(docker_run_gate) /* a container of 'docker run' is created, stopped or restarted */          \
     X(stopped_gate)    /* 'docker stop' of a service's task */                                     \
@@ -92,7 +97,8 @@ GATES(DECLARE_GATE)
 /* The verdict GATE_WAIT, for a wait that is too short to report. */
 #define RULING_WAIT ((struct ruling){.verdict = GATE_WAIT})
 
-/* Return a ruling with this @verdict, @reason and text, and with by_person unset. The text is shortened to fit. */
+/* Return a ruling with this @verdict, @reason and text, and with by_person unset. The text is
+ * shortened to fit. */
 struct ruling ruling_of(enum verdict verdict, int reason, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
@@ -105,11 +111,13 @@ const struct gate *const *gates_list(void);
 void gates_step(struct agent *a);
 
 /* Return the ruling of the first gate that is closed at @stage, which is not STAGE_RUN, and put
- * that gate into *@ret_gate. If all gates are open, the result is RULING_GO and *@ret_gate is NULL. */
+ * that gate into *@ret_gate. If all gates are open, the result is RULING_GO and *@ret_gate is NULL.
+ */
 struct ruling gates_find_closed(const struct agent *a, enum gate_stage stage,
                                 const struct gate **ret_gate);
 
-/* Ask all gates at STAGE_RUN, and return the ruling that overrules the others. Its skips_hooks is set if any gate's ruling has it. */
+/* Ask all gates at STAGE_RUN, and return the ruling that overrules the others. Its skips_hooks is
+ * set if any gate's ruling has it. */
 struct ruling gates_judge_run(const struct agent *a);
 
 /* Call on_start() of each gate. */

@@ -2,7 +2,10 @@
 /*
  * lease_gate - a task with `single: true` runs only while this node has a lease (lease.h).
  *
- * The lease is a time-limited right that the node must keep renewing with the cluster. When it expires, the container's supervising process (its shim) kills the container, even if no daemon runs. This gate, a check that the task's agent @a applies (gate.h), stops the task cleanly before that. Loop thread.
+ * The lease is a time-limited right that the node must keep renewing with the cluster. When it
+ * expires, the container's supervising process (its shim) kills the container, even if no daemon
+ * runs. This gate, a check that the task's agent @a applies (gate.h), stops the task cleanly before
+ * that. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_GATES_LEASE_GATE_H
 #define WHERRY_NODE_TASK_GATES_LEASE_GATE_H

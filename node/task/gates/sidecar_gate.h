@@ -5,7 +5,9 @@
  *
  * The "host" is the task that a sidecar belongs to. An early sidecar needs the host's network
  * namespace and volumes, but not its program. So the host passes all other gates first, and then
- * waits at this one before the init container or program that comes after the sidecar. The sidecar may start only once its host is waiting there. @a is the agent, the state machine that runs a task. Loop thread.
+ * waits at this one before the init container or program that comes after the sidecar. The sidecar
+ * may start only once its host is waiting there. @a is the agent, the state machine that runs a
+ * task. Loop thread.
  *
  * A gate (gate.h) is a check that can delay a task. An "early" sidecar is one that starts before
  * the main program of its host.
@@ -17,10 +19,12 @@
 
 struct agent;
 
-/* Return the position of @a among the early sidecars of its host, counted from 1. Returns 0 if @a is not an early sidecar. */
+/* Return the position of @a among the early sidecars of its host, counted from 1. Returns 0 if @a
+ * is not an early sidecar. */
 int sidecar_gate_place(const struct agent *a);
 
-/* Return the name of a sidecar that is not ready yet, and that must be healthy before @a counts as healthy. Returns NULL if there is none. The name is borrowed. */
+/* Return the name of a sidecar that is not ready yet, and that must be healthy before @a counts as
+ * healthy. Returns NULL if there is none. The name is borrowed. */
 const char *sidecar_gate_find_unready(const struct agent *a);
 
 #endif

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * check - runs one health or liveness check of a task: a command in its container, or a probe from outside.
+ * check - runs one health or liveness check of a task: a command in its container, or a probe from
+ * outside.
  *
- * A task's agent (agent.h) runs one check at a time, and agent.checking is set meanwhile. health.c and liveness.h decide when to check, and what to do with the result. Loop thread.
+ * A task's agent (agent.h) runs one check at a time, and agent.checking is set meanwhile. health.c
+ * and liveness.h decide when to check, and what to do with the result. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_HEALTH_CHECK_H
 #define WHERRY_NODE_TASK_HEALTH_CHECK_H
@@ -23,14 +25,16 @@ struct check_result {
     bool is_missing; /* the check's program is not in the image, or cannot be run */
     /* Why the check failed, as one line that begins with the check's name and has no secrets. */
     const char *message;
-    int64_t started_ms;  /* wall time */
-    int exit_code; /* -1 if there is no exit code */
-    const char *output;  /* without secrets */
+    int64_t started_ms; /* wall time */
+    int exit_code;      /* -1 if there is no exit code */
+    const char *output; /* without secrets */
 };
 
 typedef void (*check_cb)(struct agent *a, const struct check_result *result);
 
-/* Start the check @health in the background. @health is copied. @name is what messages call the check, such as "health check", and must stay valid until the check ends. @done is called only if the container has not stopped or restarted meanwhile. */
+/* Start the check @health in the background. @health is copied. @name is what messages call the
+ * check, such as "health check", and must stay valid until the check ends. @done is called only if
+ * the container has not stopped or restarted meanwhile. */
 void check_run(struct agent *a, const struct health_spec *health, const char *name, check_cb done);
 
 /* Return the interval of @health, or the default if it sets none. */

@@ -15,7 +15,9 @@ struct runtime;
 /* Return true if @health asks for the image's HEALTHCHECK, and has no test of its own yet. */
 bool image_healthcheck_is_wanted(const struct health_spec *health);
 
-/* If image_healthcheck_is_wanted(), copy the test of @image into @health, along with the intervals, timeout and retries that @health does not set. If the image has no HEALTHCHECK, nothing changes. */
+/* If image_healthcheck_is_wanted(), copy the test of @image into @health, along with the intervals,
+ * timeout and retries that @health does not set. If the image has no HEALTHCHECK, nothing changes.
+ */
 void image_healthcheck_fill(struct runtime *rt, const char *image, struct health_spec *health);
 
 /* Call image_healthcheck_fill() with the image that container @id was made from. */

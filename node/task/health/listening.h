@@ -3,8 +3,8 @@
  * listening - tracks which of its ports a task listens on, in a->ports. @a is the agent, the state
  * machine that runs the task.
  *
- * A new container is checked often until all its ports are open, because the task that it replaces keeps
- * running until then. Later checks only look for problems (agent_problem.h). Loop thread.
+ * A new container is checked often until all its ports are open, because the task that it replaces
+ * keeps running until then. Later checks only look for problems (agent_problem.h). Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_HEALTH_LISTENING_H
 #define WHERRY_NODE_TASK_HEALTH_LISTENING_H

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * liveness - a periodic check (spec.liveness) whose failure restarts a task's container. The check does not affect whether the task gets traffic, and does not begin until the startup check has passed.
+ * liveness - a periodic check (spec.liveness) whose failure restarts a task's container. The check
+ * does not affect whether the task gets traffic, and does not begin until the startup check has
+ * passed.
  *
  * Only health.c calls these functions. @a is the agent, the state machine that runs the task. Loop
  * thread.

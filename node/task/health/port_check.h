@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * port_check - checks whether a task listens on the TCP ports that its service publishes or routes to.
+ * port_check - checks whether a task listens on the TCP ports that its service publishes or routes
+ * to.
  *
  * It reads the listening sockets of the task's network namespace and makes no connection, so the
  * task notices nothing.
@@ -24,18 +25,23 @@ struct port_check {
     /* The result. */
     bool done;
     size_t open_n; /* how many of @ports the task listens on */
-    bool listens; /* the task listens on some port, even one that is not in @ports */
+    bool listens;  /* the task listens on some port, even one that is not in @ports */
     struct task_problem problem;
 };
 
-/* Create a check for a task of @spec in the network namespace @netns. Returns NULL if there is nothing to check. Port ranges are not checked, because servers open them on demand. Neither are tasks that may forward ports in their own firewall. @auth_ports are further ports to check, on which the task answers forward-auth requests. */
+/* Create a check for a task of @spec in the network namespace @netns. Returns NULL if there is
+ * nothing to check. Port ranges are not checked, because servers open them on demand. Neither are
+ * tasks that may forward ports in their own firewall. @auth_ports are further ports to check, on
+ * which the task answers forward-auth requests. */
 struct port_check *port_check_new(const struct spec *spec, const int64_t *auth_ports,
                                   size_t auth_ports_n, const char *netns);
 
 /* Free @ports, which may be NULL. */
 void port_check_free(struct port_check *ports);
 
-/* Check the ports of container @id, and store the result in @ports. ports->done stays false if this kernel cannot see the container's sockets, as with a virtual machine. Blocks briefly; any thread. */
+/* Check the ports of container @id, and store the result in @ports. ports->done stays false if this
+ * kernel cannot see the container's sockets, as with a virtual machine. Blocks briefly; any thread.
+ */
 void port_check_run(struct port_check *ports, struct runtime *rt, const char *id);
 
 /* True when something in the namespace @netns listens on a TCP port, and not only on localhost.

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * history_budget - decides which ended tasks a node forgets, so that their kept logs (the "history") do not take too much disk space.
+ * history_budget - decides which ended tasks a node forgets, so that their kept logs (the
+ * "history") do not take too much disk space.
  *
  * While the history is too large, the largest service of the largest stack loses its oldest task.
- * So a service that logs a lot or is replaced often only displaces its own logs. A service's last remaining log is first shortened from the beginning, and only then deleted. Pure.
+ * So a service that logs a lot or is replaced often only displaces its own logs. A service's last
+ * remaining log is first shortened from the beginning, and only then deleted. Pure.
  */
 #ifndef WHERRY_NODE_TASK_HISTORY_HISTORY_BUDGET_H
 #define WHERRY_NODE_TASK_HISTORY_HISTORY_BUDGET_H
@@ -13,7 +15,7 @@
 
 enum {
     HISTORY_SLOT_TASKS_MAX = 20, /* the most tasks that are kept for one replica */
-    HISTORY_TASKS_MAX = 1000, /* the most tasks that are kept on a node */
+    HISTORY_TASKS_MAX = 1000,    /* the most tasks that are kept on a node */
     HISTORY_MIN_BYTES = 1 << 20, /* deleting so little would not help a full disk */
 };
 

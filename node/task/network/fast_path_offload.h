@@ -3,7 +3,8 @@
  * fast_path_offload - moves the connections that the kernel reports as busy to the fast path
  * (fastpath.h), on which their packets skip routing, conntrack and nftables.
  *
- * The work runs on the thread that applies the network configuration, so the two never overlap. While the kernel reports nothing, no timer runs. Loop thread.
+ * The work runs on the thread that applies the network configuration, so the two never overlap.
+ * While the kernel reports nothing, no timer runs. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_NETWORK_FAST_PATH_OFFLOAD_H
 #define WHERRY_NODE_TASK_NETWORK_FAST_PATH_OFFLOAD_H

@@ -2,7 +2,8 @@
 /*
  * same_site_nodes - the nodes at the same site as this one, for services with "prefer: site".
  *
- * A site is a location, such as a data center, that the node label "site" names. A node without that label prefers no nodes. Loop thread.
+ * A site is a location, such as a data center, that the node label "site" names. A node without
+ * that label prefers no nodes. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_NETWORK_SAME_SITE_NODES_H
 #define WHERRY_NODE_TASK_NETWORK_SAME_SITE_NODES_H

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * data_watch - the one watcher of this node's storage. It reports its findings to the cluster's state, where store/storage/dataset.h uses them.
+ * data_watch - the one watcher of this node's storage. It reports its findings to the cluster's
+ * state, where store/storage/dataset.h uses them.
  *
  * The watcher has a set of items. Each item has a kind, which says what to check and report:
  *
@@ -10,12 +11,13 @@
  *     watch_mounts.h    whether storage was replaced under a running task
  *     watch_file_servers.h   whether the file servers below containers respond
  *
- * The watcher decides when an item is checked: after a change of the cluster's state, after an inotify event, or periodically. To "touch" an item is to make it due soon, with a rate limit.
+ * The watcher decides when an item is checked: after a change of the cluster's state, after an
+ * inotify event, or periodically. To "touch" an item is to make it due soon, with a rate limit.
  *
  *     due ──prepare()──► work(), as a job ──report()──► idle, until it is due again
  *
- * Each item has its own job, so a check that hangs delays no other item. While no item is due, no timer
- * runs. Loop thread.
+ * Each item has its own job, so a check that hangs delays no other item. While no item is due, no
+ * timer runs. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_STORAGE_DATA_WATCH_H
 #define WHERRY_NODE_TASK_STORAGE_DATA_WATCH_H
@@ -25,24 +27,25 @@
 
 struct daemon;
 
-/* One watched item. The callbacks of its kind only read these fields, unless a comment says otherwise. */
+/* One watched item. The callbacks of its kind only read these fields, unless a comment says
+ * otherwise. */
 struct watched {
     struct daemon *daemon;
     char *key;
-    void *data; /* data_bytes of memory that the kind may write; zeroed at first */
+    void *data;       /* data_bytes of memory that the kind may write; zeroed at first */
     int inotify_fd;   /* for work(); -1 if there is none */
     uint64_t changed; /* the tables that have changed since the last prepare() */
-    bool has_event; /* inotify has reported an event since the last prepare() */
+    bool has_event;   /* inotify has reported an event since the last prepare() */
     bool is_checking;
     bool is_proposing; /* a change from watched_propose() awaits the cluster's answer */
-    bool is_reported; /* its last proposal was accepted; the kind may clear this */
+    bool is_reported;  /* its last proposal was accepted; the kind may clear this */
 };
 
 /* All functions but prepare() are optional. */
 struct watch_kind {
-    size_t data_bytes; /* the size of each item's data */
-    uint64_t tables; /* a change of one of these tables of the state touches the items */
-    int64_t gap_ms;  /* the least time between two checks that touches cause */
+    size_t data_bytes;  /* the size of each item's data */
+    uint64_t tables;    /* a change of one of these tables of the state touches the items */
+    int64_t gap_ms;     /* the least time between two checks that touches cause */
     enum job_pool pool; /* the thread pool that runs work() */
     /* Read what the check needs from the state, and return false if none is needed now. */
     bool (*prepare)(struct watched *item);
@@ -68,11 +71,13 @@ struct watched *watched_find(const struct daemon *d, const char *key);
 /* Return the item with @key. If it does not exist, add it with @kind, and make it due at once. */
 struct watched *watched_add(struct daemon *d, const struct watch_kind *kind, const char *key);
 
-/* Return the item of @kind that follows @after, or NULL if there is none. If @after is NULL, return the first item of @kind. */
+/* Return the item of @kind that follows @after, or NULL if there is none. If @after is NULL, return
+ * the first item of @kind. */
 struct watched *watched_next(const struct daemon *d, const struct watch_kind *kind,
                              const struct watched *after);
 
-/* Make @item due within @ms. If a check of @item is running at that time, the next check waits for it to end. */
+/* Make @item due within @ms. If a check of @item is running at that time, the next check waits for
+ * it to end. */
 void watched_check_in(struct watched *item, int64_t ms);
 
 /* Begin a check of @item within this call, or as soon as its running check has ended. */
@@ -87,10 +92,12 @@ void watched_tick(struct watched *item, int64_t period_ms);
 /* Return true if a check of @item has been asked for. */
 bool watched_is_due(const struct watched *item);
 
-/* Propose a change of the cluster's state, unless @item already has a proposal under way. The item is due again when the answer arrives, or after a pause if the proposal has failed. */
+/* Propose a change of the cluster's state, unless @item already has a proposal under way. The item
+ * is due again when the answer arrives, or after a pause if the proposal has failed. */
 void watched_propose(struct watched *item, enum change_kind kind, const void *body);
 
-/* Free @item once it is idle, unless it becomes due first. If this is called from a callback, @item stays valid until that callback returns. */
+/* Free @item once it is idle, unless it becomes due first. If this is called from a callback, @item
+ * stays valid until that callback returns. */
 void watched_forget(struct watched *item);
 
 #endif

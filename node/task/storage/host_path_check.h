@@ -2,7 +2,8 @@
 /*
  * host_path_check - inspects a path on this machine that a service wants to bind-mount.
  *
- * path_check() blocks, and can take a long time if a file server is down, so call it on a worker thread.
+ * path_check() blocks, and can take a long time if a file server is down, so call it on a worker
+ * thread.
  */
 #ifndef WHERRY_NODE_TASK_STORAGE_HOST_PATH_CHECK_H
 #define WHERRY_NODE_TASK_STORAGE_HOST_PATH_CHECK_H
@@ -14,7 +15,8 @@
  * that identifies the file or directory, or to 0 if there is none or it is a system path. */
 void path_check(struct path_observation *seen);
 
-/* Return true if the mount with @mount_id is a network file system, according to @mountinfo, the text of /proc/self/mountinfo. Pure. */
+/* Return true if the mount with @mount_id is a network file system, according to @mountinfo, the
+ * text of /proc/self/mountinfo. Pure. */
 bool path_check_is_network_mount(const char *mountinfo, uint64_t mount_id);
 
 #endif

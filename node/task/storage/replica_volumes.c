@@ -30,7 +30,8 @@ int replica_volume_path(struct runtime *rt, const struct slot_owner *owner,
 {
     if (!has_volume(volumes, mount->per_replica))
         return err_set(err, ERR_UNAVAILABLE,
-                       "cannot mount per-replica volume '%.64s': the task whose network this task shares does not have it",
+                       "cannot mount per-replica volume '%.64s': the task whose network this task "
+                       "shares does not have it",
                        mount->per_replica);
     cleanup_free char *name = slot_owner_volume(owner, mount->per_replica);
     cleanup_free char *path = volume_folder(rt, name);

@@ -132,7 +132,8 @@ static int fetch(struct slot_copier *c, const char *volume, int fd, struct err *
     if (rv == 0)
         rv = digest_file_text(fd, digest, err);
     if (rv == 0 && !str_equal(digest, packed.digest))
-        rv = err_set(err, ERR_CORRUPT, "cannot copy the volume: its archive was corrupted in transit");
+        rv = err_set(err, ERR_CORRUPT,
+                     "cannot copy the volume: its archive was corrupted in transit");
     return rv;
 }
 

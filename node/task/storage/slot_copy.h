@@ -7,7 +7,9 @@
  * The files are gathered in DATA_DIR/volumes/.moves, and become volumes only once all of them are
  * complete. Blocking, unless said otherwise; one thread at a time.
  *
- * A "slot" is the place of one replica in a service, and keeps its volumes from task to task. The slot gets a new "generation" of its volumes when it moves to another node, or when a user asks for empty ones (store/storage/slot_data.h).
+ * A "slot" is the place of one replica in a service, and keeps its volumes from task to task. The
+ * slot gets a new "generation" of its volumes when it moves to another node, or when a user asks
+ * for empty ones (store/storage/slot_data.h).
  */
 #ifndef WHERRY_NODE_TASK_STORAGE_SLOT_COPY_H
 #define WHERRY_NODE_TASK_STORAGE_SLOT_COPY_H
@@ -28,23 +30,26 @@ struct slot_source {
     struct runtime *runtime;
     struct exchanges *exchanges;
     int64_t node_id; /* the node to copy from; 0 means this node */
-    int level; /* the cluster's feature level; below TRANSFER_LEVEL, nodes send archives */
+    int level;       /* the cluster's feature level; below TRANSFER_LEVEL, nodes send archives */
     struct transfer_watch watch; /* gets the progress, and can cancel the copy */
 };
 
 /* Return true if volumes can be copied from @source while a task writes to them. Pure. */
 bool slot_source_is_live(const struct slot_source *source);
 
-/* Prepare to copy the volumes that @from lists, on the node @source, to the volumes of @owner. This does not block. */
+/* Prepare to copy the volumes that @from lists, on the node @source, to the volumes of @owner. This
+ * does not block. */
 struct slot_copier *slot_copier_new(const struct slot_source *source, const struct slot_copy *from,
                                     const struct slot_owner *owner);
 
-/* Copy the volumes while the old task still runs, as transfer_catch_up() does. slot_source_is_live() must be true. A failure deletes what
- * was copied, and then the copier can only be freed. */
+/* Copy the volumes while the old task still runs, as transfer_catch_up() does.
+ * slot_source_is_live() must be true. A failure deletes what was copied, and then the copier can
+ * only be freed. */
 int slot_copier_catch_up(struct slot_copier *copier, struct err *err);
 
 /* Copy the rest, or everything if the source has forgotten the earlier passes, and replace the
- * owner's volumes, which nothing may have open. If a volume is missing at the source, err->reason is REASON_NO_SUCH_VOLUME or REASON_STORAGE_MISSING. */
+ * owner's volumes, which nothing may have open. If a volume is missing at the source, err->reason
+ * is REASON_NO_SUCH_VOLUME or REASON_STORAGE_MISSING. */
 int slot_copier_finish(struct slot_copier *copier, struct err *err);
 
 /* Free @copier without blocking, with @tells_source as for transfer_free(). Returns the directory

@@ -312,10 +312,11 @@ static void on_missing(struct agent *a, const struct slot_copy *current, const s
     cleanup_free char *name = owner.slot != 0
                                   ? slot_data_name(owner.stack, owner.service, owner.slot, NULL)
                                   : str_printf("%s.%s", owner.stack, owner.service);
-    err_set_reason(&err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, name,
-                   "the task's data is gone from %.40s (volume %.100s); restore it, or run 'wherry volume "
-                   "%s %.60s'",
-                   current->node, why->object, owner.slot != 0 ? "abandon" : "renew", name);
+    err_set_reason(
+        &err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, name,
+        "the task's data is gone from %.40s (volume %.100s); restore it, or run 'wherry volume "
+        "%s %.60s'",
+        current->node, why->object, owner.slot != 0 ? "abandon" : "renew", name);
     agent_on_created(a, &err);
 }
 

@@ -27,7 +27,9 @@ struct record_work {
     size_t purge_n;
 };
 
-/* Compare all @n @records with the marks in the cluster's state. Add the marks to set or clear to @change, and the records to create or delete to @work. This node's copy of the state must be current. */
+/* Compare all @n @records with the marks in the cluster's state. Add the marks to set or clear to
+ * @change, and the records to create or delete to @work. This node's copy of the state must be
+ * current. */
 void storage_sync(struct daemon *d, const struct identity_record *records, size_t n,
                   struct change_storage_mark *change, struct record_work *work);
 

@@ -63,11 +63,13 @@ static int make_folder(const struct task_files *task, const struct mount_spec *m
                        const struct volume *v, struct err *err)
 {
     if (!m->in_place)
-        return err_set(err, ERR_DENIED,
-                       "cannot mount volume %.100s by name: mount its host directory %.100s instead", v->name,
-                       v->folder);
+        return err_set(
+            err, ERR_DENIED,
+            "cannot mount volume %.100s by name: mount its host directory %.100s instead", v->name,
+            v->folder);
     if (v->home_node_id != task->node_id)
-        return err_set(err, ERR_UNAVAILABLE, "cannot mount volume %.100s: it is a host directory on another node",
+        return err_set(err, ERR_UNAVAILABLE,
+                       "cannot mount volume %.100s: it is a host directory on another node",
                        v->name);
     if (file_exists(v->folder))
         return 0;

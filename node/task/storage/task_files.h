@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * task_files - provides a task's mounts of "project files": the files and directories beside its Compose file, such as ./conf, which the deploy has uploaded.
+ * task_files - provides a task's mounts of "project files": the files and directories beside its
+ * Compose file, such as ./conf, which the deploy has uploaded.
  *
  * These functions block, so call them on a worker thread.
  */
@@ -18,8 +19,9 @@ struct task_files {
     const char *id; /* the ID of the container */
     const struct spec *spec;
     const struct service *service; /* gives the files' modification times; may be NULL */
-    const struct volume *volumes; /* the volume of each mount; zeroed for a mount without one */
-    /* For each mount, whether a container has changed this node's copy of the file (store/storage/changed_project_file.h). This may be NULL. */
+    const struct volume *volumes;  /* the volume of each mount; zeroed for a mount without one */
+    /* For each mount, whether a container has changed this node's copy of the file
+     * (store/storage/changed_project_file.h). This may be NULL. */
     const bool *written;
     image_progress_cb progress;
     void *arg;
@@ -28,7 +30,8 @@ struct task_files {
 /* Return true if mount @i of the task's spec is a mount of project files. */
 bool task_files_has(const struct task_files *task, size_t i);
 
-/* Fetch the files of mount @i and write them to this node's disk. This is cheap if they are already there. *@ret_path is the path for the container to mount, and the caller frees it. */
+/* Fetch the files of mount @i and write them to this node's disk. This is cheap if they are already
+ * there. *@ret_path is the path for the container to mount, and the caller frees it. */
 int task_files_mount(const struct task_files *task, size_t i, char **ret_path, struct err *err);
 
 /* Fetch and write the files of all mounts for which task_files_has() is true. */

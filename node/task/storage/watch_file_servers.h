@@ -4,8 +4,8 @@
  * responding.
  *
  * The mounts of all containers are probed (runtime/container/mounts/mount_probe.h) once after the
- * daemon has started, and then every ten seconds as long as any of them is on a file server, such as NFS. Loop
- * thread.
+ * daemon has started, and then every ten seconds as long as any of them is on a file server, such
+ * as NFS. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_STORAGE_WATCH_FILE_SERVERS_H
 #define WHERRY_NODE_TASK_STORAGE_WATCH_FILE_SERVERS_H

@@ -14,7 +14,8 @@
 struct err;
 struct runtime;
 
-/* The file that container_stop() writes. It holds "RUN DUE_BOOT_MS\n": the run number, and the boot-clock time at which that run is to be killed. */
+/* The file that container_stop() writes. It holds "RUN DUE_BOOT_MS\n": the run number, and the
+ * boot-clock time at which that run is to be killed. */
 #define STATE_FILE_STOPPING "stopping"
 
 /* Mark container @id as starting, for other threads and processes too. The mark lasts until
@@ -33,16 +34,20 @@ bool container_wait_shim(const struct runtime *rt, const char *id, int timeout_m
  */
 int container_choose_stop_signal(struct runtime *rt, const char *id, int number, struct err *err);
 
-/* Set *@ret_signal to the signal that stops container @id. In order of preference, this is the signal from container_choose_stop_signal(), the spec's stop signal, the image's stop signal, or SIGTERM. */
+/* Set *@ret_signal to the signal that stops container @id. In order of preference, this is the
+ * signal from container_choose_stop_signal(), the spec's stop signal, the image's stop signal, or
+ * SIGTERM. */
 int container_stop_signal(struct runtime *rt, const char *id, int *ret_signal, struct err *err);
 
-/* Return the boot-clock time at which @run is to be killed, as container_stop() recorded it in the state directory @dir. Returns 0 if no time was recorded. */
+/* Return the boot-clock time at which @run is to be killed, as container_stop() recorded it in the
+ * state directory @dir. Returns 0 if no time was recorded. */
 int64_t container_stop_due(const char *dir, int64_t run);
 
 /* Finish the removals and creations that a crash interrupted. Call it when the runtime opens. */
 void container_sweep(struct runtime *rt);
 
-/* Return the pid of the first process of container @id, and set *@ret_run to its run number. Returns 0 if the container is not running. This is cheaper than container_state(). */
+/* Return the pid of the first process of container @id, and set *@ret_run to its run number.
+ * Returns 0 if the container is not running. This is cheaper than container_state(). */
 pid_t container_first_process(const struct runtime *rt, const char *id, int64_t *ret_run);
 
 /* True when @run has ended, so the pid of its first process may have been reused. */

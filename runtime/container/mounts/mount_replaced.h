@@ -20,7 +20,9 @@ struct mounted_directory {
     bool is_file;
 };
 
-/* Return true if what is mounted at @target in the running container @id is no longer the file or directory at @source on the host. Returns false if this cannot be determined. @seen is a cache that this call updates: as long as @source matches @seen, the container is not inspected. */
+/* Return true if what is mounted at @target in the running container @id is no longer the file or
+ * directory at @source on the host. Returns false if this cannot be determined. @seen is a cache
+ * that this call updates: as long as @source matches @seen, the container is not inspected. */
 bool mount_is_replaced(struct runtime *rt, const char *id, const char *source, const char *target,
                        struct mounted_directory *seen);
 

@@ -38,7 +38,8 @@ char *vm_guest_usage_file(const struct runtime *rt, const char *id)
 
 static int no_answer(struct err *err)
 {
-    return err_set(err, ERR_TIMEOUT, "the container's virtual machine is not responding: it is paused or busy");
+    return err_set(err, ERR_TIMEOUT,
+                   "the container's virtual machine is not responding: it is paused or busy");
 }
 
 int vm_guest_dial(const char *dir, uint16_t port, int64_t until_ms, struct err *err)

@@ -100,7 +100,8 @@ static int execute(const struct operation *op, const char *program, const json_t
     struct process_limits limits = {.timeout_ms = CNI_TIMEOUT_MS, .kill_group = true};
     int status = process_communicate(&plugin, &io, &limits, err);
     if (status == ERR_TIMEOUT)
-        return err_set(err, ERR_FAILED, "the plugin did not finish in %d seconds", CNI_TIMEOUT_MS / 1000);
+        return err_set(err, ERR_FAILED, "the plugin did not finish in %d seconds",
+                       CNI_TIMEOUT_MS / 1000);
     if (status > 0)
         return cni_result_error(str_or_empty(out->data), str_or_empty(errors.data), status, err);
     return status;

@@ -27,7 +27,8 @@ struct cni_target {
     char *const *bin_dirs; /* the directories that hold the plugins; NULL-terminated */
     const char *id;        /* CNI_CONTAINERID */
     const char *netns;     /* the path of the pod's network namespace; "" if it no longer exists */
-    /* A file that stays locked while a plugin runs. If a plugin outlives this process, the next call waits for the lock, so that the old plugin cannot allocate an address after DEL. */
+    /* A file that stays locked while a plugin runs. If a plugin outlives this process, the next
+     * call waits for the lock, so that the old plugin cannot allocate an address after DEL. */
     const char *lock_path;
 };
 
@@ -35,7 +36,9 @@ struct cni_target {
  * must still call cni_delete(). */
 int cni_add(const struct cni_target *target, json_t *attachment, struct err *err);
 
-/* Run DEL for each plugin in reverse order, and stop at the first failure. If ADD never completed, continue after a failure, so that a plugin that rejects its configuration does not keep the others from cleaning up. */
+/* Run DEL for each plugin in reverse order, and stop at the first failure. If ADD never completed,
+ * continue after a failure, so that a plugin that rejects its configuration does not keep the
+ * others from cleaning up. */
 int cni_delete(const struct cni_target *target, const json_t *attachment, struct err *err);
 
 #endif

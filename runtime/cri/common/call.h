@@ -5,13 +5,16 @@
  *     int cri_stop_container(struct cri_call *call, const CRI(StopContainerRequest) *request,
  *                            CRI(StopContainerResponse) *response, struct err *err);
  *
- * A handler is listed in methods.c. It runs on a worker thread, concurrently with other handlers, and may
- * block. It returns 0 with @response filled in, or an error code (grpc/status.h maps it to a gRPC status).
+ * A handler is listed in methods.c. It runs on a worker thread, concurrently with other handlers,
+ * and may block. It returns 0 with @response filled in, or an error code (grpc/status.h maps it to
+ * a gRPC status).
  *
- * The response is serialized after the handler has returned. So the response may point only to the call's arena,
- * the request and string literals, never to state that another thread may change or free.
+ * The response is serialized after the handler has returned. So the response may point only to the
+ * call's arena, the request and string literals, never to state that another thread may change or
+ * free.
  *
- * When the client cancels, disconnects or passes its deadline, the server ends the call at once. The handler keeps running until it returns, and its result is discarded.
+ * When the client cancels, disconnects or passes its deadline, the server ends the call at once.
+ * The handler keeps running until it returns, and its result is discarded.
  */
 #ifndef WHERRY_RUNTIME_CRI_COMMON_CALL_H
 #define WHERRY_RUNTIME_CRI_COMMON_CALL_H
@@ -31,7 +34,8 @@ struct cri_call {
     int cancel_fd;
 };
 
-/* Return 0 if the client is still waiting for the response. Otherwise returns ERR_TIMEOUT if the deadline has passed, or ERR_CANCELED. */
+/* Return 0 if the client is still waiting for the response. Otherwise returns ERR_TIMEOUT if the
+ * deadline has passed, or ERR_CANCELED. */
 int cri_call_check(const struct cri_call *call, struct err *err);
 
 /* Sleep for @ms, or until the client stops waiting. Returns the result of cri_call_check(). */

@@ -2,7 +2,8 @@
 /*
  * cri - the state of wherry-cri, which serves Kubernetes' Container Runtime Interface (CRI v1).
  *
- * main.c fills in struct cri before the first call is served. After that the struct itself does not change, and each module that it points to does its own locking.
+ * main.c fills in struct cri before the first call is served. After that the struct itself does not
+ * change, and each module that it points to does its own locking.
  *
  * The "core" is Wherry's own container runtime (runtime/container), on which wherry-cri is built.
  */
@@ -16,15 +17,16 @@ struct cri_pods;
 struct cri_streams;
 struct runtime;
 
-/* The command-line options. A quoted path or address is the default. Strings are never NULL unless noted; lists are NULL-terminated. */
+/* The command-line options. A quoted path or address is the default. Strings are never NULL unless
+ * noted; lists are NULL-terminated. */
 struct cri_options {
-    const char *socket;           /* "/run/wherry-cri/cri.sock" */
-    const char *data_dir;         /* "/var/lib/wherry-cri"; shared with the core */
-    const char *run_dir;          /* "/run/wherry-cri"; shared with the core */
-    const char *cgroup_parent;    /* "/wherry-cri": for pods that name no parent */
-    const char *program_dir;      /* where wherry-shim and wherry-image are */
-    const char *cni_conf_dir;     /* "/etc/cni/net.d" */
-    char **cni_bin_dirs;          /* "/opt/cni/bin", "/usr/lib/cni" */
+    const char *socket;        /* "/run/wherry-cri/cri.sock" */
+    const char *data_dir;      /* "/var/lib/wherry-cri"; shared with the core */
+    const char *run_dir;       /* "/run/wherry-cri"; shared with the core */
+    const char *cgroup_parent; /* "/wherry-cri": for pods that name no parent */
+    const char *program_dir;   /* where wherry-shim and wherry-image are */
+    const char *cni_conf_dir;  /* "/etc/cni/net.d" */
+    char **cni_bin_dirs;       /* "/opt/cni/bin", "/usr/lib/cni" */
     /* where network namespaces are mounted; NULL means RUN_DIR/netns */
     const char *netns_dir;
     const char *apparmor_profile; /* the default for containers; NULL: the built-in one */

@@ -66,7 +66,9 @@ static int set_log(const struct spec_draft *d, const struct cri_sandbox *sandbox
 {
     const char *dir = sandbox->config->log_directory, *name = d->config->log_path;
     if (config_path_ascends(name))
-        return err_set(err, ERR_INVALID, "invalid log_path '%.80s': it must stay inside the pod's log directory", name);
+        return err_set(err, ERR_INVALID,
+                       "invalid log_path '%.80s': it must stay inside the pod's log directory",
+                       name);
     if (*dir && *name)
         d->spec->pod.log_path = path_resolve_dots(arena_printf(
             d->arena, "%s%s%s", dir, str_ends(dir, "/") ? "" : "/", name + strspn(name, "/")));
@@ -88,9 +90,13 @@ static int join_target(const struct spec_draft *d, const struct sandbox_entry *s
     if (cri_container_find(sandbox->pods, id, &target, err) < 0)
         return err_wrap(err, "PID namespace target");
     if (target->sandbox != &sandbox->sandbox)
-        return err_set(err, ERR_INVALID, "cannot join the PID namespace of container %.12s, which is in another pod", id);
+        return err_set(err, ERR_INVALID,
+                       "cannot join the PID namespace of container %.12s, which is in another pod",
+                       id);
     if (cri_container_status(target).state != CRI_RUNNING)
-        return err_set(err, ERR_CONFLICT, "cannot join the PID namespace of container %.12s, which is not running", id);
+        return err_set(err, ERR_CONFLICT,
+                       "cannot join the PID namespace of container %.12s, which is not running",
+                       id);
     d->spec->pid_of = arena_string(d->arena, target->core_id);
     return 0;
 }

@@ -174,7 +174,8 @@ int cri_reopen_container_log(struct cri_call *call, const CRI(ReopenContainerLog
     if (cri_container_find(call->cri->pods, request->container_id, &container, err) < 0)
         return err->code;
     if (!*container->log_path)
-        return err_set(err, ERR_CONFLICT, "cannot reopen the log: container %.12s has no log", container->id);
+        return err_set(err, ERR_CONFLICT, "cannot reopen the log: container %.12s has no log",
+                       container->id);
     int rv = container_reopen_log(call->cri->rt, container->core_id, err);
     if (rv == ERR_NOTFOUND && cri_container_status(container).state != CRI_RUNNING)
         return err_set(err, ERR_CONFLICT, "container %.12s is not running", container->id);

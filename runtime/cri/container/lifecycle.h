@@ -2,7 +2,8 @@
 /*
  * lifecycle - the CRI's calls for containers (api.proto has their contracts).
  *
- * Each CRI container is one container of Wherry's runtime (runtime/container), and is started at most once.
+ * Each CRI container is one container of Wherry's runtime (runtime/container), and is started at
+ * most once.
  */
 #ifndef WHERRY_RUNTIME_CRI_CONTAINER_LIFECYCLE_H
 #define WHERRY_RUNTIME_CRI_CONTAINER_LIFECYCLE_H
@@ -37,7 +38,8 @@ int cri_update_container_resources(struct cri_call *call,
 int cri_reopen_container_log(struct cri_call *call, const CRI(ReopenContainerLogRequest) *request,
                              CRI(ReopenContainerLogResponse) *response, struct err *err);
 
-/* ContainerStatus: return a container's state and exit code. Returns ERR_NOTFOUND if the container does not exist. */
+/* ContainerStatus: return a container's state and exit code. Returns ERR_NOTFOUND if the container
+ * does not exist. */
 int cri_report_container(struct cri_call *call, const CRI(ContainerStatusRequest) *request,
                          CRI(ContainerStatusResponse) *response, struct err *err);
 
@@ -45,9 +47,11 @@ int cri_report_container(struct cri_call *call, const CRI(ContainerStatusRequest
 int cri_list_containers(struct cri_call *call, const CRI(ListContainersRequest) *request,
                         CRI(ListContainersResponse) *response, struct err *err);
 
-/* Kill the container @entry if it is running, and set its state to EXITED. This is used when its sandbox is stopped or removed. The caller holds the sandbox's lock. Safe to repeat. */
+/* Kill the container @entry if it is running, and set its state to EXITED. This is used when its
+ * sandbox is stopped or removed. The caller holds the sandbox's lock. Safe to repeat. */
 int lifecycle_end(struct container_entry *entry, struct err *err);
-/* Remove the container @entry because its sandbox is being removed. The caller holds the sandbox's lock. Safe to repeat. */
+/* Remove the container @entry because its sandbox is being removed. The caller holds the sandbox's
+ * lock. Safe to repeat. */
 int lifecycle_remove(struct container_entry *entry, struct err *err);
 
 #endif

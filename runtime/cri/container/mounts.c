@@ -37,8 +37,8 @@ static int check_mount(const struct spec_draft *d, const CRI(Mount) *m, struct e
         return err_set(err, ERR_INVALID,
                        "recursive_read_only requires readonly and private propagation");
     if (m->recursive_read_only && !d->oci->rro)
-        return err_set(err, ERR_UNSUPPORTED, "%s cannot make mounts recursively read-only on this node",
-                       d->oci->version);
+        return err_set(err, ERR_UNSUPPORTED,
+                       "%s cannot make mounts recursively read-only on this node", d->oci->version);
     return 0;
 }
 

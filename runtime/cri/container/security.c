@@ -230,7 +230,8 @@ static int check_protected(const struct spec_draft *d, char *const *paths, size_
 {
     for (size_t i = 0; d->isolated && !d->oci->vm && i < n; i++)
         if (!str_starts(paths[i], "/proc/") && !str_starts(paths[i], "/sys/"))
-            return err_set(err, ERR_UNSUPPORTED, "runtime class %s cannot mask the path %.80s or make it read-only",
+            return err_set(err, ERR_UNSUPPORTED,
+                           "runtime class %s cannot mask the path %.80s or make it read-only",
                            d->oci->name, paths[i]);
     return 0;
 }

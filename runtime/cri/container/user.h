@@ -9,7 +9,9 @@
 
 struct runtime;
 
-/* Read the user and groups of container @core_id from its OCI bundle. @core_id is the container's ID in Wherry's runtime. The result is allocated in @arena. Returns NULL if the container has not been started since the machine booted. Blocking. */
+/* Read the user and groups of container @core_id from its OCI bundle. @core_id is the container's
+ * ID in Wherry's runtime. The result is allocated in @arena. Returns NULL if the container has not
+ * been started since the machine booted. Blocking. */
 CRI(ContainerUser) *container_user_read(const struct runtime *rt, const char *core_id,
                                         struct arena *arena);
 

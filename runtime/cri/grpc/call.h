@@ -10,7 +10,8 @@
 
 #include <stdint.h>
 
-/* A "lane" is a class of calls that has its own worker threads, so a call never waits for calls in another lane. */
+/* A "lane" is a class of calls that has its own worker threads, so a call never waits for calls in
+ * another lane. */
 enum grpc_lane {
     GRPC_LANE_QUICK, /* reads state */
     GRPC_LANE_SLOW,  /* changes state, or waits for a process */

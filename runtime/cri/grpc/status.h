@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * status - encode and decode gRPC's status codes, header values and message prefixes (grpc/doc/PROTOCOL-HTTP2.md and statuscodes.md). Pure.
+ * status - encode and decode gRPC's status codes, header values and message prefixes
+ * (grpc/doc/PROTOCOL-HTTP2.md and statuscodes.md). Pure.
  */
 #ifndef WHERRY_RUNTIME_CRI_GRPC_STATUS_H
 #define WHERRY_RUNTIME_CRI_GRPC_STATUS_H
@@ -11,7 +12,8 @@
 
 struct buf;
 
-/* Each message has a prefix: a one-byte compression flag, then the message's length as four big-endian bytes. */
+/* Each message has a prefix: a one-byte compression flag, then the message's length as four
+ * big-endian bytes. */
 enum {
     GRPC_PREFIX_BYTES = 5,
     GRPC_MESSAGE_MAX_BYTES = 16 << 20, /* the kubelet's own limit */

@@ -7,7 +7,8 @@
 
 struct err;
 
-/* Ask the server on @socket_path to load each image archive in the NULL-terminated list @archives, and print the images' names to stdout. Stops at the first failure. */
+/* Ask the server on @socket_path to load each image archive in the NULL-terminated list @archives,
+ * and print the images' names to stdout. Stops at the first failure. */
 int cri_import_command(const char *socket_path, char *const *archives, struct err *err);
 
 #endif

@@ -65,11 +65,11 @@ static int load_container(struct cri_pods *pods, const char *core_id, struct err
 {
     /* Whatever else is in this directory is not ours to remove. */
     if (strspn(core_id, "0123456789abcdef") != CRI_CORE_ID_LENGTH)
-        return err_set(
-            err, ERR_CONFLICT,
-            "cannot use the data directory %s, because container %s in it belongs to another program; give wherry-cri a --data-dir of its "
-            "own",
-            pods->options->data_dir, core_id);
+        return err_set(err, ERR_CONFLICT,
+                       "cannot use the data directory %s, because container %s in it belongs to "
+                       "another program; give wherry-cri a --data-dir of its "
+                       "own",
+                       pods->options->data_dir, core_id);
     cleanup_container struct cri_container *container = NULL;
     int rv = cri_record_load(pods, core_id, &container, err);
     if (rv == ERR_CORRUPT || rv == ERR_NOTFOUND) {

@@ -2,7 +2,10 @@
 /*
  * pods - the sandboxes and containers of wherry-cri, and how to look them up.
  *
- * All sandboxes and containers are kept in memory. A lookup returns a counted reference: the struct stays valid until the reference is released, even if the sandbox or container is removed meanwhile. The public fields never change. Read the state that does change with cri_sandbox_is_ready() and cri_container_status().
+ * All sandboxes and containers are kept in memory. A lookup returns a counted reference: the struct
+ * stays valid until the reference is released, even if the sandbox or container is removed
+ * meanwhile. The public fields never change. Read the state that does change with
+ * cri_sandbox_is_ready() and cri_container_status().
  *
  *     cleanup_container struct cri_container *c = NULL;
  *     if (cri_container_find(call->cri->pods, request->container_id, &c, err) < 0)
@@ -40,7 +43,8 @@ struct cri_sandbox {
     CRI(PodSandboxConfig) *config; /* its metadata is never NULL */
     char *handler;                 /* the runtime class; "": the default */
     bool isolated;                 /* its containers have a kernel of their own (runsc, vm) */
-    /* the path of its network namespace, valid while the sandbox is ready; "" means the host's network */
+    /* the path of its network namespace, valid while the sandbox is ready; "" means the host's
+     * network */
     char *netns;
     char *cgroup; /* the parent cgroup of its containers, such as "/kubepods/burstable/pod1234" */
     int64_t created_ns;
@@ -65,16 +69,20 @@ struct cri_container_status {
     char message[240];
 };
 
-/* Set up @cri->pods: load the stored sandboxes and containers, read each container's current state, and start the threads that notice exits and clean up after a crash. */
+/* Set up @cri->pods: load the stored sandboxes and containers, read each container's current state,
+ * and start the threads that notice exits and clean up after a crash. */
 int cri_pods_open(struct cri *cri, struct err *err);
 
-/* Stop the threads and free @cri->pods. No CRI call may be under way. Containers keep running. Does nothing if @cri->pods was never opened. */
+/* Stop the threads and free @cri->pods. No CRI call may be under way. Containers keep running. Does
+ * nothing if @cri->pods was never opened. */
 void cri_pods_close(struct cri *cri);
 
-/* Return 0 if a new pod could get a network now. Otherwise @err says what is missing. Reads the CNI configuration directory. */
+/* Return 0 if a new pod could get a network now. Otherwise @err says what is missing. Reads the CNI
+ * configuration directory. */
 int cri_pods_network_ready(struct cri *cri, struct err *err);
 
-/* Find a sandbox or a container by its ID or a unique prefix of its ID. Returns ERR_NOTFOUND if nothing matches, and ERR_INVALID if @id is empty or ambiguous. */
+/* Find a sandbox or a container by its ID or a unique prefix of its ID. Returns ERR_NOTFOUND if
+ * nothing matches, and ERR_INVALID if @id is empty or ambiguous. */
 int cri_sandbox_find(struct cri_pods *pods, const char *id, struct cri_sandbox **ret_sandbox,
                      struct err *err);
 int cri_container_find(struct cri_pods *pods, const char *id, struct cri_container **ret_container,
@@ -94,15 +102,18 @@ struct cri_filter {
     size_t labels_n;
 };
 
-/* Return the sandboxes or containers that match @filter, oldest first, as a NULL-terminated array of references. A NULL @filter matches everything. */
+/* Return the sandboxes or containers that match @filter, oldest first, as a NULL-terminated array
+ * of references. A NULL @filter matches everything. */
 struct cri_sandbox **cri_sandbox_list(struct cri_pods *pods, const struct cri_filter *filter);
 struct cri_container **cri_container_list(struct cri_pods *pods, const struct cri_filter *filter);
 
-/* Release all references in an array from cri_sandbox_list() or cri_container_list(), and free the array. */
+/* Release all references in an array from cri_sandbox_list() or cri_container_list(), and free the
+ * array. */
 void cri_sandbox_list_free(struct cri_sandbox **list);
 void cri_container_list_free(struct cri_container **list);
 
-/* Set *@ret_address to the first IP address that CNI gave @sandbox. Returns false if the sandbox has no address. */
+/* Set *@ret_address to the first IP address that CNI gave @sandbox. Returns false if the sandbox
+ * has no address. */
 bool cri_sandbox_address(const struct cri_sandbox *sandbox, struct in6_addr *ret_address);
 
 /* Return true if @sandbox is reported to clients as ready. */

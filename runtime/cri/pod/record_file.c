@@ -23,7 +23,8 @@ json_t *stored_parse(const char *text, size_t len, struct err *err)
         return steal(&record);
     if (version > STORED_VERSION)
         err_set(err, ERR_UNSUPPORTED,
-                "the data was written by a newer wherry-cri (format %" PRId64 "); install that version again",
+                "the data was written by a newer wherry-cri (format %" PRId64
+                "); install that version again",
                 version);
     else
         err_set(err, ERR_CORRUPT, "the stored data is corrupt");

@@ -2,7 +2,8 @@
 /*
  * record_file - helpers to read and write the stored records of sandboxes and containers.
  *
- * A record is a JSON object with a "version". The kubelet's protobuf messages are stored in it as base64 of their wire format.
+ * A record is a JSON object with a "version". The kubelet's protobuf messages are stored in it as
+ * base64 of their wire format.
  */
 #ifndef WHERRY_RUNTIME_CRI_POD_RECORD_FILE_H
 #define WHERRY_RUNTIME_CRI_POD_RECORD_FILE_H
@@ -16,10 +17,12 @@ enum {
     STORED_BYTES_MAX = 32 << 20,
 };
 
-/* Add the version to @record, and return the record as text, which the caller frees. Takes ownership of the reference to @record. */
+/* Add the version to @record, and return the record as text, which the caller frees. Takes
+ * ownership of the reference to @record. */
 char *stored_text(json_t *record);
 
-/* Parse the text that stored_text() wrote. Returns NULL with ERR_CORRUPT if the text is damaged, or with ERR_UNSUPPORTED if a later release wrote it in a newer format. */
+/* Parse the text that stored_text() wrote. Returns NULL with ERR_CORRUPT if the text is damaged, or
+ * with ERR_UNSUPPORTED if a later release wrote it in a newer format. */
 json_t *stored_parse(const char *text, size_t len, struct err *err);
 
 /* Return a new JSON string that holds @message in base64. */
@@ -34,7 +37,8 @@ const char *stored_get_text(const json_t *record, const char *key);
 /* Return the number under @key, or 0 if it is missing. */
 int64_t stored_get_number(const json_t *record, const char *key);
 
-/* Return the wall-clock time in nanoseconds. The kubelet sorts the attempts to run a pod or container by creation time, and milliseconds are too coarse for that. */
+/* Return the wall-clock time in nanoseconds. The kubelet sorts the attempts to run a pod or
+ * container by creation time, and milliseconds are too coarse for that. */
 int64_t stored_now_ns(void);
 
 #endif

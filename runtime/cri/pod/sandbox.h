@@ -10,7 +10,9 @@
  *              save the record without its network
  *     Remove:  do the steps of Stop, then remove the containers, the cgroup and the record
  *
- * Each step of Stop and Remove is safe to repeat, so a call that a crash interrupted is simply made again. If a record is not complete, RunPodSandbox never reported success for it. Such an "abandoned" sandbox is removed the next time wherry-cri starts.
+ * Each step of Stop and Remove is safe to repeat, so a call that a crash interrupted is simply made
+ * again. If a record is not complete, RunPodSandbox never reported success for it. Such an
+ * "abandoned" sandbox is removed the next time wherry-cri starts.
  */
 #ifndef WHERRY_RUNTIME_CRI_POD_SANDBOX_H
 #define WHERRY_RUNTIME_CRI_POD_SANDBOX_H
@@ -31,7 +33,8 @@ int cri_stop_pod_sandbox(struct cri_call *call, const CRI(StopPodSandboxRequest)
 int cri_remove_pod_sandbox(struct cri_call *call, const CRI(RemovePodSandboxRequest) *request,
                            CRI(RemovePodSandboxResponse) *response, struct err *err);
 
-/* PodSandboxStatus: return a sandbox's state and addresses. Returns ERR_NOTFOUND if the sandbox does not exist. */
+/* PodSandboxStatus: return a sandbox's state and addresses. Returns ERR_NOTFOUND if the sandbox
+ * does not exist. */
 int cri_pod_sandbox_status(struct cri_call *call, const CRI(PodSandboxStatusRequest) *request,
                            CRI(PodSandboxStatusResponse) *response, struct err *err);
 
@@ -39,11 +42,12 @@ int cri_pod_sandbox_status(struct cri_call *call, const CRI(PodSandboxStatusRequ
 int cri_list_pod_sandbox(struct cri_call *call, const CRI(ListPodSandboxRequest) *request,
                          CRI(ListPodSandboxResponse) *response, struct err *err);
 
-/* Remove an abandoned sandbox, whose lock the caller holds. If the removal fails, the sandbox is listed as not
- * ready, so that the kubelet removes it later. */
+/* Remove an abandoned sandbox, whose lock the caller holds. If the removal fails, the sandbox is
+ * listed as not ready, so that the kubelet removes it later. */
 void sandbox_clean_up(struct sandbox_entry *entry);
 
-/* Fill in a new @entry whose record is corrupt with default values, which are good enough for sandbox_clean_up() to remove the sandbox. */
+/* Fill in a new @entry whose record is corrupt with default values, which are good enough for
+ * sandbox_clean_up() to remove the sandbox. */
 void sandbox_guess(struct sandbox_entry *entry);
 
 #endif

@@ -2,9 +2,10 @@
 /*
  * sandbox_addresses - keep a pod's addresses and routes across the starts of gVisor.
  *
- * gVisor's runtime, runsc, moves the addresses and routes from the pod's network namespace into its own network stack and never puts them back,
- * so the next container would have no network. They are saved and restored with ip(8). Blocking;
- * the caller holds the sandbox's lock. With any other OCI runtime, both functions do nothing.
+ * gVisor's runtime, runsc, moves the addresses and routes from the pod's network namespace into its
+ * own network stack and never puts them back, so the next container would have no network. They are
+ * saved and restored with ip(8). Blocking; the caller holds the sandbox's lock. With any other OCI
+ * runtime, both functions do nothing.
  */
 #ifndef WHERRY_RUNTIME_CRI_POD_SANDBOX_ADDRESSES_H
 #define WHERRY_RUNTIME_CRI_POD_SANDBOX_ADDRESSES_H

@@ -177,7 +177,8 @@ static int check_sysctls(const CRI(PodSandboxConfig) *config, struct err *err)
         cleanup_free char *file = sandbox_config_sysctl_file(name);
         if (!file)
             return err_set(err, ERR_INVALID,
-                           "cannot set sysctl '%.80s': it belongs to neither the network nor the IPC namespace",
+                           "cannot set sysctl '%.80s': it belongs to neither the network nor the "
+                           "IPC namespace",
                            name);
         bool network = str_starts(file, "net/");
         if ((network ? options->network : options->ipc) != CRI_MODE(POD))

@@ -22,27 +22,32 @@ struct sandbox_entry;
 #define SANDBOX_PID_HOLDER "pid-holder"
 #define SANDBOX_CNI_LOCK   "cni.lock"
 
-/* Return true if the sandbox's containers share its IPC, UTS or PID namespace. Containers that have their own kernel (gVisor or a virtual machine) never share these namespaces. */
+/* Return true if the sandbox's containers share its IPC, UTS or PID namespace. Containers that have
+ * their own kernel (gVisor or a virtual machine) never share these namespaces. */
 bool sandbox_shares_ipc(const struct sandbox_entry *entry);
 bool sandbox_shares_uts(const struct sandbox_entry *entry);
 bool sandbox_shares_pid(const struct sandbox_entry *entry);
 
-/* Return the path of the sandbox's resolv.conf, which the caller frees. Containers can write to this file, so it is kept in the data directory, where they cannot fill up the node's /run. */
+/* Return the path of the sandbox's resolv.conf, which the caller frees. Containers can write to
+ * this file, so it is kept in the data directory, where they cannot fill up the node's /run. */
 char *sandbox_resolv_conf(const struct sandbox_entry *entry);
 
 /* Create the sandbox's directory, namespaces, /dev/shm and resolv.conf. */
 int sandbox_files_create(const struct sandbox_entry *entry, struct err *err);
 
-/* Set the sandbox's sysctls, start process 1 of its PID namespace (runtime/container/pid_holder.h), and mark the sandbox as ready. Call this once the sandbox has its network interface. */
+/* Set the sandbox's sysctls, start process 1 of its PID namespace (runtime/container/pid_holder.h),
+ * and mark the sandbox as ready. Call this once the sandbox has its network interface. */
 int sandbox_files_finish(const struct sandbox_entry *entry, struct err *err);
 
-/* Return true if the sandbox was marked as ready since the machine booted, and its namespaces still exist. */
+/* Return true if the sandbox was marked as ready since the machine booted, and its namespaces still
+ * exist. */
 bool sandbox_files_are_ready(const struct sandbox_entry *entry);
 
 /* Remove the sandbox's "ready" mark. */
 int sandbox_files_unmark(const struct sandbox_entry *entry, struct err *err);
 
-/* Kill process 1 of the sandbox's PID namespace, and remove the sandbox's namespaces and files. It is not an error if some are already gone. */
+/* Kill process 1 of the sandbox's PID namespace, and remove the sandbox's namespaces and files. It
+ * is not an error if some are already gone. */
 int sandbox_files_remove(const struct sandbox_entry *entry, struct err *err);
 
 /* Make @dir a shared mount, as ip-netns(8) does, so that network add-ons in containers see the

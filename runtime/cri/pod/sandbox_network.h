@@ -13,11 +13,13 @@
 struct cri_sandbox;
 struct err;
 
-/* Return a new attachment object (cni.h), which describes how to connect @sandbox to the network configuration @list. Returns NULL with ERR_INVALID if a bandwidth annotation is malformed. */
+/* Return a new attachment object (cni.h), which describes how to connect @sandbox to the network
+ * configuration @list. Returns NULL with ERR_INVALID if a bandwidth annotation is malformed. */
 json_t *sandbox_network_attachment(const struct cri_sandbox *sandbox, json_t *list,
                                    struct err *err);
 
-/* Read a Kubernetes quantity such as "10M", "1.5Gi" or "2e6" as bits per second. Returns false unless the value is between 1k and 1P, the range that the kubelet accepts. */
+/* Read a Kubernetes quantity such as "10M", "1.5Gi" or "2e6" as bits per second. Returns false
+ * unless the value is between 1k and 1P, the range that the kubelet accepts. */
 bool sandbox_network_bandwidth(const char *text, int64_t *ret_bits);
 
 #endif

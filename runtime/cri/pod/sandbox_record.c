@@ -25,7 +25,8 @@ int sandbox_record_save(const struct sandbox_entry *entry, struct err *err)
                   entry->owns_cgroup, "complete", entry->complete, "network", entry->network,
                   "config", stored_message(&s->config->base));
     if (!record)
-        return err_set(err, ERR_INVALID, "cannot save the pod sandbox: one of its paths is not valid UTF-8");
+        return err_set(err, ERR_INVALID,
+                       "cannot save the pod sandbox: one of its paths is not valid UTF-8");
     cleanup_free char *text = stored_text(record);
     cleanup_free char *path = record_path(entry);
     if (strlen(text) > STORED_BYTES_MAX)

@@ -2,7 +2,9 @@
 /*
  * sandbox_record - store a pod sandbox's record in DATA_DIR/sandboxes/ID.json.
  *
- * The record is written before any other part of the sandbox exists, and is removed last. It does not say whether the sandbox is ready, because no sandbox is ready after a reboot (sandbox_files.h). Blocking.
+ * The record is written before any other part of the sandbox exists, and is removed last. It does
+ * not say whether the sandbox is ready, because no sandbox is ready after a reboot
+ * (sandbox_files.h). Blocking.
  */
 #ifndef WHERRY_RUNTIME_CRI_POD_SANDBOX_RECORD_H
 #define WHERRY_RUNTIME_CRI_POD_SANDBOX_RECORD_H

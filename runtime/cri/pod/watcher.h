@@ -2,7 +2,9 @@
 /*
  * watcher - the thread that keeps the table of pods (table.h) up to date.
  *
- * The thread notices container exits at once. Within seconds, it also notices if a container's supervisor (its shim) or process 1 of a pod was killed. At startup, a second thread removes the sandboxes whose creation never finished, so that a slow CNI plugin delays neither the server nor
+ * The thread notices container exits at once. Within seconds, it also notices if a container's
+ * supervisor (its shim) or process 1 of a pod was killed. At startup, a second thread removes the
+ * sandboxes whose creation never finished, so that a slow CNI plugin delays neither the server nor
  * the first thread.
  */
 #ifndef WHERRY_RUNTIME_CRI_POD_WATCHER_H

@@ -22,8 +22,8 @@ struct err;
 struct mux;
 
 enum {
-    MUX_DATA_MAX = 1 << 20,      /* the most bytes in one call of send() */
-    MUX_VALUE_MAX = 64,          /* the size of a value in struct mux_headers, with its final 0 */
+    MUX_DATA_MAX = 1 << 20, /* the most bytes in one call of send() */
+    MUX_VALUE_MAX = 64,     /* the size of a value in struct mux_headers, with its final 0 */
     /* the largest control frame, and the largest size of its headers after decompression */
     SPDY_CONTROL_MAX = 16 << 10,
 };
@@ -56,15 +56,19 @@ struct mux_event {
 typedef void mux_event_cb(void *arg, const struct mux_event *event);
 
 struct mux_ops {
-    /* Process the next @len bytes from the client. Returns ERR_INVALID or ERR_TOOBIG if the client broke the protocol. The client is then sent an error, and all its further bytes are ignored. */
+    /* Process the next @len bytes from the client. Returns ERR_INVALID or ERR_TOOBIG if the client
+     * broke the protocol. The client is then sent an error, and all its further bytes are ignored.
+     */
     int (*feed)(struct mux *mux, const unsigned char *data, size_t len, struct err *err);
     void (*accept)(struct mux *mux, uint32_t stream);
     void (*send)(struct mux *mux, uint32_t stream, const void *data, size_t len);
-    /* end() tells the client that no more data will be sent on @stream, and reset() refuses the stream. WebSocket has no such messages. */
+    /* end() tells the client that no more data will be sent on @stream, and reset() refuses the
+     * stream. WebSocket has no such messages. */
     void (*end)(struct mux *mux, uint32_t stream);
     void (*reset)(struct mux *mux, uint32_t stream);
     void (*ping)(struct mux *mux);
-    /* Begin to close the connection; nothing more is sent. MUX_CLOSE follows when the client has read all that was sent. */
+    /* Begin to close the connection; nothing more is sent. MUX_CLOSE follows when the client has
+     * read all that was sent. */
     void (*close)(struct mux *mux);
     void (*free)(struct mux *mux);
 };
@@ -79,7 +83,8 @@ struct mux {
 /* Return a new mux that speaks SPDY. Free it with mux->ops->free(). */
 struct mux *spdy_new(void);
 
-/* Return a new mux that speaks WebSocket. If @base64 is true, messages are base64 text. If @can_end is true, the client can end a channel (protocol version 5). Free it with mux->ops->free(). */
+/* Return a new mux that speaks WebSocket. If @base64 is true, messages are base64 text. If @can_end
+ * is true, the client can end a channel (protocol version 5). Free it with mux->ops->free(). */
 struct mux *websocket_new(bool base64, bool can_end);
 
 #endif

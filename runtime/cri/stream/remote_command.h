@@ -15,7 +15,8 @@
  * - attach with stdin_once: The container's stdin is closed, unless it is a tty. A disconnect also
  *   ends the session.
  *
- * The grace period is for clients that can end stdin only by disconnecting, such as WebSocket clients before protocol version 5 when they upload a file.
+ * The grace period is for clients that can end stdin only by disconnecting, such as WebSocket
+ * clients before protocol version 5 when they upload a file.
  */
 #ifndef WHERRY_RUNTIME_CRI_STREAM_REMOTE_COMMAND_H
 #define WHERRY_RUNTIME_CRI_STREAM_REMOTE_COMMAND_H
@@ -24,7 +25,8 @@ struct client;
 struct runtime;
 struct ticket;
 
-/* Run the exec or attach request @ticket (tickets.h) for @client. Returns when the session is over. */
+/* Run the exec or attach request @ticket (tickets.h) for @client. Returns when the session is over.
+ */
 void remote_command_serve(struct client *client, const struct ticket *ticket, struct runtime *rt);
 
 #endif

@@ -18,7 +18,8 @@
 /* Start the streaming server, and set cri->streams. cri->pods must already be open. */
 int cri_streams_open(struct cri *cri, struct err *err);
 
-/* End all sessions. Returns false if a session is still blocked. In that case the caller must not close any other part of @cri. */
+/* End all sessions. Returns false if a session is still blocked. In that case the caller must not
+ * close any other part of @cri. */
 bool cri_streams_close(struct cri *cri);
 
 /* ExecSync: run a command, and return its output and exit code. ERR_TIMEOUT if it takes too long.

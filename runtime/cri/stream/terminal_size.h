@@ -17,7 +17,8 @@ struct terminal_size {
     size_t len;
 };
 
-/* Parse the next @len bytes. Returns true if they completed an object that set size->rows and size->columns. An object that is invalid or too long is skipped. */
+/* Parse the next @len bytes. Returns true if they completed an object that set size->rows and
+ * size->columns. An object that is invalid or too long is skipped. */
 bool terminal_size_feed(struct terminal_size *size, const unsigned char *data, size_t len);
 
 #endif

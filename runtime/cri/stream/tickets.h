@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * tickets - exec, attach and port-forward requests ("tickets") that wait for their client to connect.
+ * tickets - exec, attach and port-forward requests ("tickets") that wait for their client to
+ * connect.
  *
  * Exec, Attach and PortForward only return a URL with a random token. Any local process can reach
- * the streaming server, so that token is the only credential: it works once, and expires after TICKET_LIFE_MS. The caller is responsible for locking.
+ * the streaming server, so that token is the only credential: it works once, and expires after
+ * TICKET_LIFE_MS. The caller is responsible for locking.
  */
 #ifndef WHERRY_RUNTIME_CRI_STREAM_TICKETS_H
 #define WHERRY_RUNTIME_CRI_STREAM_TICKETS_H
@@ -52,7 +54,8 @@ void ticket_free(struct ticket *ticket);
 /* Free all tickets in the list. */
 void tickets_release(struct tickets *tickets);
 
-/* Add @ticket to the list, take ownership of it, and set its path. If the list already has TICKETS_MAX tickets, frees @ticket and returns ERR_NOSPACE. */
+/* Add @ticket to the list, take ownership of it, and set its path. If the list already has
+ * TICKETS_MAX tickets, frees @ticket and returns ERR_NOSPACE. */
 int tickets_add(struct tickets *tickets, struct ticket *ticket, int64_t now_ms, struct err *err);
 
 /* Remove the ticket for @path and return it; NULL if there is none. */

@@ -26,7 +26,8 @@ struct stream_protocol {
     const char *name;
     bool websocket;
     bool base64;
-    /* The version of the exec and attach protocol. Version 3 added terminal resizing to SPDY, version 4 added exit codes, and version 5 added the end of input to WebSocket. */
+    /* The version of the exec and attach protocol. Version 3 added terminal resizing to SPDY,
+     * version 4 added exit codes, and version 5 added the end of input to WebSocket. */
     int version;
 };
 
@@ -36,13 +37,17 @@ struct upgrade *upgrade_new(void);
 /* Free the parser. The string from upgrade_path() becomes invalid. */
 void upgrade_free(struct upgrade *upgrade);
 
-/* Parse the next @len bytes. Returns 0 if more bytes are needed, or 1 if the request ended after *@ret_used of these bytes. Returns ERR_INVALID if the request is not HTTP, and ERR_TOOBIG if it is longer than UPGRADE_REQUEST_MAX. */
+/* Parse the next @len bytes. Returns 0 if more bytes are needed, or 1 if the request ended after
+ * *@ret_used of these bytes. Returns ERR_INVALID if the request is not HTTP, and ERR_TOOBIG if it
+ * is longer than UPGRADE_REQUEST_MAX. */
 int upgrade_feed(struct upgrade *upgrade, const char *data, size_t len, size_t *ret_used);
 
 /* The path of the complete request, without a query. Borrowed. */
 const char *upgrade_path(const struct upgrade *upgrade);
 
-/* Choose the first of the client's protocols that this server supports, and append the HTTP response to @out. The protocol is for port forwarding if @port_forward is true, and for exec and attach otherwise. Returns the protocol, or NULL if the response is a refusal. */
+/* Choose the first of the client's protocols that this server supports, and append the HTTP
+ * response to @out. The protocol is for port forwarding if @port_forward is true, and for exec and
+ * attach otherwise. Returns the protocol, or NULL if the response is a refusal. */
 const struct stream_protocol *upgrade_accept(const struct upgrade *upgrade, bool port_forward,
                                              struct buf *out);
 

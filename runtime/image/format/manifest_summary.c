@@ -13,7 +13,8 @@ static int add_part(struct manifest_summary *o, json_t *descriptor, struct err *
     const char *digest = text_of(descriptor, "digest");
     json_t *size = json_object_get(descriptor, "size");
     if (!image_digest_valid(digest) || !json_is_integer(size) || json_integer_value(size) < 0)
-        return err_set(err, ERR_INVALID, "invalid manifest: each descriptor requires a size and a sha256 digest");
+        return err_set(err, ERR_INVALID,
+                       "invalid manifest: each descriptor requires a size and a sha256 digest");
     struct image_blob *blob = &o->parts[o->parts_n++];
     str_fill(blob->digest, sizeof(blob->digest), digest);
     blob->size = json_integer_value(size);
@@ -29,7 +30,8 @@ static int read_type(json_t *root, struct manifest_summary *o, struct err *err)
     if (json_integer_value(json_object_get(root, "schemaVersion")) != 2)
         return err_set(err, ERR_INVALID, "invalid manifest: schemaVersion must be 2");
     if (*type && !str_equal(type, oci) && !str_equal(type, docker))
-        return err_set(err, ERR_INVALID, "invalid manifest: mediaType %.80s does not match its content", type);
+        return err_set(err, ERR_INVALID,
+                       "invalid manifest: mediaType %.80s does not match its content", type);
     o->media_type = str_equal(type, docker) ? docker : oci;
     o->is_image = str_equal(config, "application/vnd.oci.image.config.v1+json") ||
                   str_equal(config, "application/vnd.docker.container.image.v1+json");
@@ -42,9 +44,10 @@ static int read_parts(json_t *root, struct manifest_summary *o, struct err *err)
     json_t *subject = json_object_get(root, "subject");
     size_t n = json_array_size(list);
     if ((list && !json_is_array(list) && !json_is_null(list)) || n > IMAGE_INDEX_MAX)
-        return err_set(err, ERR_INVALID,
-                       "invalid manifest: layers and manifests must be lists of at most %d descriptors",
-                       IMAGE_INDEX_MAX);
+        return err_set(
+            err, ERR_INVALID,
+            "invalid manifest: layers and manifests must be lists of at most %d descriptors",
+            IMAGE_INDEX_MAX);
     if (subject && !json_is_null(subject) && !image_digest_valid(text_of(subject, "digest")))
         return err_set(err, ERR_INVALID, "invalid manifest: the subject requires a sha256 digest");
     str_fill(o->subject, sizeof(o->subject), text_of(subject, "digest"));

@@ -24,17 +24,19 @@ struct layer_toc_piece {
 
 /* A layer's table of contents. Initialize it with zeros, and free() @pieces when done. */
 struct layer_toc {
-    int64_t offset; /* where the table starts in the layer */
+    int64_t offset;                 /* where the table starts in the layer */
     int64_t packed_bytes;           /* the compressed size of the table */
     bool in_tar;                    /* the table is an entry of a tar archive, as in eStargz */
     struct layer_toc_piece *pieces; /* they cover the layer from 0 to @offset, without gaps */
     size_t n;
 };
 
-/* Parse the @footer of a layer of @size bytes, and store the table's position in @toc. Returns false if the layer has no table in its last TOC_MAX bytes. */
+/* Parse the @footer of a layer of @size bytes, and store the table's position in @toc. Returns
+ * false if the layer has no table in its last TOC_MAX bytes. */
 bool layer_toc_find(const void *footer, int64_t size, struct layer_toc *toc);
 
-/* Parse @table, the layer's bytes from toc->offset on, and fill in toc->pieces. Returns false if the table is malformed. */
+/* Parse @table, the layer's bytes from toc->offset on, and fill in toc->pieces. Returns false if
+ * the table is malformed. */
 bool layer_toc_read(const void *table, struct layer_toc *toc);
 
 #endif

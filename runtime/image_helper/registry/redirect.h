@@ -2,7 +2,8 @@
 /*
  * redirect - the settings and logins for hosts that a registry redirects to.
  *
- * Each host is contacted with the settings that the daemon supplies for that host. A host gets its own credentials, never those of the registry that redirected us.
+ * Each host is contacted with the settings that the daemon supplies for that host. A host gets its
+ * own credentials, never those of the registry that redirected us.
  *
  * Shared by the threads of this process. The daemon is asked once for each host.
  */

@@ -2,9 +2,10 @@
 /*
  * egress_answers - remember the addresses that DNS returned to services with egress rules.
  *
- * An egress rule can allow outgoing connections by host name, so the firewall needs that name's addresses. Programs keep addresses far beyond their TTL, some until they exit. So time alone removes
- * nothing: an address is dropped when its name is looked up again and has not resolved to it for
- * EGRESS_ANSWER_KEEP_MS, or when the service has too many. One thread at a time.
+ * An egress rule can allow outgoing connections by host name, so the firewall needs that name's
+ * addresses. Programs keep addresses far beyond their TTL, some until they exit. So time alone
+ * removes nothing: an address is dropped when its name is looked up again and has not resolved to
+ * it for EGRESS_ANSWER_KEEP_MS, or when the service has too many. One thread at a time.
  */
 #ifndef WHERRY_RUNTIME_NET_EGRESS_EGRESS_ANSWERS_H
 #define WHERRY_RUNTIME_NET_EGRESS_EGRESS_ANSWERS_H
@@ -14,10 +15,11 @@
 struct buf;
 
 enum {
-    EGRESS_ANSWERS_MAX = 1024, /* addresses per service */
+    EGRESS_ANSWERS_MAX = 1024,     /* addresses per service */
     EGRESS_NAME_ANSWERS_MAX = 256, /* addresses per DNS name of a service */
     EGRESS_ANSWER_KEEP_MS = 24 * 3600 * 1000,
-    /* Each new address changes the firewall, so a service may add at most EGRESS_BURST_MAX addresses in EGRESS_BURST_MS. */
+    /* Each new address changes the firewall, so a service may add at most EGRESS_BURST_MAX
+     * addresses in EGRESS_BURST_MS. */
     EGRESS_BURST_MAX = 500,
     EGRESS_BURST_MS = 10000,
 };
@@ -26,7 +28,8 @@ struct egress_answer {
     char *name; /* the name in the query, not an alias (CNAME) that it leads to */
     struct in6_addr address;
     int64_t seen_ms; /* when DNS last returned the address, on the boot-time clock */
-    /* The answer did not come from a DNS server that the service chose. Only trusted answers count for an administrator's rule. */
+    /* The answer did not come from a DNS server that the service chose. Only trusted answers count
+     * for an administrator's rule. */
     bool trusted;
 };
 
@@ -46,7 +49,8 @@ struct egress_answers {
     bool changed; /* an address was added or removed; the caller clears this flag */
 };
 
-/* Remember a copy of @answer. Returns false if the service has added too many addresses recently. */
+/* Remember a copy of @answer. Returns false if the service has added too many addresses recently.
+ */
 bool egress_answers_add(struct egress_answers *all, int64_t service_id,
                         const struct egress_answer *answer);
 
@@ -54,7 +58,8 @@ bool egress_answers_add(struct egress_answers *all, int64_t service_id,
 const struct egress_history *egress_answers_of(const struct egress_answers *all,
                                                int64_t service_id);
 
-/* Return the name that last resolved to @address for the service, or NULL. Valid until @all next changes. */
+/* Return the name that last resolved to @address for the service, or NULL. Valid until @all next
+ * changes. */
 const char *egress_answers_name(const struct egress_answers *all, int64_t service_id,
                                 const struct in6_addr *address);
 
@@ -64,7 +69,8 @@ void egress_answers_prune(struct egress_answers *all, const struct egress_state 
 /* Append all answers to @out as text, one line each. */
 void egress_answers_format(const struct egress_answers *all, struct buf *out);
 
-/* Add the answers in @text, which egress_answers_format() wrote. Modifies @text. Invalid lines are skipped. */
+/* Add the answers in @text, which egress_answers_format() wrote. Modifies @text. Invalid lines are
+ * skipped. */
 void egress_answers_parse(struct egress_answers *all, char *text);
 
 /* Free what @all holds, and leave it empty. */

@@ -6,7 +6,9 @@
  *     egress_filter_learn(filter, ...);     for the addresses of a DNS answer, and then
  *     egress_filter_commit(filter, ...);    before the answer is sent
  *
- * The table exists only while a container on this node has an egress rule, which limits its outgoing connections. The table stays when the process ends. Call these functions only on the thread that configures the network, in the node's network namespace.
+ * The table exists only while a container on this node has an egress rule, which limits its
+ * outgoing connections. The table stays when the process ends. Call these functions only on the
+ * thread that configures the network, in the node's network namespace.
  */
 #ifndef WHERRY_RUNTIME_NET_EGRESS_EGRESS_FILTER_H
 #define WHERRY_RUNTIME_NET_EGRESS_EGRESS_FILTER_H
@@ -39,7 +41,8 @@ struct egress_filter *egress_filter_new(struct ruleset_memory *main);
 /* Free @filter, which must not be NULL. Its rules stay in the kernel. */
 void egress_filter_free(struct egress_filter *filter);
 
-/* Enforce the egress rules in @plan. @addresses are this node's own addresses. On failure, the containers that have an egress rule are removed from @plan, so that they are disconnected. */
+/* Enforce the egress rules in @plan. @addresses are this node's own addresses. On failure, the
+ * containers that have an egress rule are removed from @plan, so that they are disconnected. */
 int egress_filter_sync(struct egress_filter *filter, struct netplan *plan,
                        const struct netaddresses *addresses, struct err *err);
 
@@ -53,8 +56,8 @@ bool egress_filter_learn(struct egress_filter *filter, int64_t service_id,
 /* Write the addresses from egress_filter_learn() to the kernel's table. */
 int egress_filter_commit(struct egress_filter *filter, struct err *err);
 
-/* List the destinations that the rules of the @services have blocked since the rules last changed. The caller frees *@ret_blocks. The
- * services need not have a container here any more. */
+/* List the destinations that the rules of the @services have blocked since the rules last changed.
+ * The caller frees *@ret_blocks. The services need not have a container here any more. */
 int egress_filter_blocked(struct egress_filter *filter, const struct egress_state *services,
                           struct egress_block **ret_blocks, size_t *ret_n, struct err *err);
 

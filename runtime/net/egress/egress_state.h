@@ -2,7 +2,8 @@
 /*
  * egress_state - the containers of this node that are under egress rules, and those rules.
  *
- * An egress rule limits a service's outgoing connections. A struct egress_state is part of a struct network_state, and owns everything that it points to. Pure.
+ * An egress rule limits a service's outgoing connections. A struct egress_state is part of a struct
+ * network_state, and owns everything that it points to. Pure.
  */
 #ifndef WHERRY_RUNTIME_NET_EGRESS_EGRESS_STATE_H
 #define WHERRY_RUNTIME_NET_EGRESS_EGRESS_STATE_H
@@ -26,7 +27,8 @@ struct egress_service {
 struct egress_state {
     struct egress_service *services;
     size_t services_n;
-    /* The addresses and subnets of the cluster's nodes. A rule that allows "internet" does not allow these. */
+    /* The addresses and subnets of the cluster's nodes. A rule that allows "internet" does not
+     * allow these. */
     struct network_prefix *nodes;
     size_t nodes_n;
     bool has_ingress; /* the cluster's HTTP proxy listens on ports 80 and 443 of this node */

@@ -77,7 +77,8 @@ bool ebpf_kernel_is_at_least(const char *release);
 int ebpf_program_load(const struct ebpf_code *c, const char *name, struct ebpf_program *ret,
                       struct err *err);
 
-/* Create a map. A hash map allocates its entries on demand. Returns a descriptor, or a negative error code. */
+/* Create a map. A hash map allocates its entries on demand. Returns a descriptor, or a negative
+ * error code. */
 int ebpf_map_create(enum bpf_map_type type, const char *name, uint32_t key_bytes,
                     uint32_t value_bytes, uint32_t entries, struct err *err);
 
@@ -87,7 +88,8 @@ bool ebpf_map_put(int fd, const void *key, const void *value);
 /* Delete an entry, if it is there. */
 void ebpf_map_delete(int fd, const void *key);
 
-/* Read the key that follows @key into @ret_next, or the first key if @key is NULL or not in the map. Returns false if there are no more keys. */
+/* Read the key that follows @key into @ret_next, or the first key if @key is NULL or not in the
+ * map. Returns false if there are no more keys. */
 bool ebpf_map_next(int fd, const void *key, void *ret_next);
 
 #endif

@@ -35,7 +35,8 @@ struct fastpath *fastpath_new(void)
     struct fastpath *fast = mem_alloc(1, sizeof(*fast));
     fast->disabled = str_equal(str_or_empty(getenv("WHERRY_FAST_PATH")), "off");
     if (fast->disabled)
-        err_set(&fast->problem, ERR_FAILED, "the environment variable WHERRY_FAST_PATH is set to off");
+        err_set(&fast->problem, ERR_FAILED,
+                "the environment variable WHERRY_FAST_PATH is set to off");
     return fast;
 }
 

@@ -4,7 +4,9 @@
  *
  * It works like the kernel's flowtables, with tc BPF. Every connection begins and ends on the
  * normal path, which alone decides whether it is allowed and where it leads. When one gets busy,
- * the kernel reports it, and fastpath_offload() copies that decision into two "flows" (flow.h): BPF map entries that say how to forward each direction. The "plan" is the desired network configuration of this node (runtime/net/netplan.h).
+ * the kernel reports it, and fastpath_offload() copies that decision into two "flows" (flow.h): BPF
+ * map entries that say how to forward each direction. The "plan" is the desired network
+ * configuration of this node (runtime/net/netplan.h).
  *
  *     fastpath_suspend(fast, nl);               before routes or rules change
  *     fastpath_resume(fast, nl, plan, devs);    when the kernel agrees with the plan
@@ -32,7 +34,7 @@ struct netplan;
 
 enum {
     FASTPATH_LEASE_MS = 3000, /* the longest time that a flow stays valid */
-    FASTPATH_PAUSE_MS = 10, /* the wait between calls of fastpath_offload(), to limit its cost */
+    FASTPATH_PAUSE_MS = 10,   /* the wait between calls of fastpath_offload(), to limit its cost */
 };
 
 /* Return a new fast path, never NULL. It loads no eBPF program until there is a container. */
@@ -41,20 +43,25 @@ struct fastpath *fastpath_new(void);
 /* Delete the flows and free @fast, which may be NULL. The BPF programs stay attached. */
 void fastpath_free(struct fastpath *fast);
 
-/* Delete all flows, including any that an earlier process made, and make no new flows until fastpath_resume(). */
+/* Delete all flows, including any that an earlier process made, and make no new flows until
+ * fastpath_resume(). */
 void fastpath_suspend(struct fastpath *fast, struct netlink *nl);
 
-/* Attach the BPF programs to the devices in @devs that need them, and make flows according to @plan from now on. */
+/* Attach the BPF programs to the devices in @devs that need them, and make flows according to @plan
+ * from now on. */
 void fastpath_resume(struct fastpath *fast, struct netlink *nl, const struct netplan *plan,
                      const struct netdevs *devs);
 
-/* Return a descriptor that is readable while reports of busy connections are waiting, or -1 if there is no descriptor yet. The descriptor stays valid until fastpath_free(). */
+/* Return a descriptor that is readable while reports of busy connections are waiting, or -1 if
+ * there is no descriptor yet. The descriptor stays valid until fastpath_free(). */
 int fastpath_fd(const struct fastpath *fast);
 
-/* Read all waiting reports of busy connections, and make flows for a limited number of them. Returns the number of connections that got flows. */
+/* Read all waiting reports of busy connections, and make flows for a limited number of them.
+ * Returns the number of connections that got flows. */
 unsigned fastpath_offload(struct fastpath *fast);
 
-/* Return the reason why the fast path is off, or "" if it is on or not needed yet. The string is borrowed. */
+/* Return the reason why the fast path is off, or "" if it is on or not needed yet. The string is
+ * borrowed. */
 const char *fastpath_problem(const struct fastpath *fast);
 
 #endif

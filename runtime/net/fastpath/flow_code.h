@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * flow_code - generate the eBPF instructions of "forward" and "watch", two programs of the network fast path (flow_programs.h).
+ * flow_code - generate the eBPF instructions of "forward" and "watch", two programs of the network
+ * fast path (flow_programs.h).
  */
 #ifndef WHERRY_RUNTIME_NET_FASTPATH_FLOW_CODE_H
 #define WHERRY_RUNTIME_NET_FASTPATH_FLOW_CODE_H
@@ -29,7 +30,8 @@ struct flow_counter {
  */
 void flow_code_forward(struct ebpf_code *c, const struct flow_programs *programs);
 
-/* Write the eBPF instructions of "watch", which reports busy connections to the daemon, into the empty @c. The maps of @programs must exist. */
+/* Write the eBPF instructions of "watch", which reports busy connections to the daemon, into the
+ * empty @c. The maps of @programs must exist. */
 void flow_code_watch(struct ebpf_code *c, const struct flow_programs *programs);
 
 #endif

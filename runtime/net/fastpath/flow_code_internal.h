@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * flow_code_internal - the registers, jump labels and stack layout that the eBPF programs of the network fast path (flow_programs.h) share.
+ * flow_code_internal - the registers, jump labels and stack layout that the eBPF programs of the
+ * network fast path (flow_programs.h) share.
  */
 #ifndef WHERRY_RUNTIME_NET_FASTPATH_FLOW_CODE_INTERNAL_H
 #define WHERRY_RUNTIME_NET_FASTPATH_FLOW_CODE_INTERNAL_H
@@ -20,8 +21,8 @@ enum {
     R3,
     R4,
     R5,
-    SKB,  /* r6: points to the packet's struct __sk_buff */
-    ENTRY, /* r7: points to the map entry that was looked up */
+    SKB,       /* r6: points to the packet's struct __sk_buff */
+    ENTRY,     /* r7: points to the map entry that was looked up */
     STACK = 10 /* r10: the frame pointer */
 };
 
@@ -38,7 +39,8 @@ enum {
     LABEL_RESET   /* reset the packet counter, because a new connection starts */
 };
 
-/* AT_* are offsets on the eBPF stack. A packet's headers, up to TCP's flags, are copied there, placed so that the IP header is aligned. */
+/* AT_* are offsets on the eBPF stack. A packet's headers, up to TCP's flags, are copied there,
+ * placed so that the IP header is aligned. */
 enum {
     IP_BYTES = 20,
     HEADER_BYTES = ETH_HLEN + IP_BYTES + 14,
@@ -55,9 +57,9 @@ enum {
     AT_KEY = AT_IP + 12, /* the addresses, and then the ports */
     AT_TCP_LENGTH = AT_IP + IP_BYTES + 12,
     AT_TCP_FLAGS = AT_IP + IP_BYTES + 13,
-    AT_SLOT = -8, /* the index for a look-up in an array map */
+    AT_SLOT = -8,    /* the index for a look-up in an array map */
     AT_IPSEC = -128, /* a struct bpf_xfrm_state */
-    AT_IPV6 = -104, /* a struct ip6_hdr */
+    AT_IPV6 = -104,  /* a struct ip6_hdr */
     TCP_CHECKSUM_IN_FRAME = ETH_HLEN + IP_BYTES + 16,
 };
 

@@ -2,14 +2,20 @@
 /*
  * flow_code_wireguard - how the fast path crosses the WireGuard device without VXLAN.
  *
- * "forward" and "translate" are eBPF programs of the fast path (flow_programs.h), and a flow is one direction of a connection that they forward.
+ * "forward" and "translate" are eBPF programs of the fast path (flow_programs.h), and a flow is one
+ * direction of a connection that they forward.
  *
- * The kernel's WireGuard encrypts the segments of a large TCP packet as one batch, but segments inside VXLAN one by one, at about half the speed. Without VXLAN, WireGuard must know the addresses behind each peer, and container addresses change all the time. So "forward" turns the IPv4 header into an IPv6
- * header, with the containers' addresses embedded in the fixed prefixes of the two nodes (as in
- * RFC 7915; see netname_mesh_prefix()). On the other node, "translate" turns it back and hands the
- * packet to the VXLAN device's ingress. That program keeps no state and decides nothing.
+ * The kernel's WireGuard encrypts the segments of a large TCP packet as one batch, but segments
+ * inside VXLAN one by one, at about half the speed. Without VXLAN, WireGuard must know the
+ * addresses behind each peer, and container addresses change all the time. So "forward" turns the
+ * IPv4 header into an IPv6 header, with the containers' addresses embedded in the fixed prefixes of
+ * the two nodes (as in RFC 7915; see netname_mesh_prefix()). On the other node, "translate" turns
+ * it back and hands the packet to the VXLAN device's ingress. That program keeps no state and
+ * decides nothing.
  *
- * A node without "translate" would drop these packets. So a flow uses VXLAN until the other node signals that it accepts IPv6, by setting FLOW_OFFER_BYTE in a packet of the same connection. This "offer" expires with the flow.
+ * A node without "translate" would drop these packets. So a flow uses VXLAN until the other node
+ * signals that it accepts IPv6, by setting FLOW_OFFER_BYTE in a packet of the same connection. This
+ * "offer" expires with the flow.
  */
 #ifndef WHERRY_RUNTIME_NET_FASTPATH_FLOW_CODE_WIREGUARD_H
 #define WHERRY_RUNTIME_NET_FASTPATH_FLOW_CODE_WIREGUARD_H

@@ -2,16 +2,19 @@
 /*
  * flow_programs - the BPF programs of the fast path, and their maps.
  *
- * The fast path (fastpath.h) lets busy connections skip routing and the firewall. A "flow" is a map entry that says how to forward one direction of such a connection.
+ * The fast path (fastpath.h) lets busy connections skip routing and the firewall. A "flow" is a map
+ * entry that says how to forward one direction of such a connection.
  *
  * "forward" runs where packets enter the node. It sends a packet that has a flow straight to the
  * flow's device, translated and with its TTL lowered. A packet that it cannot handle ends both
  * flows of the connection and takes the normal path: SYN, FIN or RST, too large, TTL used up, flow
  * expired, or arrived from another device or MAC. The program drops no packet by policy.
  *
- * "translate" runs on the WireGuard device, and converts back to IPv4 the packets that "forward" on another node has sent as IPv6 (flow_code_wireguard.h).
+ * "translate" runs on the WireGuard device, and converts back to IPv4 the packets that "forward" on
+ * another node has sent as IPv6 (flow_code_wireguard.h).
  *
- * "watch" runs where packets leave for a container, behind all firewalls. It reports connections that are busy on the normal path to the daemon, through a ring buffer.
+ * "watch" runs where packets leave for a container, behind all firewalls. It reports connections
+ * that are busy on the normal path to the daemon, through a ring buffer.
  *
  * One thread at a time.
  */
@@ -28,15 +31,16 @@ struct flow_report;
 
 enum {
     FLOW_PROGRAMS_FLOWS = 8192, /* the capacity of the flow map; a connection takes two flows */
-    /* "watch" reports a connection that sends this many packets within a second, not counting its first FLOW_PROGRAMS_BUSY packets. */
+    /* "watch" reports a connection that sends this many packets within a second, not counting its
+     * first FLOW_PROGRAMS_BUSY packets. */
     FLOW_PROGRAMS_BUSY = 16,
 };
 
 struct flow_programs {
     struct ebpf_program forward, translate, watch;
-    int flows; /* a map from struct flow_key to struct flow */
+    int flows;    /* a map from struct flow_key to struct flow */
     int counters; /* a map with the packet counters of "watch" */
-    int tunnel; /* a map for "translate" with one entry: the index of the VXLAN device */
+    int tunnel;   /* a map for "translate" with one entry: the index of the VXLAN device */
     int reports;  /* a ring buffer; readable while it is not empty */
     size_t page_bytes;
     void *consumer, *producer; /* the two memory mappings of the ring buffer */

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * tc_hooks - attach the BPF programs of the network fast path (flow_programs.h) to devices, as tc filters of priority 8700.
+ * tc_hooks - attach the BPF programs of the network fast path (flow_programs.h) to devices, as tc
+ * filters of priority 8700.
  *
- * The veths and the VXLAN and WireGuard devices have a clsact qdisc with shared filter blocks, so a new container
- * takes one netlink request. The node's network interface (the "link") gets a separate filter, but only if no other program has an ingress filter there. A device that has another program's ingress qdisc is left alone. @nl is a route
- * socket.
+ * The veths and the VXLAN and WireGuard devices have a clsact qdisc with shared filter blocks, so a
+ * new container takes one netlink request. The node's network interface (the "link") gets a
+ * separate filter, but only if no other program has an ingress filter there. A device that has
+ * another program's ingress qdisc is left alone. @nl is a route socket.
  *
  * A device briefly drops outgoing packets when it gains or loses a qdisc. Filters change without
  * any loss.
@@ -27,12 +29,16 @@ struct netlink;
 void tc_hooks_prepare(struct netlink *nl, const struct netdev *dev);
 
 /* Attach @programs where they are missing: to our devices among @devs, and to the device @link,
- * which may be "". Detach the programs from all other devices. @ret_hooked must be empty, and receives the devices that have the programs. The caller releases @ret_hooked, even after an error. */
+ * which may be "". Detach the programs from all other devices. @ret_hooked must be empty, and
+ * receives the devices that have the programs. The caller releases @ret_hooked, even after an
+ * error. */
 int tc_hooks_sync(struct netlink *nl, const struct netdevs *devs, const char *link,
                   const struct flow_programs *programs, struct netdevs *ret_hooked,
                   struct err *err);
 
-/* Detach the programs from all devices, even if another process attached them. Set @returning if they will be attached again. The link then keeps its qdisc, and the program "translate" stays, because it keeps no state and other nodes may still rely on it. */
+/* Detach the programs from all devices, even if another process attached them. Set @returning if
+ * they will be attached again. The link then keeps its qdisc, and the program "translate" stays,
+ * because it keeps no state and other nodes may still rely on it. */
 int tc_hooks_clear(struct netlink *nl, bool returning, struct err *err);
 
 #endif

@@ -31,7 +31,8 @@ struct iptables_kind {
  * if iptables is not installed. If no rule is missing, the call runs only one process. */
 int iptables_open(struct iptables_kind kind, struct err *err);
 
-/* Like iptables_open(), but add the rules for the WireGuard device and its UDP @port, with the comment "wherry1". If @port is 0, remove these rules. */
+/* Like iptables_open(), but add the rules for the WireGuard device and its UDP @port, with the
+ * comment "wherry1". If @port is 0, remove these rules. */
 int iptables_set_mesh(struct iptables_kind kind, uint16_t port, struct err *err);
 
 /* Remove all our rules. Succeeds if there are none, or if iptables is not installed. */

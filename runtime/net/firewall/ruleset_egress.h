@@ -2,23 +2,30 @@
 /*
  * ruleset_egress - the nftables table that enforces egress rules.
  *
- * An egress rule lists the destinations ("entries") that a service may connect to. A service can have two rules: the administrator's, and its own. A packet passes these chains:
+ * An egress rule lists the destinations ("entries") that a service may connect to. A service can
+ * have two rules: the administrator's, and its own. A packet passes these chains:
  *
  *     egress ──► admin's chain of the service ──► own ──► own chain of the service ──► accept
  *        │                 └──────────────► refuse ◄──────────────┘
  *        └─► accept: other devices, replies, containers and services, the name server
  *
- * The hook is before DNAT, so a published port counts as the node's address that was dialled. A container is identified by the node's end of its veth, which nothing in a container can change. Every packet that
- * leaves is checked, not only the first, so a tighter rule also ends existing connections. The table has these sets:
+ * The hook is before DNAT, so a published port counts as the node's address that was dialled. A
+ * container is identified by the node's end of its veth, which nothing in a container can change.
+ * Every packet that leaves is checked, not only the first, so a tighter rule also ends existing
+ * connections. The table has these sets:
  *
  *     resolved   (entry, address): the addresses that DNS returned for an entry's host name
  *     active     (entry, address): kept by the kernel while a connection uses the address, so
  *                that the connection survives the address's removal from "resolved"
  *     blocked    (rule, address, protocol, port) with a packet counter, kept for an hour
  *
- * The entry "internet" includes the cluster's own websites: ports 80 and 443 of the nodes' public addresses. A connection to them gets a packet mark. NAT then sends it to this node's HTTP proxy (the "ingress"), from a reserved source address. So the connection reaches no other program, and no website's list of allowed clients or trusted proxies mistakes it for a node or a container.
+ * The entry "internet" includes the cluster's own websites: ports 80 and 443 of the nodes' public
+ * addresses. A connection to them gets a packet mark. NAT then sends it to this node's HTTP proxy
+ * (the "ingress"), from a reserved source address. So the connection reaches no other program, and
+ * no website's list of allowed clients or trusted proxies mistakes it for a node or a container.
  *
- * This is a separate table because the main table is replaced whenever a network is added, which would empty the sets "active" and "blocked". Pure.
+ * This is a separate table because the main table is replaced whenever a network is added, which
+ * would empty the sets "active" and "blocked". Pure.
  */
 #ifndef WHERRY_RUNTIME_NET_FIREWALL_RULESET_EGRESS_H
 #define WHERRY_RUNTIME_NET_FIREWALL_RULESET_EGRESS_H
@@ -35,7 +42,8 @@ struct nftnl_rule;
 enum {
     EGRESS_ID_BYTES = 8,
     EGRESS_BLOCKED_MS = 3600 * 1000,
-    /* The rate at which one rule may add destinations to "blocked", so that a port scan leaves room for other rules. */
+    /* The rate at which one rule may add destinations to "blocked", so that a port scan leaves room
+     * for other rules. */
     EGRESS_RECORD_BURST = 32,
     EGRESS_RECORD_PER_MINUTE = 2,
 };
@@ -65,7 +73,8 @@ void ruleset_egress_match_subnet(struct nftnl_rule *rule, const struct network_p
 
 /*
  * Write to @out the ID that set keys use for @text, which is a rule or a DNS name in this @layer of
- * the service. The ID is part of a SHA-256 digest, so that no tenant can choose a text whose ID collides with another tenant's.
+ * the service. The ID is part of a SHA-256 digest, so that no tenant can choose a text whose ID
+ * collides with another tenant's.
  */
 void ruleset_egress_id(int64_t service_id, enum egress_layer layer, const char *text,
                        unsigned char out[EGRESS_ID_BYTES]);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * ruleset_mesh - the nftables rules for the WireGuard device, and for encrypted traffic between nodes.
+ * ruleset_mesh - the nftables rules for the WireGuard device, and for encrypted traffic between
+ * nodes.
  *
  * The rules are in separate base chains, so a packet must pass the table's other chains too.
  *
@@ -28,7 +29,10 @@ struct nft_batch;
  */
 void ruleset_build_mesh(struct nft_batch *b, const struct netplan *plan);
 
-/* Add rules to the prerouting @chain that accept WireGuard's UDP packets from the node's network interface, and all packets from the WireGuard device. Call this at the top of a chain whose other rules do not concern these packets. It saves time, because each packet passes the hook twice: encrypted and decrypted. Pure. */
+/* Add rules to the prerouting @chain that accept WireGuard's UDP packets from the node's network
+ * interface, and all packets from the WireGuard device. Call this at the top of a chain whose other
+ * rules do not concern these packets. It saves time, because each packet passes the hook twice:
+ * encrypted and decrypted. Pure. */
 void ruleset_accept_mesh(struct nft_batch *b, const struct netplan *plan, const char *chain);
 
 #endif

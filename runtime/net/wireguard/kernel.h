@@ -12,7 +12,8 @@
 /* True when the kernel has WireGuard. Loads its module. */
 bool wg_kernel_available(void);
 
-/* Read the settings and peers of this node's WireGuard device into @device. The caller releases @device, even after an error. */
+/* Read the settings and peers of this node's WireGuard device into @device. The caller releases
+ * @device, even after an error. */
 int wg_kernel_read(struct wg_device *device, struct err *err);
 
 /* Send @changes to the device. */

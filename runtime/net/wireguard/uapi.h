@@ -13,7 +13,8 @@
 /* Connect to the socket at @path. Returns the descriptor, or ERR_NOTFOUND if nobody listens. */
 int wg_uapi_connect(const char *path, struct err *err);
 
-/* Read the device's settings and peers from the socket @fd into @device. The caller releases @device, even after an error. */
+/* Read the device's settings and peers from the socket @fd into @device. The caller releases
+ * @device, even after an error. */
 int wg_uapi_read(int fd, struct wg_device *device, struct err *err);
 
 /* Send @changes to wireguard-go over the socket @fd. */

@@ -2,10 +2,11 @@
 /*
  * userspace - the wireguard-go process of a node.
  *
- * It runs detached in the cgroup PARENT/wireguard, so it survives a restart of the daemon, as containers do. Its root
- * directory holds only the system's libraries, the TUN device and RUN/wireguard, where its socket
- * is. So several nodes on one machine do not share a socket, and it keeps no volume mounted. It
- * gets none of the daemon's environment and only the network capabilities.
+ * It runs detached in the cgroup PARENT/wireguard, so it survives a restart of the daemon, as
+ * containers do. Its root directory holds only the system's libraries, the TUN device and
+ * RUN/wireguard, where its socket is. So several nodes on one machine do not share a socket, and it
+ * keeps no volume mounted. It gets none of the daemon's environment and only the network
+ * capabilities.
  *
  * Blocking; in the calling thread's network namespace.
  */
@@ -22,7 +23,8 @@ bool wg_userspace_installed(void);
 /* True when wireguard-go is installed and the kernel offers TUN devices. */
 bool wg_userspace_available(void);
 
-/* Connect to wireguard-go's control socket. Returns the descriptor, or ERR_NOTFOUND if wireguard-go is not running. */
+/* Connect to wireguard-go's control socket. Returns the descriptor, or ERR_NOTFOUND if wireguard-go
+ * is not running. */
 int wg_userspace_connect(const char *run_dir, struct err *err);
 
 /* Start wireguard-go, and wait until its device and socket exist. */

@@ -63,8 +63,9 @@ static int check_set(struct apply *apply, const struct change_git_set *change,
     if (store_count(apply->store, TABLE_GIT_SOURCE) >= GIT_SOURCES_MAX)
         return err_set(err, ERR_TOOBIG, "too many git sources (limit %d)", GIT_SOURCES_MAX);
     if (store_find(apply->store, TABLE_GIT_STACK, name, &row) == 0)
-        return err_set(err, ERR_EXISTS, "the name %s is in use by a preview of git source %s; choose another name", name,
-                       row.source);
+        return err_set(err, ERR_EXISTS,
+                       "the name %s is in use by a preview of git source %s; choose another name",
+                       name, row.source);
     if (!change->adopt && store_find(apply->store, TABLE_STACK, name, &stack) == 0 &&
         !str_equal(stack.project, project))
         return err_set_reason(err, ERR_EXISTS, REASON_STACK_EXISTS, name,

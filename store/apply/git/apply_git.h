@@ -3,24 +3,29 @@
  * apply_git - helpers for applying changes to git sources, and the calls by which deploys and
  * restores update those sources.
  *
- * A git source is a repository that a stack is deployed from, and a preview is a temporary stack for one of its branches (store/git/git_source.h).
+ * A git source is a repository that a stack is deployed from, and a preview is a temporary stack
+ * for one of its branches (store/git/git_source.h).
  */
 #ifndef WHERRY_STORE_APPLY_GIT_APPLY_GIT_H
 #define WHERRY_STORE_APPLY_GIT_APPLY_GIT_H
 
 #include "store/apply/apply.h"
 
-/* If the deploy @change comes from git, record its commit as deployed. Call this before @change is applied. Fails with ERR_EXISTS if a preview would
- * take over a stack or data that it did not create. */
+/* If the deploy @change comes from git, record its commit as deployed. Call this before @change is
+ * applied. Fails with ERR_EXISTS if a preview would take over a stack or data that it did not
+ * create. */
 int git_on_deploy(struct apply *apply, const struct change_stack_deploy *change, struct err *err);
 
 /* Pause all git sources. Call this when a saved state is restored as a new cluster. */
 void git_sources_refound(struct apply *apply);
 
-/* Set the state of @row to @state, and delete the temporary token of its running deploy. The caller writes the row. */
+/* Set the state of @row to @state, and delete the temporary token of its running deploy. The caller
+ * writes the row. */
 void git_stack_enter(struct apply *apply, struct git_stack *row, enum git_state state);
 
-/* Schedule another deploy of @row, because CI may have pushed an image for it. A commit that was not applied is retried, unless it waits for a user to accept a dangerous finding. For an applied commit, the deploy looks for new images. Returns true if the caller has to write the row. */
+/* Schedule another deploy of @row, because CI may have pushed an image for it. A commit that was
+ * not applied is retried, unless it waits for a user to accept a dangerous finding. For an applied
+ * commit, the deploy looks for new images. Returns true if the caller has to write the row. */
 bool git_stack_look_again(struct apply *apply, struct git_stack *row);
 
 /* Stop the services of the preview of @row, or start them if @start is true. */
@@ -29,7 +34,8 @@ void git_preview_set_running(struct apply *apply, const struct git_stack *row, b
 /* Make the commit of @ref the next one that @row deploys, and write the row. */
 void git_stack_want(struct apply *apply, struct git_stack *row, const struct git_ref *ref);
 
-/* Create, update and remove the previews of @source to match @branches. Sets source->waiting to the number of branches that got no preview. */
+/* Create, update and remove the previews of @source to match @branches. Sets source->waiting to the
+ * number of branches that got no preview. */
 void git_previews_follow(struct apply *apply, struct git_source *source,
                          const struct git_ref *branches, size_t n);
 

@@ -78,7 +78,8 @@ int apply_git_begin(struct apply *apply, const struct change_git_begin *change, 
         return err_set(err, ERR_INVALID, "cannot start the deploy from git: invalid token hash");
     hex_encode(change->hash.data, DIGEST_BYTES, hex);
     if (store_find(apply->store, TABLE_TOKEN, hex, &same) == 0)
-        return err_set(err, ERR_EXISTS, "cannot start the deploy from git: its token already exists");
+        return err_set(err, ERR_EXISTS,
+                       "cannot start the deploy from git: its token already exists");
     /* Expiry is the leader's to check: it has a clock. */
     if (git_source_owner(apply->store, &source, 0, &owner, err) < 0)
         return err->code;

@@ -55,9 +55,10 @@ static int check_pair(const struct service *service, const struct route_spec *ou
             ours->host, other->stack, other->name);
     if (ours->tls != theirs->tls ||
         strcmp(str_or_empty(ours->certificate), str_or_empty(theirs->certificate)) != 0)
-        return err_set(err, ERR_INVALID,
-                       "host %s already has a different certificate in service %s; a host can have only one",
-                       ours->host, other->name);
+        return err_set(
+            err, ERR_INVALID,
+            "host %s already has a different certificate in service %s; a host can have only one",
+            ours->host, other->name);
     if (other->id == service->id || route_compare(ours, theirs) != 0)
         return 0;
     if (strcmp(str_or_empty(ours->redirect), str_or_empty(theirs->redirect)) != 0 ||

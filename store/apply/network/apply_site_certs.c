@@ -40,7 +40,8 @@ static int check_all_sealed_by(struct apply *apply, int64_t generation, struct e
     if (!certificate_not_sealed_by(apply->store, generation, &row))
         return 0;
     return err_set(err, ERR_BUSY,
-                   "cannot rotate the site key again: %.100s has not received a new certificate since the last rotation; "
+                   "cannot rotate the site key again: %.100s has not received a new certificate "
+                   "since the last rotation; "
                    "see 'wherry ingress ls'",
                    row.host);
 }

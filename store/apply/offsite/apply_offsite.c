@@ -74,7 +74,8 @@ static int check_unique(struct apply *apply, const struct offsite_target *t, str
             continue;
         others++;
         if (str_equal(rows[i].repository_id, t->repository_id))
-            rv = err_set(err, ERR_EXISTS, "backup target %s already uses this repository", rows[i].name);
+            rv = err_set(err, ERR_EXISTS, "backup target %s already uses this repository",
+                         rows[i].name);
     }
     record_free_list(&offsite_target_type, rows, n);
     if (others >= OFFSITE_TARGETS_MAX)
@@ -87,7 +88,9 @@ static int delete_jobs(struct apply *apply, const char *target, struct err *err)
     struct offsite_job *rows;
     size_t n;
     if (offsite_restore_reads(apply, target))
-        return err_set(err, ERR_BUSY, "cannot remove or replace backup target %s while a restore is reading from it: wait, or cancel the restore",
+        return err_set(err, ERR_BUSY,
+                       "cannot remove or replace backup target %s while a restore is reading from "
+                       "it: wait, or cancel the restore",
                        target);
     store_list(apply->store, TABLE_OFFSITE_JOB, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++)

@@ -3,14 +3,16 @@
  * apply_offsite - helpers for applying changes to off-site backups and restores
  * (store/offsite/offsite.h), and the calls by which other changes update those rows.
  *
- * A target is a repository that backups are sent to. The move of a volume to another node is stored as a restore too. Volumes that move together form a group.
+ * A target is a repository that backups are sent to. The move of a volume to another node is stored
+ * as a restore too. Volumes that move together form a group.
  */
 #ifndef WHERRY_STORE_APPLY_OFFSITE_APPLY_OFFSITE_H
 #define WHERRY_STORE_APPLY_OFFSITE_APPLY_OFFSITE_H
 
 #include "store/apply/apply.h"
 
-/* Get the target called @name. If it does not exist, fail with ERR_NOTFOUND and a message for users. */
+/* Get the target called @name. If it does not exist, fail with ERR_NOTFOUND and a message for
+ * users. */
 int offsite_target_get(struct apply *apply, const char *name, struct offsite_target *ret,
                        struct err *err);
 
@@ -20,7 +22,9 @@ int offsite_schedule_check(const char *schedule, struct err *err);
 /* Fail if spec->backup is invalid. @object names the service in the message. */
 int backup_spec_validate(const struct spec *spec, const char *object, struct err *err);
 
-/* Empty each target's ledger (store/offsite/offsite_ledger.h), the record of the backups that it should contain. Call this for a restored state, because the old cluster may have pruned backups after it saved the state. */
+/* Empty each target's ledger (store/offsite/offsite_ledger.h), the record of the backups that it
+ * should contain. Call this for a restored state, because the old cluster may have pruned backups
+ * after it saved the state. */
 void offsite_targets_clear_ledgers(struct apply *apply);
 
 /* True while a restore needs @target. */
@@ -34,7 +38,8 @@ void offsite_restore_save(struct apply *apply, struct offsite_restore *row);
 int offsite_restore_progress(struct apply *apply, const struct change_offsite_restore *change,
                              struct err *err);
 
-/* Make sure that the project files of the last deploy do not overwrite the files that @row restores. Does nothing if that deploy came after the restore was created. */
+/* Make sure that the project files of the last deploy do not overwrite the files that @row
+ * restores. Does nothing if that deploy came after the restore was created. */
 void offsite_restore_keep_files(struct apply *apply, const struct offsite_restore *row);
 
 /* Delete the rows of restores that ended more than a week ago. */
@@ -46,13 +51,15 @@ void volume_move_advance(struct apply *apply, int64_t group);
 /* Mark the volume moves of @group as failed, with the error @why. */
 void volume_move_fail(struct apply *apply, int64_t group, const struct err *why);
 
-/* Fail the moves that need @node, which is down or is being removed. Also fail its restores from an archive, a snapshot or old data, if they have not changed their volume yet. */
+/* Fail the moves that need @node, which is down or is being removed. Also fail its restores from an
+ * archive, a snapshot or old data, if they have not changed their volume yet. */
 void offsite_restores_on_node_lost(struct apply *apply, const struct node *node);
 
 /* Fail the active restore of @volume, which is being removed. */
 void offsite_restore_on_volume_removed(struct apply *apply, const char *volume);
 
-/* Fail the restores on @node, which is being removed and has lost its volumes. A restore that tasks are waiting for begins again on another node instead. */
+/* Fail the restores on @node, which is being removed and has lost its volumes. A restore that tasks
+ * are waiting for begins again on another node instead. */
 void offsite_restores_on_node_removed(struct apply *apply, const struct node *node);
 
 /* Start the restores that were waiting for @stack, which has just been deployed. */

@@ -245,7 +245,9 @@ static int check_exclusion(struct apply *apply, const char *target, bool is_prun
         if (!is_up(apply, jobs[i].running.node_id))
             abandon(apply, &jobs[i]);
         else if (is_prune || jobs[i].kind == OFFSITE_PRUNE)
-            rv = err_set(err, ERR_BUSY, "cannot back up and prune at the same time: backup job %s is running", jobs[i].name);
+            rv = err_set(err, ERR_BUSY,
+                         "cannot back up and prune at the same time: backup job %s is running",
+                         jobs[i].name);
     }
     record_free_list(&offsite_job_type, jobs, n);
     if (rv == 0 && is_prune && offsite_restore_reads(apply, target))
@@ -267,7 +269,8 @@ int apply_offsite_begin(struct apply *apply, const struct change_offsite_begin *
         check_exclusion(apply, target.name, is_prune, err) < 0)
         return err->code;
     if (node.status != NODE_UP)
-        return err_set(err, ERR_UNAVAILABLE, "cannot start the backup job: node %s is down", node.name);
+        return err_set(err, ERR_UNAVAILABLE, "cannot start the backup job: node %s is down",
+                       node.name);
     for (size_t i = 0; i < change->jobs_n; i++) {
         cleanup_of(offsite_job) struct offsite_job job = {0};
         if (find_or_create(apply, target.name, &change->jobs[i], &job, err) < 0)

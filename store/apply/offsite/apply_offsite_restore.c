@@ -78,7 +78,8 @@ static int check_given(const struct offsite_restore *given, struct err *err)
     const char *entry = str_or_empty(given->entry);
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         if (strlen(str_or_empty(texts[i])) > TEXT_MAX)
-            return err_set(err, ERR_TOOBIG, "cannot restore: the name or path '%.60s...' is too long", texts[i]);
+            return err_set(err, ERR_TOOBIG,
+                           "cannot restore: the name or path '%.60s...' is too long", texts[i]);
     if (given->kind != OFFSITE_VOLUME && given->kind != OFFSITE_FILE &&
         given->kind != OFFSITE_IMAGE)
         return err_set(err, ERR_INVALID, "only volumes, files and images can be restored");
@@ -129,10 +130,10 @@ static int check_siblings(struct apply *apply, const struct spec *spec, int64_t 
             !volume_is_anywhere(&sibling) && !volume_is_replicated(&sibling) &&
             store_get(apply->store, TABLE_NODE, sibling.home_node_id, &home) == 0 &&
             home.status == NODE_UP && home.id != node_id)
-            return err_set(
-                err, ERR_INVALID,
-                "cannot restore on that node: the same service also mounts volume %.80s, which is on %.40s; use --node %.40s",
-                sibling.name, home.name, home.name);
+            return err_set(err, ERR_INVALID,
+                           "cannot restore on that node: the same service also mounts volume "
+                           "%.80s, which is on %.40s; use --node %.40s",
+                           sibling.name, home.name, home.name);
     }
     return 0;
 }
@@ -175,17 +176,19 @@ static int check_home(const struct volume *volume, const struct node *home,
     const bool is_lost = home->id ? home->status != NODE_UP : *name != '\0';
     if (volume_is_anywhere(volume))
         return err_set(err, ERR_UNSUPPORTED,
-                       "cannot restore volume %.100s in place, because it is on a file server or in memory: download its files with 'wherry backup get'",
+                       "cannot restore volume %.100s in place, because it is on a file server or "
+                       "in memory: download its files with 'wherry backup get'",
                        volume->name);
     if (!is_lost && home->id && node_id != 0 && node_id != home->id)
         return err_set(err, ERR_INVALID,
-                       "cannot restore volume %.80s on another node: restore it on %.40s, where it is now, then run 'wherry volume move'",
+                       "cannot restore volume %.80s on another node: restore it on %.40s, where it "
+                       "is now, then run 'wherry volume move'",
                        volume->name, name);
     if (!is_lost || (node_id != 0 && !volume_is_replicated(volume) && !*str_or_empty(row->entry)))
         return 0;
     return err_set_reason(err, ERR_CONFLICT, REASON_VOLUME_UNAVAILABLE, volume->name,
-                          "cannot restore volume %.60s: it is on %.40s, which is %s; %s", volume->name, name,
-                          home->id ? "down" : "no longer in the cluster",
+                          "cannot restore volume %.60s: it is on %.40s, which is %s; %s",
+                          volume->name, name, home->id ? "down" : "no longer in the cluster",
                           volume_is_replicated(volume)
                               ? "run 'wherry volume promote' first"
                               : "to restore all of it on another node, add --node NAME");
@@ -233,8 +236,9 @@ static int check_host_path(struct apply *apply, const struct offsite_restore *ro
                        "no service keeps data at %.130s (see 'wherry volume path ls')", path);
     if (node_id != 0 || store_find(apply->store, TABLE_NODE,
                                    str_or_empty(offsite_restore_node_name(row)), &node) < 0)
-        return err_set(err, ERR_INVALID, "to restore a host path, specify a node of the cluster in the form %.130s@NODE",
-                       path);
+        return err_set(
+            err, ERR_INVALID,
+            "to restore a host path, specify a node of the cluster in the form %.130s@NODE", path);
     return 0;
 }
 
@@ -250,7 +254,8 @@ static int prepare(struct apply *apply, struct offsite_restore *row, int64_t nod
         return prepare_volume(apply, row, node_id, err);
     if (node_id != 0)
         return err_set(err, ERR_INVALID,
-                       "cannot choose a node for this volume, because it is restored where its task runs: omit --node");
+                       "cannot choose a node for this volume, because it is restored where its "
+                       "task runs: omit --node");
     if (slot_volume_is_name(name))
         row->fresh |= offsite_restore_find_slot(apply->store, row->destination, &data) < 0;
     else if (row->phase != RESTORE_HELD &&
@@ -395,7 +400,8 @@ static int cancel(struct apply *apply, const struct offsite_restore *given, stru
                        str_or_empty(given->name));
     if (row.fresh && !given->fresh)
         return err_set_reason(err, ERR_CONFLICT, REASON_RESTORING, row.destination,
-                              "canceling the restore would leave the volume empty: restore another backup, or start empty with 'wherry volume abandon --force %.110s'",
+                              "canceling the restore would leave the volume empty: restore another "
+                              "backup, or start empty with 'wherry volume abandon --force %.110s'",
                               row.destination);
     if (row.phase <= RESTORE_FETCHING || row.origin == ORIGIN_MOVE) {
         fail(apply, &row, canceled_by("canceled"));

@@ -71,7 +71,10 @@ static int add_token_stacks(struct apply *apply, struct stack_quota *quota,
             continue;
         quota_cover_get(apply->store, token->stacks[i], &cover);
         if (!str_equal(cover.stack, token->stacks[i]))
-            return err_set(err, ERR_INVALID, "cannot set a quota for stack %s: it is a preview, and shares the quotas of %s", token->stacks[i], cover.stack);
+            return err_set(
+                err, ERR_INVALID,
+                "cannot set a quota for stack %s: it is a preview, and shares the quotas of %s",
+                token->stacks[i], cover.stack);
         for (size_t k = 0; k < cover.quotas_n; k++)
             if (cover.quotas[k].kind == QUOTA_TOKEN)
                 return err_set(err, ERR_CONFLICT,
@@ -115,7 +118,10 @@ static int cover_stack(struct apply *apply, struct stack_quota *quota, struct er
     if (!name_is_valid(quota->name))
         return err_set(err, ERR_INVALID, "invalid stack name '%.80s'", quota->name);
     if (!str_equal(counts_as, quota->name))
-        return err_set(err, ERR_INVALID, "cannot set a quota for stack %s: it is a preview, and shares the quotas of %s", quota->name, counts_as);
+        return err_set(
+            err, ERR_INVALID,
+            "cannot set a quota for stack %s: it is a preview, and shares the quotas of %s",
+            quota->name, counts_as);
     LIST_ADD(quota->stacks) = str_copy(quota->name);
     return 0;
 }
@@ -134,7 +140,8 @@ int quota_follow_token(struct apply *apply, const struct token *token, struct er
         return 0;
     if (token->stacks_n == 0)
         return err_set(err, ERR_INVALID,
-                       "token %s has a quota, so it must be limited to stacks: add --stack, or first run 'wherry cluster "
+                       "token %s has a quota, so it must be limited to stacks: add --stack, or "
+                       "first run 'wherry cluster "
                        "quota rm --token %s'",
                        quota.name, quota.name);
     if (add_token_stacks(apply, &quota, token, err) < 0)
@@ -239,7 +246,8 @@ int apply_quota_claim(struct apply *apply, const struct change_quota_claim *chan
     if (apply_get(apply, TABLE_NODE, change->node_id, &node, err) < 0)
         return err->code;
     if (node.status != NODE_UP)
-        return err_set(err, ERR_CONFLICT, "cannot grant quota memory to node %s: the node is down", node.name);
+        return err_set(err, ERR_CONFLICT, "cannot grant quota memory to node %s: the node is down",
+                       node.name);
     for (size_t i = 0; i < change->claims_n; i++) {
         cleanup_of(stack_quota) struct stack_quota quota = {0};
         if (store_get(apply->store, TABLE_STACK_QUOTA, change->claims[i].quota_id, &quota) < 0)

@@ -64,7 +64,8 @@ static int refuse(const struct quota_gate *gate, const struct stack_quota *quota
     const bool is_preview = !str_equal(gate->stack, gate->cover.stack);
     if (quota->id == 0)
         return err_set_reason(err, ERR_DENIED, REASON_QUOTA_EXCEEDED, quota->name,
-                              "this would exceed the default limits of stack %s%s: %s; an admin can raise them with 'wherry cluster quota set'",
+                              "this would exceed the default limits of stack %s%s: %s; an admin "
+                              "can raise them with 'wherry cluster quota set'",
                               quota->name, is_preview ? " and its previews" : "", excess);
     return err_set_reason(
         err, ERR_DENIED, REASON_QUOTA_EXCEEDED, quota->name,

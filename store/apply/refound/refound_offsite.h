@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * refound_offsite - turn the cluster state in an off-site backup into the state of a new cluster (part of
- * refound.h).
+ * refound_offsite - turn the cluster state in an off-site backup into the state of a new cluster
+ * (part of refound.h).
  *
  * Inside store/ only. This code runs while the old nodes and tasks are still in the state.
  *
@@ -31,11 +31,13 @@ struct refounding {
     /* The names of an old node and of its successor, if those differ. Otherwise both are NULL. */
     const char *renamed_from, *renamed_to;
     struct name_list unfinished; /* paths of the backups that the old cluster was still restoring */
-    struct buf notes; /* advice for the user, shown with the restore */
-    struct disk_survey survey; /* where the old cluster had its data, for surviving_data.h */
+    struct buf notes;            /* advice for the user, shown with the restore */
+    struct disk_survey survey;   /* where the old cluster had its data, for surviving_data.h */
 };
 
-/* Adapt the restored state of the cluster @old, which had these @nodes, to the new cluster: keep the backup target, plan the restores of data, update constraints, and write notes for the user. */
+/* Adapt the restored state of the cluster @old, which had these @nodes, to the new cluster: keep
+ * the backup target, plan the restores of data, update constraints, and write notes for the user.
+ */
 int refound_offsite(struct apply *apply, const struct refound *refound, const struct cluster *old,
                     const struct node *nodes, size_t nodes_n, struct err *err);
 
@@ -54,7 +56,8 @@ void name_list_release(struct name_list *list);
 void refounding_note_names(struct refounding *r, struct name_list *list, const char *before,
                            const char *after);
 
-/* Add a held restore of @backup from the item @source to @destination, unless @destination has a restore already.
+/* Add a held restore of @backup from the item @source to @destination, unless @destination has a
+ * restore already.
  * @fresh says that the destination has no data yet, so its tasks wait from the start. */
 void refounding_add_restore(struct refounding *r, const struct refound_backup *backup,
                             enum offsite_kind kind, const char *source, const char *destination,
@@ -66,13 +69,16 @@ const struct refound_backup *refounding_backup(const struct refounding *r, enum 
 
 /* --- refound_placement.c ---------------------------------------------------------------------- */
 
-/* Set renamed_from and renamed_to if exactly one old node name is missing from the new cluster, and exactly one node name is new. */
+/* Set renamed_from and renamed_to if exactly one old node name is missing from the new cluster, and
+ * exactly one node name is new. */
 void refounding_match_nodes(struct refounding *r);
 
-/* Return the name of the node that takes the place of the node @old, or NULL. Returns @old if the names of the new nodes are not known. */
+/* Return the name of the node that takes the place of the node @old, or NULL. Returns @old if the
+ * names of the new nodes are not known. */
 const char *refounding_successor(const struct refounding *r, const char *old);
 
-/* Rewrite placement constraints that name old nodes so that they name the successors. Add a note about the constraints that no node will meet. */
+/* Rewrite placement constraints that name old nodes so that they name the successors. Add a note
+ * about the constraints that no node will meet. */
 void refounding_move_constraints(struct refounding *r);
 
 /* --- refound_data.c --------------------------------------------------------------------------- */

@@ -3,7 +3,8 @@
  * restored_globals - handle the volumes of global services when a cluster is restored onto nodes
  * with new names.
  *
- * Each node has its own volumes of a global service, and only the user knows which new node is to get the volumes of which old node. Inside store/ only.
+ * Each node has its own volumes of a global service, and only the user knows which new node is to
+ * get the volumes of which old node. Inside store/ only.
  */
 #ifndef WHERRY_STORE_APPLY_REFOUND_RESTORED_GLOBALS_H
 #define WHERRY_STORE_APPLY_REFOUND_RESTORED_GLOBALS_H
@@ -15,7 +16,8 @@
  * restore row of the cluster's state. */
 void restored_globals_stop(struct apply *apply, struct offsite_restore *state);
 
-/* Delete the restore that was waiting for an old node, if the new restore @row restores the same data and so takes its place. */
+/* Delete the restore that was waiting for an old node, if the new restore @row restores the same
+ * data and so takes its place. */
 void restored_globals_hand_over(struct apply *apply, const struct offsite_restore *row);
 
 #endif

@@ -463,12 +463,14 @@ int apply_data_found(struct apply *apply, const struct change_data_found *change
         return err->code;
     if (restored_cluster_find(apply->store, &state) < 0 || !restored_cluster_awaits(&state, &node))
         return err_set(err, ERR_CONFLICT,
-                       "the list of volumes on node %s is ignored, because no cluster restore is waiting for it",
+                       "the list of volumes on node %s is ignored, because no cluster restore is "
+                       "waiting for it",
                        node.name);
     if (state.survey.reports_n >= REPORTS_MAX)
-        return err_set(err, ERR_TOOBIG,
-                       "cannot record which volumes the nodes still have: too many reports (limit %d)",
-                       REPORTS_MAX);
+        return err_set(
+            err, ERR_TOOBIG,
+            "cannot record which volumes the nodes still have: too many reports (limit %d)",
+            REPORTS_MAX);
     for (size_t i = 0; i < change->found_n; i++)
         if (!*str_or_empty(change->found[i].name) || change->found[i].changed_ms == INT64_MAX)
             return err_set(err, ERR_INVALID,

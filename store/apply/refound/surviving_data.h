@@ -3,16 +3,20 @@
  * surviving_data - decide whether a restored cluster uses the data that is still on its nodes
  * (store/storage/surviving_data_report.h) or the backup.
  *
- * Several nodes may have a copy of the same volume, for example after a move. The most recently changed copy
- * is chosen; the copy that the old state names counts as changed when that state was saved. The
- * chosen copy is used if it was changed after its backup began. A volume on the node where the old state expects it is also used if any volume on that node was changed after that backup began. Inside store/ only.
+ * Several nodes may have a copy of the same volume, for example after a move. The most recently
+ * changed copy is chosen; the copy that the old state names counts as changed when that state was
+ * saved. The chosen copy is used if it was changed after its backup began. A volume on the node
+ * where the old state expects it is also used if any volume on that node was changed after that
+ * backup began. Inside store/ only.
  */
 #ifndef WHERRY_STORE_APPLY_REFOUND_SURVIVING_DATA_H
 #define WHERRY_STORE_APPLY_REFOUND_SURVIVING_DATA_H
 
 #include "store/apply/apply.h"
 
-/* Ask the nodes to report the data that they still have. Call this when a user starts the restored cluster. Returns false if no reports are wanted. Otherwise the restores begin after the last node has reported. */
+/* Ask the nodes to report the data that they still have. Call this when a user starts the restored
+ * cluster. Returns false if no reports are wanted. Otherwise the restores begin after the last node
+ * has reported. */
 bool surviving_data_ask(struct apply *apply);
 
 /* Choose the data and start the restores, once all nodes that were asked have reported. */

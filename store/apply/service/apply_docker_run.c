@@ -194,7 +194,9 @@ static int start(struct apply *apply, struct service *s, const struct task *task
     cleanup_free char *web_ports = store_web_port_owner(apply->store);
     cleanup_of(task) struct task host = {0};
     if (task->network_task && store_get(apply->store, TABLE_TASK, task->network_task, &host) < 0)
-        return err_set(err, ERR_CONFLICT, "cannot start the container: the container whose network it shares was removed");
+        return err_set(
+            err, ERR_CONFLICT,
+            "cannot start the container: the container whose network it shares was removed");
     stop(apply, s);
     s->stopped = false;
     s->spec.solo.run = task->run + 1;

@@ -140,7 +140,8 @@ static int deploy_volume(struct apply *apply, const struct deploy_volume *wanted
     if (volume.stack_id == stack_id)
         rv = set_copies(apply, &volume, given, volume.id >= first_new_id, err);
     else if (given != 0 && (given == REPLICATION_COPIES) != (volume.copies == REPLICATION_COPIES))
-        rv = err_set(err, ERR_INVALID, "only the stack that created the volume can change its number of copies");
+        rv = err_set(err, ERR_INVALID,
+                     "only the stack that created the volume can change its number of copies");
     if (rv == 0)
         rv = check_replicated(apply, &volume, err);
     return rv < 0 ? err_wrap(err, "volume %.60s", name) : 0;
@@ -207,7 +208,9 @@ int replication_move(struct apply *apply, struct volume *volume, int64_t node_id
     if (task_node_get(apply, node_id, &node, err) < 0)
         return err->code;
     if (!node_can_replicate(&node))
-        return err_set(err, ERR_INVALID, "cannot move a volume with two copies to node %s, which has no DRBD: run 'wherry machine check' there",
+        return err_set(err, ERR_INVALID,
+                       "cannot move a volume with two copies to node %s, which has no DRBD: run "
+                       "'wherry machine check' there",
                        node.name);
     clear_handover_errors(apply, volume->home_node_id);
     free(steal(&r->handover_error));
@@ -225,12 +228,15 @@ int replication_cancel(struct apply *apply, const char *name, struct err *err)
     struct replication *r = &volume.replication;
     if (store_find(apply->store, TABLE_VOLUME, name, &volume) < 0 ||
         !volume_conversion_get(apply->store, &volume, &row))
-        return err_set(err, ERR_NOTFOUND, "nothing to cancel: volume %.130s is not being converted to one or two copies", name);
+        return err_set(
+            err, ERR_NOTFOUND,
+            "nothing to cancel: volume %.130s is not being converted to one or two copies", name);
     if (r->phase == REPLICATION_CLEANUP)
-        return err_set(err, ERR_CONFLICT,
-                       "volume %.100s is already converted to one copy, so it is too late to cancel: deploy "
-                       "again to get two copies",
-                       name);
+        return err_set(
+            err, ERR_CONFLICT,
+            "volume %.100s is already converted to one copy, so it is too late to cancel: deploy "
+            "again to get two copies",
+            name);
     volume.copies = replication_has_data(r) ? REPLICATION_COPIES : 1;
     free(steal(&r->conversion_error));
     settle(apply, &volume);
@@ -327,10 +333,10 @@ int apply_copy(struct apply *apply, const struct change_copy *change, struct err
         return err->code;
     if (change->operation == COPY_OP_COPIED_AHEAD &&
         !volume_conversion_may_stop_tasks(apply->store, volume.name))
-        return err_set(
-            err, ERR_CONFLICT,
-            "the number of copies of volume %.130s cannot change yet, because its tasks cannot be stopped now",
-            volume.name);
+        return err_set(err, ERR_CONFLICT,
+                       "the number of copies of volume %.130s cannot change yet, because its tasks "
+                       "cannot be stopped now",
+                       volume.name);
     record_copy(&volume_type, &volume, &old);
     if (replication_change(&volume, change, apply->now_ms, err) < 0)
         return err->code;

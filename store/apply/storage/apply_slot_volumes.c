@@ -288,8 +288,8 @@ static int recover(struct apply *apply, const struct service *service, struct sl
     const char *name = str_or_empty(data->previous.node);
     if (store_find(apply->store, TABLE_NODE, name, &node) < 0 || node.status != NODE_UP)
         return err_set_reason(err, ERR_INVALID, REASON_VOLUME_UNAVAILABLE, data->name,
-                              "cannot restore the old data of %s: it is on %s, which is %s", data->name, name,
-                              node.id ? "down" : "no longer in the cluster");
+                              "cannot restore the old data of %s: it is on %s, which is %s",
+                              data->name, name, node.id ? "down" : "no longer in the cluster");
     const struct slot_copy current = data->current;
     data->current = data->previous;
     data->previous = current;
@@ -370,7 +370,8 @@ int apply_slot_act(struct apply *apply, const struct change_slot_act *change, st
         return err_set(err, ERR_NOTFOUND, "%.150s has no anonymous volumes", name);
     if (change->action == SLOT_RECOVER && change->slot == 0)
         return err_set(err, ERR_NOTFOUND,
-                       "%.70s has no lost data; to get back replaced anonymous volumes, name the task, as in 'wherry "
+                       "%.70s has no lost data; to get back replaced anonymous volumes, name the "
+                       "task, as in 'wherry "
                        "volume old restore %.70s.1'",
                        name, name);
     return err_set(err, ERR_NOTFOUND, "%.150s has no lost data, so nothing was changed", name);

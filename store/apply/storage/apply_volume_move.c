@@ -46,14 +46,17 @@ static int get_movable(struct apply *apply, const char *name, struct volume *ret
                               "volume '%.100s' not found, or it is not stored on any node", name);
     if (home.status != NODE_UP)
         return err_set_reason(err, ERR_NOTFOUND, REASON_VOLUME_UNAVAILABLE, name,
-                              "cannot move volume %.100s: it is on %.60s, which is down", name, home.name);
+                              "cannot move volume %.100s: it is on %.60s, which is down", name,
+                              home.name);
     if (*str_or_empty(ret->folder))
         return err_set(err, ERR_UNSUPPORTED,
-                       "cannot move volume %.70s: it is the host directory %.100s; copy it with your own tools",
+                       "cannot move volume %.70s: it is the host directory %.100s; copy it with "
+                       "your own tools",
                        name, ret->folder);
     if (pair_get(ret->options, ret->options_n, "type"))
         return err_set(err, ERR_UNSUPPORTED,
-                       "cannot move volume %.130s: it has a 'type' option, so its data is in the mounted file system, "
+                       "cannot move volume %.130s: it has a 'type' option, so its data is in the "
+                       "mounted file system, "
                        "not in the volume",
                        name);
     if (volume_is_replicated(ret))
@@ -188,7 +191,8 @@ static int begin_move(struct apply *apply, struct offsite_restore row, const str
     cleanup_free char *name = offsite_restore_name(OFFSITE_VOLUME, row.destination);
     if (volume_operation_check_none(apply->store, row.destination, err) < 0 ||
         get_movable(apply, row.destination, &volume, err) < 0)
-        return row.came_along ? err_wrap(err, "another volume of the same services must move too") : err->code;
+        return row.came_along ? err_wrap(err, "another volume of the same services must move too")
+                              : err->code;
     if (volume.home_node_id == to->id)
         return err_set(err, ERR_INVALID, "volume %s is already on %s", volume.name, to->name);
     if (store_find(apply->store, TABLE_OFFSITE_RESTORE, name, &old) == 0)
@@ -214,7 +218,8 @@ int apply_volume_move(struct apply *apply, const struct change_volume_move *chan
     if (to.witness)
         return err_set(err, ERR_INVALID, "node %s is a witness and cannot store volumes", to.name);
     if (to.status != NODE_UP)
-        return err_set(err, ERR_UNAVAILABLE, "cannot move volumes to node %s: the node is down", to.name);
+        return err_set(err, ERR_UNAVAILABLE, "cannot move volumes to node %s: the node is down",
+                       to.name);
     for (size_t i = 0; i < change->volumes_n && i <= VOLUME_MOVE_MAX; i++)
         add_name(&all, str_or_empty(change->volumes[i]));
     const size_t named = all.volumes_n;

@@ -67,7 +67,8 @@ int apply_storage_mark(struct apply *apply, const struct change_storage_mark *ch
         host_paths_on_marked(apply, &node, change->held[i]);
     }
     if (store_count(apply->store, TABLE_STORAGE_MARK) > STORAGE_MARKS_MAX)
-        return err_set(err, ERR_NOSPACE, "the cluster has too many volumes and host paths with data (limit %d)",
+        return err_set(err, ERR_NOSPACE,
+                       "the cluster has too many volumes and host paths with data (limit %d)",
                        STORAGE_MARKS_MAX);
     return 0;
 }

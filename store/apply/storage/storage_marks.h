@@ -18,20 +18,24 @@
  * or empty. */
 void storage_marks_add(struct apply *apply, const char *node, const char *key);
 
-/* If @node or the cluster ran a Wherry release that kept no marks, add marks for the node's volumes and for the host paths that its tasks could write to. Call this when @node is being removed, while it still has its tasks. */
+/* If @node or the cluster ran a Wherry release that kept no marks, add marks for the node's volumes
+ * and for the host paths that its tasks could write to. Call this when @node is being removed,
+ * while it still has its tasks. */
 void storage_marks_assume(struct apply *apply, const struct node *node, int cluster_level);
 
 /* Delete the mark of @volume on its home node. Call this before the volume's home changes. */
 void storage_marks_leave_home(struct apply *apply, const struct volume *volume);
 
-/* If @volume has held data, add a mark for the directory @path on the node called @node. Call this when a volume whose node is gone becomes that directory. */
+/* If @volume has held data, add a mark for the directory @path on the node called @node. Call this
+ * when a volume whose node is gone becomes that directory. */
 void storage_marks_follow(struct apply *apply, const struct volume *volume, const char *node,
                           const char *path);
 
 /* Delete the marks of @key on all nodes. If @key is NULL, all marks are deleted. */
 void storage_marks_delete(struct apply *apply, const char *key);
 
-/* True when a running task of @service reports that a directory that it mounts was replaced on the host. */
+/* True when a running task of @service reports that a directory that it mounts was replaced on the
+ * host. */
 bool service_has_replaced_storage(struct apply *apply, const struct service *service);
 
 #endif

@@ -2,7 +2,8 @@
 /*
  * volume_remounts - find the volumes whose driver options a deploy changes.
  *
- * The options are not part of a service's spec. The service's tasks still have to be replaced, or they would switch to the new file system whenever they happen to start next.
+ * The options are not part of a service's spec. The service's tasks still have to be replaced, or
+ * they would switch to the new file system whenever they happen to start next.
  *
  * Inside store/ only.
  */
@@ -16,7 +17,9 @@ struct volume_remounts {
     size_t names_n;
 };
 
-/* Return the volumes of stack @stack_id that @change mounts differently. Call this before the volumes are written. Below feature level 10 the list is empty, because older nodes must get the same result from the change. */
+/* Return the volumes of stack @stack_id that @change mounts differently. Call this before the
+ * volumes are written. Below feature level 10 the list is empty, because older nodes must get the
+ * same result from the change. */
 struct volume_remounts volume_remounts_find(struct store *store, int64_t stack_id,
                                             const struct change_stack_deploy *change);
 

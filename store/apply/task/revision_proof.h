@@ -9,39 +9,45 @@
  * - A revision is proven (service.proof) once one of its tasks has worked. A finished rollout is
  *   no proof, because the service may have had no tasks. A rollback skips unproven revisions.
  *
- * Both depend on time passing, not on a change to the state, so they are checked whenever a task changes or may be replaced.
- * Inside store/ only.
+ * Both depend on time passing, not on a change to the state, so they are checked whenever a task
+ * changes or may be replaced. Inside store/ only.
  */
 #ifndef WHERRY_STORE_APPLY_TASK_REVISION_PROOF_H
 #define WHERRY_STORE_APPLY_TASK_REVISION_PROOF_H
 
 #include "store/apply/apply.h"
 
-/* Return true if @task is running, and by @until_ms had been running for the restart window of @spec. The
- * time since its node went down does not count. */
+/* Return true if @task is running, and by @until_ms had been running for the restart window of
+ * @spec. The time since its node went down does not count. */
 bool evidence_has_lasted(struct apply *apply, const struct spec *spec, const struct task *task,
                          int64_t until_ms);
 
-/* Return true if @task has the revision of @service, and is up in the sense that 'wherry deploy' waits for. */
+/* Return true if @task has the revision of @service, and is up in the sense that 'wherry deploy'
+ * waits for. */
 bool evidence_is_serving(struct apply *apply, const struct service *service,
                          const struct task *task);
 
 /* Mark the new revision of @service as not yet proven to work. */
 void evidence_await(struct apply *apply, struct service *service);
 
-/* Mark the revision of @service as proven if one of its tasks works. Call this when the service's rollout has ended. */
+/* Mark the revision of @service as proven if one of its tasks works. Call this when the service's
+ * rollout has ended. */
 void evidence_on_rolled_out(struct apply *apply, struct service *service);
 
-/* Mark the revision of @service as proven if @task shows that it works, and as unproven if @task is a migration that has failed. Call this just before the revision is replaced. */
+/* Mark the revision of @service as proven if @task shows that it works, and as unproven if @task is
+ * a migration that has failed. Call this just before the revision is replaced. */
 void evidence_on_replaced(struct apply *apply, struct service *service, const struct task *task);
 
 /* Return true if the revision of @service has had its chance to work, and has no proof. */
 bool evidence_is_against(const struct service *service);
 
-/* Update the row of the service of @task if, by @until_ms, the task has proven that the service is long-running or that its revision works. */
+/* Update the row of the service of @task if, by @until_ms, the task has proven that the service is
+ * long-running or that its revision works. */
 void evidence_note(struct apply *apply, const struct task *task, int64_t until_ms);
 
-/* Record that the revision of @service is being tried, because @task was placed. Also call evidence_note() for the task that @task replaces, and for the first replica, which stands for all others. */
+/* Record that the revision of @service is being tried, because @task was placed. Also call
+ * evidence_note() for the task that @task replaces, and for the first replica, which stands for all
+ * others. */
 void evidence_on_placed(struct apply *apply, const struct service *service,
                         const struct task *task);
 

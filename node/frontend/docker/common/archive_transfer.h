@@ -23,7 +23,8 @@ struct docker_transfer {
     docker_step_cb then;
 };
 
-/* Store the body of @q as an upload on the transfer's node, then call @then. This calls docker_watch(), so @q ends if its client disconnects.
+/* Store the body of @q as an upload on the transfer's node, then call @then. This calls
+ * docker_watch(), so @q ends if its client disconnects.
  */
 void docker_receive(struct docker_request *q, docker_step_cb then);
 

@@ -2,10 +2,10 @@
 /*
  * events - records Docker events in the journal that `docker events` reads.
  *
- * Most events are found by comparing the cluster's state with its previous version, so every node reports
- * events of the whole cluster. Events that leave no trace in the state (kill, exec, images) are
- * reported only by the node that was called. The journal starts at a node's first request and ends
- * an hour after its last. Loop thread.
+ * Most events are found by comparing the cluster's state with its previous version, so every node
+ * reports events of the whole cluster. Events that leave no trace in the state (kill, exec, images)
+ * are reported only by the node that was called. The journal starts at a node's first request and
+ * ends an hour after its last. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_COMMON_EVENTS_H
 #define WHERRY_NODE_FRONTEND_DOCKER_COMMON_EVENTS_H
@@ -26,16 +26,20 @@ void docker_event(const struct docker_request *q, const char *type, const char *
     (TABLE_BIT(TABLE_TASK) | TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_NODE) |                    \
      TABLE_BIT(TABLE_NETWORK) | TABLE_BIT(TABLE_VOLUME))
 
-/* Record an event for each change of the state since the snapshot @before, and return a new snapshot to pass next time. Takes ownership of @before. If @before is NULL, nothing is recorded. Lowers *@again_ms if this function must be called again sooner, even without a change. */
+/* Record an event for each change of the state since the snapshot @before, and return a new
+ * snapshot to pass next time. Takes ownership of @before. If @before is NULL, nothing is recorded.
+ * Lowers *@again_ms if this function must be called again sooner, even without a change. */
 json_t *docker_events_compare(const struct docker_request *q, json_t *before, int64_t *again_ms);
 
 /* Return a new JSON object with the Actor (ID and Attributes) for events of q->container. */
 json_t *docker_container_actor(const struct docker_request *q);
 
-/* Record that q->container is sent the signal @name. If @name is NULL, the container's stop signal is recorded. */
+/* Record that q->container is sent the signal @name. If @name is NULL, the container's stop signal
+ * is recorded. */
 void docker_kill_event(const struct docker_request *q, const char *name);
 
-/* Record the event for the successful request @q on q->container. Does nothing unless the request is a stop, restart, pause, unpause, update or resize. */
+/* Record the event for the successful request @q on q->container. Does nothing unless the request
+ * is a stop, restart, pause, unpause, update or resize. */
 void docker_container_event(const struct docker_request *q);
 
 /* Record the event @action for the image @id, whose full name is @name. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * json - reads and builds the JSON of Docker's API. As in Go, keys match in any case, and null counts as a missing value.
+ * json - reads and builds the JSON of Docker's API. As in Go, keys match in any case, and null
+ * counts as a missing value.
  *
  * A path is keys joined by dots, "HostConfig.Memory". A value that is missing or of another type
  * reads as "", 0 or false; to refuse wrong types in a request, use swarm_json.h. Functions that

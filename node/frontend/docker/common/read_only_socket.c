@@ -11,7 +11,8 @@ bool docker_viewer_allows(const struct docker_request *q, const struct verb *ver
 void docker_viewer_refuse(struct docker_request *q)
 {
     docker_refuse(q, 403,
-                  "access denied, because this Docker socket is read-only: for full access, set 'x-wherry: {docker: admin}' "
+                  "access denied, because this Docker socket is read-only: for full access, set "
+                  "'x-wherry: {docker: admin}' "
                   "on the service, or the label " DOCKER_ACCESS_LABEL "=admin on the container");
 }
 

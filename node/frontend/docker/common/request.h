@@ -5,8 +5,9 @@
  *     handler ─► docker_call ─► callback ─► … ─┬─► docker_answer, docker_refuse, docker_fail
  *                                              └─► docker_watch ─► http_stream … ─► docker_end
  *
- * A request is over when it is answered or ended, when its client disconnects after docker_watch(), or when
- * the daemon stops. Then @release is called and the request is freed. The callbacks of its pending calls and timers are never run. Loop thread.
+ * A request is over when it is answered or ended, when its client disconnects after docker_watch(),
+ * or when the daemon stops. Then @release is called and the request is freed. The callbacks of its
+ * pending calls and timers are never run. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_COMMON_REQUEST_H
 #define WHERRY_NODE_FRONTEND_DOCKER_COMMON_REQUEST_H
@@ -67,13 +68,15 @@ struct docker_request {
     struct http_events events;
 };
 
-/* Allocate @size zeroed bytes as q->state, and return them. When @q ends, @release is called, unless it is NULL, and then the state is freed. */
+/* Allocate @size zeroed bytes as q->state, and return them. When @q ends, @release is called,
+ * unless it is NULL, and then the state is freed. */
 void *docker_state(struct docker_request *q, size_t size, docker_step_cb release);
 
 /* Return the query parameter @name, or "" if it is missing. */
 const char *docker_query(const struct docker_request *q, const char *name);
 
-/* Return true unless the query parameter @name is missing, empty, 0, no, false or none, in any case. */
+/* Return true unless the query parameter @name is missing, empty, 0, no, false or none, in any
+ * case. */
 bool docker_flag(const struct docker_request *q, const char *name);
 
 /* Answer @q with @json, or without a body if @json is NULL. Takes ownership of @json. */
@@ -89,10 +92,13 @@ void docker_refuse(struct docker_request *q, int status, const char *fmt, ...)
 /* Answer @q with the message of @err, and the HTTP status that fits its code. */
 void docker_fail(struct docker_request *q, const struct err *err);
 
-/* Register callbacks for the connection of @q, as http_watch() does. @events is copied and may be NULL. The callbacks get @q as their argument, and q->release is called instead of on_close. Returns false if the client has already left; @q has then been freed. */
+/* Register callbacks for the connection of @q, as http_watch() does. @events is copied and may be
+ * NULL. The callbacks get @q as their argument, and q->release is called instead of on_close.
+ * Returns false if the client has already left; @q has then been freed. */
 bool docker_watch(struct docker_request *q, const struct http_events *events);
 
-/* Send @json as one line of a streamed response. Takes ownership of @json. Returns the result of http_write(). */
+/* Send @json as one line of a streamed response. Takes ownership of @json. Returns the result of
+ * http_write(). */
 bool docker_write(struct docker_request *q, json_t *json);
 
 /* End and free @q, which is a streamed response, an upgraded connection, or from docker_fork(). */
@@ -104,11 +110,14 @@ void docker_abort(struct docker_request *q);
 /* Return a new request that has the rights of @q but no client, for work that outlives @q. */
 struct docker_request *docker_fork(const struct docker_request *q);
 
-/* Receives the result of docker_call(): @err on failure, or else @reply, which points to the API method's reply struct. Both are borrowed. */
+/* Receives the result of docker_call(): @err on failure, or else @reply, which points to the API
+ * method's reply struct. Both are borrowed. */
 typedef void (*docker_reply_cb)(struct docker_request *q, const struct err *err, const void *reply,
                                 void *arg);
 
-/* Call the API method @verb with the rights of @q. @request is borrowed, and NULL means an empty request. @cb is never called before this function returns. If @cb is NULL, this function may also be used in q->release. */
+/* Call the API method @verb with the rights of @q. @request is borrowed, and NULL means an empty
+ * request. @cb is never called before this function returns. If @cb is NULL, this function may also
+ * be used in q->release. */
 void docker_call(struct docker_request *q, const char *verb, const void *request,
                  docker_reply_cb cb, void *arg);
 

@@ -2,8 +2,9 @@
 /*
  * swarm_id - maps services, tasks, nodes and networks to and from Docker Swarm's ids and names.
  *
- * The service web of the stack shop is shown as "shop_web", with the stack's name in SWARM_STACK_LABEL. A service that a client creates outside any
- * stack is in SWARM_LOOSE_STACK, and keeps the name that it was given. Loop thread.
+ * The service web of the stack shop is shown as "shop_web", with the stack's name in
+ * SWARM_STACK_LABEL. A service that a client creates outside any stack is in SWARM_LOOSE_STACK, and
+ * keeps the name that it was given. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_COMMON_SWARM_ID_H
 #define WHERRY_NODE_FRONTEND_DOCKER_COMMON_SWARM_ID_H
@@ -14,7 +15,7 @@
 #define SWARM_LOOSE_STACK "swarm"
 
 enum {
-    SWARM_ID_LEN = 25, /* the length of all ids except networks'; clients print some in full */
+    SWARM_ID_LEN = 25,    /* the length of all ids except networks'; clients print some in full */
     SWARM_PREFIX_MIN = 3, /* the shortest id prefix that finds an object */
 };
 
@@ -25,26 +26,32 @@ struct swarm_id {
 /* Return the Docker id of the row of @table whose row id is @number. */
 struct swarm_id swarm_id(struct daemon *d, enum table table, int64_t number);
 
-/* Return the Docker id of an object that is identified by @name and not by one row. @kind is "config", "secret", or "network" for a built-in network. */
+/* Return the Docker id of an object that is identified by @name and not by one row. @kind is
+ * "config", "secret", or "network" for a built-in network. */
 struct swarm_id swarm_named_id(struct daemon *d, const char *kind, const char *name);
 
 /* Return the name that Docker's clients see for a service, as a new string. */
 char *swarm_service_name(const char *stack, const char *service, const struct spec *spec);
 
-/* Return the Version.Index of @service. Unlike modified_index, this number does not change during a rollout. */
+/* Return the Version.Index of @service. Unlike modified_index, this number does not change during a
+ * rollout. */
 static inline int64_t swarm_service_version(const struct service *service)
 {
     return service->updated_ms - service->created_ms + service->revision;
 }
 
-/* Return true if clients see @service as a Swarm service. They do not see services that are being removed, or the internal services that represent `docker run` containers. */
+/* Return true if clients see @service as a Swarm service. They do not see services that are being
+ * removed, or the internal services that represent `docker run` containers. */
 bool swarm_is_service(const struct service *service);
 
-/* Fill @ret_row with the service, task, node or network whose name, id or id prefix is @text. Returns ERR_NOTFOUND if nothing matches, and ERR_INVALID if several rows match. @err may be NULL. */
+/* Fill @ret_row with the service, task, node or network whose name, id or id prefix is @text.
+ * Returns ERR_NOTFOUND if nothing matches, and ERR_INVALID if several rows match. @err may be NULL.
+ */
 int swarm_find(struct daemon *d, enum table table, const char *text, void *ret_row,
                struct err *err);
 
-/* Look up q->name as swarm_find() does. If that fails or the client may not see the row, answer @q with an error and return false. */
+/* Look up q->name as swarm_find() does. If that fails or the client may not see the row, answer @q
+ * with an error and return false. */
 bool swarm_get(struct docker_request *q, enum table table, void *ret_row);
 
 /* Return the name of stack @id as a new string, or NULL if there is no such stack. */
@@ -53,10 +60,12 @@ char *swarm_stack_name(struct daemon *d, int64_t id);
 /* Return a new JSON object with the fields that all Swarm objects have. */
 json_t *swarm_object(const char *id, int64_t version, int64_t created_ms, int64_t updated_ms);
 
-/* Return true if the query parameter "version" equals @version, the current version of the object that @q changes. Otherwise answer @q with an error and return false. */
+/* Return true if the query parameter "version" equals @version, the current version of the object
+ * that @q changes. Otherwise answer @q with an error and return false. */
 bool swarm_in_sequence(struct docker_request *q, int64_t version);
 
-/* Return true if the filters of @q pass docker_filters_check() with @known. Otherwise answer @q with an error and return false. */
+/* Return true if the filters of @q pass docker_filters_check() with @known. Otherwise answer @q
+ * with an error and return false. */
 bool swarm_filters_known(struct docker_request *q, const char *known);
 
 /* Return true if the boolean filter @key of @q is absent or matches @value. */

@@ -29,7 +29,8 @@ static json_t *typed(const json_t *json, const char *path, json_type type, struc
     json_t *value = json_path_expect(json, path, JSON_PATH_ANY_CASE, type, err);
     if (json_array_size(value) + json_object_size(value) <= SWARM_LIST_MAX)
         return value;
-    swarm_refuse(err, "%s has too many items (limit %d)", *path ? path : "the value", SWARM_LIST_MAX);
+    swarm_refuse(err, "%s has too many items (limit %d)", *path ? path : "the value",
+                 SWARM_LIST_MAX);
     return NULL;
 }
 

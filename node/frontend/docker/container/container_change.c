@@ -16,12 +16,15 @@ static void act(struct docker_request *q, enum solo_action action, const struct 
         docker_call(q, "container.act",
                     &(struct change_solo_act){action, c->task.service_id, *spec}, cb, NULL);
     else if (c->task.id != 0)
-        docker_refuse(q, 409, "cannot change container %s, because it is a task: change service %s.%s in its Compose file", c->name,
-                      c->task.stack, c->task.service);
+        docker_refuse(q, 409,
+                      "cannot change container %s, because it is a task: change service %s.%s in "
+                      "its Compose file",
+                      c->name, c->task.stack, c->task.service);
     else
-        docker_refuse(
-            q, 409, "cannot change %s, because it is a standalone container local to node %s: recreate it with 'docker run'",
-            c->name, c->node);
+        docker_refuse(q, 409,
+                      "cannot change %s, because it is a standalone container local to node %s: "
+                      "recreate it with 'docker run'",
+                      c->name, c->node);
 }
 
 static void rename_it(struct docker_request *q)

@@ -9,7 +9,10 @@
 
 #include <jansson.h>
 
-/* Add the DeviceRequests of the HostConfig @host to @options. A CDI (Container Device Interface) name among the devices of @options also becomes a request, because older clients send such names as devices. Returns ERR_INVALID for a request that no node could satisfy. Appends a warning to @warnings for each setting that has no effect. */
+/* Add the DeviceRequests of the HostConfig @host to @options. A CDI (Container Device Interface)
+ * name among the devices of @options also becomes a request, because older clients send such names
+ * as devices. Returns ERR_INVALID for a request that no node could satisfy. Appends a warning to
+ * @warnings for each setting that has no effect. */
 int docker_device_requests_read(const json_t *host, struct container_options *options,
                                 json_t *warnings, struct err *err);
 

@@ -26,8 +26,10 @@ static bool is_task(const struct docker_container *c)
 static void refuse_task(struct docker_request *q, const char *command)
 {
     const struct docker_container *c = q->container;
-    docker_refuse(q, 409, "this operation is not possible on %s, which is a task of a service: use 'wherry %s %s.%s'", c->name, command,
-                  c->task.stack, c->task.service);
+    docker_refuse(
+        q, 409,
+        "this operation is not possible on %s, which is a task of a service: use 'wherry %s %s.%s'",
+        c->name, command, c->task.stack, c->task.service);
 }
 
 static bool rests(struct docker_request *q)
@@ -150,7 +152,8 @@ static void kill_task(struct docker_request *q)
 
 static void give_up(struct docker_request *q)
 {
-    docker_refuse(q, 504, "timed out: node %s has not reported that container %s stopped: see 'wherry ps'",
+    docker_refuse(q, 504,
+                  "timed out: node %s has not reported that container %s stopped: see 'wherry ps'",
                   q->container->node, q->container->name);
 }
 
@@ -376,7 +379,8 @@ static void remove_it(struct docker_request *q)
         end_task(q);
     else if (is_task(c))
         docker_refuse(q, 409,
-                      "cannot remove %s, because it is a task of a service: use 'docker stop', 'wherry restart %s.%s' or "
+                      "cannot remove %s, because it is a task of a service: use 'docker stop', "
+                      "'wherry restart %s.%s' or "
                       "'wherry rm %s.%s'",
                       c->name, c->task.stack, c->task.service, c->task.stack, c->task.service);
     else

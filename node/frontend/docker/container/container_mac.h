@@ -11,13 +11,14 @@ struct docker_mac {
 };
 
 /* Copy the "MacAddress" of @json, Docker's settings of an endpoint or a container, to @attachment,
- * the container's entry for one network. If @attachment has an address already, that address is kept. An invalid address sets
+ * the container's entry for one network. If @attachment has an address already, that address is
+ * kept. An invalid address sets
  * @err to ERR_INVALID. */
 void docker_mac_read(struct daemon *d, const json_t *json, struct attachment *attachment,
                      struct err *err);
 
-/* Append a warning to @warnings if the MAC address in @json will have no effect, or if another address is
- * requested for the same interface. @spec has the container's networks. */
+/* Append a warning to @warnings if the MAC address in @json will have no effect, or if another
+ * address is requested for the same interface. @spec has the container's networks. */
 void docker_mac_warn(struct daemon *d, const json_t *json, const struct spec *spec,
                      json_t *warnings);
 

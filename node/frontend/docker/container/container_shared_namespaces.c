@@ -18,7 +18,8 @@ static int share_network(struct daemon *d, const struct docker_container *other,
     if (store_get(d->store, TABLE_TASK, task->network_task ? task->network_task : task->id, &host) <
             0 ||
         host.desired != DESIRED_RUN)
-        return err_set(err, ERR_INVALID, "cannot share the network of %.100s: that container has no network",
+        return err_set(err, ERR_INVALID,
+                       "cannot share the network of %.100s: that container has no network",
                        other->name);
     if (host.slot != 1 || other->spec.mode != MODE_REPLICATED)
         return err_set(err, ERR_INVALID,

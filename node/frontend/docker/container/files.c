@@ -192,10 +192,10 @@ static void on_changes(struct docker_request *q, const struct err *err, const vo
     if (err)
         return docker_fail(q, err);
     if (r->cut)
-        return docker_refuse(
-            q, 500,
-            "the container has too many changed files to list (limit %zu): run 'wherry container diff' to see the first ones",
-            r->changes_n);
+        return docker_refuse(q, 500,
+                             "the container has too many changed files to list (limit %zu): run "
+                             "'wherry container diff' to see the first ones",
+                             r->changes_n);
     json_t *list = json_array();
     for (size_t i = 0; i < r->changes_n; i++) {
         const struct container_change_info *c = &r->changes[i];

@@ -6,8 +6,8 @@
 
 #include "node/frontend/docker/common/find_container.h"
 
-/* Add the missing defaults to @json, a container's `docker inspect` output, so that templates and tools find every key. @image
- * may be NULL. */
+/* Add the missing defaults to @json, a container's `docker inspect` output, so that templates and
+ * tools find every key. @image may be NULL. */
 void docker_inspect_add_defaults(json_t *json, const struct image_record *image);
 
 #endif

@@ -7,7 +7,8 @@
 
 #include "node/frontend/docker/common/request.h"
 
-/* Returns the attributes for the log lines of @task, as "key=value,key=value". The caller frees the string. */
+/* Returns the attributes for the log lines of @task, as "key=value,key=value". The caller frees the
+ * string. */
 typedef char *(*docker_details_cb)(struct daemon *d, const struct task *task);
 
 /* Answer @q with the logs of the tasks of @service_id, including tasks that start later, or only of

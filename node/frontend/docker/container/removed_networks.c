@@ -102,7 +102,8 @@ bool docker_network_vacate(struct docker_request *q, const char *name)
     bool taken = true;
     if (active && spec_is_standalone(&active->spec) && caller_sees(&q->caller, active->stack))
         docker_refuse(q, 409,
-                      "network %s has active endpoints: it is in use by container %s; stop or disconnect that container first",
+                      "network %s has active endpoints: it is in use by container %s; stop or "
+                      "disconnect that container first",
                       name, active->spec.solo.name);
     else if (stopped && !active)
         disconnect(q, stopped, name);

@@ -13,8 +13,9 @@
 #include "node/api/container/docker_run_reconnect.h"
 #include "node/frontend/docker/common/request.h"
 
-/* Prepare the removal of network @name by disconnecting its stopped containers, unless something else uses the network too. If this returns true, the handler must return: @q has been refused, or the
- * handler will be called again. */
+/* Prepare the removal of network @name by disconnecting its stopped containers, unless something
+ * else uses the network too. If this returns true, the handler must return: @q has been refused, or
+ * the handler will be called again. */
 bool docker_network_vacate(struct docker_request *q, const char *name);
 
 /* If q->container remembers the removed network @name, start deleting that entry and return true;

@@ -262,6 +262,7 @@ bool docker_read_size(struct docker_request *q, int64_t *ret_rows, int64_t *ret_
 {
     if (read_side(docker_query(q, "h"), ret_rows) && read_side(docker_query(q, "w"), ret_columns))
         return true;
-    docker_refuse(q, 400, "invalid terminal size: h (rows) and w (columns) must be numbers from 0 to 65535");
+    docker_refuse(
+        q, 400, "invalid terminal size: h (rows) and w (columns) must be numbers from 0 to 65535");
     return false;
 }

@@ -4,7 +4,8 @@
  *
  *     client's request ◄──► fork, whose state begins with a struct docker_relay ◄──► session
  *
- * The session belongs to the fork, because a command may outlive its client. If one side reads slowly, the relay stops reading from the other side. Loop thread.
+ * The session belongs to the fork, because a command may outlive its client. If one side reads
+ * slowly, the relay stops reading from the other side. Loop thread.
  *
  * A session is an exec or an attach on any node. The "fork" is a request without a client, from
  * docker_fork(). Fill in the public fields of its state, and call docker_relay_connect() if there
@@ -19,10 +20,10 @@
 
 struct docker_relay {
     bool tty;
-    bool input, output, errors; /* the streams that the client wants */
-    bool closes_input;          /* when the client's input ends, close the process's stdin */
-    bool ends_with_input;       /* when the client's input ends, end the session */
-    bool outlives_client; /* keep the session running after the client has left */
+    bool input, output, errors;  /* the streams that the client wants */
+    bool closes_input;           /* when the client's input ends, close the process's stdin */
+    bool ends_with_input;        /* when the client's input ends, end the session */
+    bool outlives_client;        /* keep the session running after the client has left */
     struct docker_detach detach; /* the detach keys; zeroed if there are none */
     docker_step_cb on_end;       /* called with the fork when the relay ends; may end the fork */
     bool ended;
@@ -58,7 +59,8 @@ void docker_relay_resize(struct docker_request *fork, int64_t rows, int64_t colu
  * of @fork. */
 void docker_relay_release(struct docker_request *fork);
 
-/* Read the terminal's size from the query parameters h and w. If they are invalid, answer @q with an error and return false. */
+/* Read the terminal's size from the query parameters h and w. If they are invalid, answer @q with
+ * an error and return false. */
 bool docker_read_size(struct docker_request *q, int64_t *ret_rows, int64_t *ret_columns);
 
 #endif

@@ -8,7 +8,9 @@
 
 #include "node/frontend/docker/common/find_container.h"
 
-/* If @c is a task, complete @container, the result of docker_container_show(). This adds the labels, volumes and stop signal of @image, which may be NULL, and the container whose network the task shares. */
+/* If @c is a task, complete @container, the result of docker_container_show(). This adds the
+ * labels, volumes and stop signal of @image, which may be NULL, and the container whose network the
+ * task shares. */
 void docker_task_show(struct daemon *d, const struct docker_container *c,
                       const struct image_record *image, json_t *container);
 

@@ -16,10 +16,10 @@ enum {
 
 static void give_up(struct docker_request *q)
 {
-    docker_refuse(
-        q, 504,
-        "node %s has not reported on %s in time, so the container's state is unknown: see 'wherry ps'",
-        q->container->node, q->container->name);
+    docker_refuse(q, 504,
+                  "node %s has not reported on %s in time, so the container's state is unknown: "
+                  "see 'wherry ps'",
+                  q->container->node, q->container->name);
 }
 
 /* False: @q was answered, since no report will come. */
@@ -28,7 +28,10 @@ static bool read_task(struct docker_request *q, struct task *ret)
     const struct docker_container *c = q->container;
     cleanup_of(node) struct node node = {0};
     if (store_get(q->daemon->store, TABLE_TASK, c->task.id, ret) < 0 || ret->state == TASK_ENDED)
-        docker_refuse(q, 409, "cannot stop or start container %s, because it was replaced in the meantime: see 'wherry ps'", c->name);
+        docker_refuse(q, 409,
+                      "cannot stop or start container %s, because it was replaced in the meantime: "
+                      "see 'wherry ps'",
+                      c->name);
     else if (store_get(q->daemon->store, TABLE_NODE, ret->node_id, &node) < 0 ||
              node.status != NODE_UP)
         docker_refuse(q, 503, "node %s is down; the change will be applied when it is back",

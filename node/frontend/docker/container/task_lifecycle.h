@@ -2,8 +2,9 @@
 /*
  * task_lifecycle - stop, kill and start of a service's task through Docker's API.
  *
- * Backup tools assume that a database stays stopped after a successful stop. So the stop is recorded in the cluster's state, and the task stays stopped until it is started. q->container must be a service's task. Each function
- * answers @q, also on failure. Loop thread.
+ * Backup tools assume that a database stays stopped after a successful stop. So the stop is
+ * recorded in the cluster's state, and the task stays stopped until it is started. q->container
+ * must be a service's task. Each function answers @q, also on failure. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_TASK_LIFECYCLE_H
 #define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_TASK_LIFECYCLE_H

@@ -26,7 +26,8 @@ struct image_copy {
     bool chosen; /* for the handler's use, such as to select copies to remove */
 };
 
-/* Receives the result of docker_catalog_job(): @err on failure, or else the final progress @done. */
+/* Receives the result of docker_catalog_job(): @err on failure, or else the final progress @done.
+ */
 typedef void (*docker_job_cb)(struct docker_request *q, const struct err *err,
                               const struct job_progress *done);
 
@@ -38,11 +39,11 @@ struct docker_catalog {
     size_t copies_n;
 
     /* For the handler's use. */
-    json_t *names; /* an array of the full image names that the request works on */
-    json_t *result; /* an array in which to collect the response */
-    size_t at; /* the handler's position in @names or @nodes */
-    int64_t bytes; /* a byte count or an offset */
-    bool shows_progress; /* docker_catalog_job() sends the job's progress to the client */
+    json_t *names;            /* an array of the full image names that the request works on */
+    json_t *result;           /* an array in which to collect the response */
+    size_t at;                /* the handler's position in @names or @nodes */
+    int64_t bytes;            /* a byte count or an offset */
+    bool shows_progress;      /* docker_catalog_job() sends the job's progress to the client */
     char save[40], build[40]; /* the ids of an image save and a build to cancel when @q ends */
 
     /* Private. */
@@ -60,14 +61,16 @@ struct docker_catalog *docker_catalog_new(struct docker_request *q);
 /* Ask the nodes for their copies. Nodes that do not answer are left out. */
 void docker_catalog_list(struct docker_request *q, docker_step_cb then);
 
-/* Fill in the details of each image. The details stay zeroed if the entry is not an image, or has been removed in the meantime. */
+/* Fill in the details of each image. The details stay zeroed if the entry is not an image, or has
+ * been removed in the meantime. */
 void docker_catalog_describe(struct docker_request *q, docker_step_cb then);
 
 /* Return the best copy for @text, which is a name, an id or the first digits of an id. If no image
  * matches, or several do, answer @q with an error and return NULL. */
 struct image_copy *docker_catalog_find(struct docker_request *q, const char *text);
 
-/* Return true if the name of @copy is an ordinary tagged name, and not a name by digest or a DOCKER_UNTAGGED name. */
+/* Return true if the name of @copy is an ordinary tagged name, and not a name by digest or a
+ * DOCKER_UNTAGGED name. */
 bool docker_is_tag(const struct image_copy *copy);
 
 /* Return a new, sorted list of the names of image @digest, as Docker writes them. With @tags these
@@ -80,10 +83,13 @@ int64_t docker_catalog_users(const struct docker_catalog *c, const char *digest)
 /* Return the short form of @name (borrowed): "nginx:1" for "docker.io/library/nginx:1". */
 const char *docker_familiar(const char *name);
 
-/* Append the full name of @repository with @tag, which may be a digest or "", to the catalog's @names. If @repository is NULL, append a new DOCKER_UNTAGGED name. If the name is invalid, answer @q with an error and return false. */
+/* Append the full name of @repository with @tag, which may be a digest or "", to the catalog's
+ * @names. If @repository is NULL, append a new DOCKER_UNTAGGED name. If the name is invalid, answer
+ * @q with an error and return false. */
 bool docker_catalog_name(struct docker_request *q, const char *repository, const char *tag);
 
-/* Append all tagged names of @repository to c->names. Returns false if there are none, or if @repository includes a tag or a digest. */
+/* Append all tagged names of @repository to c->names. Returns false if there are none, or if
+ * @repository includes a tag or a digest. */
 bool docker_catalog_name_tags(struct docker_catalog *c, const char *repository);
 
 /* Return item @i of c->names (borrowed), or NULL if @i is past the end. */
@@ -91,17 +97,22 @@ char *docker_catalog_name_at(const struct docker_catalog *c, size_t i);
 
 /* --- catalog_operations.c --- */
 
-/* Send @json to the client as a line of progress. Takes ownership of @json. Call docker_watch() first. If this returns false, wait for on_room before sending more. */
+/* Send @json to the client as a line of progress. Takes ownership of @json. Call docker_watch()
+ * first. If this returns false, wait for on_room before sending more. */
 bool docker_catalog_say(struct docker_request *q, json_t *json);
 
-/* End @q with the error @err. If progress has been sent already, the error is sent as its last line, and otherwise as an HTTP error response. */
+/* End @q with the error @err. If progress has been sent already, the error is sent as its last
+ * line, and otherwise as an HTTP error response. */
 void docker_catalog_fail(struct docker_request *q, const struct err *err);
 
-/* Call the API method @verb, which starts an image job on @node. Call @cb when the job has ended. */
+/* Call the API method @verb, which starts an image job on @node. Call @cb when the job has ended.
+ */
 void docker_catalog_job(struct docker_request *q, const char *node, const char *verb,
                         const void *request, docker_job_cb cb);
 
-/* List the copies again, and update the tags in the catalog's @names on every node where they still point to an older image. Otherwise those nodes would run the old image, and a deploy could choose it because more nodes have it. Call this after setting the tags on the transfer's node. */
+/* List the copies again, and update the tags in the catalog's @names on every node where they still
+ * point to an older image. Otherwise those nodes would run the old image, and a deploy could choose
+ * it because more nodes have it. Call this after setting the tags on the transfer's node. */
 void docker_catalog_spread(struct docker_request *q, docker_step_cb then);
 
 #endif

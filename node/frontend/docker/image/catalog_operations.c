@@ -99,7 +99,8 @@ static void on_moved(struct docker_request *q, const struct err *err, const void
     (void)reply;
     if (!err)
         return spread_more(q);
-    err_set(&failed, ERR_FAILED, "node %s has the new image %s, but updating the older version on node %s failed: %s",
+    err_set(&failed, ERR_FAILED,
+            "node %s has the new image %s, but updating the older version on node %s failed: %s",
             c->transfer.node, docker_familiar(old->info.name), old->node->name, err->msg);
     docker_catalog_fail(q, &failed);
 }

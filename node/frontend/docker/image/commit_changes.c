@@ -104,7 +104,8 @@ static int add_members(const struct dockerfile *file, const struct instruction *
     bool ports = str_equal(step->keyword, "EXPOSE"), volumes = str_equal(step->keyword, "VOLUME");
     if (strchr(step->rest, '$'))
         return err_set(err, ERR_UNSUPPORTED,
-                       "variables are not supported in --change: use a Dockerfile for %s", step->keyword);
+                       "variables are not supported in --change: use a Dockerfile for %s",
+                       step->keyword);
     int rv = ports     ? dockerfile_add_ports(step, &none, &added, err)
              : volumes ? dockerfile_add_volumes(step, &none, &added, err)
                        : dockerfile_declare(file, &(struct recipe){0}, step, &added, err);

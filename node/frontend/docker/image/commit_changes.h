@@ -12,7 +12,8 @@ struct docker_request;
 struct err;
 
 /* Apply the "changes" query parameters of @q to @config, a JSON object with the keys of an image's
- * config. Returns 0, or a negative code with @err set if an instruction is invalid. Earlier instructions may have been applied by then. */
+ * config. Returns 0, or a negative code with @err set if an instruction is invalid. Earlier
+ * instructions may have been applied by then. */
 int docker_apply_changes(const struct docker_request *q, json_t *config, struct err *err);
 
 #endif

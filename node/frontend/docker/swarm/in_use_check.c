@@ -106,8 +106,10 @@ void swarm_remove_owned(struct docker_request *q, const char *kind, const char *
 {
     json_auto_t *uses = swarm_uses(q->daemon);
     if (swarm_use(uses, "stack", stack) == USE_LIVE)
-        docker_refuse(q, 409, "cannot remove %s %s: it belongs to stack %s and can only be removed with the stack",
-                      kind, name, stack);
+        docker_refuse(
+            q, 409,
+            "cannot remove %s %s: it belongs to stack %s and can only be removed with the stack",
+            kind, name, stack);
     else
         docker_answer(q, 204, NULL);
 }

@@ -8,12 +8,15 @@
 
 #include "node/frontend/docker/common/request.h"
 
-/* Labels with this prefix store a client's settings for which the network's or volume's row has no field. They are kept because Docker Compose compares the settings with its file. Clients do not see them as labels. */
+/* Labels with this prefix store a client's settings for which the network's or volume's row has no
+ * field. They are kept because Docker Compose compares the settings with its file. Clients do not
+ * see them as labels. */
 #define NOTE_PREFIX          "wherry.docker."
 #define NOTE_NO_IPAM_OPTIONS NOTE_PREFIX "no-ipam-options" /* Docker then shows null, not {} */
 #define NOTE_CREATED         NOTE_PREFIX "created"         /* wall time in milliseconds */
 
-/* Return the @n @labels of a network or volume as a new JSON object. @stack is the stack that the network or volume belongs to, or NULL. */
+/* Return the @n @labels of a network or volume as a new JSON object. @stack is the stack that the
+ * network or volume belongs to, or NULL. */
 json_t *docker_row_labels(const struct pair *labels, size_t n, const char *stack);
 
 /* Return the wall time at which the network or volume with these @labels was created. Without a
@@ -29,7 +32,8 @@ void docker_row_read_labels(struct docker_request *q, json_t *notes, struct pair
 /* Return the driver name (borrowed) that clients are shown for @network. */
 const char *docker_network_driver(const struct network *network);
 
-/* If @text is the name of a built-in network or at least 12 digits of its id, return the network's name: "bridge", "host" or "none". Otherwise return NULL. */
+/* If @text is the name of a built-in network or at least 12 digits of its id, return the network's
+ * name: "bridge", "host" or "none". Otherwise return NULL. */
 const char *docker_network_builtin(struct daemon *d, const char *text);
 
 /* Return @network as a new JSON object, without its containers. */

@@ -110,12 +110,14 @@ static void update(struct docker_request *q)
                 "invalid label '%.80s': use at most 63 printable characters, without spaces or '='",
                 key);
         if (pair_get(row.labels, row.labels_n, key) && !pair_get(row.assigned, row.assigned_n, key))
-            swarm_refuse(&err, "cannot change label %s, because it is set by the daemon of %s: change that daemon's --label option",
+            swarm_refuse(&err,
+                         "cannot change label %s, because it is set by the daemon of %s: change "
+                         "that daemon's --label option",
                          key, row.name);
     }
     if (str_equal(swarm_text(q->body, "Role", &err), "worker"))
-        swarm_refuse(&err,
-                     "cannot demote a node to worker: every node is a manager, and the cluster chooses its voting nodes automatically");
+        swarm_refuse(&err, "cannot demote a node to worker: every node is a manager, and the "
+                           "cluster chooses its voting nodes automatically");
     if (err.code)
         docker_fail(q, &err);
     else

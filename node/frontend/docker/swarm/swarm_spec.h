@@ -34,14 +34,19 @@ struct swarm_scope {
 /* Return @spec as a new ServiceSpec in JSON. */
 json_t *swarm_spec_show(const struct swarm_scope *scope, const struct spec *spec);
 
-/* Apply the client's ServiceSpec @given to a copy of @stored, which is NULL for a new service. Fill the zeroed @deploy with the resulting service, and with the volumes and the network that the service still needs. For each setting without effect, append a warning to the array @warnings. The caller releases @deploy, also after a failure. */
+/* Apply the client's ServiceSpec @given to a copy of @stored, which is NULL for a new service. Fill
+ * the zeroed @deploy with the resulting service, and with the volumes and the network that the
+ * service still needs. For each setting without effect, append a warning to the array @warnings.
+ * The caller releases @deploy, also after a failure. */
 int swarm_spec_take(const struct swarm_scope *scope, json_t *given, const struct spec *stored,
                     struct deploy_request *deploy, json_t *warnings, struct err *err);
 
-/* Return the ports of @spec as a new JSON array. Published port numbers that the cluster chose automatically are included only if @picked is set. */
+/* Return the ports of @spec as a new JSON array. Published port numbers that the cluster chose
+ * automatically are included only if @picked is set. */
 json_t *swarm_ports(const struct spec *spec, bool picked);
 
-/* Replace *@list by the volume options at the JSON path @options in @json. Sets @err if an option is invalid, or if the driver at the JSON path @driver is not "local". */
+/* Replace *@list by the volume options at the JSON path @options in @json. Sets @err if an option
+ * is invalid, or if the driver at the JSON path @driver is not "local". */
 void swarm_volume_options(json_t *json, const char *driver, const char *options, struct pair **list,
                           size_t *n, struct err *err);
 

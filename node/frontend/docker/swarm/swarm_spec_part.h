@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * swarm_spec_part - describes one setting ("part") of Docker's ServiceSpec: its JSON path, and how it is converted to and from struct spec. Only the files that implement swarm_spec.h use this.
+ * swarm_spec_part - describes one setting ("part") of Docker's ServiceSpec: its JSON path, and how
+ * it is converted to and from struct spec. Only the files that implement swarm_spec.h use this.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_SWARM_SWARM_SPEC_PART_H
 #define WHERRY_NODE_FRONTEND_DOCKER_SWARM_SWARM_SPEC_PART_H
@@ -41,13 +42,16 @@ struct swarm_part {
     bool with_zero;           /* show the number even if it is 0 */
     bool unordered;           /* clients reorder this list, so compare it ignoring order */
     bool always;              /* read it even if it looks unchanged, as empty values matter */
-    /* The client's JSON may be kept in spec.swarm. Set this only if reading the part checks the types of all its values. */
+    /* The client's JSON may be kept in spec.swarm. Set this only if reading the part checks the
+     * types of all its values. */
     bool noted;
-    bool ignored;             /* has no effect, and gets a warning */
-    bool templated;           /* a list in which Swarm fills in templates */
-    /* If set, this replaces the default conversion to JSON for @kind. Returns a new value, or NULL. */
+    bool ignored;   /* has no effect, and gets a warning */
+    bool templated; /* a list in which Swarm fills in templates */
+    /* If set, this replaces the default conversion to JSON for @kind. Returns a new value, or NULL.
+     */
     json_t *(*show)(const struct swarm_scope *scope, const struct spec *spec);
-    /* If set, this is called after the default conversion for @kind has filled the field. @value is NULL when the part is absent. */
+    /* If set, this is called after the default conversion for @kind has filled the field. @value is
+     * NULL when the part is absent. */
     void (*take)(struct swarm_reading *r, json_t *value);
 };
 
